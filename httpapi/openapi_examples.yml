@@ -125,7 +125,7 @@
       eol_at: null, split_container: false, meta: null, deleted_at: null, created_at: 'Thu, 01 Jan 2026 10:00:00 UTC', updated_at: 'Thu,
         01 Jan 2026 10:00:00 UTC'}
 - operation: listRules
-  parameters: {account: root}
+  parameters: *dataset
   response: {id: 7f3c9a1be2d04c5f8a6b0d1e2f3a4b5c, subscription_id: null, account: root, scope: example, name: run, did_type: DATASET, state: OK, error: null,
       rse_expression: EXAMPLE_A|EXAMPLE_B, copies: 2, expires_at: 'Sat, 31 Jan 2026 10:00:00 UTC', weight: null, locked: false, locks_ok_cnt: 2,
       locks_replicating_cnt: 0, locks_stuck_cnt: 0, source_replica_expression: null, activity: User Subscriptions, grouping: DATASET, notification: 'NO',
@@ -225,11 +225,37 @@
   request: {rse: EXAMPLE_A, scope: example, name: run7.root, reason: the file was edited, modified_us: 1767261600000000, clock_us: 1767261600000000}
   response: {changed: false}
 
-# The other request bodies. Some need more than the demo has, such as a lease, so tests check only their form.
+# TestExamplesRunInTheDemo sends these too. Some need the copies that the demo's mover makes.
 - operation: listDatasetLocksInBulk
   request: *datasets
+- operation: listDatasetLocks
+  parameters: *dataset
+- operation: listAccountRules
+  parameters: {account: root}
+- operation: listLocksAtRSE
+  parameters: {rse: EXAMPLE_B}
 - operation: addDiracFiles
   request: {lfns: [{lfn: /example/example/run/file1, rse: EXAMPLE_A, bytes: 1000, adler32: 0cc737eb}]}
+- operation: getCompleteness
+  parameters: *dataset
+- operation: listArchiveContent
+  parameters: *file
+- operation: redirectToReplica
+  parameters: {scope: example, name: run1.root, schemes: root}
+- operation: getMetalink
+  parameters: *file
+- operation: getTransferRequest
+  parameters: {scope: example, name: run8.root, rse: EXAMPLE_C}
+- operation: getTransferRequestHistory
+  parameters: {scope: demo, name: run0001.part1, rse: SOUTH_DISK}
+- operation: listTransferRequests
+  parameters: {request_states: S, src_rse: NORTH_DISK, dst_rse: SOUTH_DISK}
+- operation: listTransferRequestHistory
+  parameters: {request_states: D, src_rse: NORTH_DISK, dst_rse: SOUTH_DISK}
+
+# The other requests. Some need more than the demo has, such as a lease, so tests check only their form.
+- operation: signURL
+  parameters: {rse: BUCKET, url: 'https://s3.example.org:443/bucket/example/run1.root', svc: s3}
 - operation: addTrace
   request: {eventType: download, scope: example, filename: run1.root, remoteSite: EXAMPLE_A}
 - operation: addAccount

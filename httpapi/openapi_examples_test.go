@@ -162,7 +162,6 @@ func exampleRequests(t *testing.T, configure ...func(*Config)) (all []exampleReq
 		"rse_expression": "EXAMPLE_A|EXAMPLE_B", "account": "root"}`).Want(t, 201, "").Body.String())
 	examples, err := readExamples()
 	require.NoError(t, err)
-	ts.Do("POST", "/rses/EXAMPLE_A/attr/ANY", `{"value": true}`).Want(t, 201, "") // the rules of /dirac/addfiles need it
 	start := ts.Store.Tx
 	for _, e := range examples {
 		o := operations[e.Operation]

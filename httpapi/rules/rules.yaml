@@ -54,7 +54,7 @@ paths:
       tags: [rules]
       summary: Get a rule.
       parameters: &readRule
-        - {name: rule, in: path, required: true, schema: {type: string}, description: 'The id of the rule. On the page `/docs`, the example stands for the last rule that you added there.'}
+        - {name: rule, in: path, required: true, schema: {type: string}, description: 'The id that POST `/rules` returns, so add a rule first. On the page `/docs`, the example stands for the last rule that you added there.'}
         - {$ref: '#/components/parameters/Consistency'}
         - {$ref: '#/components/parameters/ConsistencyHeader'}
         - {$ref: '#/components/parameters/MaxStale'}
@@ -74,7 +74,7 @@ paths:
       summary: Change options of a rule, or approve or deny it.
       parameters: &writeRule
         - {$ref: '#/components/parameters/IdempotencyKey'}
-        - {name: rule, in: path, required: true, schema: {type: string}, description: 'The id of the rule. On the page `/docs`, the example stands for the last rule that you added there.'}
+        - {name: rule, in: path, required: true, schema: {type: string}, description: 'The id that POST `/rules` returns, so add a rule first. On the page `/docs`, the example stands for the last rule that you added there.'}
       requestBody:
         required: true
         content:
@@ -148,7 +148,7 @@ paths:
       description: >-
         The node searches for stuck copies for half a second by default. If the list might be incomplete, `partial` is true.
       parameters:
-        - {name: rule, in: path, required: true, schema: {type: string}, description: 'The id of the rule. On the page `/docs`, the example stands for the last rule that you added there.'}
+        - {name: rule, in: path, required: true, schema: {type: string}, description: 'The id that POST `/rules` returns, so add a rule first. On the page `/docs`, the example stands for the last rule that you added there.'}
         - {name: time, in: query, schema: {type: string, default: 500ms}, description: 'The time limit for finding stuck copies, up to 10s.'}
         - {name: reasons, in: query, schema: {type: integer, minimum: 0, default: 0}, description: 'Returns at most this many stuck copies, each with its current cause.'}
         - {$ref: '#/components/parameters/Consistency'}

@@ -15,7 +15,9 @@ const maxUnavailable = 30 * 24 * 3600 * 1_000_000
 // DeclareBadPFNs executes command.DeclareBadPFNs: it declares the replicas at PFNs bad, suspicious or
 // temporarily unavailable. If a PFN matches no known replica, the declaration is stored under the PFN itself.
 func DeclareBadPFNs(tx changes.Tx, at kv.Stamp, c *command.DeclareBadPFNs) ([]byte, error) {
-	if err := account.Authorize(tx, at.Issuer, account.ActionDeclareBadPFNs); err != nil {
+	if err := account.Authorize(tx, at.Issuer, account.ActionDeclareBadPFNs); command.CodeOf(err) == command.CodeAccessDenied {
+		return nil, kv.WithAdvice(tx, err, "An application declares its own replicas bad with POST /replicas/bad. ")
+	} else if err != nil {
 		return nil, err
 	}
 	account, err := account.GetActive(tx, at.Issuer)

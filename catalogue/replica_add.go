@@ -37,7 +37,7 @@ func AddReplicasReporting(tx changes.Tx, at kv.Stamp, c *command.AddReplicasRepo
 		return nil, err
 	}
 	report.recordKeptPaths(plan)
-	payload, err := report.encode()
+	payload, err := report.encode(tx)
 	if err != nil {
 		return nil, err
 	}

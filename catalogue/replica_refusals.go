@@ -14,8 +14,9 @@ import (
 )
 
 // maxRefusalText is the maximum length in bytes of the message that explains why one file of a bulk replica
-// registration was refused.
-const maxRefusalText = 120
+// registration was refused. Since feature level 12, the first fullRefusals messages may have maxFullText bytes, so that
+// they keep their remedy.
+const maxRefusalText, fullRefusals, maxFullText = 120, 100, 2000
 
 // refusals collects the errors for individual files of a bulk replica registration, so that the other files can
 // still be registered. With a nil *refusals, the first such error fails the whole command.
@@ -36,15 +37,23 @@ func (r *refusals) recordRefusal(item int, err error) error {
 	if !errors.As(err, &refusal) {
 		return err
 	}
-	text := refusal.Message
-	r.list = append(r.list, &command.AddReport_Refusal{
-		Item: uint32(item), Code: uint32(refusal.Code), Message: strings.ToValidUTF8(text[:min(len(text), maxRefusalText)], ""),
-	})
+	r.list = append(r.list, &command.AddReport_Refusal{Item: uint32(item), Code: uint32(refusal.Code), Message: refusal.Message})
 	return nil
 }
 
-func (r *refusals) encode() ([]byte, error) {
+func (r *refusals) encode(v kv.View) ([]byte, error) {
+	explains, err := kv.Reached(v, kv.Level12)
+	if err != nil {
+		return nil, err
+	}
 	slices.SortFunc(r.list, func(a, b *command.AddReport_Refusal) int { return cmp.Compare(a.Item, b.Item) })
+	for i, refusal := range r.list {
+		most := maxRefusalText
+		if explains && i < fullRefusals {
+			most = maxFullText
+		}
+		refusal.Message = strings.ToValidUTF8(refusal.Message[:min(len(refusal.Message), most)], "")
+	}
 	slices.Sort(r.pathKept)
 	return proto.MarshalOptions{Deterministic: true}.Marshal(&command.AddReport{Refused: r.list, PathKept: r.pathKept})
 }

@@ -61,7 +61,7 @@ func ruleFor(name, expression string) string {
 }
 
 func TestRefusedRuleNamesTheQuota(t *testing.T) {
-	for _, level := range []uint32{kv.Level9, kv.NewestFeatureLevel} {
+	for level, raise := range map[uint32]string{kv.Level9: "limit alice %s BYTES", kv.Level11: "limit alice %s BYTES", kv.NewestFeatureLevel: "quota alice %s=BYTES"} {
 		ts := didServerAt(t, level)
 		refusal := func(class, path, body string) string {
 			t.Helper()
@@ -72,14 +72,14 @@ func TestRefusedRuleNamesTheQuota(t *testing.T) {
 		ts.Command(command.TypeSetAccountLimit, &command.SetAccountLimit{Account: "alice", Rse: "ONE", Bytes: 150})
 		id := ts.Do("POST", "/rules/", ruleFor("f0", "ONE"), apitest.As("alice")).Want(t, 201, "").Value(t).([]any)[0].(string)
 
-		require.Equal(t, noQuota+" Quotas of alice: 150 bytes at ONE (100 used). An admin can raise them: dapple account limit alice ONE BYTES",
+		require.Equal(t, noQuota+" Quotas of alice: 150 bytes at ONE (100 used). An admin can raise them: dapple account "+fmt.Sprintf(raise, "ONE"),
 			refusal(class, "/rules/", ruleFor("f1", "ONE")))
-		require.Contains(t, refusal(class, "/rules/", ruleFor("f1", "*")), "(100 used), none at TWO. An admin can raise them: dapple account limit alice RSE BYTES")
+		require.Contains(t, refusal(class, "/rules/", ruleFor("f1", "*")), "(100 used), none at TWO. An admin can raise them: dapple account "+fmt.Sprintf(raise, "RSE"))
 		moved := ts.Do("POST", "/rules/"+id+"/move", `{"rse_expression": "TWO"}`).Want(t, 409, class)
 		require.Contains(t, refusalMessage(t, moved), "Quotas of alice: none at TWO.")
 		const atTwo, atOne = `{"account": "alice", "copies": 1, "rse_expression": "TWO"}`, `{"account": "alice", "copies": 1, "rse_expression": "ONE"}`
 		require.Contains(t, refusal(class, "/dids/a/set", `{"type": "DATASET", "rules": [`+atTwo+`]}`), "Quotas of alice: none at TWO.")
-		require.Contains(t, refusal(class, "/dids/a/set", `{"type": "DATASET", "rules": [`+atOne+`,`+atTwo+`]}`), "dapple account limit ACCOUNT RSE BYTES")
+		require.Contains(t, refusal(class, "/dids/a/set", `{"type": "DATASET", "rules": [`+atOne+`,`+atTwo+`]}`), "dapple account quota ACCOUNT RSE=BYTES")
 
 		ts.Command(command.TypeSetAccountLimit, &command.SetAccountLimit{Account: "alice", Rse: "ONE", Bytes: -1})
 		ts.Do("POST", "/accounts/alice/limits/global/ONE%7CTWO", `{"bytes": 120}`).Want(t, 201, "")
@@ -116,7 +116,7 @@ func TestQuotasOfOthersAreNotNamed(t *testing.T) {
 	for issuer, named := range map[string]bool{"root": true, "bob": false} {
 		text, err := rules.ExplainQuota(v, issuer, add, command.CodeInsufficientAccountLimit)
 		require.NoError(t, err)
-		require.Contains(t, text, "dapple account limit")
+		require.Contains(t, text, "dapple account quota")
 		require.Equal(t, named, strings.Contains(text, "50 bytes"), text)
 	}
 }
@@ -127,7 +127,7 @@ func TestRefusedRegistrationNamesTheQuota(t *testing.T) {
 	register := func() string {
 		return refusalMessage(t, ts.Do("POST", "/replicas", `{"rse": "ONE", "files": [{"scope": "a", "name": "new", "bytes": 100}]}`, apitest.As("alice")))
 	}
-	require.Contains(t, register(), "Quotas of alice: 50 bytes at ONE (0 used). An admin can raise them: dapple account limit alice ONE BYTES")
+	require.Contains(t, register(), "Quotas of alice: 50 bytes at ONE (0 used). An admin can raise them: dapple account quota alice ONE=BYTES")
 	ts.Command(command.TypeSetAccountLimit, &command.SetAccountLimit{Account: "alice", Rse: "ONE", Bytes: -1})
 	ts.Do("PUT", "/rses/ONE/limits", `{"name": "MaxSpaceAvailable", "value": 550}`).Want(t, 200, "")
 	require.Contains(t, register(), "The limit is 550 bytes at ONE. An admin can raise it: dapple rse limit ONE MaxSpaceAvailable=BYTES")

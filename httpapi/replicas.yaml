@@ -245,7 +245,7 @@ components:
         status: {type: integer, description: The status that a request with only this item would have received.}
         path_kept: {type: boolean, description: 'Present if the replica already existed, and kept its path instead of taking the PFN''s path.'}
         ExceptionClass: {type: string}
-        ExceptionMessage: {type: string}
+        ExceptionMessage: {type: string, description: 'After 100 refusals, or below feature level 12, it is cut to 120 bytes.'}
       additionalProperties: false
     ReplicaStateChanges:
       type: object

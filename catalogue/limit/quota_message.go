@@ -40,7 +40,13 @@ func (a *Allowance) DescribeQuotas(name string, at []*rse.RSE) (string, error) {
 	}
 	var ways []string
 	if len(bounded) > 0 {
-		ways = append(ways, fmt.Sprintf("dapple account limit %s %s BYTES", name, rseArgument(bounded)))
+		raise := "dapple account limit %s %s BYTES"
+		if renamed, err := kv.Reached(a.v, kv.Level12); err != nil {
+			return "", err
+		} else if renamed {
+			raise = "dapple account quota %s %s=BYTES"
+		}
+		ways = append(ways, fmt.Sprintf(raise, name, rseArgument(bounded)))
 	}
 	if len(globals) > 0 {
 		ways = append(ways, fmt.Sprintf("POST /accounts/%s/limits/global/EXPRESSION", name))

@@ -55,6 +55,9 @@ func scanObjectAs(raw []byte, kind string) (Object, error) {
 	if err == nil {
 		return fields, nil
 	}
+	if len(raw) == 0 {
+		kind += ": the body is empty, so send at least {}"
+	}
 	if err = CheckJSON(raw, '{', kind); err == nil {
 		err = command.Errorf(command.CodeInvalidJSON, "cannot decode json parameter %s", kind)
 	}

@@ -18,7 +18,7 @@ import (
 
 // Advice that is appended to a quota refusal if the actual quotas cannot be shown.
 const (
-	raiseQuota = "dapple usage ACCOUNT shows the quotas. An admin can raise them: dapple account limit ACCOUNT RSE BYTES"
+	raiseQuota = "dapple usage ACCOUNT shows the quotas. An admin can raise them: dapple account quota ACCOUNT RSE=BYTES"
 	raiseSpace = "dapple rse limit RSE shows the limit. An admin can raise it: dapple rse limit RSE " + rse.LimitTotal + "=BYTES"
 )
 

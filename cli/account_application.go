@@ -27,7 +27,7 @@ type addApplicationCmd struct {
 	Service serviceLogin `embed:""`
 	Scope   string       `env:"-" help:"Scope for the application's files; by default the account's name. A new scope accepts any relative path as a name."`
 	Quota   string       `env:"-" help:"Quota at each RSE, such as 20TB. By default, an existing quota stays, and a new one is unlimited." placeholder:"BYTES"`
-	Folder  string       `env:"-" help:"Folder below the RSE's prefix for the application's own URLs. A non-deterministic RSE needs it. The application can have any file there deleted." placeholder:"PATH"`
+	Folder  string       `env:"-" help:"Folder below the RSE's prefix for the application's own URLs. A non-deterministic RSE needs it. The application can claim any uncatalogued file there, and have it deleted." placeholder:"PATH"`
 	Name    string       `arg:"" name:"account" help:"Name of the account. Repeat the command to add RSEs."`
 	RSEs    string       `arg:"" name:"rses" help:"RSE expression, such as STORE or site=NORTH. It is evaluated once, now."`
 }
@@ -74,7 +74,7 @@ func (c *addApplicationCmd) Run(ctx context.Context, s *Streams) (err error) {
 		if err := a.add(ctx, api); err != nil {
 			return err
 		}
-		err := a.grant(ctx)
+		err := a.grant(ctx, s)
 		if err != nil {
 			err = fmt.Errorf("the account %s exists, but lacks some rights; repeat the command with --existing: %w", a.name, err)
 		}
@@ -185,26 +185,28 @@ func (a *application) planScope(ctx context.Context, wanted string) error {
 	return nil
 }
 
-// planLogin keeps a login that an earlier run with the same flags has added.
+// planLogin keeps a login that an earlier run with the same flags has added. It refuses the login of another account,
+// with which the application could act as that account.
 func (a *application) planLogin(ctx context.Context, s *Streams) error {
-	if !a.existing || !a.wantsLogin {
+	if a.existing && !a.wantsLogin {
 		return nil
 	}
-	for has, err := range a.api.Identities(ctx, a.name) {
-		if err != nil {
-			return err
-		}
-		if has.Identity == a.login.Identity && has.Type == a.login.Type {
-			a.wantsLogin = false
-			fmt.Fprintf(s.Err, "the login %s exists and stays as it is; dapple account set-password changes a password\n", has.Identity)
-		}
+	var accounts []string
+	err := a.api.Call(ctx, http.MethodGet, []string{"identities", a.login.Identity, a.login.Type, "accounts"}, nil, &accounts)
+	if err != nil || len(accounts) == 0 {
+		return err
 	}
+	if !slices.Contains(accounts, a.name) {
+		return &exitError{ExitConflict, fmt.Errorf("the login %s belongs to %s: choose another with --identity", a.login.Identity, accounts[0])}
+	}
+	a.wantsLogin = false
+	fmt.Fprintf(s.Err, "the login %s exists and stays as it is; dapple account set-password changes a password\n", a.login.Identity)
 	return nil
 }
 
 // grant adds the scope, and the rights at each RSE. The list of applications comes last, because the folder and the
 // quota limit the rights that it gives.
-func (a *application) grant(ctx context.Context) error {
+func (a *application) grant(ctx context.Context, s *Streams) error {
 	if !a.hasScope {
 		if err := a.api.AddPathScope(ctx, a.name, a.scope); err != nil {
 			return fmt.Errorf("add the scope %s (--scope names another): %w", a.scope, err)
@@ -223,6 +225,9 @@ func (a *application) grant(ctx context.Context) error {
 		if _, has := quotas[rse]; !has || !a.keepsQuota {
 			if err := a.api.SetAccountLimit(ctx, a.name, rse, a.quota); err != nil {
 				return err
+			}
+			if a.keepsQuota {
+				fmt.Fprintf(s.Err, "dapple: warning: the quota of %s at %s is unlimited; to limit it, repeat the command with --quota\n", a.name, rse)
 			}
 		}
 		if err := a.addToList(ctx, a.api, rse, attributeApplications); err != nil {

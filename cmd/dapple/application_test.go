@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/cli"
@@ -47,7 +48,11 @@ func (s *applicationSite) denied(cause string, err error) {
 	require.ErrorIs(s.t, err, client.ErrDenied)
 	require.ErrorContains(s.t, err, cause)
 	require.Regexp(s.t, offeredCheck, err.Error())
-	require.Regexp(s.t, `allowed: +no`, s.prints(offeredCheck.FindStringSubmatch(err.Error())[1]))
+	answer := s.prints(offeredCheck.FindStringSubmatch(err.Error())[1])
+	require.Regexp(s.t, `allowed: +no`, answer)
+	if why := regexp.MustCompile(`\. (.*) The action .*application_accounts`).FindStringSubmatch(err.Error()); why != nil {
+		require.Contains(s.t, answer, why[1])
+	}
 }
 
 // Requests about one replica, with the RSE, scope and name as arguments.
@@ -136,6 +141,43 @@ func TestApplicationStaysInItsFolder(t *testing.T) {
 	s.denied("outside its folder", s.send(`PUT /replicas {"rse": "STORE", "files": [{"scope": "app", "name": "planned", "state": "A"}]}`))
 }
 
+func TestApplicationCannotClaimAReplicaInItsFolder(t *testing.T) {
+	s := newApplicationSite(t)
+	const url = storeURL + "/shared/"
+	require.NoError(t, s.root.AddReplicas(t.Context(), "STORE", []client.NewFile{{Scope: "s", Name: "theirs", Bytes: 1, PFN: url + "theirs"}}))
+	s.prints("account add-application app STORE --folder shared")
+	register := func(name, path string) error {
+		return s.app.AddReplicas(t.Context(), "STORE", []client.NewFile{{Scope: "app", Name: name, Bytes: 1, PFN: url + path}})
+	}
+	require.NoError(t, register("f", "f"))
+	s.prints("cluster setting allow-path-traversal=true")
+	for _, path := range []string{"theirs", "/theirs", "./theirs", "x/../theirs", "%74heirs"} {
+		assert.ErrorContains(t, register("g", path), "belongs to another file", path)
+		err := s.send(`PUT /replicas {"rse": "STORE", "files": [{"scope": "app", "name": "f", "state": "A", "path": %q}]}`, "shared/"+path)
+		assert.ErrorContains(t, err, "belongs to another file", path)
+	}
+	_, err := s.app.DeclareBad(t.Context(), []string{url + "theirs"}, "x")
+	s.denied("does not own the scope s", err)
+	for _, request := range []string{disableReplica, declareReplica, deleteReplica} {
+		s.denied("does not own the scope s", s.send(request, "STORE", "s", "theirs"))
+	}
+}
+
+func TestRefusalsOfAnApplicationNameTheRemedy(t *testing.T) {
+	s := newApplicationSite(t)
+	require.ErrorContains(t, s.send(`POST /replicas/bad/pfns {"pfns": [%q], "state": "BAD", "reason": "x"}`, storeURL+"/apps/a/f"), "POST /replicas/bad")
+	require.ErrorContains(t, s.app.Call(t.Context(), "DELETE", []string{"rules", strings.Repeat("1", 32)}, nil, nil), "send at least {}")
+	require.ErrorContains(t, s.app.AddReplicas(t.Context(), "NORTH", []client.NewFile{{Scope: "app", Name: "large", Bytes: 2e6}}), "dapple account quota app NORTH=BYTES")
+	files := make([]client.NewFile, 101)
+	for i := range files {
+		files[i] = client.NewFile{Scope: "app", Name: fmt.Sprint("f", i), PFN: fmt.Sprint(storeURL, "/f", i)}
+	}
+	results, err := s.app.AddReplicasReporting(t.Context(), "STORE", files)
+	require.NoError(t, err)
+	require.Contains(t, results[0].Message, "--folder FOLDER")
+	require.Len(t, results[100].Message, 120)
+}
+
 func TestApplicationReplacesItsRulesUnlessLocked(t *testing.T) {
 	s := newApplicationSite(t)
 	s.prints("account add-application app SOUTH")
@@ -197,7 +239,13 @@ func TestAddApplicationRefusesBeforeItChanges(t *testing.T) {
 	s.fails(cli.ExitConflict, "overlaps", "account add-application new STORE --folder apps")
 	s.fails(cli.ExitConflict, "belongs to root", "account add-application new NORTH --scope s")
 	s.fails(cli.ExitConflict, "add --existing", "account add-application root NORTH")
-	s.prints("account add-application app NORTH|STORE")
+	s.fails(cli.ExitConflict, "the login app belongs to app", "account add-application new NORTH --identity app")
+	for range 2 {
+		s.prints("account add-application robot NORTH --type X509 --identity /DC=org/CN=robot")
+	}
+	s.fails(cli.ExitConflict, "belongs to robot", "account add-application new NORTH --type X509 --identity /DC=org/CN=robot")
+	_, _, warning := s.run("account add-application app NORTH|SOUTH|STORE")
+	require.Regexp(t, `\A.*quota of app at SOUTH is unlimited.*\n\z`, warning)
 	require.Contains(t, s.prints("account show app"), "NORTH: 0 B of 1.0 MB")
 
 	s.prints("cluster setting permission/policy=atlas permission/set_metadata=admin")

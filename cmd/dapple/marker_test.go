@@ -111,6 +111,40 @@ func TestMarkCountsATruncatedFileAsMissing(t *testing.T) {
 	require.Equal(t, "edited", l.disk("data")["a"])
 }
 
+func TestRefusedMarkRecordsWhatItHasSeen(t *testing.T) {
+	testrun.Slow(t)
+	l := newLaboratory(t, map[string]string{"a": "one", "b": "two", "c": "three"})
+	l.expect("add data lab:all", 0, "")
+	refuse := func(words string, reports int, away bool) {
+		t.Helper()
+		l.expect(words, cli.ExitConflict, "of the 3 files")
+		require.Equal(t, reports, strings.Count(l.prints("replica list-bad --state SUSPICIOUS --json"), "\n"), words)
+		require.Equal(t, away, strings.Contains(l.prints("rse attribute DATA"), "storage_away"), words)
+	}
+	require.NoError(t, os.CopyFS("clone", os.DirFS("data")))
+	require.NoError(t, os.Remove("clone/a"))
+	refuse("rse mark DATA clone", 0, false)
+
+	for _, words := range []string{"rse mark DATA", "rse mark DATA clone", "rse add DATA clone", "add clone lab:all"} {
+		require.NoError(t, os.Rename("data", "unmounted"))
+		require.NoError(t, os.Mkdir("data", 0o755))
+		refuse(words, 0, true)
+		require.NoError(t, os.Remove("data"))
+		require.NoError(t, os.Rename("unmounted", "data"))
+		l.expect("verify lab:all", 0, "")
+	}
+
+	require.NoError(t, os.Remove("data/a"))
+	l.write("data", map[string]string{"b": "edited"})
+	for range 2 {
+		refuse("rse mark DATA", 2, false)
+	}
+	l.prints("rse attribute DATA --delete storage_marker")
+	require.NoError(t, os.RemoveAll("data"))
+	require.NoError(t, os.Mkdir("data", 0o755))
+	refuse("rse mark DATA", 3, false)
+}
+
 func TestFolderThatAServerServesIsNoSecondCopy(t *testing.T) {
 	l := newLaboratory(t, map[string]string{"a": "one"})
 	l.expect("rse add DISK disk", 0, "")
@@ -172,6 +206,28 @@ func TestGetMakesACopySuspectOnlyBesideItsMarker(t *testing.T) {
 
 	require.NoError(t, os.Rename("data", "away"))
 	l.expect("did delete lab:c", 0, "no original of lab:c remains")
+}
+
+func TestPutMakesACopySuspectUnlessItUploadsThatCopyAgain(t *testing.T) {
+	testrun.Slow(t)
+	l := newTwoCopies(t)
+	l.prints("did reopen lab:all")
+	suspects := func() []string {
+		return strings.Fields(l.prints("replica list-bad --state SUSPICIOUS -o {{.rse}}:{{.name}}"))
+	}
+	require.NoError(t, os.Remove("a/lab/one"))
+	require.NoError(t, os.Truncate("a/lab/deep/three", 1))
+	for range 2 {
+		l.expect("put data lab:all --rse A", cli.ExitConflict, "has 1 bytes instead of 3")
+		require.Equal(t, []string{"A:deep/three"}, suspects())
+	}
+	require.NoError(t, os.Remove("a/lab/one"))
+	require.NoError(t, os.Remove("b/lab/one"))
+	l.prints("rse add C c")
+	l.prints("rse update A --no-write")
+	l.prints("rse update B --no-write")
+	l.prints("put data lab:all")
+	require.ElementsMatch(t, []string{"A:deep/three", "A:one", "B:one"}, suspects())
 }
 
 func TestDrainFindsLastCopiesInTheTrash(t *testing.T) {

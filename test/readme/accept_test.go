@@ -180,6 +180,13 @@ exit 21
 read 2 copies ...
 exit 0`,
 
+	"a mover that cannot look keeps what a refused mark has missed": `
+$ rm data/a; try lacks rse mark DATA
+dapple: ... lacks 1 of the 3 files of DATA, ...
+exit 8
+$ dapple rse attribute DISK2 trash_days=0; dapple rule update $RULE --lifetime 0s; while [ -e backup/lab/b -o -e backup/lab/sub/c ]; do dapple mover --once --greedy --folder backup > said 2>&1; done; disk backup
+a:A`,
+
 	"a moved folder keeps its edit": `
 $ edit data/a longer; mv data new; try 'another size' rse mark DATA new --declare-lost; try plan add new lab:all --accept --yes
 1 files have another size, ...

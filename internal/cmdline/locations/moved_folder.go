@@ -50,6 +50,7 @@ func (p *Place) Follow(ctx context.Context, api *client.Client, folder string, s
 			describeMissing(s, missing, all), p.Folder, p.Name, Quote(folder))
 	})
 	if err != nil {
+		_ = p.CheckMounted(ctx, api) // records that the storage is away
 		return err
 	}
 	id, err := readMarker(folder)

@@ -34,7 +34,7 @@ type Marking struct {
 }
 
 // Mark writes a new marker file to the storage, and records it in the catalogue. It changes no stored file. If
-// files of the RSE are missing, Mark changes nothing unless DeclareLost is set.
+// files of the RSE are missing, Mark only records that doubt, unless DeclareLost is set.
 func (m Marking) Mark(ctx context.Context, api *client.Client, say func(string)) error {
 	p, err := getPlace(ctx, api, m.RSE)
 	if err != nil {
@@ -66,11 +66,11 @@ func (m Marking) Mark(ctx context.Context, api *client.Client, say func(string))
 func (m Marking) replaceMarker(ctx context.Context, api *client.Client, s *marker.Storage, p *Place, say func(string)) error {
 	name, folder := m.RSE, m.Folder
 	missing, edited, all, err := findMissing(ctx, api, s)
-	if err != nil {
-		return err
+	if err == nil && len(missing) > 0 && !m.DeclareLost {
+		err = newRefusal(newConflictError(), "%s: if this is the right disk, add --declare-lost, and rules copy them again", describeMissing(s, missing, all))
 	}
-	if len(missing) > 0 && !m.DeclareLost {
-		return newRefusal(newConflictError(), "%s: if this is the right disk, add --declare-lost, and rules copy them again", describeMissing(s, missing, all))
+	if err != nil {
+		return cmp.Or(m.recordDoubt(ctx, api, s, p, append(missing, edited...)), err)
 	}
 	// Declare the missing replicas bad before writing the marker file. With the marker, the storage's replicas
 	// count as good again, and a mover might purge the last real copy of a file from the trash.
@@ -83,11 +83,11 @@ func (m Marking) replaceMarker(ctx context.Context, api *client.Client, s *marke
 			return err
 		}
 	}
-	for batch := range slices.Chunk(edited, replicasAtOnce) {
-		if _, err := api.DeclareSuspiciousAt(ctx, name, batch, command.ReasonReadOnce+"it has another size"); err != nil {
+	if len(edited) > 0 {
+		if err := reportSuspects(ctx, api, name, edited); err != nil {
 			return err
 		}
-		say(fmt.Sprintf("%d files have another size, and are no good copies; if they were edited, run dapple add with --accept", len(batch)))
+		say(fmt.Sprintf("%d files have another size, and are no good copies; if they were edited, run dapple add with --accept", len(edited)))
 	}
 	id, err := filetree.Ask(s.Location(), func() (string, error) { return s.Replace(ctx) })
 	if err == nil {
@@ -103,6 +103,33 @@ func (m Marking) replaceMarker(ctx context.Context, api *client.Client, s *marke
 		return fmt.Errorf("%s is not marked; run the command again: %w", name, err)
 	}
 	say(fmt.Sprintf("%s is the storage of %s: %d files are there, and %d are missing and were declared bad", s.Location(), name, all-len(missing), len(missing)))
+	return nil
+}
+
+// recordDoubt keeps purges from relying on the faulty files of a storage that gets no marker. If the RSE's storage is
+// away, it records only that, because the files may be intact on a disk that is not mounted.
+func (m Marking) recordDoubt(ctx context.Context, api *client.Client, s *marker.Storage, p *Place, faulty []client.DIDName) error {
+	if m.Folder != "" && m.Folder != p.RealFolder() { // it may be a stale clone
+		_ = p.CheckMounted(ctx, api)
+	} else if _, err := checkStorage(ctx, api, s, true); !errors.Is(err, marker.ErrAway) {
+		return reportSuspects(ctx, api, m.RSE, faulty)
+	}
+	return nil
+}
+
+// reportSuspects makes copies suspect. It skips known faults, because repeated reports can make a replica bad.
+func reportSuspects(ctx context.Context, api *client.Client, rse string, files []client.DIDName) error {
+	known := map[client.DIDName]bool{}
+	for d, err := range api.ListDeclarations(ctx, client.DeclarationQuery{State: "S", RSE: rse, Open: true, Details: true}) {
+		if err == nil && d.Reason != nil && command.IsFindingReason(*d.Reason) {
+			known[client.DIDName{Scope: d.Scope, Name: d.Name}] = true
+		}
+	}
+	for batch := range slices.Chunk(slices.DeleteFunc(files, func(f client.DIDName) bool { return known[f] }), replicasAtOnce) {
+		if _, err := api.DeclareSuspiciousAt(ctx, rse, batch, command.ReasonReadOnce+"it is missing or has another size"); err != nil {
+			return fmt.Errorf("the faulty copies at %s are not recorded; run the command again: %w", rse, err)
+		}
+	}
 	return nil
 }
 

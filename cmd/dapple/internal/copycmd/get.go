@@ -45,10 +45,9 @@ type download struct {
 	lost error
 	// absent has a key for each RSE at which a file was missing on this host. It limits the warnings to one per
 	// RSE.
-	absent sync.Map
-	reads  readReports
-	// markedStorages asks the catalogue only once.
-	markedStorages func() ([]client.MarkedStorage, error)
+	absent      sync.Map
+	reads       readReports
+	reportFault faultReporter
 }
 
 // Run downloads as many files as it can, and returns an error if any file failed.
@@ -63,7 +62,6 @@ func (c *Get) Run(ctx context.Context, s *cli.Streams) error {
 	}
 	return c.Do(s, func(api *client.Client) (err error) {
 		d := &download{Get: c, api: api, storages: newStorages(c.Options.Stall)}
-		d.markedStorages = sync.OnceValues(func() ([]client.MarkedStorage, error) { return api.MarkedStorages(ctx) })
 		if d.named, err = c.Options.openReplicas(api, web); err != nil {
 			return err
 		}
@@ -72,6 +70,7 @@ func (c *Get) Run(ctx context.Context, s *cli.Streams) error {
 			return err
 		}
 		defer d.anywhere.Close()
+		d.reportFault = newFaultReporter(ctx, api, d.anywhere)
 		if d.usable, err = c.Options.usablePFNs(ctx, api); err != nil {
 			return err
 		}

@@ -188,7 +188,9 @@ func (d *download) readAny(ctx context.Context, f *client.Replicas, sources []so
 	var failures []error
 	for _, from := range sources {
 		got, err := d.readFrom(ctx, f, from, p)
-		d.reportFault(ctx, f, from, err)
+		if errors.Is(err, storage.ErrMissing) || errors.Is(err, storage.ErrDamaged) {
+			d.reportFault(f, from.rse, from.pfn)
+		}
 		if err == nil && len(failures) > 0 && !d.isKnownAbsent(sources[0].rse, failures) {
 			d.report.printNote("warning: %s:%s came from %s after a failure %v", f.Scope, f.Name, from.rse, errors.Join(failures...))
 		}

@@ -50,7 +50,8 @@ type upload struct {
 	// kept is set if a rule of the dataset protects the files at the destination from deletion.
 	kept bool
 	// ruled are the RSEs that the dataset's active, non-expiring rules may use.
-	ruled []string
+	ruled       []string
+	reportFault faultReporter
 
 	batch []*localFile
 	names map[string]bool // names of the files in the current batch
@@ -83,6 +84,7 @@ func (c *Put) Run(ctx context.Context, s *cli.Streams) error {
 			return err
 		}
 		defer u.replicas.Close()
+		u.reportFault = newFaultReporter(ctx, api, u.replicas)
 		if u.usable, err = c.Options.usablePFNs(ctx, api); err != nil {
 			return err
 		}

@@ -122,8 +122,9 @@ func (u *upload) findStoredFile(f *localFile, rse, scheme string) storage.Stored
 	return nil
 }
 
+// checkSize returns an error unless a copy has the right size. It reports a faulty copy that put does not upload again.
 func (u *upload) checkSize(ctx context.Context, f *localFile, rse string, at storage.Stored) error {
-	return u.storages.runTransfer(ctx, rse, at, func(ctx context.Context, _ *watchdog.Watchdog) error {
+	err := u.storages.runTransfer(ctx, rse, at, func(ctx context.Context, _ *watchdog.Watchdog) error {
 		info, err := at.Stat(ctx)
 		if err == nil && uint64(info.Size) != f.Bytes {
 			return conflictError(fmt.Sprintf("its copy at %s has %d bytes instead of %d: upload it to another RSE with --rse, and run dapple verify",
@@ -131,4 +132,8 @@ func (u *upload) checkSize(ctx context.Context, f *localFile, rse string, at sto
 		}
 		return err
 	})
+	if errors.As(err, new(conflictError)) || errors.Is(err, storage.ErrMissing) && rse != u.to.RSE.RSE {
+		u.reportFault(f.known, rse, f.pfn)
+	}
+	return err
 }

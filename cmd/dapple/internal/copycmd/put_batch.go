@@ -151,7 +151,7 @@ func (u *upload) lookUpFiles(ctx context.Context, batch []*localFile) error {
 	if len(names) == 0 {
 		return nil
 	}
-	known, err := replicasOf(ctx, u.api, client.ReplicaQuery{DIDs: names, AllStates: true, IgnoreAvailability: true})
+	known, err := replicasOf(ctx, u.api, client.ReplicaQuery{DIDs: names, AllStates: true, IgnoreAvailability: true, Verdicts: true})
 	if err != nil {
 		return err
 	}

@@ -74,15 +74,43 @@ func TestRecipesInEveryOrderOfTwo(t *testing.T) {
 	}
 }
 
-func playRecipes(t *testing.T, program, page string, sections ...string) {
-	t.Helper()
-	l, nas := &lab{folder: "day2", catalogued: "day2", content: "raw\n", onDisk: true}, t.TempDir()
-	lines := []line{
+func TestRenameKeepsOldNamesUntilTheNewOnesAreCopied(t *testing.T) {
+	testrun.Slow(t)
+	program, err := testrun.Program(t.TempDir())
+	require.NoError(t, err)
+	page, err := os.ReadFile(filepath.Join("../..", monthGuide))
+	require.NoError(t, err)
+	for name, obstacle := range map[string]struct{ begin, end string }{
+		"quota":     {"dapple account quota root NAS=8", "dapple account quota root NAS=unlimited"},
+		"unmounted": {"mv $NAS $NAS.away", "mv $NAS.away $NAS"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			nas, recipe := t.TempDir(), new(lab).follow(string(page), renaming)
+			names := line{command: "dapple did files lab:all -o '{{.name}}' | grep raw"}
+			lines := slices.Concat(setUpLab(nas), []line{{command: "NAS=" + nas + "; " + obstacle.begin}}, recipe,
+				[]line{names, {command: obstacle.end + "; dapple rule wait lab:all"}, recipe[len(recipe)-1], names})
+			printed := play(t, program, testcluster.Start(t, 1).URLs(), lines)
+			require.Equal(t, "day2/raw.dat\ntuesday/raw.dat\n", printed[len(lines)-4], printed)
+			require.Equal(t, "tuesday/raw.dat\n", printed[len(lines)-1], printed)
+		})
+	}
+}
+
+// setUpLab returns the commands that catalogue two files, and copy them to a second disk and to the folder nas.
+func setUpLab(nas string) []line {
+	return []line{
 		{command: "export DAPPLE_URL=http://127.0.0.1:8080; DAPPLE_PASSWORD='" + testcluster.Password + "' dapple login --user " + testcluster.User},
 		{command: "mkdir -p data/day2; echo raw > data/day2/raw.dat; echo sum > 'data/day2/a summary'; touch -d 2019-03-01 data/day2/*; dapple add data lab:all"},
 		{command: "dapple rse add DISK2 backup; RULE=$(dapple rule add lab:all 2 '*' --wait); dapple rse add NAS " + nas + "; dapple rule add lab:all 1 NAS --wait"},
 		{command: "for rse in DISK2 NAS; do dapple rse attribute $rse trash_days=0.000000001; done"},
 	}
+}
+
+func playRecipes(t *testing.T, program, page string, sections ...string) {
+	t.Helper()
+	l, nas := &lab{folder: "day2", catalogued: "day2", content: "raw\n", onDisk: true}, t.TempDir()
+	lines := setUpLab(nas)
 	for _, section := range sections {
 		lines = append(lines, l.follow(page, section)...)
 	}

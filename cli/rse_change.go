@@ -98,7 +98,7 @@ func (a *rseAddCmd) suggestName(err error) error {
 	if plainRSEName.MatchString(location) || !plainRSEName.MatchString(name) {
 		name, location = strings.ToUpper(location), a.RSE
 	}
-	if !plainRSEName.MatchString(name) {
+	if !plainRSEName.MatchString(name) || name == a.RSE {
 		return err
 	}
 	return explainError(&rewordedError{fmt.Sprintf("%s; did you mean: dapple rse add %s %s", explainError(err), name, locations.Quote(location)), err})

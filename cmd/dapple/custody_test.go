@@ -174,6 +174,8 @@ func TestTrashCommands(t *testing.T) {
 	for _, none := range []string{"--rse SOUTH", "--by joe", "--rule 0", "s:none"} {
 		require.Empty(t, names("trash list "+none), none)
 	}
+	require.Empty(t, names("trash list s:a s:set s:x* --rse SOUTH"), "all names are known")
+	s.fails(cli.ExitNotFound, "no entry for s:none, other:a, 99999 ", "trash list s:a s:none other:a 99999")
 	require.Contains(t, s.prints("rse show NORTH --verification"), "trash: keeps files for 7 days; has 4 files, 8 B\n")
 	s.fails(cli.ExitUsage, "neither the id", "trash list s")
 	s.fails(cli.ExitUsage, "or give --all", "trash restore")

@@ -20,10 +20,20 @@ func TestAnUnknownNameAmongSeveralFails(t *testing.T) {
 	require.Contains(t, said, "not found: lab:typo, none:c")
 	for _, command := range []string{
 		"replica list --json --limit 1", "did add lab:new", "did attach lab:empty", "did detach lab:set", "did delete", "replica delete R", "rse release R",
+		"trash list", "trash restore", "trash empty", "subscription touch",
 	} {
 		_, said = do(cli.ExitNotFound, strings.Fields(command+" lab:a lab:typo")...)
 		require.Contains(t, said, "typo", command)
 	}
+}
+
+func TestNoHintRepeatsTheGivenName(t *testing.T) {
+	t.Parallel()
+	do := asRoot(t)
+	do(0, "import", "--create", writeFile(t, "did,size,rse\nlab:file1,1,R\nlab:file2,1,R\n"))
+	do(0, "did", "add", "lab:set", "lab:file2")
+	_, said := do(cli.ExitNotFound, "did", "detach", "lab:set", "lab:file1")
+	require.NotContains(t, said, "did you mean")
 }
 
 func TestAnIPv6AddressKeepsItsBrackets(t *testing.T) {

@@ -2,6 +2,7 @@
 package typo
 
 import (
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -9,8 +10,11 @@ import (
 )
 
 // Nearest returns the element of names with the smallest edit distance from name, ignoring case. It
-// returns "" if every distance exceeds a third of the length of name.
+// returns "" if name is among them, or if every distance exceeds a third of the length of name.
 func Nearest(name string, names []string) string {
+	if slices.Contains(names, name) {
+		return ""
+	}
 	name = strings.ToLower(name)
 	length := utf8.RuneCountInString(name)
 	nearest, limit := "", length/3

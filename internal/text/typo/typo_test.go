@@ -13,6 +13,7 @@ func TestNearest(t *testing.T) {
 		require.Equal(t, want, Nearest(name, names), name)
 	}
 	require.Empty(t, Nearest("DISK", nil))
+	require.Empty(t, Nearest("DISK", names), "a name that exists is no typo")
 	long := strings.Repeat("語", 10_000)
 	require.Zero(t, testing.AllocsPerRun(10, func() { Nearest(long, names) }), "a long text is compared with no short name")
 }

@@ -31,7 +31,10 @@ type listCmd struct {
 func (c *listCmd) Run(ctx context.Context, s *cli.Streams) error {
 	c.IfEmpty("the trash has no such files")
 	return c.Do(s, func(api *client.Client) error {
-		return printEntries(s, &c.Format, c.Selection.listEntries(ctx, api, false))
+		if err := printEntries(s, &c.Format, c.Selection.listEntries(ctx, api, false)); err != nil || len(c.Selection.Files) < 2 {
+			return err // for a single unknown name, the empty list is the answer
+		}
+		return c.Selection.checkKnown(ctx, api)
 	})
 }
 

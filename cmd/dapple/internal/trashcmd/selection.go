@@ -131,7 +131,7 @@ func (s *selection) listEntries(ctx context.Context, api *client.Client, mustMat
 }
 
 func (s *selection) visitEntries(ctx context.Context, api *client.Client, mustMatch bool, visit func(client.TrashEntry) bool) (err error) {
-	targets, matched, now := make([]target, len(s.Files)), make([]bool, len(s.Files)), time.Now()
+	targets, matched, now := make([]target, len(s.Files)), map[string]bool{}, time.Now()
 	for i, text := range s.Files {
 		if targets[i], err = parseTarget(text); err != nil {
 			return err
@@ -151,17 +151,32 @@ func (s *selection) visitEntries(ctx context.Context, api *client.Client, mustMa
 		wanted := len(targets) == 0
 		for i := range targets {
 			if targets[i].matches(&e) {
-				wanted, matched[i] = true, true
+				wanted, matched[s.Files[i]] = true, true
 			}
 		}
 		if wanted && !visit(e) {
 			return nil
 		}
 	}
-	if i := slices.Index(matched, false); mustMatch && i >= 0 {
-		return cli.WithCode(cli.ExitNotFound, fmt.Errorf("the trash has no entry for %s that you may see; nothing was changed", s.Files[i]))
+	if unmatched := slices.DeleteFunc(slices.Clone(s.Files), func(text string) bool { return matched[text] }); mustMatch && len(unmatched) > 0 {
+		return cli.WithCode(cli.ExitNotFound, fmt.Errorf("the trash has no entry for %s that you may see; nothing was changed", strings.Join(unmatched, ", ")))
 	}
 	return nil
+}
+
+// checkKnown returns an error if an argument is neither a pattern nor a DID, and has no entry whatever the flags.
+func (s *selection) checkKnown(ctx context.Context, api *client.Client) error {
+	doubtful := selection{Files: slices.DeleteFunc(slices.Clone(s.Files), func(text string) bool {
+		t, err := parseTarget(text)
+		if t.id == 0 && !t.isPrefix {
+			_, err = api.GetDID(ctx, client.DIDName{Scope: t.scope, Name: t.name})
+		}
+		return t.id == 0 && err == nil
+	})}
+	if len(doubtful.Files) == 0 {
+		return nil
+	}
+	return doubtful.visitEntries(ctx, api, true, func(client.TrashEntry) bool { return true })
 }
 
 // explainOldNode replaces a "not found" error with advice if the cause is a node whose version has no trash.

@@ -126,7 +126,7 @@ func (o parseOptions) detectFormat(head []byte) listReader {
 		return o.eachLine
 	case t.known >= minKnownColumns:
 		return t.eachRow
-	case form.Begins(head):
+	case form.Begins(head) && !numberedHeader.Match(head):
 		return o.newListingReader(form)
 	case t.known > 0 && !t.isComment():
 		return t.eachRow // fails with an error that names the missing column
@@ -138,6 +138,9 @@ func (o parseOptions) detectFormat(head []byte) listReader {
 			"A list of bare paths needs --scope and --rse, and ./ before a path with a separator", name, t.line, unknownTitles(t.titles))
 	}
 }
+
+// numberedHeader matches a first line such as "gene 2020 2021", whose third column is too small for a time.
+var numberedHeader = regexp.MustCompile(`^(\s*#.*\n)*\s*[\pL _]+[\t|] *[0-9]+ *[\t|] *[1-9][0-9]{0,3} *[\t|\r\n]`)
 
 // rootedPath matches the beginning of a line that can only be a path or a URL.
 var rootedPath = regexp.MustCompile(`^"?(\.?/|[a-z0-9]+://)`)
@@ -210,7 +213,7 @@ func (o parseOptions) isEntry(text []byte) bool {
 	}
 	// A header has the shape of such a row if its fifth title is a number.
 	t := o.tableAt(line)
-	return t.dumped || t.known < minKnownColumns
+	return t.dumped || t.known < minKnownColumns && !numberedHeader.Match(line)
 }
 
 // eachLine calls visit for each non-blank line of an input list, in which a line is a JSON object or a row of a

@@ -10,10 +10,11 @@ import (
 	"strings"
 )
 
-// checkKeysDiffer returns an error if an object within a JSON value has a key twice, because the decoder would keep
+// checkKeysDiffer returns an error if an object within a JSON value has two values for a key, because the decoder would keep
 // only the last value. The text must be valid JSON.
 func (o parseOptions) checkKeysDiffer(text []byte) error {
-	keys := make([][]byte, 0, 16) // of the objects that are open
+	type member struct{ key, rest []byte }
+	keys := make([]member, 0, 16) // of the objects that are open
 	starts := make([]int, 0, 4)   // the index of each such object's first key
 	var latest []byte
 	for at := 0; at < len(text); at++ {
@@ -31,21 +32,28 @@ func (o parseOptions) checkKeysDiffer(text []byte) error {
 			if len(starts) == 1 && len(o.meta)+len(o.renamings) == 0 {
 				latest = bytes.ToLower(latest)
 			}
-			keys = append(keys, latest)
+			keys = append(keys, member{latest, text[at+1:]})
 		case '{':
 			starts = append(starts, len(keys))
 		case '}':
 			first := starts[len(starts)-1]
-			slices.SortFunc(keys[first:], bytes.Compare)
+			slices.SortStableFunc(keys[first:], func(a, b member) int { return bytes.Compare(a.key, b.key) })
 			for n := first + 1; n < len(keys); n++ {
-				if bytes.Equal(keys[n-1], keys[n]) {
-					return repeatedKey(string(keys[n]))
+				if bytes.Equal(keys[n-1].key, keys[n].key) && isLost(keys[n-1].rest, keys[n].rest) {
+					return repeatedKey(string(keys[n].key))
 				}
 			}
 			keys, starts = keys[:first], starts[:len(starts)-1]
 		}
 	}
 	return nil
+}
+
+// isLost reports whether earlier begins with a JSON value that is not empty, and later with another one.
+func isLost(earlier, later []byte) bool {
+	var one, other json.RawMessage
+	return len(earlier) > 0 && json.NewDecoder(bytes.NewReader(earlier)).Decode(&one) == nil && json.NewDecoder(bytes.NewReader(later)).Decode(&other) == nil &&
+		!slices.Contains([]string{"null", `""`, string(other)}, string(one))
 }
 
 func repeatedKey(key string) error {
@@ -75,7 +83,7 @@ func (o parseOptions) splitObject(text []byte) (rest []byte, meta map[string]any
 		if known {
 			title = strings.ToLower(title) // the decoder ignores case
 		}
-		if others[title] != nil || meta[key] != nil {
+		if earlier, _ := meta[key].(json.RawMessage); isLost(others[title], value) || isLost(earlier, value) {
 			return nil, nil, repeatedKey(title)
 		}
 		if key != "" && !bytes.Equal(value, []byte("null")) {

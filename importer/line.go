@@ -236,14 +236,14 @@ func (o parseOptions) buildItem(l *line) (*item, error) {
 	return i, i.setReplicas(l, o)
 }
 
-var errNoSizeColumn = fmt.Errorf("%w: fill its cell, or if another column has the size in bytes, choose it with --column 'TITLE=size'", errNoSize)
+var errNoSizeCell = fmt.Errorf("%w: fill its cell, or if another column has the size in bytes, choose it with --column 'TITLE=size'", errNoSize)
 
 // setSize parses the size in a line. If optional is set, the size may be missing, and is later read
 // from the catalogue.
 func (i *item) setSize(l *line, optional bool) (err error) {
 	switch {
 	case l.Bytes == "" && optional:
-		i.unsized = errNoSizeColumn
+		i.unsized = errNoSizeCell
 		return nil
 	case l.Bytes == "":
 		return errors.New("bytes is required")

@@ -113,6 +113,8 @@ func (r *importRun) completeFromCatalogue(ctx context.Context, items []*item, ac
 		case slices.ContainsFunc(otherUnicodeForms(i.didName()), func(other client.DIDName) bool { return known[other].Type != "" }):
 			err = fmt.Errorf("the catalogue has this name only in another Unicode form: the list has %+q. "+
 				"Accents can be composed (NFC) or, as often on macOS, decomposed (NFD): copy the name from dapple did list", i.file.Name)
+		case len(i.replicas) > 0 && len(known) > 0 && errors.Is(i.unsized, ErrNoSizeColumn):
+			err = errNoSizeCell // the table describes registered files, so this name may be misspelt
 		case len(i.replicas) > 0:
 			err = i.unsized
 		case r.destinations != nil:

@@ -116,6 +116,14 @@ func (o parseOptions) readSheet(ctx context.Context, name string, sheet *workboo
 	if err := t.checkHeader(name); err != nil {
 		return err
 	}
+	length := 0
+	_ = sheet.Head(ctx, func(row workbook.Row) bool { // Rows returns any error again
+		if row.Number > t.line {
+			t.learnRow(textsOf(row))
+		}
+		length += row.Bytes
+		return length < headLength
+	})
 	var failed error
 	previous := t.line
 	err = sheet.Rows(ctx, func(row workbook.Row) error {

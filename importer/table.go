@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"regexp"
@@ -41,14 +42,17 @@ type table struct {
 	known, width, storedWidth int
 	// firstRow is the first line with several cells, which may be above the header.
 	firstRow int
-	// classes has what the first rows of a text have in each column. mostCells is their length, which
-	// exceeds that of the header if all end in a separator.
-	classes   []cellClass
+	// seen has what the first rows have in each column, and classes the part that can be trusted.
+	seen, classes map[int]cellClass
+	// mostCells is the length of the first rows, which exceeds that of the header if all end in a separator.
 	mostCells int
 	// ragged is set if one of the first rows of a text is short, and overflows if one has a value beyond the header.
 	ragged, overflows bool
-	// above has the cells of the previous row that was not empty.
-	above []string
+	// keysError describes the keys that are repeated or invalid, and invalid lists the columns of the latter.
+	keysError error
+	invalid   []int
+	// noSize is the error for new files if the table has no column for the size.
+	noSize error
 	parseOptions
 	// dumped is set if the table is one of Rucio's replica dumps. decimal is set once a row had an Adler-32
 	// checksum in decimal instead of hexadecimal, so that later checksums made only of digits are suspect too.
@@ -66,7 +70,7 @@ type table struct {
 var dumpTitles = []string{"RSE", "scope", "name", "checksum", "size", "created_at", "path", "", "state"}
 
 func isDumpRow(cells []string) bool {
-	if last := len(dumpTitles) - 1; len(cells) <= last || len(cells) > last+1 && !isState(cells[last]) {
+	if last := len(dumpTitles) - 1; len(cells) <= last || classOf(cells[last]) == numberCell || len(cells) > last+1 && !isState(cells[last]) {
 		return false
 	}
 	_, err := units.ParseFileSize(cells[4])
@@ -102,14 +106,20 @@ func (t *table) isEmpty(cells []string) bool {
 
 // parseRow parses the cells of the row in a line. text is the row as it is written, or nil for a sheet.
 func (t *table) parseRow(line int, cells []string, text []byte) (*item, error) {
-	t.warnOfUntitled(line, cells)
 	i, err := t.parseCells(cells, false)
-	if spaced := t.spacedCells(cells, text); err == nil && spaced != nil {
+	if err != nil {
+		return nil, err
+	}
+	if !t.dumped {
+		t.warnOfCells(line, cells)
+	}
+	i.unsized = cmp.Or(t.noSize, i.unsized)
+	if spaced := t.spacedCells(cells, text); spaced != nil {
 		// Spaces around the file's name or path may be part of it, so parse the row a second time with them. If the
 		// columns then contradict each other, the spaces were only padding, and the second result stays nil.
 		i.spaced, _ = t.parseCells(spaced, true)
 	}
-	return i, err
+	return i, nil
 }
 
 // parseCells reads the cells of a row. With spaced, names and paths keep the spaces at their ends.
@@ -144,9 +154,7 @@ func (t *table) parseCells(cells []string, spaced bool) (*item, error) {
 	return t.buildItem(l)
 }
 
-// totalsLabel matches a word for a total in the common languages, alone or with other words, but no path or extension.
-var totalsLabel = regexp.MustCompile(`^(?i)(?:[^./]* |sub-?|sous-|zwischen)?` +
-	`(?:total[est]?|totaal|sum|summe|summ?a|somm?[ae]|(?:ins)?gesamt\pL*|razem|celkem|итого|всего|合計|合计|总计)(?:[ :][^./]*)?$`)
+var totalsLabel = regexp.MustCompile(`^(?i:(?:grand |sub)?totals?(?: size| bytes)?|sum|(?:gesamt|zwischen)?summe|gesamt):?$`)
 
 // checkTotals refuses a spreadsheet's row of totals. Such a row has only a label and a size, so the importer would
 // otherwise take it for a file with the default scope and RSE (--scope, --rse).

@@ -87,8 +87,8 @@ type headerSearch struct {
 // considerRow reports whether the search is over. Only a header with a name and a size ends it early, because a
 // form above a table often has the word "name" too.
 func (s *headerSearch) considerRow(t *table) (found bool) {
-	if t.dumped && s.firstRow > 0 {
-		return false // a row below a header can have the shape of a dump by chance
+	if t.dumped && s.firstRow > 0 || s.best.hasRow(t) {
+		return false // a row below a header can look like a dump or a header by chance
 	}
 	if s.firstRow == 0 && !t.isComment() && countCells(t.titles, ^emptyCell) > 1 {
 		s.firstRow = t.line
@@ -105,11 +105,18 @@ func (s *headerSearch) considerRow(t *table) (found bool) {
 	return found
 }
 
+// hasRow reports whether t is a usable header, under which a later row fits and has a name that is no title.
+func (t *table) hasRow(row *table) bool {
+	return t != nil && t.known >= minKnownColumns && !t.isComment() &&
+		row.width <= t.width && row.width > t.nameColumn() && row.columns[t.nameColumn()].set == nil
+}
+
 func (t *table) isComment() bool { return strings.HasPrefix(t.titles[0], "#") }
 
 // checkHeader checks the header, and reports the columns and rows that are ignored.
 func (t *table) checkHeader(name string) error {
 	t.applyRenamings()
+	t.seen, t.classes = map[int]cellClass{}, map[int]cellClass{}
 	if err := cmp.Or(t.checkColumns(), t.checkKeys()); err != nil {
 		return fmt.Errorf("%s:%d: %w", name, t.line, err)
 	}
@@ -144,6 +151,10 @@ func (t *table) applyRenamings() {
 	}
 }
 
+// ErrNoSizeColumn means that a table has no sizes. With Config.Meta, it refuses rows only if the catalogue knows
+// none of their files.
+var ErrNoSizeColumn = errors.New("the table has no column for the size of the files")
+
 // checkColumns returns an error if the table lacks a column that an import needs, or that a flag names.
 func (t *table) checkColumns() error {
 	for _, r := range t.renamings {
@@ -156,18 +167,21 @@ func (t *table) checkColumns() error {
 			return fmt.Errorf("the table has no column %q for --meta: its columns are %s", key, strings.Join(t.titles, ", "))
 		}
 	}
+	if t.findColumn(columnSize) < 0 {
+		t.noSize = fmt.Errorf("%w: the titles are %s. Choose one that counts bytes with --column 'TITLE=size'", ErrNoSizeColumn, listTitles(t.titles))
+	}
 	switch {
-	case len(t.meta) > 0:
-	case t.findColumn(columnSize) < 0:
-		return fmt.Errorf("the table has no column for the size of the files: the titles are %s. "+
-			"Choose one that counts bytes with --column 'TITLE=size', or name its columns of metadata with --meta", listTitles(t.titles))
+	case len(t.meta) > 0: // the catalogue may know the files
+	case t.noSize != nil:
+		return fmt.Errorf("%w, or name its columns of metadata with --meta", t.noSize)
 	case t.findColumn(columnRSE) < 0 && t.rse == "":
 		return errors.New("the table has no column for the RSE of the files: name the RSE with --rse, or its column with --column 'TITLE=rse'")
 	}
 	return nil
 }
 
-// checkKeys returns one error for all columns that cannot be stored under their metadata keys.
+// checkKeys sets one error for all columns that cannot be stored under their metadata keys. It returns that error
+// only if a key is a control. Other columns do no harm until a row loses a cell.
 func (t *table) checkKeys() error {
 	var problems, flags []string
 	cluster, count := mirror.New(nil), map[string]int{}
@@ -175,6 +189,9 @@ func (t *table) checkKeys() error {
 		count[key]++
 		title, other := t.titles[n], strings.ReplaceAll(oneLine(key), ".", "")
 		control, invalid := t.checkControl(key), cluster.CheckMetadata(map[string]any{key: nil})
+		if key != "" && invalid != nil {
+			t.invalid = append(t.invalid, n)
+		}
 		switch {
 		case key == "":
 			continue
@@ -190,8 +207,27 @@ func (t *table) checkKeys() error {
 		}
 		flags = append(flags, columnFlag(title, fmt.Sprintf("%.*s", names.MaxMetadataKey, other)))
 	}
-	if problems == nil {
-		return nil
+	if problems != nil {
+		t.keysError = fmt.Errorf("%s. Give such a column another key, or nothing after the = to ignore it: %s", strings.Join(problems, "; "), strings.Join(flags, " "))
 	}
-	return fmt.Errorf("%s. Give such a column another key, or nothing after the = to ignore it: %s", strings.Join(problems, "; "), strings.Join(flags, " "))
+	if slices.ContainsFunc(t.keys, func(key string) bool { return t.checkControl(key) != nil }) {
+		return t.keysError
+	}
+	return nil
+}
+
+// losesCell reports whether a row has a value for an invalid key, or different values for one key.
+func (t *table) losesCell(cells []string) bool {
+	if t.keysError == nil {
+		return false
+	}
+	values := map[string]string{}
+	for n, key := range t.keys {
+		if cell := cellAt(cells, n); key != "" && cell != "" {
+			if values[key] = cmp.Or(values[key], cell); values[key] != cell || slices.Contains(t.invalid, n) {
+				return true
+			}
+		}
+	}
+	return false
 }

@@ -1,10 +1,8 @@
 package importer
 
 import (
-	"bytes"
-	"errors"
+	"cmp"
 	"fmt"
-	"io"
 	"math"
 	"path"
 	"regexp"
@@ -19,20 +17,25 @@ import (
 type cellClass uint8
 
 const (
-	emptyCell  cellClass = 1 << iota
-	numberCell           // also a date or a time
-	fileCell             // ends in the extension of a file name
+	emptyCell  cellClass = 1 << iota // also a placeholder such as NA
+	numberCell                       // also a date or a time
+	fileCell                         // ends in the extension of a file name
 	wordCell
 )
+
+// numberWithLetter matches a label such as 4b, which fits among numbers and among words.
+var numberWithLetter = regexp.MustCompile(`^[0-9]+\pL$`)
 
 var extension = regexp.MustCompile(`^\.[0-9]?[A-Za-z][A-Za-z0-9]{0,7}$`)
 
 func classOf(cell string) cellClass {
 	switch cell = strings.TrimSpace(cell); {
-	case cell == "":
+	case listing.IsUnknown(cell):
 		return emptyCell
-	case strings.Trim(cell, "0123456789.,:+-eE ") == "" && strings.ContainsAny(cell, "0123456789"):
+	case strings.Trim(cell, "0123456789.,:+-<>eE ") == "" && strings.ContainsAny(cell, "0123456789"):
 		return numberCell
+	case numberWithLetter.MatchString(cell):
+		return numberCell | wordCell
 	case extension.MatchString(path.Ext(cell)):
 		return fileCell
 	}
@@ -66,34 +69,32 @@ func (t *table) repeatsHeader(cells []string) bool {
 	return true
 }
 
-// isTitle reports whether a cell is a title of this table, or one that the importer knows.
-func (t *table) isTitle(cell string) bool {
-	_, known := columnOf(cell)
-	return known || classOf(cell)&(wordCell|fileCell) != 0 && slices.Contains(t.titles, strings.TrimSpace(cell))
-}
-
-func (t *table) isNameTitle(cell string) bool {
-	c, _ := columnOf(cell)
-	return c.kind == columnName || t.isTitle(cell) && strings.TrimSpace(cell) == t.titles[t.nameColumn()]
-}
-
 // isHeader reports whether a row is the header of another table. Values can equal titles, so a header must also
 // have a title for the name, or words where numbers belong. afterGap is set if an empty row precedes the row.
 func (t *table) isHeader(cells []string, afterGap bool) bool {
 	name, size := cellAt(cells, t.nameColumn()), cellAt(cells, t.findColumn(columnSize))
-	if t.dumped || strings.IndexFunc(size, unicode.IsDigit) == 0 || classOf(name) == fileCell && !t.isTitle(name) {
+	if t.dumped || strings.IndexFunc(size, unicode.IsDigit) == 0 || countCells(cells, ^emptyCell) < minKnownColumns ||
+		classOf(name) == fileCell && !slices.Contains(t.titles, name) {
 		return false
 	}
-	titles, belowNumber := 0, false
-	for n, cell := range cells {
-		if t.isTitle(cell) {
-			titles, belowNumber = titles+1, belowNumber || classOf(cellAt(t.above, n)) == numberCell
+	other := t.tableOf(cells, t.separator)
+	shared, misplaced := 0, false
+	for n, title := range other.titles {
+		if own := slices.Index(t.titles, title); own >= 0 && classOf(title) > numberCell {
+			shared, misplaced = shared+1, misplaced || t.isNameColumn(own) || t.classes[n]&numberCell != 0
 		}
 	}
-	if t.isNameTitle(name) || titles > 1 && (belowNumber || slices.ContainsFunc(cells, t.isNameTitle)) {
+	hasValues := countCells(cells[:other.width], emptyCell|numberCell) > countCells(t.titles, emptyCell|numberCell)
+	if other.findColumn(columnName) == t.nameColumn() || name == t.titles[t.nameColumn()] || shared > 1 && misplaced && !hasValues {
 		return true
 	}
-	return name != "" && !listing.IsUnknown(size) && countCells(cells, numberCell|fileCell) == 0 && (titles > 0 || afterGap)
+	hasTitle := shared > 0 || max(other.nameColumn(), other.findColumn(columnSize)) >= 0
+	return isWordy(cells, name, size) && (hasTitle || afterGap && other.width >= min(t.width, 3))
+}
+
+// isWordy reports whether a row has only words, also as its name and size.
+func isWordy(cells []string, name, size string) bool {
+	return name != "" && classOf(size) == wordCell && countCells(cells, numberCell|fileCell) == 0
 }
 
 // visitRow calls visit for a row of a text or a sheet. Another header ends the import, because the following cells
@@ -103,42 +104,53 @@ func (t *table) visitRow(name string, e entry, cells []string, afterGap bool, vi
 		return fmt.Errorf("%s: the row looks like another header, with the titles %s, so the import stops here: "+
 			"put each table into a file or sheet of its own", e.formatIn(name), listTitles(cells))
 	}
-	t.above = cells
+	if t.losesCell(cells) {
+		return fmt.Errorf("%s: %w", e.formatIn(name), t.keysError)
+	}
 	if err := visit(e); err != nil {
 		return fmt.Errorf("%s: %w", e.formatIn(name), err)
 	}
 	return nil
 }
 
-// warnOfUntitled warns of the values in a row whose column has no title.
-func (t *table) warnOfUntitled(line int, cells []string) {
+// warnOfCells warns of values that have no title, or may be under a wrong one. A row that was shifted in a
+// spreadsheet has an empty cell, but so have many valid rows.
+func (t *table) warnOfCells(line int, cells []string) {
+	if t.keysError != nil {
+		t.warn(line, t.keysError.Error())
+	}
+	if !t.isFull(cells) {
+		if odd := t.findOddCell(cells, t.width); odd >= 0 {
+			t.warn(line, fmt.Sprintf("a cell in the column %s is unlike the others: check that its row is not shifted", t.titles[odd]))
+		}
+	}
 	for n, title := range t.titles {
-		if title == "" && !t.dumped && t.renamed[n] == nil && cellAt(cells, n) != "" {
+		if title == "" && t.renamed[n] == nil && cellAt(cells, n) != "" {
 			t.warn(line, fmt.Sprintf("column %d has no title, and is not imported: give it one with %s", n+1, columnFlag(numberedTitle("", n), "TITLE")))
 		}
 	}
 }
 
-// learnShape notes what the rows at the beginning of a text have in each column. A short or long row may be
-// damaged, so the class of its cell counts only if another such row agrees.
-func (t *table) learnShape(head []byte) {
-	t.classes, t.mostCells = make([]cellClass, t.width), math.MaxInt
-	seen := make([]cellClass, t.width)
-	rows := t.newCSVReader(bytes.NewReader(head[:bytes.LastIndexByte(head, '\n')+1]))
-	for cells, err := rows.Read(); !errors.Is(err, io.EOF); cells, err = rows.Read() {
-		if err != nil || t.isEmpty(cells) {
-			continue
+// isFull reports whether a row has a value under each title, and no further cell.
+func (t *table) isFull(cells []string) bool {
+	return len(cells) >= t.width && len(cells) <= len(t.titles) && !slices.Contains(cells[:t.width], "")
+}
+
+// learnRow notes what one of the first rows has in each column. A row that is not full may be damaged, so the
+// class of its cell counts only if another row agrees.
+func (t *table) learnRow(cells []string) {
+	if t.isEmpty(cells) {
+		return
+	}
+	full, surplus := t.isFull(cells), cells[min(len(cells), len(t.titles)):]
+	t.ragged, t.overflows = t.ragged || len(cells) < t.width, t.overflows || slices.ContainsFunc(surplus, hasText)
+	t.mostCells = min(cmp.Or(t.mostCells, math.MaxInt), len(t.titles)+len(surplus))
+	for n := range min(len(cells), t.width) {
+		class := classOf(cells[n])
+		if full || class&(t.seen[n]|emptyCell) != 0 {
+			t.classes[n] |= class
 		}
-		short, surplus := len(cells) < t.width, cells[min(len(cells), len(t.titles)):]
-		t.ragged, t.overflows = t.ragged || short, t.overflows || slices.ContainsFunc(surplus, hasText)
-		t.mostCells = min(t.mostCells, len(t.titles)+len(surplus))
-		for n := range min(len(cells), t.width) {
-			class := classOf(cells[n])
-			if !short && len(surplus) == 0 || seen[n]&class != 0 {
-				t.classes[n] |= class
-			}
-			seen[n] |= class
-		}
+		t.seen[n] |= class
 	}
 }
 
@@ -153,9 +165,9 @@ func (t *table) fitsFrom(column int, cells ...string) bool {
 }
 
 // findOddCell returns the first cell that is unlike the others of its column, or -1. It skips the columns that have
-// checks of their own, and ends with the neighbour of the last stored one.
-func (t *table) findOddCell(cells []string) int {
-	for n, cell := range cells[:min(len(cells), t.width, t.storedWidth+1)] {
+// checks of their own, and ends with the column last.
+func (t *table) findOddCell(cells []string, last int) int {
+	for n, cell := range cells[:min(len(cells), t.width, last+1)] {
 		if t.columns[n].kind == "" && !t.fitsFrom(n, cell) {
 			return n
 		}
@@ -170,7 +182,7 @@ var innerComma = regexp.MustCompile(`(?m)(^|,)[0-9]{1,3},[0-9]{3}[,.]|\pL, \pL`)
 func (t *table) isShifted(r *textRow) bool {
 	last := t.width - 1
 	mayBeEmpty := last > 0 && (t.ragged || t.classes[last]&emptyCell != 0)
-	return t.findOddCell(r.cells) >= 0 || t.separator == ',' && !t.padded && innerComma.Match(r.text) ||
+	return t.findOddCell(r.cells, t.storedWidth) >= 0 || t.separator == ',' && !t.padded && innerComma.Match(r.text) ||
 		mayBeEmpty && t.isStored(last-1) && hasText(r.cells[last]) && t.fitsFrom(last-1, r.cells[last])
 }
 
@@ -181,14 +193,14 @@ func (t *table) checkWidth(r *textRow) error {
 	switch {
 	case t.dumped:
 		return nil
-	case len(r.cells) > len(t.titles) && t.overflows, len(r.cells) > t.mostCells && t.isShifted(r):
+	case len(r.cells) > len(t.titles) && t.overflows, len(r.cells) > cmp.Or(t.mostCells, math.MaxInt) && t.isShifted(r):
 		return t.tooManyCells(len(r.cells))
 	case missing <= 0:
 		return nil
-	case !r.isEnded() && !t.ragged && len(r.cells) <= t.storedWidth:
+	case r.isOpen() && !t.ragged && r.cells[len(r.cells)-1] != "" && t.columns[len(r.cells)-1].set != nil: // another import can correct only metadata
 		return fmt.Errorf("the input ends in the column %s, so it may be cut off: if the row is complete, end it with a line break", t.titles[len(r.cells)-1])
 	}
-	odd := t.findOddCell(r.cells)
+	odd := t.findOddCell(r.cells, t.storedWidth)
 	for to := odd + 1; odd >= 0 && to <= odd+missing; to++ {
 		if t.classes[to] > emptyCell && t.fitsFrom(to, r.cells[odd:]...) {
 			return fmt.Errorf("the row has %d columns and the header %d, and %q fits the column %s better than %s: write all separators of the row",
@@ -203,26 +215,27 @@ func (t *table) tooManyCells(count int) error {
 		count, len(t.columns), t.separator)
 }
 
-// isFragment reports whether a row is short, and is no valid row by itself.
+// isFragment reports whether a row is no valid row by itself.
 func (t *table) isFragment(r *textRow) bool {
-	if len(r.cells) >= t.width || strings.HasPrefix(r.cells[0], "#") {
-		return false
-	}
 	_, err := t.parseCells(r.cells, false)
-	return err != nil || len(r.cells) <= t.findColumn(columnSize) || r.isEnded() && t.checkWidth(r) != nil
+	size := t.findColumn(columnSize)
+	return err != nil || size >= 0 && cellAt(r.cells, size) == "" ||
+		classOf(r.cells[0]) == numberCell && !t.fitsFrom(0, r.cells[0]) || !r.isOpen() && t.checkWidth(r) != nil
 }
 
-// checkNotSplit returns an error if two adjacent rows are probably one row with a line break in a cell.
+// checkNotSplit returns an error if two adjacent rows are probably one row with a line break in a cell. A row of
+// one cell is the label of a section, unless it continues a size.
 func (t *table) checkNotSplit(first, second *textRow) error {
-	broken := len(first.cells) - 1
-	if broken < 0 || len(second.cells) == 0 || broken+len(second.cells) > t.width {
+	broken, shortest := len(first.cells)-1, min(len(first.cells), len(second.cells))
+	if shortest == 0 || broken+len(second.cells) != t.width {
 		return nil
 	}
-	if broken == t.width-1 && (!t.isStored(broken) || !second.isEnded()) {
-		return nil // the first row is whole, and the second is a note or the rest of a file that was cut off
-	}
 	joined := append([]string{first.cells[broken] + second.cells[0]}, second.cells[1:]...)
-	if classOf(first.cells[broken]) == fileCell || !t.fitsFrom(broken, joined...) || !t.isFragment(first) && !t.isFragment(second) {
+	isSize := t.columns[broken].kind == columnSize
+	switch {
+	case isSize && strings.Trim(joined[0], "0123456789") != "", !isSize && shortest == 1, classOf(first.cells[broken]) == fileCell:
+		return nil
+	case !t.fitsFrom(broken, joined...), !t.isFragment(first) && !t.isFragment(second):
 		return nil
 	}
 	return fmt.Errorf("the lines %d and %d may be one row with a line break in the column %s: put such a text into quotation marks, or complete or delete the short row",
@@ -235,9 +248,9 @@ func (t *table) warnOfShape(r *textRow) {
 	switch {
 	case len(r.cells) > len(t.titles):
 		t.warn(r.line, "rows have more separators than the header: check that no cell contains one")
-	case t.isStored(last) && !strings.ContainsRune("\n\r\"", rune(r.text[len(r.text)-1])):
+	case t.isStored(last) && r.isOpen():
 		t.warn(r.line, fmt.Sprintf("the input ends without a line break: check that its last cell, in the column %s, is not cut off", t.titles[last]))
-	case len(r.cells) < t.width:
+	case len(r.cells) < t.width && last > 0:
 		t.warn(r.line, fmt.Sprintf("rows end before the column %s: check that they lack only empty cells at their end", t.titles[last+1]))
 	}
 	for n, cell := range r.cells {

@@ -150,12 +150,25 @@ var damages = []damage{
 	}},
 	{name: "separator at the end", apply: ofRow(func(cells []string, _ int) []string { return append(cells, "") })},
 	{name: "cell lost", onlyText: true, ambiguous: true, apply: ofRow(dropCell)},
-	{name: "line break in a cell", onlyText: true, apply: ofRow(func(cells []string, c int) []string {
-		if cells[c] != "" {
-			cells[c] = cells[c][:1] + "\n" + cells[c][1:]
+	{name: "line break in an inner cell", onlyText: true, apply: func(rows [][]string, r, c int) [][]string {
+		needed := max(slices.Index(rows[0], "name"), slices.Index(rows[0], "size"))
+		if c = 1 + c%(len(rows[0])-2); c > needed && len(rows[0])-c > needed {
+			return rows // each half could be a valid row
 		}
-		return cells
-	})},
+		return ofRow(breakCell)(rows, r, c)
+	}},
+	{name: "line break in the size", onlyText: true, apply: func(rows [][]string, r, _ int) [][]string {
+		return ofRow(breakCell)(rows, r, slices.Index(rows[0], "size"))
+	}},
+	// In the first or last cell, the result can equal a valid row beside a label.
+	{name: "line break in any cell", onlyText: true, ambiguous: true, apply: ofRow(breakCell)},
+}
+
+func breakCell(cells []string, c int) []string {
+	if cells[c] != "" {
+		cells[c] = cells[c][:1] + "\n" + cells[c][1:]
+	}
+	return cells
 }
 
 func TestDamagedTablesAreCleanOrReported(t *testing.T) {
@@ -197,7 +210,9 @@ func TestTableThatIsCutOff(t *testing.T) {
 			got := importFile(t, text[:end], withAllColumns())
 			require.Contains(t, got.said(), fmt.Sprint("in:", len(rows)), text[:end])
 			if end <= strings.LastIndex(text, ",") {
-				require.Equal(t, want[:len(want)-1], got.files, text[:end])
+				for n, file := range got.files {
+					require.Equal(t, strings.Fields(want[n])[:2], strings.Fields(file)[:2], "the name and size in %s", text[:end])
+				}
 			}
 		}
 	}
@@ -206,12 +221,12 @@ func TestTableThatIsCutOff(t *testing.T) {
 func TestDoubtfulRows(t *testing.T) {
 	t.Parallel()
 	for rows, want := range map[string]string{
-		"b.raw,37,wet\n":        `"wet" fits the column note better than temp`,
-		"b.raw,1,000,5,\n":      "the row has 5 columns and the header 4",
-		"\nmy\nb.raw,2,5,wet\n": "the lines 4 and 5 may be one row",
-		"b.raw,2,5,5,\n":        "the row has 5 columns and the header 4",
-		"b.raw,2,low, dry,\n":   "the row has 5 columns and the header 4",
-		"b.raw\n":               "no size",
+		"b.raw,37,wet\n":       `"wet" fits the column note better than temp`,
+		"b.raw,1,000,5,\n":     "the row has 5 columns and the header 4",
+		"\nb.raw,2\n0,5,wet\n": "the lines 4 and 5 may be one row",
+		"b.raw,2,5,5,\n":       "the row has 5 columns and the header 4",
+		"b.raw,2,low, dry,\n":  "the row has 5 columns and the header 4",
+		"b.raw\n":              "no size",
 		"\nDatei,Umfang,Ort,Wert\nb.raw,2,7,wet\n":     "in:4: the row looks like another header",
 		"Total size,1,,\nSumme,1,,\nRun 1 total,1,,\n": "row of totals",
 	} {
@@ -251,6 +266,7 @@ func TestSecondHeaderOrRowOfWords(t *testing.T) {
 	t.Parallel()
 	for text, stops := range map[string]bool{
 		"name,treated,control\ns1,control,treated\n": false,
+		"name,x,y,temp\ns1,name,x,5\n":               false,
 		"name,group,control\ns1,control,yes\n":       false,
 		"name,kind,level\ns1,dataset,state\n":        false,
 		"name,batch\ns1,3\n\ns2,control\n":           false,

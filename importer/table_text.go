@@ -19,7 +19,8 @@ type textRow struct {
 	refusal error
 }
 
-func (r *textRow) isEnded() bool { return bytes.HasSuffix(r.text, []byte("\n")) }
+// isOpen reports whether the input ends in the row's last cell, so that the cell may be incomplete.
+func (r *textRow) isOpen() bool { return !bytes.ContainsAny(r.text[len(r.text)-1:], "\n\r\"") }
 
 func (t *table) newCSVReader(from io.Reader) *csv.Reader {
 	rows := csv.NewReader(from)
@@ -65,7 +66,12 @@ func (t *table) eachRow(name string, from *bufio.Reader, visit func(entry) error
 	}
 	_, _ = from.Discard(t.offset) // cannot fail: these bytes are already buffered
 	head, _ := from.Peek(from.Buffered())
-	t.learnShape(head)
+	sample := t.newCSVReader(bytes.NewReader(head[:bytes.LastIndexByte(head, '\n')+1]))
+	for cells, err := sample.Read(); !errors.Is(err, io.EOF); cells, err = sample.Read() {
+		if err == nil {
+			t.learnRow(cells)
+		}
+	}
 	read, afterGap := t.newRowReader(from), false
 	next, err := read()
 	for err == nil {
@@ -95,6 +101,9 @@ func (t *table) eachRow(name string, from *bufio.Reader, visit func(entry) error
 func (t *table) parseTextRow(r *textRow) (*item, error) {
 	if r.refusal != nil {
 		return nil, r.refusal
+	}
+	if len(r.cells) == 1 {
+		t.warn(r.line, "rows have only one cell: check that none is a part of the row above or below")
 	}
 	if err := t.checkWidth(r); err != nil {
 		return nil, err

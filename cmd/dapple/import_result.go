@@ -60,10 +60,14 @@ func (r *importResult) addWarning(text string) {
 func (r *importResult) addRefusal(one importer.Refusal) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if len(r.Refusals) < shownRefusals {
-		r.Refusals = append(r.Refusals, refusal{one.Source, one.Line, one.Item, one.Err.Error()})
+	if len(r.Refusals) == shownRefusals {
+		return
+	}
+	// A missing column refuses all rows alike, so print it once.
+	if !errors.Is(one.Err, importer.ErrNoSizeColumn) || len(r.Refusals) == 0 || r.Refusals[len(r.Refusals)-1].Reason != one.Err.Error() {
 		fmt.Fprintln(r.stderr, filetree.Printable(maskControls(one.String())))
 	}
+	r.Refusals = append(r.Refusals, refusal{one.Source, one.Line, one.Item, one.Err.Error()})
 }
 
 // runDry does a dry run, which compares the input with the catalogue. It only parses the input if the cluster is

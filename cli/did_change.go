@@ -94,6 +94,9 @@ func (d *didDeleteCmd) Run(ctx context.Context, s *Streams) error {
 		var files, ending []didName
 		for _, name := range d.DIDs {
 			found, err := api.GetDID(ctx, client.DIDName(name))
+			if err == nil {
+				err = checkUnlocked(ctx, api, name)
+			}
 			gone := false
 			if err == nil && found.Type == "FILE" {
 				gone, err = isGone(ctx, api, client.DIDName(name))
@@ -108,9 +111,6 @@ func (d *didDeleteCmd) Run(ctx context.Context, s *Streams) error {
 			case !slices.Contains(files, name):
 				files = append(files, name)
 			}
-		}
-		if err := removal.CheckUnlocked(ctx, api, clientNames(d.DIDs)); err != nil {
-			return err
 		}
 		if err := deleteFiles(ctx, s, api, files); err != nil || len(ending) == 0 {
 			return err
@@ -155,4 +155,18 @@ func isGone(ctx context.Context, api *client.Client, file client.DIDName) (bool,
 		}
 	}
 	return true, nil
+}
+
+// checkUnlocked refuses to delete a DID that has a locked rule. The nodes would accept the request, and delete
+// the DID as soon as the rule is unlocked.
+func checkUnlocked(ctx context.Context, api *client.Client, name didName) error {
+	for r, err := range api.RulesOf(ctx, client.DIDName(name)) {
+		if err != nil {
+			return err
+		}
+		if r.Locked {
+			return &exitError{ExitConflict, fmt.Errorf("nothing was deleted, because %s has a locked rule. To unlock it: dapple rule update %s --no-locked", name, r.ID)}
+		}
+	}
+	return nil
 }

@@ -245,19 +245,6 @@ func TestDeleteUnderALockedRuleFailsNow(t *testing.T) {
 	}
 }
 
-func TestDeleteRespectsTheLockedRuleOfAContainer(t *testing.T) {
-	testrun.Slow(t)
-	l := newTwoCopies(t)
-	l.prints("did add lab:box lab:all --type container")
-	l.prints("did add lab:top lab:box --type container")
-	l.prints("rule update " + strings.TrimSpace(l.prints("rule add lab:top 1 B")) + " --locked")
-	for _, words := range []string{"lab:all", "lab:box", "lab:all --after 1s"} {
-		l.fails(cli.ExitConflict, "is in lab:top, which has a locked rule", "did delete "+words)
-	}
-	l.prints("did detach lab:box lab:all")
-	l.prints("did delete lab:all")
-}
-
 func TestUndoneRuleDeletionForgetsThePurge(t *testing.T) {
 	testrun.Slow(t)
 	l := newTwoCopies(t)

@@ -126,44 +126,45 @@ func (p *Plan) surveyRSEs(ctx context.Context) error {
 	return err
 }
 
-// CheckUnlocked refuses to delete DIDs if one of them, or a collection above it, has a locked rule. It asks the
-// collections and not the locks, because a new or stuck rule may have no lock on a file.
-func CheckUnlocked(ctx context.Context, api *client.Client, dids []client.DIDName) error {
-	ancestry, checked := locations.NewAncestry(api), map[client.DIDName]bool{}
-	for _, did := range dids {
-		above, err := ancestry.SelfAndAbove(ctx, did)
+// Prepare returns the plan for Remove. It returns an error if a closed dataset or a locked rule holds one of the
+// files, or if the catalogue would refuse a step.
+func (h Host) Prepare(ctx context.Context, files []client.DIDName) (*Plan, error) {
+	p, err := h.prepareChange(ctx, files)
+	if err != nil {
+		return nil, err
+	}
+	// Ask the collections and not the locks, because a new or stuck rule may have no lock on the file.
+	ancestry, checked := locations.NewAncestry(h.API), map[client.DIDName]bool{}
+	for dataset, members := range p.members {
+		above, err := ancestry.SelfAndAbove(ctx, dataset)
 		for i := 0; err == nil && i < len(above); i++ {
 			if !checked[above[i]] {
-				checked[above[i]], err = true, checkRules(ctx, api, above[i], did)
+				checked[above[i]], err = true, h.checkUnlocked(ctx, above[i], members[0])
 			}
 		}
 		if err != nil {
-			return err
+			return nil, err
 		}
 	}
-	return nil
+	return p, nil
 }
 
-// checkRules refuses to delete a DID if holder, which is that DID or a collection above it, has a locked rule.
-func checkRules(ctx context.Context, api *client.Client, holder, did client.DIDName) error {
-	subject := did.Scope + ":" + did.Name
-	if holder != did {
-		subject += fmt.Sprintf(" is in %s:%s, which", holder.Scope, holder.Name)
-	}
-	for rule, err := range api.RulesOf(ctx, holder) {
+// checkUnlocked refuses to take a file out of a collection that has a locked rule.
+func (h Host) checkUnlocked(ctx context.Context, collection, file client.DIDName) error {
+	for rule, err := range h.API.RulesOf(ctx, collection) {
 		if err != nil {
 			return err
 		}
 		if rule.Locked {
-			return Refusal("%s has a locked rule. To unlock it: dapple rule update %s --no-locked", subject, rule.ID)
+			return Refusal("%s:%s is in %s:%s, which has a locked rule. To unlock it: dapple rule update %s --no-locked",
+				file.Scope, file.Name, collection.Scope, collection.Name, rule.ID)
 		}
 	}
 	return nil
 }
 
-// Prepare returns the plan for Remove, whose caller must also call CheckUnlocked. It returns an error if a closed
-// dataset holds one of the files, or if the catalogue would refuse a step.
-func (h Host) Prepare(ctx context.Context, files []client.DIDName) (*Plan, error) {
+// prepareChange returns the plan that a removal and a replacement have in common.
+func (h Host) prepareChange(ctx context.Context, files []client.DIDName) (*Plan, error) {
 	p, err := h.Locate(ctx, files)
 	if err != nil {
 		return nil, err
@@ -241,7 +242,7 @@ func (p *Plan) checkAllowed(ctx context.Context) error {
 // PrepareReplacement returns the plan for replacing the content of files (Plan.Withdraw or Plan.Replace). It
 // returns an error if the catalogue would refuse a step, or if the old copies could not be moved to the trash now.
 func (h Host) PrepareReplacement(ctx context.Context, files []client.DIDName) (*Plan, error) {
-	p, err := h.Prepare(ctx, files)
+	p, err := h.prepareChange(ctx, files)
 	if err != nil {
 		return nil, err
 	}

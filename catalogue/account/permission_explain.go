@@ -1,8 +1,6 @@
 package account
 
 import (
-	"strings"
-
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
 )
@@ -33,8 +31,7 @@ func Explain(v kv.View, account string, action Action, object Object, objects ..
 	if err != nil {
 		return Decision{}, err
 	}
-	q := &accessRequest{v: v, account: account, objects: objects, object: object}
-	allowedBy, err := findAllowing(q, action)
+	allowedBy, err := findAllowing(&accessRequest{v: v, account: account, objects: objects, object: object}, action)
 	if err != nil {
 		return Decision{}, err
 	}
@@ -50,11 +47,6 @@ func Explain(v kv.View, account string, action Action, object Object, objects ..
 		decision.Because = "the account is " + a.Status.String()
 	case allowedBy == nil:
 		decision.Because = "none of the conditions holds"
-		if strings.Contains(p.text, AttributeApplicationAccounts) { // scripts may rely on the text for older permissions
-			causes, err := q.describeCauses(action)
-			decision.Because = strings.TrimSpace(decision.Because + ". " + causes)
-			return decision, err
-		}
 	default:
 		decision.Allowed, decision.Because = true, allowedBy.text
 	}

@@ -56,12 +56,6 @@ func (q *accessRequest) describeMissing(action Action) (string, error) {
 	if action.name == "" {
 		return fmt.Sprintf("The condition is '%s', and no setting changes it. ", p.text), nil
 	}
-	causes, err := q.describeCauses(action)
-	return fmt.Sprintf("%sThe action %s needs '%s'. See `%s`. ", causes, action.name, p.text, q.question(action)), err
-}
-
-// describeCauses returns sentences on why the conditions of a denied action are false.
-func (q *accessRequest) describeCauses(action Action) (string, error) {
 	if err := q.findPlaces(); err != nil {
 		return "", err
 	}
@@ -74,7 +68,7 @@ func (q *accessRequest) describeCauses(action Action) (string, error) {
 			causes = append(causes, cause)
 		}
 	}
-	return strings.Join(causes, ""), nil
+	return fmt.Sprintf("%sThe action %s needs '%s'. See `%s`. ", strings.Join(causes, ""), action.name, p.text, q.question(action)), nil
 }
 
 // describeUnmet returns a sentence on why a condition is false, or "" if the condition's text says enough.

@@ -50,9 +50,7 @@ func (s *applicationSite) denied(cause string, err error) {
 	require.Regexp(s.t, offeredCheck, err.Error())
 	answer := s.prints(offeredCheck.FindStringSubmatch(err.Error())[1])
 	require.Regexp(s.t, `allowed: +no`, answer)
-	if why := regexp.MustCompile(`\. (.*) The action .*application_accounts`).FindStringSubmatch(err.Error()); why != nil {
-		require.Contains(s.t, answer, why[1])
-	}
+	require.Regexp(s.t, `because: +none of the conditions holds\n`, answer)
 }
 
 // Requests about one replica, with the RSE, scope and name as arguments.

@@ -74,14 +74,8 @@ func (a *serviceAccount) ensureAccount(ctx context.Context, api *client.Client) 
 	if _, err := api.GetAccount(ctx, a.name); err != nil || a.wantsLogin {
 		return true, err
 	}
-	needsLogin = true
-	for _, err := range api.Identities(ctx, a.name) {
-		if err != nil {
-			return false, err
-		}
-		needsLogin = false
-	}
-	return needsLogin, nil
+	logins, err := client.Collect(api.Identities(ctx, a.name))
+	return len(logins) == 0, err
 }
 
 // result returns the fields of the command's JSON output. If asText is set, it prints a generated password.
@@ -97,17 +91,12 @@ func (a *serviceAccount) result(s *Streams, rses []string, asText bool) map[stri
 }
 
 // selectRSEs returns the names of the RSEs of an expression, which must not be empty.
-func selectRSEs(ctx context.Context, api *client.Client, expression string) (names []string, err error) {
+func selectRSEs(ctx context.Context, api *client.Client, expression string) ([]string, error) {
 	if expression == "" {
 		return nil, usageError("the RSE expression is empty")
 	}
-	for rse, err := range explainExpressionErrors(api.ListRSEs(ctx, expression), expression) {
-		if err != nil {
-			return nil, err
-		}
-		names = append(names, rse.RSE)
-	}
-	return names, nil
+	names, err := rsesOf(ctx, api, expression)
+	return names, noRSEMatches(err, expression)
 }
 
 // listedAccounts returns the accounts that an attribute of an RSE lists.

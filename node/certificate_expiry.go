@@ -4,6 +4,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -83,9 +84,6 @@ func verifiedUntil(leaf *x509.Certificate, options x509.VerifyOptions, usage x50
 }
 
 func earliestExpiry(chain []*x509.Certificate) int64 {
-	end := chain[0].NotAfter.Unix()
-	for _, c := range chain[1:] {
-		end = min(end, c.NotAfter.Unix())
-	}
-	return end
+	first := slices.MinFunc(chain, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
+	return first.NotAfter.Unix()
 }

@@ -97,6 +97,19 @@ func TestRenameKeepsOldNamesUntilTheNewOnesAreCopied(t *testing.T) {
 	}
 }
 
+func TestRenameKeepsOldNamesIfTheNewCopiesAreGone(t *testing.T) {
+	testrun.Slow(t)
+	program, err := testrun.Program(t.TempDir())
+	require.NoError(t, err)
+	page, err := os.ReadFile(filepath.Join("../..", monthGuide))
+	require.NoError(t, err)
+	nas, recipe := t.TempDir(), new(lab).follow(string(page), renaming)
+	recipe = slices.Insert(recipe, len(recipe)-1, line{command: "find data backup " + nas + " -path '*/tuesday/raw.dat' -delete"})
+	lines := slices.Concat(setUpLab(nas), recipe, []line{{command: "dapple did files lab:all -o '{{.name}}' | grep day2"}})
+	printed := play(t, program, testcluster.Start(t, 1).URLs(), lines)
+	require.Equal(t, "day2/raw.dat\n", printed[len(lines)-1], printed)
+}
+
 // setUpLab returns the commands that catalogue two files, and copy them to a second disk and to the folder nas.
 func setUpLab(nas string) []line {
 	return []line{

@@ -92,6 +92,13 @@ func (t *table) isHeader(cells []string, afterGap bool) bool {
 	return isWordy(cells, name, size) && (hasTitle || afterGap && other.width >= min(t.width, 3))
 }
 
+// isUnits reports whether a row, directly below the header, gives the units or types of the columns. Such a row is
+// refused for its size, and the header stays valid.
+func (t *table) isUnits(line int, cells []string) bool {
+	return line == t.line+1 && classOf(cellAt(cells, t.findColumn(columnSize))) == wordCell &&
+		!slices.ContainsFunc(cells, func(cell string) bool { return cell != "" && slices.Contains(t.titles, cell) })
+}
+
 // isWordy reports whether a row has only words, also as its name and size.
 func isWordy(cells []string, name, size string) bool {
 	return name != "" && classOf(size) == wordCell && countCells(cells, numberCell|fileCell) == 0
@@ -100,7 +107,7 @@ func isWordy(cells []string, name, size string) bool {
 // visitRow calls visit for a row of a text or a sheet. Another header ends the import, because the following cells
 // would be stored under the wrong titles.
 func (t *table) visitRow(name string, e entry, cells []string, afterGap bool, visit func(entry) error) error {
-	if t.isHeader(cells, afterGap) {
+	if !t.isUnits(e.number, cells) && t.isHeader(cells, afterGap) {
 		return fmt.Errorf("%s: the row looks like another header, with the titles %s, so the import stops here: "+
 			"put each table into a file or sheet of its own", e.formatIn(name), listTitles(cells))
 	}

@@ -1,6 +1,7 @@
 package custody
 
 import (
+	"cmp"
 	"flag"
 	"fmt"
 	"maps"
@@ -14,10 +15,12 @@ import (
 	"testing/synctest"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 var (
-	runsFlag    = flag.Int("runs", 21, "number of seeds")
+	runsFlag    = flag.Int("runs", 0, "number of seeds; by default 4, or 21 with DAPPLE_LONG")
 	seedFlag    = flag.Uint64("seed", 1, "first seed; the next ones follow")
 	shrinkFlag  = flag.Bool("shrink", false, "leave out the steps that a failure does not need")
 	logFlag     = flag.Bool("log", false, "add the requests and the log of the movers to the history")
@@ -28,8 +31,17 @@ var (
 // Every seventh seed has disks that ignore case, and every fifth one has the movers of earlier releases.
 const exFATSeeds, oldMoverSeeds = 7, 5
 
+// countRuns returns the number of seeds. A plain go test ends before the first seed with earlier releases, because
+// building them takes minutes, and needs the repository's history.
+func countRuns() int {
+	if testrun.Long() {
+		return cmp.Or(*runsFlag, 21)
+	}
+	return cmp.Or(*runsFlag, oldMoverSeeds-1)
+}
+
 func TestCustody(t *testing.T) {
-	runs, prepare := *runsFlag, newCommandTemplate
+	runs, prepare := countRuns(), newCommandTemplate
 	if testing.Short() {
 		runs, prepare = min(runs, 3), newTemplate
 	}

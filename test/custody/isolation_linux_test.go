@@ -19,7 +19,9 @@ func TestMain(m *testing.M) {
 		remount = func(at string) error { return syscall.Mount("", at, "", syscall.MS_REMOUNT, "") }
 		os.Exit(m.Run())
 	}
-	if flag.Parse(); !testing.Short() { // a build may download modules, and the namespaces have no network
+	flag.Parse()
+	lastSeed := *seedFlag + uint64(countRuns()) - 1
+	if !testing.Short() && lastSeed-lastSeed%oldMoverSeeds >= *seedFlag { // a build may download modules, and the namespaces have no network
 		for _, commit := range releases {
 			if _, _, err := compat.Release(context.Background(), commit); err != nil {
 				fmt.Println(err)

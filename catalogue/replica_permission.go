@@ -107,7 +107,7 @@ func (n newReplicas) HaveRoom(v kv.View, name string) (bool, error) {
 		return false, err
 	}
 	if allowed, err := allowance.AllowsNew(n.RSE, size); err != nil || !allowed {
-		n.cause = "It has no quota there, or too little ('room'): see `dapple usage " + name + "`. "
+		n.cause = "It has no quota there, or too little ('room'): see `dapple account show " + name + "`. "
 		return false, err
 	}
 	return allowance.HasSpace(n.RSE, size)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -46,6 +47,9 @@ type application struct {
 	keepsQuota bool
 }
 
+// scopeName matches what the most permissive naming schema accepts as a scope, and the empty text.
+var scopeName = regexp.MustCompile(`^[\w.-]{0,25}$`)
+
 // Run adds the application's account. If it has generated a password, it prints that password.
 func (c *addApplicationCmd) Run(ctx context.Context, s *Streams) (err error) {
 	s = c.Text(s)
@@ -58,6 +62,9 @@ func (c *addApplicationCmd) Run(ctx context.Context, s *Streams) (err error) {
 	if c.Folder != "" && containsFolder(c.Folder, "/") {
 		return usageError("this --folder is the whole RSE, so %s could have anyone's file deleted: name a folder, such as apps/%[1]s. "+
 			"If the storage is all its own, omit --folder after: dapple rse attribute RSE %s%[1]s=/", c.Name, attributeFolder)
+	}
+	if !scopeName.MatchString(c.Scope) {
+		return usageError("--scope must have at most 25 letters, digits, '_', '-' and '.'")
 	}
 	a := &application{folders: map[string]string{}, keepsQuota: c.Quota == ""}
 	if a.quota, _, err = parseQuota(cmp.Or(c.Quota, "unlimited")); err != nil {

@@ -234,6 +234,7 @@ func TestAddApplicationRefusesBeforeItChanges(t *testing.T) {
 	for _, whole := range []string{"/", ".", "//./"} {
 		s.fails(cli.ExitUsage, "the whole RSE", "account add-application app STORE --folder "+whole)
 	}
+	s.fails(cli.ExitUsage, "--scope must have", "account add-application new NORTH --scope a:b")
 	s.fails(cli.ExitConflict, "overlaps", "account add-application new STORE --folder apps")
 	s.fails(cli.ExitConflict, "belongs to root", "account add-application new NORTH --scope s")
 	s.fails(cli.ExitConflict, "add --existing", "account add-application root NORTH")

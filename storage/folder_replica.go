@@ -131,7 +131,7 @@ func (r *folderReplica) takeName(ctx context.Context, part string) error {
 // original keeps its restricted permissions and its time. A time in the future is dropped: movers treat a file that
 // was modified after its arrival as edited by a user, so they would not recognize damage to that copy.
 func (c *Content) modeAndTime() (mode fs.FileMode, modified time.Time) {
-	mode, original := 0o664, c.Original
+	mode, original := 0o644, c.Original
 	if from, local := c.From.(*folderReplica); local {
 		// If the source file has disappeared since it was opened, its permissions are unknown. Let only the owner
 		// read the copy.
@@ -141,7 +141,7 @@ func (c *Content) modeAndTime() (mode fs.FileMode, modified time.Time) {
 		mode &= AllowedRights(from)
 	}
 	if original == nil {
-		return 0o644, modified
+		return mode, modified
 	}
 	if original.ModTime().Before(time.Now()) {
 		modified = original.ModTime()

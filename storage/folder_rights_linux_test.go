@@ -37,19 +37,6 @@ func TestUmaskAndSourceFoldersDecideTheRights(t *testing.T) {
 	}
 }
 
-func TestCopyIsWritableForTheGroupOnlyIfSourceAndUmaskAgree(t *testing.T) {
-	defer syscall.Umask(syscall.Umask(0))
-	for _, c := range []struct{ umask, source, want fs.FileMode }{{0o002, 0o664, 0o664}, {0o002, 0o644, 0o644}, {0o022, 0o664, 0o644}, {0, 0o777, 0o664}} {
-		syscall.Umask(int(c.umask))
-		top, content := t.TempDir(), contentOf("content", true)
-		at := finder(t, "file://"+top, WebAccess{}, top)
-		content.From = put(t, at("a/f"), "content")
-		require.NoError(t, os.Chmod(top+"/a/f", c.source))
-		require.NoError(t, at("b/f").Write(t.Context(), content))
-		require.Equal(t, c.want, modeOf(t, top+"/b/f"))
-	}
-}
-
 // The mode must be right before Rename corrects it, because others could open the copy meanwhile.
 func TestMoveByCopyNeverOpensAPrivateFile(t *testing.T) {
 	top := t.TempDir()

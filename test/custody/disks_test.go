@@ -302,6 +302,10 @@ func (r *run) markAgain() {
 			for _, f := range r.files {
 				delete(f.edits, e.place(f.scope, f.name)) // root gives up the files of another size
 			}
+			// A deleted file is declared lost if its last replica is listed here. The trash then keeps it, as the manual says.
+			for _, f := range those(r.files, func(f *file) bool { return f.givenUp && len(r.copies(f.data)) == 0 }) {
+				f.troubled = f.troubled || r.states(f)[e.place(f.scope, f.name)] == "AVAILABLE"
+			}
 			marking := locations.Marking{RSE: e.name, DeclareLost: true}
 			marking.Servers.Web.HTTP = &http.Client{Transport: operator{r}}
 			r.must(marking.Mark(r.t.Context(), r.clients[root], func(text string) { r.note("root: %s", text) }))

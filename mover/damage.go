@@ -208,7 +208,7 @@ const stateSuspicious = "SUSPICIOUS"
 // proveDamage reads a file again. It returns nil only if the file shows the same damage, and the storage returns
 // another file intact.
 func (scr *scrubber) proveDamage(ctx context.Context, f *storedFile, replica storage.Replica, shown error) error {
-	again := scr.readWhole(ctx, replica, &f.DeletionJob)
+	_, again := scr.readChecksums(ctx, replica, &f.DeletionJob)
 	if again == nil || again.Error() != shown.Error() {
 		return fmt.Errorf("the storage sent something else the second time: %w", cmp.Or(again, errors.New("the right file")))
 	}

@@ -79,7 +79,7 @@ func (del *deleter) readLastCopy(ctx context.Context, job *deletionJob) (whole, 
 	if err != nil {
 		return false, false, err
 	}
-	wrong := del.readWhole(ctx, file, &job.DeletionJob)
+	_, wrong := del.readChecksums(ctx, file, &job.DeletionJob) // with the MD5, because the mover vouches for an intact copy
 	switch {
 	case errors.Is(wrong, storage.ErrDamaged):
 		return false, false, del.scrubber.proveDamage(ctx, &storedFile{DeletionJob: job.DeletionJob}, file, wrong)

@@ -139,7 +139,8 @@ func (r *run) deleteEverything() (doubted []object) {
 		for listed := range admin.ListReplicas(ctx, client.ReplicaQuery{DIDs: []client.DIDName{{Scope: f.scope, Name: f.name}}, AllStates: true, OnlyOwn: true}) {
 			states = listed.States
 		}
-		if states["B_DISK"] != "" && states[mirrorRSE] != "" { // either replica may take their one file to the trash
+		twin := states["TWIN_SCRATCHDISK"]
+		if states["B_DISK"] != "" && (states[mirrorRSE] != "" || twin != "" && twin != "AVAILABLE") { // either replica may take their one file to the trash
 			f.troubled = true
 		}
 		for _, e := range those(r.rses, func(e *rse) bool { return states[e.name] != "" }) {

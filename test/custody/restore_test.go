@@ -67,6 +67,10 @@ func (r *run) restoreKept() {
 			if c.rse == nil || !entry.Replica || !r.isAt(f, path.Join(c.rse.folder, lowerCase.Replace(entry.TrashPath))) || !r.isVacant(c) {
 				continue
 			}
+			// The manual's step for RSEs that share storage. Usually there is no such replica, and the request fails.
+			for _, twin := range those(r.rses, func(e *rse) bool { return e != c.rse && e.folder == c.rse.folder }) {
+				r.send(root, "DELETE /replicas", object{"rse": twin.name, "files": []object{f.did()}}, nil)
+			}
 			if !r.send(root, "POST /trash/restore", object{"ids": []uint64{entry.ID}}, nil) {
 				r.fail("restore", "the last copy of %s cannot return from entry %d", f, entry.ID)
 			}

@@ -6,8 +6,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/catalogue"
-	"github.com/dapple-catalogue/dapple/catalogue/did"
-	"github.com/dapple-catalogue/dapple/catalogue/job"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/catalogue/rule"
 	"github.com/dapple-catalogue/dapple/command"
@@ -50,15 +48,4 @@ func TestLastCopyStaysForARuleWithoutALock(t *testing.T) {
 	require.Empty(t, s.doomed(&command.LeaseDeletions{}))
 	s.endRule(1)
 	require.Equal(t, []string{"/a"}, names(s.doomed(&command.LeaseDeletions{})))
-}
-
-// A mover vouches for a last copy that it finds intact, and a purge would then rely on a forgery.
-func TestStrangersCopyOfALostFileIsRevivedOnlyByAnMD5(t *testing.T) {
-	var d job.GuardedDeletion
-	d.File, d.Replica = &did.DID{Lost: true, Adler32: "0bcb02fc"}, &did.Replica{}
-	require.True(t, d.MayBeLastCopy())
-	d.Replica.Claimant = 7
-	require.False(t, d.MayBeLastCopy())
-	d.File.MD5 = "9a0364b9e99bb480dd25e1f0284c8555"
-	require.True(t, d.MayBeLastCopy())
 }

@@ -37,7 +37,7 @@ func TestWipedNodeComesBack(t *testing.T) {
 	follower.start()
 	c.waitReady(follower)
 	c.waitVoters(root.at(leader), 3)
-	require.NotZero(t, follower.metric("dapple_fsm_snapshots_installed_total"), "it came back without a snapshot")
+	follower.awaitSnapshot()
 	after, err := root.at(leader).status(t.Context())
 	require.NoError(t, err)
 	incarnations := map[string]string{}
@@ -83,7 +83,7 @@ func TestWipedFollowerGetsASnapshot(t *testing.T) {
 	follower.start()
 	c.waitReady(follower)
 	c.waitVoters(root.at(leader), 3)
-	require.NotZero(t, follower.metric("dapple_fsm_snapshots_installed_total"), "it replayed the log")
+	follower.awaitSnapshot()
 	c.requireEqualDigests(root)
 	require.Equal(t, commands*files, root.at(follower).filesUsed(t, "NEW"))
 }

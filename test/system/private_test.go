@@ -36,7 +36,7 @@ func TestDataFoldersArePrivate(t *testing.T) {
 	follower.wipe()
 	follower.start()
 	c.waitReady(follower)
-	require.NotZero(t, follower.metric("dapple_fsm_snapshots_installed_total"), "it came back without a snapshot")
+	follower.awaitSnapshot()
 	c.requirePrivate(t)
 	for _, p := range c.nodes {
 		p.terminate()

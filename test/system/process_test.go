@@ -208,6 +208,13 @@ func (p *process) metric(name string) float64 {
 	return 0
 }
 
+// awaitSnapshot waits until the node has installed a snapshot. A node can be ready before it learns that it needs one.
+func (p *process) awaitSnapshot() {
+	p.t.Helper()
+	require.Eventually(p.t, func() bool { return p.metric("dapple_fsm_snapshots_installed_total") > 0 },
+		patience, 50*time.Millisecond, "%s has installed no snapshot", p.name)
+}
+
 func (p *process) ready() bool {
 	return testnode.Ready(context.Background(), http.DefaultClient, p.url())
 }

@@ -155,7 +155,7 @@ func (c *mixedCluster) sendSnapshot(leader, follower *process) {
 	}
 	c.lead(c.root, leader)
 	c.replace(follower, follower.program)
-	require.NotZero(c.t, follower.metric("dapple_fsm_snapshots_installed_total"))
+	follower.awaitSnapshot()
 }
 
 func (c *mixedCluster) awaitLevel(level int) {

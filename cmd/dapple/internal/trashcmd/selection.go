@@ -166,13 +166,18 @@ func (s *selection) visitEntries(ctx context.Context, api *client.Client, mustMa
 
 // checkKnown returns an error if an argument is neither a pattern nor a DID, and has no entry whatever the flags.
 func (s *selection) checkKnown(ctx context.Context, api *client.Client) error {
-	doubtful := selection{Files: slices.DeleteFunc(slices.Clone(s.Files), func(text string) bool {
+	var doubtful selection
+	for _, text := range s.Files {
 		t, err := parseTarget(text)
 		if t.id == 0 && !t.isPrefix {
 			_, err = api.GetDID(ctx, client.DIDName{Scope: t.scope, Name: t.name})
 		}
-		return t.id == 0 && err == nil
-	})}
+		if t.id != 0 || errors.Is(err, client.ErrNotFound) {
+			doubtful.Files = append(doubtful.Files, text)
+		} else if err != nil {
+			return err
+		}
+	}
 	if len(doubtful.Files) == 0 {
 		return nil
 	}

@@ -1,9 +1,10 @@
-// Package checksum computes the size, the Adler-32 and the MD5 of content, and compares them with the
-// expected values.
+// Package checksum computes the size, the Adler-32, the MD5 and the SHA-256 of content, and compares them with
+// the expected values.
 package checksum
 
 import (
 	"crypto/md5"
+	"crypto/sha256"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -18,15 +19,18 @@ import (
 // Sums are the size and the checksums of some content. The checksums are hexadecimal, and empty if unknown.
 // Computed checksums are in lower case.
 type Sums struct {
-	Bytes        uint64
-	Adler32, MD5 string
+	Bytes                uint64
+	Adler32, MD5, SHA256 string
 }
 
-// ToCheck returns the subset of s to compare with content. An MD5 takes several times as long as an Adler-32, so
-// it is included only if it is the only checksum, or if strict is set. Only an MD5 finds forgeries and all edits.
+// HasChecksum reports whether s has a checksum of any kind.
+func (s Sums) HasChecksum() bool { return s.Adler32 != "" || s.MD5 != "" || s.SHA256 != "" }
+
+// ToCheck returns the subset of s to compare with content. An MD5 and a SHA-256 find edits that an Adler-32
+// misses, but take several times as long. So they are included only if s has no Adler-32, or if strict is set.
 func (s Sums) ToCheck(strict bool) Sums {
 	if s.Adler32 != "" && !strict {
-		s.MD5 = ""
+		s.MD5, s.SHA256 = "", ""
 	}
 	return s
 }
@@ -60,6 +64,8 @@ func Compare(got, want Sums) *Mismatch {
 		return &Mismatch{Algorithm: "Adler-32", Sum: got.Adler32, WantSum: want.Adler32}
 	case differs(got.MD5, want.MD5):
 		return &Mismatch{Algorithm: "MD5", Sum: got.MD5, WantSum: want.MD5}
+	case differs(got.SHA256, want.SHA256):
+		return &Mismatch{Algorithm: "SHA-256", Sum: got.SHA256, WantSum: want.SHA256}
 	}
 	return nil
 }
@@ -69,10 +75,11 @@ type Hasher struct {
 	bytes   uint64
 	adler32 *adler.Sum // nil if no Adler-32 is wanted
 	md5     hash.Hash  // nil if no MD5 is wanted
+	sha256  hash.Hash  // nil if no SHA-256 is wanted
 }
 
-// NewHasher returns a Hasher that computes both Adler-32 and MD5.
-func NewHasher() *Hasher { return &Hasher{adler32: adler.New(), md5: md5.New()} }
+// NewHasher returns a Hasher that computes all three checksums.
+func NewHasher() *Hasher { return &Hasher{adler32: adler.New(), md5: md5.New(), sha256: sha256.New()} }
 
 // NewHasherFor returns a Hasher of only the checksums that want has.
 func NewHasherFor(want Sums) *Hasher {
@@ -83,19 +90,39 @@ func NewHasherFor(want Sums) *Hasher {
 	if want.MD5 != "" {
 		h.md5 = md5.New()
 	}
+	if want.SHA256 != "" {
+		h.sha256 = sha256.New()
+	}
 	return h
 }
+
+// concurrentFrom is the smallest write whose hashing takes longer than waking a second processor.
+const concurrentFrom = 64 << 10
 
 // Write adds content. It never fails.
 func (h *Hasher) Write(p []byte) (int, error) {
 	h.bytes += uint64(len(p))
-	if h.adler32 != nil {
-		_, _ = h.adler32.Write(p)
+	if h.md5 != nil && h.sha256 != nil && len(p) >= concurrentFrom {
+		// An MD5 takes about as long as the other two together.
+		var others sync.WaitGroup
+		others.Go(func() { h.writeExceptMD5(p) })
+		defer others.Wait()
+	} else {
+		h.writeExceptMD5(p)
 	}
 	if h.md5 != nil {
 		_, _ = h.md5.Write(p)
 	}
 	return len(p), nil
+}
+
+func (h *Hasher) writeExceptMD5(p []byte) {
+	if h.adler32 != nil {
+		_, _ = h.adler32.Write(p)
+	}
+	if h.sha256 != nil {
+		_, _ = h.sha256.Write(p)
+	}
 }
 
 // Sums returns the size and the checksums of the bytes written to h so far.
@@ -107,17 +134,23 @@ func (h *Hasher) Sums() Sums {
 	if h.md5 != nil {
 		sums.MD5 = hex.EncodeToString(h.md5.Sum(nil))
 	}
+	if h.sha256 != nil {
+		sums.SHA256 = hex.EncodeToString(h.sha256.Sum(nil))
+	}
 	return sums
 }
 
-// readBuffer is small enough to stay in the processor's cache while both checksums are computed.
-type readBuffer [128 << 10]byte
+// readBuffer is small enough to stay in the processor's cache while the checksums are computed.
+type readBuffer [256 << 10]byte
 
 var readBuffers = sync.Pool{New: func() any { return new(readBuffer) }}
 
-// Read reads up to limit bytes from r, and returns their size, Adler-32 and MD5.
-func Read(r io.Reader, limit uint64) (Sums, error) {
-	buffer, h := readBuffers.Get().(*readBuffer), NewHasher()
+// Read reads up to limit bytes from r, and returns their size and all three checksums.
+func Read(r io.Reader, limit uint64) (Sums, error) { return NewHasher().Add(r, limit) }
+
+// Add hashes up to limit bytes from r, and returns the sums of all content so far.
+func (h *Hasher) Add(r io.Reader, limit uint64) (Sums, error) {
+	buffer := readBuffers.Get().(*readBuffer)
 	defer readBuffers.Put(buffer)
 	_, err := io.CopyBuffer(h, io.LimitReader(r, int64(limit)), buffer[:])
 	return h.Sums(), err
@@ -126,7 +159,7 @@ func Read(r io.Reader, limit uint64) (Sums, error) {
 // Check reads r and compares it with want. If they differ, the error wraps damaged and describes the
 // difference.
 func Check(r io.Reader, want Sums, damaged error) error {
-	got, err := Read(r, want.Bytes+1)
+	got, err := NewHasherFor(want).Add(r, want.Bytes+1)
 	if mismatch := Compare(got, want); err == nil && mismatch != nil {
 		return fmt.Errorf("%w: %s", damaged, mismatch)
 	}

@@ -54,7 +54,7 @@ func TestRead(t *testing.T) {
 	path := write(t, top+"/a", "Wikipedia")
 	f, err := Read(t.Context(), path, nil)
 	require.NoError(t, err)
-	require.Equal(t, Sums{Bytes: 9, Adler32: "11e60398", MD5: "9c677286866aad38f8e9b660f5411814"}, f.Sums)
+	require.Equal(t, Sums{Bytes: 9, Adler32: "11e60398", MD5: "9c677286866aad38f8e9b660f5411814", SHA256: "d38b38a2dd476e045c299e8ee5d6466834456d97bd592a71746b423a6a05f386"}, f.Sums)
 	require.True(t, f.Unchanged(t.Context(), path))
 
 	_, err = Read(t.Context(), path, func(int) { write(t, path, "Wikipedia grows") })
@@ -63,7 +63,7 @@ func TestRead(t *testing.T) {
 
 	f, err = Read(t.Context(), write(t, top+"/empty", ""), nil)
 	require.NoError(t, err)
-	require.Equal(t, Sums{Adler32: "00000001", MD5: "d41d8cd98f00b204e9800998ecf8427e"}, f.Sums)
+	require.Equal(t, Sums{Adler32: "00000001", MD5: "d41d8cd98f00b204e9800998ecf8427e", SHA256: "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"}, f.Sums)
 
 	require.NoError(t, syscall.Mkfifo(top+"/pipe", 0o600))
 	_, err = Read(t.Context(), top+"/pipe", nil)

@@ -59,11 +59,13 @@ const (
 	//   - a restore fills a replica that lacks its data, and an unmoved entry follows its file when a copy displaces it;
 	//   - a PFN can have an IPv6 address as its host.
 	Level12 = 12
+	// Level13 is the level of release 0.6.0.
+	Level13 = 13
 )
 
 // NewestFeatureLevel is the newest feature level that this program knows, and the level of a new
 // cluster.
-const NewestFeatureLevel = Level12
+const NewestFeatureLevel = Level13
 
 // The store keeps its schema version and its feature level in one number: the version in the low bits, the level
 // in the high bits. A release that predates feature levels reads the whole number as an unknown schema version,

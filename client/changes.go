@@ -31,6 +31,7 @@ type Change struct {
 	Bytes      uint64          `json:"bytes,omitzero"`
 	Adler32    string          `json:"adler32,omitzero"`
 	MD5        string          `json:"md5,omitzero"`
+	SHA256     string          `json:"sha256,omitzero"`
 	Monotonic  bool            `json:"monotonic,omitzero"`
 	Path       string          `json:"path,omitzero"`
 	Tombstone  time.Time       `json:"tombstone,omitzero"`

@@ -19,6 +19,7 @@ type AttachedFile struct {
 	Bytes   *uint64 `json:"bytes,omitempty"`
 	Adler32 string  `json:"adler32,omitempty"`
 	MD5     string  `json:"md5,omitempty"`
+	SHA256  string  `json:"sha256,omitempty"`
 	PFN     string  `json:"pfn,omitempty"`
 }
 
@@ -75,6 +76,8 @@ type File struct {
 	Name    string  `json:"name"`
 	Bytes   uint64  `json:"bytes"`
 	Adler32 *string `json:"adler32"`
+	// SHA256 is empty if the file has none.
+	SHA256 string `json:"sha256,omitempty"`
 }
 
 // ListFiles lists the files below a DID.

@@ -31,6 +31,8 @@ type DID struct {
 	// ExpiredAt is the expiry time of a collection in the API's time format, or nil if it never
 	// expires.
 	ExpiredAt *string `json:"expired_at"`
+	// SHA256 is a file's third checksum, or empty if the file has none.
+	SHA256 string `json:"sha256,omitempty"`
 }
 
 // NewDID is a dataset or container to be added.

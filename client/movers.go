@@ -17,10 +17,11 @@ type Job struct {
 // DeletionJob is a replica to delete.
 type DeletionJob struct {
 	Job
-	// Bytes, Adler32 and MD5 come from the catalogue. An unknown checksum is empty.
+	// Bytes, Adler32, MD5 and SHA256 come from the catalogue. An unknown checksum is empty.
 	Bytes   uint64 `json:"bytes"`
 	Adler32 string `json:"adler32"`
 	MD5     string `json:"md5"`
+	SHA256  string `json:"sha256,omitempty"`
 	// PFNs are the URLs at which to write or delete the file, the preferred one first.
 	PFNs []string `json:"pfns"`
 }
@@ -36,7 +37,7 @@ type CopyJob struct {
 	// the mover must report the copy as failed.
 	Sources []Source `json:"sources"`
 	// Unvouched is set if an untrusted account has registered a replica at the destination, and no mover has verified
-	// it. The file there may be forged, so accept it only if its MD5 is right or its content equals a source.
+	// it. The file there may be forged, so accept it only if its MD5 or SHA-256 is right, or its content equals a source.
 	Unvouched bool `json:"unvouched,omitempty"`
 }
 
@@ -75,6 +76,9 @@ type MoverAbilities struct {
 	// whose files are in these folders, or empty for all RSEs.
 	Folders    []string `json:"folders,omitempty"`
 	FolderRSEs string   `json:"folder_rses,omitempty"`
+	// SHA256 says that the mover compares the SHA-256 of a job, and reports it. Other movers get no copy job for a
+	// file that has only this checksum.
+	SHA256 bool `json:"sha256,omitempty"`
 }
 
 // JobReport is the result of a job.
@@ -92,6 +96,8 @@ type JobReport struct {
 	// the file lacks.
 	Adler32 string `json:"adler32,omitempty"`
 	MD5     string `json:"md5,omitempty"`
+	// SHA256 is the checksum of a finished copy, if the job has one. The catalogue only compares it.
+	SHA256 string `json:"sha256,omitempty"`
 }
 
 // The outcomes of a job. JobReturned means that the job was not attempted, so another mover can

@@ -21,6 +21,12 @@ type NewFile struct {
 	Meta    map[string]any `json:"meta,omitempty"`
 	// Tombstone is the time from which movers may delete the replica, such as 2026-01-31T06:00:00.
 	Tombstone string `json:"tombstone,omitempty"`
+	// SHA256 is a third checksum, which may be the file's only one. It needs feature level 13.
+	SHA256 string `json:"sha256,omitempty"`
+	// Replace says that the RSE now holds new content under the file's name. IfVersion is then the version that the
+	// replica had before its file was overwritten. Both need feature level 13.
+	Replace   bool   `json:"replace,omitempty"`
+	IfVersion uint64 `json:"if_version,omitempty"`
 }
 
 type newFiles struct {
@@ -43,6 +49,10 @@ type Added struct {
 	PathKept bool   `json:"path_kept"`
 	Class    string `json:"ExceptionClass"`
 	Message  string `json:"ExceptionMessage"`
+	// StateKept is set if the replica already existed, and kept a state other than the requested one. MetaKept is set
+	// if the file already existed, and its metadata differs from the given metadata. Both need feature level 13.
+	StateKept bool `json:"state_kept,omitempty"`
+	MetaKept  bool `json:"meta_kept,omitempty"`
 }
 
 // AddReplicasReporting registers the valid files, and returns a result for each file in the given
@@ -75,6 +85,9 @@ type NewState struct {
 	// IfVersion is the version that the replica must have, or 0 for any version. A mismatch causes
 	// ErrVersion.
 	IfVersion uint64 `json:"if_version,omitempty"`
+	// SHA256 is the checksum of the stored file. A replica does not become available if the catalogue has another
+	// one. It needs feature level 13.
+	SHA256 string `json:"sha256,omitempty"`
 }
 
 // UpdateStates atomically changes the states of replicas at an RSE.
@@ -179,9 +192,10 @@ type Replicas struct {
 	Scope string `json:"scope"`
 	Name  string `json:"name"`
 	Bytes uint64 `json:"bytes"`
-	// Adler32 and MD5 are empty if the catalogue does not know them.
+	// Adler32, MD5 and SHA256 are empty if the catalogue does not know them.
 	Adler32 string              `json:"adler32"`
 	MD5     string              `json:"md5"`
+	SHA256  string              `json:"sha256,omitempty"`
 	PFNs    map[string]PFN      `json:"pfns"`
 	RSEs    map[string][]string `json:"rses"`
 	States  map[string]string   `json:"states"`

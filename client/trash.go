@@ -18,11 +18,12 @@ type TrashEntry struct {
 	Scope string `json:"scope"`
 	Name  string `json:"name"`
 	RSE   string `json:"rse"`
-	// Bytes is the size of the file in the trash. Adler32 and MD5 are the checksums that the catalogue recorded for
-	// the file. They are empty if the trashed file's content may differ from what the catalogue recorded.
+	// Bytes is the size of the file in the trash. Adler32, MD5 and SHA256 are the checksums that the catalogue recorded
+	// for the file. They are empty if the trashed file's content may differ from what the catalogue recorded.
 	Bytes   uint64 `json:"bytes"`
 	Adler32 string `json:"adler32"`
 	MD5     string `json:"md5"`
+	SHA256  string `json:"sha256,omitempty"`
 	// Path is the file's original path, and TrashPath is its path in the trash. Both are below the
 	// prefix of the RSE.
 	Path      string `json:"path"`

@@ -16,6 +16,8 @@ type VerifiedReplica struct {
 	Bytes   int64  `json:"bytes"`
 	Adler32 string `json:"adler32,omitempty"`
 	MD5     string `json:"md5,omitempty"`
+	// SHA256 is the checksum of the content too. The catalogue only compares it, and never adds it to a file.
+	SHA256 string `json:"sha256,omitempty"`
 	// IfVersion is the version number of the replica's catalogue record when the file was read. The report counts
 	// only if the record still has that version. 0 accepts any version.
 	IfVersion uint64 `json:"if_version,omitempty"`

@@ -33,6 +33,7 @@ type ReadFile struct {
 	Md5           string                 `protobuf:"bytes,5,opt,name=md5,proto3" json:"md5,omitempty"`
 	Version       uint64                 `protobuf:"varint,6,opt,name=version,proto3" json:"version,omitempty"`   // the replica's version when it was read; 0 matches any version
 	Compared      bool                   `protobuf:"varint,7,opt,name=compared,proto3" json:"compared,omitempty"` // the mover found the same content as in a trusted replica
+	Sha256        string                 `protobuf:"bytes,8,opt,name=sha256,proto3" json:"sha256,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -114,6 +115,13 @@ func (x *ReadFile) GetCompared() bool {
 		return x.Compared
 	}
 	return false
+}
+
+func (x *ReadFile) GetSha256() string {
+	if x != nil {
+		return x.Sha256
+	}
+	return ""
 }
 
 // VerifyReplicas reports replicas at an RSE that a mover has read. Its answer is a NotVerified.
@@ -270,7 +278,7 @@ var File_custody_proto protoreflect.FileDescriptor
 
 const file_custody_proto_rawDesc = "" +
 	"\n" +
-	"\rcustody.proto\x12\x0edapple.command\"\xac\x01\n" +
+	"\rcustody.proto\x12\x0edapple.command\"\xc4\x01\n" +
 	"\bReadFile\x12\x14\n" +
 	"\x05scope\x18\x01 \x01(\tR\x05scope\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -278,7 +286,8 @@ const file_custody_proto_rawDesc = "" +
 	"\aadler32\x18\x04 \x01(\tR\aadler32\x12\x10\n" +
 	"\x03md5\x18\x05 \x01(\tR\x03md5\x12\x18\n" +
 	"\aversion\x18\x06 \x01(\x04R\aversion\x12\x1a\n" +
-	"\bcompared\x18\a \x01(\bR\bcompared\"R\n" +
+	"\bcompared\x18\a \x01(\bR\bcompared\x12\x16\n" +
+	"\x06sha256\x18\b \x01(\tR\x06sha256\"R\n" +
 	"\x0eVerifyReplicas\x12\x10\n" +
 	"\x03rse\x18\x01 \x01(\tR\x03rse\x12.\n" +
 	"\x05files\x18\x02 \x03(\v2\x18.dapple.command.ReadFileR\x05files\"y\n" +

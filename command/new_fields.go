@@ -2,8 +2,9 @@ package command
 
 import "google.golang.org/protobuf/reflect/protoreflect"
 
-// newFields maps each field that was added to a released command to the feature level from which every member knows it.
-// An older member would stop at a payload with such a field, so the leader refuses the command below that level.
+// newFields maps each field that was added to a released command, or to a message inside it, to the feature level from
+// which every member knows it. An older member would stop at a payload with such a field, or ignore the field, so the
+// leader refuses the command below that level.
 var newFields = map[protoreflect.FullName]uint64{
 	"dapple.command.AttachDIDs.into_closed": 9,
 	"dapple.command.UpdateRule.created_at":  9,
@@ -22,6 +23,15 @@ var newFields = map[protoreflect.FullName]uint64{
 	"dapple.command.UpdateRule.locks":    11,
 	"dapple.command.ReportTrash.markers": 11,
 	"dapple.command.ReportTrash.unmoved": 11,
+
+	"dapple.command.NewFile.sha256":        13,
+	"dapple.command.NewFile.replace":       13,
+	"dapple.command.NewFile.if_version":    13,
+	"dapple.command.ReplicaChange.sha256":  13,
+	"dapple.command.DeleteReplicas.report": 13,
+	"dapple.command.JobReport.sha256":      13,
+	"dapple.command.ReadFile.sha256":       13,
+	"dapple.command.Mover.sha256":          13,
 }
 
 // FieldFeatures returns the feature level from which every member knows a field of a command, or 0 if the command
@@ -43,6 +53,10 @@ var omittedFields = map[protoreflect.FullName]uint64{
 	// can do every job.
 	"dapple.command.LeaseTransfers.mover": 9,
 	"dapple.command.LeaseDeletions.mover": 9,
+	// Below feature level 13, no file has a SHA-256 that a mover could compare.
+	"dapple.command.JobReport.sha256": 13,
+	"dapple.command.ReadFile.sha256":  13,
+	"dapple.command.Mover.sha256":     13,
 }
 
 // LeaveOutNewer clears the optional fields of a command that some members of a cluster at the given feature level may not know.

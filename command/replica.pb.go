@@ -25,16 +25,20 @@ const (
 
 // NewFile is one file to be registered at an RSE.
 type NewFile struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Scope         string                 `protobuf:"bytes,1,opt,name=scope,proto3" json:"scope,omitempty"`
-	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	Bytes         uint64                 `protobuf:"varint,3,opt,name=bytes,proto3" json:"bytes,omitempty"`
-	Adler32       string                 `protobuf:"bytes,4,opt,name=adler32,proto3" json:"adler32,omitempty"`                                                                     // 8 hexadecimal digits, empty where unknown
-	Md5           string                 `protobuf:"bytes,5,opt,name=md5,proto3" json:"md5,omitempty"`                                                                             // 32 hexadecimal digits, empty where unknown
-	Pfn           string                 `protobuf:"bytes,6,opt,name=pfn,proto3" json:"pfn,omitempty"`                                                                             // needed at non-deterministic RSEs, checked at others
-	State         uint32                 `protobuf:"varint,7,opt,name=state,proto3" json:"state,omitempty"`                                                                        // the letter of the replica's state; 0 means available
-	Tombstone     int64                  `protobuf:"varint,8,opt,name=tombstone,proto3" json:"tombstone,omitempty"`                                                                // microseconds since 1970; 0 means none
-	Meta          map[string]string      `protobuf:"bytes,9,rep,name=meta,proto3" json:"meta,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // metadata of a file that is new: key to JSON
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Scope     string                 `protobuf:"bytes,1,opt,name=scope,proto3" json:"scope,omitempty"`
+	Name      string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Bytes     uint64                 `protobuf:"varint,3,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	Adler32   string                 `protobuf:"bytes,4,opt,name=adler32,proto3" json:"adler32,omitempty"`                                                                     // 8 hexadecimal digits, empty where unknown
+	Md5       string                 `protobuf:"bytes,5,opt,name=md5,proto3" json:"md5,omitempty"`                                                                             // 32 hexadecimal digits, empty where unknown
+	Pfn       string                 `protobuf:"bytes,6,opt,name=pfn,proto3" json:"pfn,omitempty"`                                                                             // needed at non-deterministic RSEs, checked at others
+	State     uint32                 `protobuf:"varint,7,opt,name=state,proto3" json:"state,omitempty"`                                                                        // the letter of the replica's state; 0 means available
+	Tombstone int64                  `protobuf:"varint,8,opt,name=tombstone,proto3" json:"tombstone,omitempty"`                                                                // microseconds since 1970; 0 means none
+	Meta      map[string]string      `protobuf:"bytes,9,rep,name=meta,proto3" json:"meta,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // metadata of a file that is new: key to JSON
+	// The following fields need feature level 13.
+	Sha256        string `protobuf:"bytes,10,opt,name=sha256,proto3" json:"sha256,omitempty"`                         // 64 hexadecimal digits, empty where unknown
+	Replace       bool   `protobuf:"varint,11,opt,name=replace,proto3" json:"replace,omitempty"`                      // the RSE now holds new content under the file's name
+	IfVersion     uint64 `protobuf:"varint,12,opt,name=if_version,json=ifVersion,proto3" json:"if_version,omitempty"` // with replace: the version that the replica had before its file was overwritten
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -130,6 +134,27 @@ func (x *NewFile) GetMeta() map[string]string {
 		return x.Meta
 	}
 	return nil
+}
+
+func (x *NewFile) GetSha256() string {
+	if x != nil {
+		return x.Sha256
+	}
+	return ""
+}
+
+func (x *NewFile) GetReplace() bool {
+	if x != nil {
+		return x.Replace
+	}
+	return false
+}
+
+func (x *NewFile) GetIfVersion() uint64 {
+	if x != nil {
+		return x.IfVersion
+	}
+	return 0
 }
 
 // AddReplicas registers file replicas at an RSE; files that are unknown become DIDs.
@@ -254,11 +279,15 @@ func (x *AddReplicasReporting) GetIgnoreAvailability() bool {
 	return false
 }
 
-// AddReport is the answer to AddReplicasReporting.
+// AddReport is the answer to AddReplicasReporting, and to a DeleteReplicas that asks for a report.
 type AddReport struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Refused       []*AddReport_Refusal   `protobuf:"bytes,1,rep,name=refused,proto3" json:"refused,omitempty"`                           // in the order of the items
-	PathKept      []uint32               `protobuf:"varint,2,rep,packed,name=path_kept,json=pathKept,proto3" json:"path_kept,omitempty"` // ascending indexes of files whose existing replica keeps a path other than the requested one
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Refused  []*AddReport_Refusal   `protobuf:"bytes,1,rep,name=refused,proto3" json:"refused,omitempty"`                           // in the order of the items
+	PathKept []uint32               `protobuf:"varint,2,rep,packed,name=path_kept,json=pathKept,proto3" json:"path_kept,omitempty"` // ascending indexes of files whose existing replica keeps a path other than the requested one
+	// Since feature level 13: ascending indexes of files whose existing replica keeps a state other than the requested
+	// one, and of existing files that keep metadata other than the given metadata.
+	StateKept     []uint32 `protobuf:"varint,3,rep,packed,name=state_kept,json=stateKept,proto3" json:"state_kept,omitempty"`
+	MetaKept      []uint32 `protobuf:"varint,4,rep,packed,name=meta_kept,json=metaKept,proto3" json:"meta_kept,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -307,6 +336,20 @@ func (x *AddReport) GetPathKept() []uint32 {
 	return nil
 }
 
+func (x *AddReport) GetStateKept() []uint32 {
+	if x != nil {
+		return x.StateKept
+	}
+	return nil
+}
+
+func (x *AddReport) GetMetaKept() []uint32 {
+	if x != nil {
+		return x.MetaKept
+	}
+	return nil
+}
+
 // ReplicaChange is the new state of one replica.
 type ReplicaChange struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -317,6 +360,7 @@ type ReplicaChange struct {
 	// The checksums of the uploaded file, in hexadecimal digits.
 	Adler32       string `protobuf:"bytes,5,opt,name=adler32,proto3" json:"adler32,omitempty"`
 	Md5           string `protobuf:"bytes,6,opt,name=md5,proto3" json:"md5,omitempty"`
+	Sha256        string `protobuf:"bytes,7,opt,name=sha256,proto3" json:"sha256,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -389,6 +433,13 @@ func (x *ReplicaChange) GetAdler32() string {
 func (x *ReplicaChange) GetMd5() string {
 	if x != nil {
 		return x.Md5
+	}
+	return ""
+}
+
+func (x *ReplicaChange) GetSha256() string {
+	if x != nil {
+		return x.Sha256
 	}
 	return ""
 }
@@ -505,6 +556,7 @@ type DeleteReplicas struct {
 	Rse                string                 `protobuf:"bytes,1,opt,name=rse,proto3" json:"rse,omitempty"`
 	Files              []*ReplicaName         `protobuf:"bytes,2,rep,name=files,proto3" json:"files,omitempty"`
 	IgnoreAvailability bool                   `protobuf:"varint,3,opt,name=ignore_availability,json=ignoreAvailability,proto3" json:"ignore_availability,omitempty"`
+	Report             bool                   `protobuf:"varint,4,opt,name=report,proto3" json:"report,omitempty"` // since feature level 13: skip the refused files, and list them in an AddReport
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -556,6 +608,13 @@ func (x *DeleteReplicas) GetFiles() []*ReplicaName {
 func (x *DeleteReplicas) GetIgnoreAvailability() bool {
 	if x != nil {
 		return x.IgnoreAvailability
+	}
+	return false
+}
+
+func (x *DeleteReplicas) GetReport() bool {
+	if x != nil {
+		return x.Report
 	}
 	return false
 }
@@ -1491,7 +1550,7 @@ func (x *DeclaredDamaged) GetState() uint32 {
 
 type AddReport_Refusal struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Item          uint32                 `protobuf:"varint,1,opt,name=item,proto3" json:"item,omitempty"` // index in AddReplicasReporting.files
+	Item          uint32                 `protobuf:"varint,1,opt,name=item,proto3" json:"item,omitempty"` // index in the command's files
 	Code          uint32                 `protobuf:"varint,2,opt,name=code,proto3" json:"code,omitempty"`
 	Message       string                 `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1741,7 +1800,7 @@ var File_replica_proto protoreflect.FileDescriptor
 
 const file_replica_proto_rawDesc = "" +
 	"\n" +
-	"\rreplica.proto\x12\x0edapple.command\"\xab\x02\n" +
+	"\rreplica.proto\x12\x0edapple.command\"\xfc\x02\n" +
 	"\aNewFile\x12\x14\n" +
 	"\x05scope\x18\x01 \x01(\tR\x05scope\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -1751,7 +1810,12 @@ const file_replica_proto_rawDesc = "" +
 	"\x03pfn\x18\x06 \x01(\tR\x03pfn\x12\x14\n" +
 	"\x05state\x18\a \x01(\rR\x05state\x12\x1c\n" +
 	"\ttombstone\x18\b \x01(\x03R\ttombstone\x125\n" +
-	"\x04meta\x18\t \x03(\v2!.dapple.command.NewFile.MetaEntryR\x04meta\x1a7\n" +
+	"\x04meta\x18\t \x03(\v2!.dapple.command.NewFile.MetaEntryR\x04meta\x12\x16\n" +
+	"\x06sha256\x18\n" +
+	" \x01(\tR\x06sha256\x12\x18\n" +
+	"\areplace\x18\v \x01(\bR\areplace\x12\x1d\n" +
+	"\n" +
+	"if_version\x18\f \x01(\x04R\tifVersion\x1a7\n" +
 	"\tMetaEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x7f\n" +
@@ -1762,31 +1826,36 @@ const file_replica_proto_rawDesc = "" +
 	"\x14AddReplicasReporting\x12\x10\n" +
 	"\x03rse\x18\x01 \x01(\tR\x03rse\x12-\n" +
 	"\x05files\x18\x02 \x03(\v2\x17.dapple.command.NewFileR\x05files\x12/\n" +
-	"\x13ignore_availability\x18\x03 \x01(\bR\x12ignoreAvailability\"\xb2\x01\n" +
+	"\x13ignore_availability\x18\x03 \x01(\bR\x12ignoreAvailability\"\xee\x01\n" +
 	"\tAddReport\x12;\n" +
 	"\arefused\x18\x01 \x03(\v2!.dapple.command.AddReport.RefusalR\arefused\x12\x1b\n" +
-	"\tpath_kept\x18\x02 \x03(\rR\bpathKept\x1aK\n" +
+	"\tpath_kept\x18\x02 \x03(\rR\bpathKept\x12\x1d\n" +
+	"\n" +
+	"state_kept\x18\x03 \x03(\rR\tstateKept\x12\x1b\n" +
+	"\tmeta_kept\x18\x04 \x03(\rR\bmetaKept\x1aK\n" +
 	"\aRefusal\x12\x12\n" +
 	"\x04item\x18\x01 \x01(\rR\x04item\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\rR\x04code\x12\x18\n" +
-	"\amessage\x18\x03 \x01(\tR\amessage\"\x8f\x01\n" +
+	"\amessage\x18\x03 \x01(\tR\amessage\"\xa7\x01\n" +
 	"\rReplicaChange\x12\x14\n" +
 	"\x05scope\x18\x01 \x01(\tR\x05scope\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
 	"\x05state\x18\x03 \x01(\rR\x05state\x12\x12\n" +
 	"\x04path\x18\x04 \x01(\tR\x04path\x12\x18\n" +
 	"\aadler32\x18\x05 \x01(\tR\aadler32\x12\x10\n" +
-	"\x03md5\x18\x06 \x01(\tR\x03md5\"\\\n" +
+	"\x03md5\x18\x06 \x01(\tR\x03md5\x12\x16\n" +
+	"\x06sha256\x18\a \x01(\tR\x06sha256\"\\\n" +
 	"\x13UpdateReplicaStates\x12\x10\n" +
 	"\x03rse\x18\x01 \x01(\tR\x03rse\x123\n" +
 	"\x05files\x18\x02 \x03(\v2\x1d.dapple.command.ReplicaChangeR\x05files\"7\n" +
 	"\vReplicaName\x12\x14\n" +
 	"\x05scope\x18\x01 \x01(\tR\x05scope\x12\x12\n" +
-	"\x04name\x18\x02 \x01(\tR\x04name\"\x86\x01\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\"\x9e\x01\n" +
 	"\x0eDeleteReplicas\x12\x10\n" +
 	"\x03rse\x18\x01 \x01(\tR\x03rse\x121\n" +
 	"\x05files\x18\x02 \x03(\v2\x1b.dapple.command.ReplicaNameR\x05files\x12/\n" +
-	"\x13ignore_availability\x18\x03 \x01(\bR\x12ignoreAvailability\"p\n" +
+	"\x13ignore_availability\x18\x03 \x01(\bR\x12ignoreAvailability\x12\x16\n" +
+	"\x06report\x18\x04 \x01(\bR\x06report\"p\n" +
 	"\x15UpdateReplicaStatesIf\x12;\n" +
 	"\x06update\x18\x01 \x01(\v2#.dapple.command.UpdateReplicaStatesR\x06update\x12\x1a\n" +
 	"\bversions\x18\x02 \x03(\x04R\bversions\"j\n" +

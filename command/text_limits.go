@@ -27,8 +27,8 @@ var textLimits = []struct {
 	{1024, "password_hash previous_hash root_password folders"},
 	// The HTTP handlers enforce lower length limits for these fields, with their own error messages. Package names
 	// defines those limits.
-	{16 << 10, `name new_name type email status account key value identity token_id id scope adler32 md5 pfn pfns path paths rse rse_id rses stuck
-		server_id leader node http_address version root_identity root_email key_id weight subscription activity comment meta filter rules
+	{16 << 10, `name new_name type email status account key value identity token_id id scope adler32 md5 sha256 pfn pfns path paths rse rse_id rses
+		stuck server_id leader node http_address version root_identity root_email key_id weight subscription activity comment meta filter rules
 		rse_expression source_expression exclude_expression overridden source destination rse_type city region_code country_name continent
 		time_zone isp asn qos_class lfn2pfn_algorithm scheme hostname prefix impl extended_attributes`},
 	// These fields need no length limit here. The metadata of a DID has a limit on its total size, and the failure

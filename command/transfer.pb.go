@@ -103,6 +103,7 @@ type JobReport struct {
 	// The checksums of the file that a completed copy wrote or found at the destination, in hexadecimal digits.
 	Adler32       string `protobuf:"bytes,6,opt,name=adler32,proto3" json:"adler32,omitempty"`
 	Md5           string `protobuf:"bytes,7,opt,name=md5,proto3" json:"md5,omitempty"`
+	Sha256        string `protobuf:"bytes,8,opt,name=sha256,proto3" json:"sha256,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -186,6 +187,13 @@ func (x *JobReport) GetMd5() string {
 	return ""
 }
 
+func (x *JobReport) GetSha256() string {
+	if x != nil {
+		return x.Sha256
+	}
+	return ""
+}
+
 // Mover lists the protocols, servers and local folders that a mover can access.
 type Mover struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
@@ -193,6 +201,7 @@ type Mover struct {
 	Hosts            []string               `protobuf:"bytes,2,rep,name=hosts,proto3" json:"hosts,omitempty"`                                               // the servers that it may use, or domains such as .example.org; empty for all
 	Folders          []string               `protobuf:"bytes,3,rep,name=folders,proto3" json:"folders,omitempty"`                                           // the folders on the mover's host that file:// URLs may use
 	FolderExpression string                 `protobuf:"bytes,4,opt,name=folder_expression,json=folderExpression,proto3" json:"folder_expression,omitempty"` // the RSEs whose file:// URLs refer to these folders; empty for all
+	Sha256           bool                   `protobuf:"varint,5,opt,name=sha256,proto3" json:"sha256,omitempty"`                                            // the mover compares the SHA-256 of a file that has one
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -253,6 +262,13 @@ func (x *Mover) GetFolderExpression() string {
 		return x.FolderExpression
 	}
 	return ""
+}
+
+func (x *Mover) GetSha256() bool {
+	if x != nil {
+		return x.Sha256
+	}
+	return false
 }
 
 // LeaseTransfers leases copies to make. Its answer is a Leased.
@@ -616,7 +632,7 @@ const file_transfer_proto_rawDesc = "" +
 	"\x05scope\x18\x01 \x01(\tR\x05scope\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x10\n" +
 	"\x03rse\x18\x03 \x01(\tR\x03rse\x12\x14\n" +
-	"\x05lease\x18\x04 \x01(\x04R\x05lease\"\xbe\x01\n" +
+	"\x05lease\x18\x04 \x01(\x04R\x05lease\"\xd6\x01\n" +
 	"\tJobReport\x12%\n" +
 	"\x03job\x18\x01 \x01(\v2\x13.dapple.command.JobR\x03job\x12\x18\n" +
 	"\aoutcome\x18\x02 \x01(\rR\aoutcome\x12\x16\n" +
@@ -624,12 +640,14 @@ const file_transfer_proto_rawDesc = "" +
 	"\x06source\x18\x04 \x01(\tR\x06source\x12\x14\n" +
 	"\x05cause\x18\x05 \x01(\rR\x05cause\x12\x18\n" +
 	"\aadler32\x18\x06 \x01(\tR\aadler32\x12\x10\n" +
-	"\x03md5\x18\a \x01(\tR\x03md5\"~\n" +
+	"\x03md5\x18\a \x01(\tR\x03md5\x12\x16\n" +
+	"\x06sha256\x18\b \x01(\tR\x06sha256\"\x96\x01\n" +
 	"\x05Mover\x12\x18\n" +
 	"\aschemes\x18\x01 \x03(\tR\aschemes\x12\x14\n" +
 	"\x05hosts\x18\x02 \x03(\tR\x05hosts\x12\x18\n" +
 	"\afolders\x18\x03 \x03(\tR\afolders\x12+\n" +
-	"\x11folder_expression\x18\x04 \x01(\tR\x10folderExpression\"\x94\x01\n" +
+	"\x11folder_expression\x18\x04 \x01(\tR\x10folderExpression\x12\x16\n" +
+	"\x06sha256\x18\x05 \x01(\bR\x06sha256\"\x94\x01\n" +
 	"\x0eLeaseTransfers\x12%\n" +
 	"\x0erse_expression\x18\x01 \x01(\tR\rrseExpression\x12\x14\n" +
 	"\x05limit\x18\x02 \x01(\rR\x05limit\x12\x18\n" +

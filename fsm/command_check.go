@@ -4,7 +4,6 @@ import (
 	"errors"
 	"math"
 
-	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
@@ -46,11 +45,9 @@ func (m *Machine) checkBody(number command.Type, payload []byte) error {
 	if err := m.checkLevel(run, run.since); err != nil {
 		return err
 	}
-	for _, f := range run.later {
-		if m.level.Load() < f.since && hasField(payload, f.number) {
-			if err := m.checkLevel(run, f.since); err != nil {
-				return err
-			}
+	if m.level.Load() < run.shape.since {
+		if err := m.checkLevel(run, run.shape.neededLevel(payload, 0)); err != nil {
+			return err
 		}
 	}
 	if err := run.texts.Check(payload); err != nil {
@@ -68,18 +65,6 @@ func (m *Machine) checkBody(number command.Type, payload []byte) error {
 		return command.Errorf(command.CodeInvalidValue, "%s: the leader cannot read it: %v", number, err)
 	}
 	return nil
-}
-
-// hasField reports whether an encoded message has a field.
-func hasField(message []byte, number protowire.Number) bool {
-	for len(message) > 0 {
-		found, _, n := protowire.ConsumeField(message)
-		if n < 0 || found == number {
-			return n >= 0
-		}
-		message = message[n:]
-	}
-	return false
 }
 
 // checkLevel refuses a command if the cluster's feature level is lower than the parameter since, because some

@@ -64,6 +64,28 @@ func TestCheckBelowTheLevelOfAField(t *testing.T) {
 	}
 }
 
+// TestCheckBelowTheLevelOfANestedField refuses a field that members of an earlier release would ignore.
+func TestCheckBelowTheLevelOfANestedField(t *testing.T) {
+	files := []*command.NewFile{{Name: "old"}, {Name: "new", Sha256: "5a"}}
+	m := mustOpen(t, testConfig(vfs.NewMem()))
+	for kind, c := range map[command.Type]proto.Message{
+		command.TypeAddReplicas:          &command.AddReplicas{Files: files},
+		command.TypeAddReplicasReporting: &command.AddReplicasReporting{Files: []*command.NewFile{{Replace: true}}},
+		command.TypeDeleteReplicasIf:     &command.DeleteReplicasIf{Deletion: &command.DeleteReplicas{Report: true}},
+		command.TypeUpdateReplicaStatesIf: &command.UpdateReplicaStatesIf{
+			Update: &command.UpdateReplicaStates{Files: []*command.ReplicaChange{{Sha256: "5a"}}},
+		},
+	} {
+		m.level.Store(kv.Level12)
+		sent := command.Command{Type: kind, Issuer: "root", Payload: payload(t, c)}
+		require.ErrorContains(t, m.Check(&sent), "needs feature level 13", kind)
+		m.level.Store(kv.Level13)
+		require.NoError(t, m.Check(&sent), kind)
+	}
+	m.level.Store(kv.Level12)
+	require.NoError(t, m.Check(&command.Command{Type: command.TypeAddReplicas, Payload: payload(t, &command.AddReplicas{Files: files[:1]})}))
+}
+
 // TestCheckRefusesLongIssuers: an entry with such a name cannot be decoded.
 func TestCheckRefusesLongIssuers(t *testing.T) {
 	c := command.Command{Type: command.TypeTermStart, Issuer: strings.Repeat("x", command.MaxIssuer+1)}
@@ -125,6 +147,7 @@ func damaged(r *rand.Rand, b []byte) []byte {
 // BenchmarkCheckRegister checks what registers 1,000 files.
 func BenchmarkCheckRegister(b *testing.B) {
 	m := &Machine{handlers: buildRegistry(nil)}
+	m.level.Store(kv.NewestFeatureLevel)
 	files := make([]*command.NewFile, 1000)
 	for i := range files {
 		files[i] = &command.NewFile{Scope: "user.someone", Name: fmt.Sprintf("AOD.0123456.%06d.pool.root", i), Bytes: 1 << 30, Adler32: "0cc737eb"}

@@ -4,9 +4,7 @@ import (
 	"errors"
 	"slices"
 
-	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/registry"
@@ -28,24 +26,6 @@ type commandHandler struct {
 	shape *shape         // describes the valid encodings of the payload
 	texts *command.Texts // length limits of the message's text fields
 	since uint64         // the first feature level at which every member knows the command
-	later []laterField   // payload fields that were added in a later release than the command itself
-}
-
-// laterField is a protobuf field that was added to a command in a later release. Below the feature level since,
-// some cluster members may not know the field.
-type laterField struct {
-	number protowire.Number
-	since  uint64
-}
-
-func laterFields(message protoreflect.MessageDescriptor) (later []laterField) {
-	fields := message.Fields()
-	for i := range fields.Len() {
-		if since := command.FieldFeatures(fields.Get(i).FullName()); since > 0 {
-			later = append(later, laterField{fields.Get(i).Number(), since})
-		}
-	}
-	return later
 }
 
 // ownCommands are the commands that the state machine implements itself, such as registering a session. Package
@@ -74,7 +54,6 @@ func buildRegistry(extra []commandHandler) map[command.Type]*commandHandler {
 		r := &rows[i]
 		message := r.newMessage().ProtoReflect().Descriptor()
 		r.shape, r.texts, r.since = known.shapeOf(message), command.TextsOf(message), r.number.Features()
-		r.later = laterFields(message)
 		all[r.number] = r
 	}
 	return all

@@ -5,6 +5,8 @@ import (
 
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/dapple-catalogue/dapple/command"
 )
 
 // maxShapeDepth is the maximum nesting depth of messages that isWellFormed examines.
@@ -14,12 +16,14 @@ const maxShapeDepth = 16
 // leader checks every command, and a bulk command has thousands of messages.
 type shape struct {
 	fields []fieldShape // by field number; unused numbers have kindNone
+	since  uint64       // the highest feature level that one of the fields needs, at any depth
 }
 
 type fieldShape struct {
 	kind    fieldKind
 	wire    protowire.Type
 	message *shape // valid encoding of the nested protobuf message, if the field holds one
+	since   uint64 // the feature level from which every member knows the field
 }
 
 type fieldKind uint8
@@ -47,7 +51,12 @@ func (all shapes) shapeOf(message protoreflect.MessageDescriptor) *shape {
 		if number := int(field.Number()); number >= len(s.fields) {
 			s.fields = append(s.fields, make([]fieldShape, number+1-len(s.fields))...)
 		}
-		s.fields[field.Number()] = all.fieldShapeOf(field)
+		f := all.fieldShapeOf(field)
+		f.since = command.FieldFeatures(field.FullName())
+		s.fields[field.Number()], s.since = f, max(s.since, f.since)
+		if f.message != nil {
+			s.since = max(s.since, f.message.since)
+		}
 	}
 	return s
 }
@@ -141,6 +150,28 @@ func (s *shape) countMessages(b []byte, depth int) (count int) {
 		b = b[n:]
 	}
 	return count
+}
+
+// neededLevel returns the highest feature level that a field in an encoding needs, at any depth. It stops at anything
+// malformed.
+func (s *shape) neededLevel(b []byte, depth int) (level uint64) {
+	for len(b) > 0 && s.since > 0 && depth <= maxShapeDepth {
+		number, wire, n := protowire.ConsumeField(b)
+		if n < 0 {
+			break
+		}
+		if int(number) < len(s.fields) {
+			f := &s.fields[number]
+			level = max(level, f.since)
+			if f.kind == kindMessage && wire == protowire.BytesType {
+				_, tag := consumeVarint(b)
+				value, _ := protowire.ConsumeBytes(b[tag:])
+				level = max(level, f.message.neededLevel(value, depth+1))
+			}
+		}
+		b = b[n:]
+	}
+	return level
 }
 
 // consumeVarint is protowire.ConsumeVarint with a fast path for a single byte.

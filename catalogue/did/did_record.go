@@ -19,10 +19,10 @@ type DID struct {
 	// Created and Updated are log times in microseconds.
 	Created, Updated int64
 
-	// Bytes, Adler32 and MD5 are a file's size and checksums. The checksums are stored as the client sent
-	// them.
-	Bytes        uint64
-	Adler32, MD5 string
+	// Bytes, Adler32, MD5 and SHA256 are a file's size and checksums. The checksums are stored as the client sent
+	// them. A file can have a SHA-256 since feature level 13.
+	Bytes                uint64
+	Adler32, MD5, SHA256 string
 	// Archive is set for a file that has constituents, and for a collection once an archive has been
 	// attached. Constituent is set for a file that is in an archive.
 	Archive, Constituent bool
@@ -105,6 +105,8 @@ const (
 	didBadSince  // a file's record stores when its last good copy was declared bad (DID.BadSince)
 	didEvents    // a dataset's record has its number of physics events; only in the format didFormatCustody
 	didWithdrawn // the file's content is being replaced (DID.Withdrawn), since feature level 11
+	didSHA256    // the SHA-256 was lower-case hexadecimal, and is stored as 32 bytes
+	didSHA256Text
 )
 
 // AppendRecord appends the record of d, which ParseRecord reads. Replicas must be in order of RSE.
@@ -112,6 +114,8 @@ func AppendRecord(b []byte, d *DID) []byte {
 	var flags uint64
 	var adler, md5 [16]byte
 	hasAdler, hasMD5 := kv.ParseHex(adler[:4], d.Adler32), kv.ParseHex(md5[:], d.MD5)
+	var sha [32]byte
+	hasSHA := kv.ParseHex(sha[:], d.SHA256)
 	set := func(on bool, flag uint64) {
 		if on {
 			flags |= flag
@@ -121,6 +125,8 @@ func AppendRecord(b []byte, d *DID) []byte {
 	set(!hasAdler && d.Adler32 != "", didAdler32Text)
 	set(hasMD5, didMD5)
 	set(!hasMD5 && d.MD5 != "", didMD5Text)
+	set(hasSHA, didSHA256)
+	set(!hasSHA && d.SHA256 != "", didSHA256Text)
 	set(d.Archive, didArchive)
 	set(d.Constituent, didConstituent)
 	set(d.Open, didOpen)
@@ -162,6 +168,7 @@ func AppendRecord(b []byte, d *DID) []byte {
 	b = binary.AppendUvarint(b, d.Bytes)
 	b = kv.AppendChecksum(b, adler[:4], hasAdler, d.Adler32)
 	b = kv.AppendChecksum(b, md5[:], hasMD5, d.MD5)
+	b = kv.AppendChecksum(b, sha[:], hasSHA, d.SHA256)
 	b = binary.AppendUvarint(b, uint64(len(d.Replicas)))
 	var last uint32
 	for i := range d.Replicas {
@@ -232,6 +239,7 @@ func ParseRecordInto(d *DID, b []byte) error {
 		d.Bytes = r.Uvarint()
 		d.Adler32 = r.Checksum(flags&didAdler32 != 0, flags&didAdler32Text != 0, 4)
 		d.MD5 = r.Checksum(flags&didMD5 != 0, flags&didMD5Text != 0, 16)
+		d.SHA256 = r.Checksum(flags&didSHA256 != 0, flags&didSHA256Text != 0, 32)
 		var last uint32
 		for range r.Count(5) {
 			replicas = append(replicas, Replica{})
@@ -276,6 +284,9 @@ func (d *DID) Replica(rse uint32) (int, bool) {
 	}
 	return len(d.Replicas), false
 }
+
+// HasChecksum reports whether the catalogue knows a checksum of a file, of any kind.
+func (d *DID) HasChecksum() bool { return d.Adler32 != "" || d.MD5 != "" || d.SHA256 != "" }
 
 // LastAccess returns when a file, or any file of a dataset, was last read, or 0 if clients have reported none.
 func (d *DID) LastAccess() int64 {

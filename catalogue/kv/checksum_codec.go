@@ -43,7 +43,7 @@ func ParseHex(sum []byte, text string) bool {
 func (r *RecordReader) Checksum(canonical, text bool, size uint64) string {
 	switch {
 	case canonical:
-		var digits [32]byte
+		var digits [64]byte
 		return string(digits[:hex.Encode(digits[:], r.Take(size))])
 	case text:
 		return r.Text()

@@ -43,11 +43,11 @@ type Entry struct {
 	// Path is the file's original path, and TrashPath its current path, in the form that rse.Protocol.PFN takes.
 	// They are equal if the storage could not move the file.
 	Path, TrashPath string
-	// Bytes is the size on the storage. Adler32 and MD5 are empty if the stored content may differ from the
+	// Bytes is the size on the storage. The checksums are empty if the stored content may differ from the
 	// catalogue's record.
-	Bytes        uint64
-	Adler32, MD5 string
-	Release      did.Release
+	Bytes                uint64
+	Adler32, MD5, SHA256 string
+	Release              did.Release
 	// Deleted is the log time at which the entry was added, MoverTime the mover's clock at that time, and Keep how
 	// long the file stays in the trash. All are in microseconds.
 	Deleted, MoverTime, Keep int64
@@ -63,11 +63,19 @@ type Entry struct {
 	Error string
 }
 
-const entryFormat = 1
+const (
+	entryFormat = 1
+	// entryFormatSHA256 ends with a SHA-256. It is used only for entries that have one.
+	entryFormatSHA256 = 2
+)
 
 // AppendEntry appends the stored encoding of a trash entry to b. ParseEntry decodes it.
 func AppendEntry(b []byte, e *Entry) []byte {
-	b = append(b, entryFormat, byte(e.Task))
+	format := byte(entryFormat)
+	if e.SHA256 != "" {
+		format = entryFormatSHA256
+	}
+	b = append(b, format, byte(e.Task))
 	for _, n := range [...]uint64{uint64(e.RSE), uint64(e.File.Scope), uint64(e.Owner), e.Bytes, e.Lease} {
 		b = binary.AppendUvarint(b, n)
 	}
@@ -77,17 +85,24 @@ func AppendEntry(b []byte, e *Entry) []byte {
 	for _, t := range [...]int64{e.Deleted, e.MoverTime, e.Keep, e.Until} {
 		b = binary.AppendVarint(b, t)
 	}
-	return did.AppendRelease(kv.AppendBool(b, e.Permanent), e.Release)
+	b = did.AppendRelease(kv.AppendBool(b, e.Permanent), e.Release)
+	if format == entryFormatSHA256 {
+		b = kv.AppendString(b, e.SHA256)
+	}
+	return b
 }
 
 // ParseEntry decodes the stored encoding of the trash entry with the given id.
 func ParseEntry(id uint64, b []byte) (*Entry, error) {
-	r := kv.NewRecordReader(b, entryFormat)
+	r := kv.NewRecordReader(b, entryFormatSHA256)
 	e := &Entry{ID: id, Task: Task(r.Byte())}
 	e.RSE, e.File.Scope, e.Owner, e.Bytes, e.Lease = r.Uint32(), r.Uint32(), r.Uint32(), r.Uvarint(), r.Uvarint()
 	e.File.Name, e.Path, e.TrashPath, e.Adler32, e.MD5, e.Error = r.Text(), r.Text(), r.Text(), r.Text(), r.Text(), r.Text()
 	e.Deleted, e.MoverTime, e.Keep, e.Until = r.Varint(), r.Varint(), r.Varint(), r.Varint()
 	e.Permanent, e.Release = r.Bool(), did.ReadRelease(r)
+	if r.Err() == nil && b[0] == entryFormatSHA256 {
+		e.SHA256 = r.Text()
+	}
 	if err := r.Done(); err != nil {
 		return nil, fmt.Errorf("entry %d of the trash: %w", id, err)
 	}

@@ -31,6 +31,7 @@ func TestUpgradeListsWhatStartsToAct(t *testing.T) {
 		"cda8fd51": "10 DISK MinFreeSpace=1000 0 0\n",
 		"d985b5e1": "",
 		"4fd6846e": "",
+		"8e82ae73": "",
 	} {
 		t.Run(release, func(t *testing.T) {
 			t.Parallel()

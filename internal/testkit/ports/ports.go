@@ -20,6 +20,7 @@ var recorded = []uint16{
 	33609, 33879, 34287, 36803, 38707, 41357, 41493, 44165,
 	32937, 33539, 34219, 34597, 37207, 38705, 42795, 45563,
 	34041, 37477, 37689, 38901, 41565, 42889, 43091, 43975,
+	33789, 36915, 38641, 39043, 39993, 40973, 41281, 41875,
 }
 
 // IsRecorded reports whether Reserve avoids the port of an address, because a recorded data folder names it.

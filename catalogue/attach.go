@@ -327,7 +327,9 @@ func (a *attacher) addConstituent(child *command.Child) (*changedDID, error) {
 	if err != nil {
 		return nil, err
 	}
-	file := a.addDID(kv.Ref{Scope: scope, Name: f.Name}, &did.DID{Type: command.TypeFile, Account: a.issuer, Bytes: f.Bytes, Adler32: f.Adler32, MD5: f.Md5})
+	file := a.addDID(kv.Ref{Scope: scope, Name: f.Name}, &did.DID{
+		Type: command.TypeFile, Account: a.issuer, Bytes: f.Bytes, Adler32: f.Adler32, MD5: f.Md5, SHA256: f.Sha256,
+	})
 	file.meta.Lay(meta)
 	return file, nil
 }

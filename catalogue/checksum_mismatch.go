@@ -17,6 +17,9 @@ func checkAttachedFile(child *command.Child, d *did.DID) error {
 		return command.Errorf(command.CodeFileMismatch, "adler32 mismatch for '%s:%s': %s!=%s", f.Scope, f.Name, f.Adler32, d.Adler32)
 	case f.Md5 != "" && !strings.EqualFold(f.Md5, d.MD5):
 		return command.Errorf(command.CodeFileMismatch, "md5 mismatch for '%s:%s': %s!=%s", f.Scope, f.Name, f.Md5, d.MD5)
+	// Releases ignored a sha256 in most attachments, so a file that has none is still accepted.
+	case f.Sha256 != "" && d.SHA256 != "" && !strings.EqualFold(f.Sha256, d.SHA256):
+		return command.Errorf(command.CodeFileMismatch, "sha256 mismatch for '%s:%s': %s!=%s", f.Scope, f.Name, f.Sha256, d.SHA256)
 	}
 	return nil
 }
@@ -33,6 +36,8 @@ func checkKnown(f *command.NewFile, d *did.DID, unsized bool) error {
 		return command.Errorf(command.CodeFileMismatch, "File %s:%s is known with adler32 %s, not %s", f.Scope, f.Name, d.Adler32, f.Adler32)
 	case differs(d.MD5, f.Md5):
 		return command.Errorf(command.CodeFileMismatch, "File %s:%s is known with md5 %s, not %s", f.Scope, f.Name, d.MD5, f.Md5)
+	case differs(d.SHA256, f.Sha256):
+		return command.Errorf(command.CodeFileMismatch, "File %s:%s is known with sha256 %s, not %s", f.Scope, f.Name, d.SHA256, f.Sha256)
 	}
 	return nil
 }

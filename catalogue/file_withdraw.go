@@ -102,7 +102,7 @@ func (c *planCheck) planReplacement(p *plannedFile, f *command.NewFile) error {
 		return err
 	}
 	p.former = new(*p.d)
-	p.d.Bytes, p.d.Adler32, p.d.MD5, p.d.Replicas, p.d.Withdrawn = f.Bytes, f.Adler32, f.Md5, nil, false
+	p.d.Bytes, p.d.Adler32, p.d.MD5, p.d.SHA256, p.d.Replicas, p.d.Withdrawn = f.Bytes, f.Adler32, f.Md5, f.Sha256, nil, false
 	return names.CheckChecksums(f)
 }
 
@@ -120,7 +120,10 @@ func ReplaceContent(tx changes.Tx, at kv.Stamp, ref kv.Ref, former, d *did.DID) 
 		}
 	}
 	d.Revision = tx.Note(at, changes.Change{Kind: changes.DIDChanged, Ref: ref, Key: "bytes", Value: strconv.FormatUint(d.Bytes, 10)})
-	custody.Checksums{Adler32: d.Adler32, MD5: d.MD5}.Note(tx, at, ref, d)
+	custody.ChecksumsOf(d).Note(tx, at, ref, d)
+	if err := custody.ChecksumsOf(former).NoteDropped(tx, at, ref, d); err != nil {
+		return err
+	}
 	if err := dropped.write(tx, at); err != nil {
 		return err
 	}

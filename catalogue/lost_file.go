@@ -138,7 +138,9 @@ func (c *planCheck) checkBadCopy(p *plannedFile, r *did.Replica, lost bool) erro
 // then delete the old copies, which may have been declared bad by mistake.
 func checkComparableChecksum(f *command.NewFile, d *did.DID) error {
 	var known []string
-	for _, sum := range [...]struct{ name, known, given string }{{"adler32", d.Adler32, f.Adler32}, {"md5", d.MD5, f.Md5}} {
+	for _, sum := range [...]struct{ name, known, given string }{
+		{"adler32", d.Adler32, f.Adler32}, {"md5", d.MD5, f.Md5}, {"sha256", d.SHA256, f.Sha256},
+	} {
 		if sum.known != "" && sum.given != "" { // both have this checksum, and an earlier check has refused any mismatch
 			return nil
 		}

@@ -298,7 +298,7 @@ func (c *planCheck) planNewFile(p *plannedFile, f *command.NewFile, i int) (err 
 	p.isNew, p.vouches = true, true
 	*p.d = did.DID{
 		Type: command.TypeFile, Account: c.plan.account, Created: c.at.Time, Updated: c.at.Time,
-		Bytes: f.Bytes, Adler32: f.Adler32, MD5: f.Md5, Replicas: c.replicas[i : i : i+1],
+		Bytes: f.Bytes, Adler32: f.Adler32, MD5: f.Md5, SHA256: f.Sha256, Replicas: c.replicas[i : i : i+1],
 	}
 	return nil
 }
@@ -331,7 +331,7 @@ func (c *planCheck) insertReplica(p *plannedFile, f *command.NewFile, path strin
 			return err
 		}
 		stored := r.State != command.StateCopying && r.State != command.StateUnavailable
-		if level >= kv.Level11 && stored || level >= kv.Level10 && p.d.Adler32 == "" && p.d.MD5 == "" {
+		if level >= kv.Level11 && stored || level >= kv.Level10 && !p.d.HasChecksum() {
 			r.Written = c.at.Time
 		}
 	}

@@ -61,7 +61,7 @@ func (c *planCheck) planTrustedReplica(p *plannedFile, f *command.NewFile) error
 // fillChecksums handles a file that is registered again: it takes from the request f the checksums that the
 // catalogue lacks for the file, if the registering account may add them.
 func (c *planCheck) fillChecksums(p *plannedFile, f *command.NewFile) error {
-	missing := custody.Checksums{Adler32: f.Adler32, MD5: f.Md5}.Missing(p.d)
+	missing := custody.ChecksumsIn(f).Missing(p.d)
 	if missing == (custody.Checksums{}) {
 		return nil
 	}

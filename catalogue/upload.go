@@ -94,22 +94,26 @@ func (p *replicaPlan) setTombstones(end int64) {
 	}
 }
 
-// checkUploaded refuses to complete an upload whose checksum differs from the catalogue's. If the file's last good copy
-// has been declared bad since the upload began, the upload must have a checksum to compare. Below feature level 9 nothing is
-// checked, because older members do not know the command's checksum fields.
+// checkUploaded refuses to complete an upload whose checksum differs from the catalogue's. Since feature level 13, it
+// refuses such a checksum for any replica that is set to AVAILABLE. If the file's last good copy has been declared bad
+// since an upload began, the upload must have a checksum to compare. Below feature level 9 nothing is checked, because
+// older members do not know the command's checksum fields.
 func checkUploaded(v kv.View, r EditedReplica, f *command.ReplicaChange) error {
-	arrives := r.Replica.IsUpload() && command.ReplicaState(f.State) == command.StateAvailable
-	if !arrives && f.Adler32 == "" && f.Md5 == "" {
+	available := command.ReplicaState(f.State) == command.StateAvailable
+	arrives := available && r.Replica.IsUpload()
+	if !arrives && f.Adler32 == "" && f.Md5 == "" && f.Sha256 == "" {
 		return nil
 	}
-	if known, err := kv.Reached(v, kv.Level9); err != nil || !known {
+	level, err := kv.FeatureLevel(v)
+	if err != nil || level < kv.Level9 {
 		return err
 	}
-	d, uploaded := r.File(), &command.NewFile{Scope: f.Scope, Name: f.Name, Adler32: f.Adler32, Md5: f.Md5}
-	if err := names.CheckChecksums(uploaded); err != nil || !arrives {
+	compares := arrives || available && level >= kv.Level13
+	d, uploaded := r.File(), &command.NewFile{Scope: f.Scope, Name: f.Name, Adler32: f.Adler32, Md5: f.Md5, Sha256: f.Sha256}
+	if err := names.CheckChecksums(uploaded); err != nil || !compares {
 		return err
 	}
-	if err := checkKnown(uploaded, d, true); err != nil || r.Replica.Created > d.BadSince {
+	if err := checkKnown(uploaded, d, true); err != nil || !arrives || r.Replica.Created > d.BadSince {
 		return err
 	}
 	return checkComparableChecksum(uploaded, d)

@@ -79,6 +79,8 @@ func (r *replicaReader) decodeFile(f *Replicas) error {
 			all.err = f.addPFN(all.nestedFields())
 		case 8:
 			f.Parents = append(f.Parents, all.text)
+		case 9:
+			f.SHA256 = all.text
 		}
 	}
 	return all.err

@@ -213,6 +213,7 @@ func appendEventJSON(b []byte, e *changes.Event) []byte {
 		{`,"owner":`, e.Owner},
 		{`,"adler32":`, e.Adler32},
 		{`,"md5":`, e.MD5},
+		{`,"sha256":`, e.SHA256},
 		{`,"path":`, e.Path},
 		{`,"key":`, e.Key},
 	} {

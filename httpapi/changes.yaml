@@ -75,6 +75,7 @@ components:
         bytes: {type: integer}
         adler32: {type: string}
         md5: {type: string}
+        sha256: {type: string}
         monotonic: {type: boolean}
         path: {type: string}
         tombstone: {type: string}

@@ -171,6 +171,7 @@ func writeFiles(v state.View, st *edge.Stream, scope, name string, long bool, mo
 		b := rucio.AppendDIDName(append(st.Open(), '{'), "", file.Scope, file.Name)
 		b = rucio.AppendUint(append(b, `, "bytes": `...), file.Bytes)
 		b = rucio.AppendJSONStringOrNull(append(b, `, "adler32": `...), file.Adler32)
+		b = rucio.AppendSHA256(b, file.SHA256)
 		guid, _ := did.FindMetadata(meta, "guid")
 		b = rucio.AppendRaw(append(b, `, "guid": `...), string(bytes.ToUpper([]byte(guid))))
 		events, _ := did.FindMetadata(meta, "events")

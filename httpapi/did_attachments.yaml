@@ -255,6 +255,7 @@ components:
         bytes: {type: integer, minimum: 0}
         adler32: {$ref: '#/components/schemas/Adler32'}
         md5: {$ref: '#/components/schemas/MD5'}
+        sha256: {$ref: '#/components/schemas/SHA256'}
         pfn: {type: string}
         state: {$ref: '#/components/schemas/StateName'}
         meta: {type: object}
@@ -293,6 +294,7 @@ components:
         bytes: {type: [integer, 'null'], description: A size in bytes., minimum: 0}
         adler32: {type: [string, 'null']}
         md5: {type: [string, 'null']}
+        sha256: {type: string, description: Present only if the file has a SHA-256.}
       additionalProperties: false
     File:
       type: object
@@ -308,6 +310,7 @@ components:
         parent_scope: {type: string}
         parent_name: {type: string}
         md5: {type: [string, 'null']}
+        sha256: {type: string, description: Present only if the file has a SHA-256.}
       additionalProperties: false
     Parent:
       type: object

@@ -45,6 +45,9 @@ func getDID(req *edge.Request) {
 		if d.Type == command.TypeFile {
 			answer["bytes"], answer["length"] = d.Bytes, 1
 			answer["md5"], answer["adler32"] = rucio.TextOrNil(d.MD5), rucio.TextOrNil(d.Adler32)
+			if d.SHA256 != "" {
+				answer["sha256"] = d.SHA256
+			}
 			return answer, nil
 		}
 		meta, err := did.MetadataOf(v, scope, name, d)

@@ -187,6 +187,7 @@ components:
         bytes: {type: [integer, 'null'], description: A size in bytes., minimum: 0}
         length: {type: [integer, 'null']}
         md5: {type: [string, 'null']}
+        sha256: {type: string, description: Present only if the file has a SHA-256.}
         adler32: {type: [string, 'null']}
         open: {type: boolean}
         monotonic: {type: boolean}

@@ -219,6 +219,11 @@ components:
     TypeHint: {type: string, pattern: '^(FILE|DATASET|CONTAINER|F)$', example: FILE, description: It has no effect.}
     Adler32: {type: string, pattern: '^[a-fA-F0-9]{8}$', example: 0cc737eb}
     MD5: {type: string, pattern: '^[a-fA-F0-9]{32}$', example: d41d8cd98f00b204e9800998ecf8427e}
+    SHA256:
+      type: string
+      pattern: '^[a-fA-F0-9]{64}$'
+      description: A checksum that Rucio lacks. It may be the file's only one, and needs feature level 13. It is not the metadata key `sha256`.
+      example: e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855
     StateName:
       type: string
       description: A state of a replica, by name or letter.

@@ -145,6 +145,7 @@ components:
         name: {type: string}
         bytes: {type: integer, description: A size in bytes., minimum: 0}
         md5: {type: [string, 'null']}
+        sha256: {type: string, description: Present only if the file has a SHA-256.}
         adler32: {type: [string, 'null']}
         pfns:
           type: object

@@ -217,6 +217,7 @@ components:
         type: {$ref: '#/components/schemas/TypeHint'}
         adler32: {$ref: '#/components/schemas/Adler32'}
         md5: {$ref: '#/components/schemas/MD5'}
+        sha256: {$ref: '#/components/schemas/SHA256'}
         pfn: {type: string, description: Needed at an RSE that is not deterministic.}
         meta:
           type: object
@@ -265,8 +266,9 @@ components:
               pfn: {type: string, description: 'It has no effect. To change the URL, send `path`.'}
               bytes: {type: integer, minimum: 0, description: It has no effect.}
               meta: {type: object, description: It has no effect.}
-              adler32: {type: string, pattern: '^[a-fA-F0-9]{8}$', description: A checksum of the uploaded file. The request is refused if it differs from the registered one.}
-              md5: {type: string, pattern: '^[a-fA-F0-9]{32}$', description: A checksum of the uploaded file.}
+              adler32: {type: string, pattern: '^[a-fA-F0-9]{8}$', description: A checksum of the stored file. A change to `AVAILABLE` is refused if it differs from the registered one.}
+              md5: {type: string, pattern: '^[a-fA-F0-9]{32}$', description: It is compared like `adler32`.}
+              sha256: {type: string, pattern: '^[a-fA-F0-9]{64}$', description: It is compared like `adler32`.}
               if_version: {type: integer, minimum: 1, description: The version that the replica must have.}
             additionalProperties: false
     ReplicaNames:

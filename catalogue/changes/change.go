@@ -96,9 +96,9 @@ type Change struct {
 	Old, New string
 	// DID is the type of the DID that the event is about. For an attachment, it is the type of the child.
 	DID command.DIDType
-	// Bytes, Adler32 and MD5 are the size and checksums of the file, in the event for a new file.
-	Bytes        uint64
-	Adler32, MD5 string
+	// Bytes, Adler32, MD5 and SHA256 are the size and checksums of the file, in the event for a new file.
+	Bytes                uint64
+	Adler32, MD5, SHA256 string
 	// Monotonic is set for a new collection that never shrinks.
 	Monotonic bool
 	// Type is the aspect of an RSE or account that has changed, such as ChangedSettings.
@@ -199,6 +199,10 @@ const (
 	ChangedUsage     = "usage"
 	ChangedLimit     = "limit"
 )
+
+// KeySHA256 is the value of Change.Key if a file gains or loses its SHA-256. The metadata key sha256 belongs to
+// users, and no metadata key has a dot.
+const KeySHA256 = "checksum.sha256"
 
 // PathScope is the value of Change.Type in the event for a new scope whose DID names are file paths.
 const PathScope = "path_names"

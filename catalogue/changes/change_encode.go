@@ -40,14 +40,18 @@ const (
 	changePath // the path: length of the prefix shared with the previous path, then the rest
 	changeTombstone
 	changeOwner
+	changeSHA256 // since feature level 13
+	changeSHA256Text
 )
 
 func (n *changeNames) appendChange(b []byte, c *Change) []byte {
 	var adler, md5 [16]byte
+	var sha [32]byte
 	flags := n.flagsOf(c)
-	hasAdler, hasMD5 := kv.ParseHex(adler[:4], c.Adler32), kv.ParseHex(md5[:], c.MD5)
+	hasAdler, hasMD5, hasSHA := kv.ParseHex(adler[:4], c.Adler32), kv.ParseHex(md5[:], c.MD5), kv.ParseHex(sha[:], c.SHA256)
 	flags |= checksumFlag(c.Adler32, hasAdler, changeAdler32, changeAdler32Text)
 	flags |= checksumFlag(c.MD5, hasMD5, changeMD5, changeMD5Text)
+	flags |= checksumFlag(c.SHA256, hasSHA, changeSHA256, changeSHA256Text)
 	b = binary.AppendUvarint(append(b, byte(c.Kind)), flags)
 	if flags&changeScope != 0 {
 		b = binary.AppendUvarint(b, uint64(c.Ref.Scope))
@@ -84,7 +88,7 @@ func (n *changeNames) appendChange(b []byte, c *Change) []byte {
 	if flags&changeOwner != 0 {
 		b = binary.AppendUvarint(b, uint64(c.OwnerID))
 	}
-	return b
+	return kv.AppendChecksum(b, sha[:], hasSHA, c.SHA256)
 }
 
 // flagsOf returns the bit flags that say which fields the encoding of a change feed event has, except the flags for

@@ -141,7 +141,8 @@ func (c *Record) readEvent() Change {
 	if has(changeOwner) {
 		e.OwnerID = r.Uint32()
 	}
-	if e.Kind.String() == "" || flags >= changeOwner<<1 {
+	e.SHA256 = r.Checksum(has(changeSHA256), has(changeSHA256Text), 32)
+	if e.Kind.String() == "" || flags >= changeSHA256Text<<1 {
 		r.Fail()
 	}
 	return e

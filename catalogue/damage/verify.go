@@ -25,7 +25,8 @@ func Verify(tx changes.Tx, at kv.Stamp, c *command.VerifyReplicas) ([]byte, erro
 	}
 	edits, answer := catalogue.NewReplicaEdits(tx, at), &command.NotVerified{}
 	for i, f := range c.Files {
-		if err := names.CheckChecksums(&command.NewFile{Scope: f.GetScope(), Name: f.GetName(), Adler32: f.GetAdler32(), Md5: f.GetMd5()}); err != nil {
+		read := &command.NewFile{Scope: f.GetScope(), Name: f.GetName(), Adler32: f.GetAdler32(), Md5: f.GetMd5(), Sha256: f.GetSha256()}
+		if err := names.CheckChecksums(read); err != nil {
 			return nil, err
 		}
 		r, found, err := edits.Find(element, f.GetScope(), f.GetName())
@@ -34,7 +35,7 @@ func Verify(tx changes.Tx, at kv.Stamp, c *command.VerifyReplicas) ([]byte, erro
 		}
 		reason := "there is no such replica"
 		if found {
-			reading := &custody.Reading{Checksums: custody.Checksums{Adler32: f.GetAdler32(), MD5: f.GetMd5()}, Compared: f.GetCompared()}
+			reading := &custody.Reading{Checksums: custody.ChecksumsIn(read), Compared: f.GetCompared()}
 			if err := reading.NoteOrigin(tx, at.Issuer, element.ID, r.File()); err != nil {
 				return nil, err
 			}

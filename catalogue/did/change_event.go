@@ -21,7 +21,7 @@ func ReplicaChange(kind changes.Kind, ref kv.Ref, rse string, r *Replica) change
 func Added(ref kv.Ref, d *DID) changes.Change {
 	c := changes.Change{Kind: changes.DIDAdded, Ref: ref, DID: d.Type}
 	if d.Type == command.TypeFile {
-		c.Bytes, c.Adler32, c.MD5 = d.Bytes, d.Adler32, d.MD5
+		c.Bytes, c.Adler32, c.MD5, c.SHA256 = d.Bytes, d.Adler32, d.MD5, d.SHA256
 		return c
 	}
 	c.Monotonic, c.OwnerID = d.Monotonic, d.Account

@@ -288,6 +288,9 @@ func (d *DID) Replica(rse uint32) (int, bool) {
 // HasChecksum reports whether the catalogue knows a checksum of a file, of any kind.
 func (d *DID) HasChecksum() bool { return d.Adler32 != "" || d.MD5 != "" || d.SHA256 != "" }
 
+// HasOnlySHA256 reports whether the SHA-256 is a file's only checksum. Movers of earlier releases cannot check such a file.
+func (d *DID) HasOnlySHA256() bool { return d.SHA256 != "" && d.Adler32 == "" && d.MD5 == "" }
+
 // LastAccess returns when a file, or any file of a dataset, was last read, or 0 if clients have reported none.
 func (d *DID) LastAccess() int64 {
 	last := d.Accessed

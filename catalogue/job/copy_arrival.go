@@ -24,13 +24,13 @@ type arrivalsAt struct {
 }
 
 func checksumsOf(report *command.JobReport) custody.Checksums {
-	return custody.Checksums{Adler32: report.GetAdler32(), MD5: report.GetMd5()}
+	return custody.Checksums{Adler32: report.GetAdler32(), MD5: report.GetMd5(), SHA256: report.GetSha256()}
 }
 
 // checkChecksums refuses reports with malformed checksums.
 func checkChecksums(reports []*command.JobReport) error {
 	for _, r := range reports {
-		f := &command.NewFile{Scope: r.GetJob().GetScope(), Name: r.GetJob().GetName(), Adler32: r.GetAdler32(), Md5: r.GetMd5()}
+		f := &command.NewFile{Scope: r.GetJob().GetScope(), Name: r.GetJob().GetName(), Adler32: r.GetAdler32(), Md5: r.GetMd5(), Sha256: r.GetSha256()}
 		if err := names.CheckChecksums(f); err != nil {
 			return err
 		}
@@ -39,17 +39,30 @@ func checkChecksums(reports []*command.JobReport) error {
 }
 
 // failIfContradicted turns the report of a completed copy into a failure if its checksum differs from the catalogue's,
-// and otherwise returns the report unchanged. The file may have received its first checksum while the copy was running.
+// or if it lacks a SHA-256 that is the file's only checksum. Otherwise it returns the report unchanged. The file may
+// have received its first checksum while the copy was running.
 func failIfContradicted(v kv.View, file kv.Ref, report *command.JobReport) (*command.JobReport, error) {
-	sums := checksumsOf(report)
-	if command.JobOutcome(report.Outcome) != command.JobDone || sums == (custody.Checksums{}) {
+	if command.JobOutcome(report.Outcome) != command.JobDone {
 		return report, nil
 	}
-	d, err := did.MustLoad(v, file)
-	if err != nil || !sums.Contradict(d) {
+	sums := checksumsOf(report)
+	if level13, err := kv.Reached(v, kv.Level13); err != nil || !level13 && sums == (custody.Checksums{}) {
 		return report, err
 	}
-	return &command.JobReport{Job: report.Job, Outcome: uint32(command.JobFailed), Reason: "the copy has another checksum than the catalogue"}, nil
+	d, err := did.MustLoad(v, file)
+	if err != nil {
+		return nil, err
+	}
+	failed := &command.JobReport{Job: report.Job, Outcome: uint32(command.JobFailed)}
+	switch {
+	case sums.Contradict(d):
+		failed.Reason = "the copy has another checksum than the catalogue"
+	case d.HasOnlySHA256() && sums.SHA256 == "":
+		failed.Reason = "the mover has not compared the file's SHA-256"
+	default:
+		return report, nil
+	}
+	return failed, nil
 }
 
 func (a *arrivals) add(element *rse.RSE, report *command.JobReport) {
@@ -102,7 +115,7 @@ func readingOf(v kv.View, at kv.Stamp, report *command.JobReport, r catalogue.Ed
 	reporter := at.Issuer
 	if level11, err := kv.Reached(v, kv.Level11); err != nil {
 		return nil, err
-	} else if !level11 && r.File().Adler32 == "" && r.File().MD5 == "" {
+	} else if !level11 && !r.File().HasChecksum() {
 		// The catalogue has no checksum for this file yet. Normally only the mover at the RSE of the file's oldest
 		// replica may supply one. Below feature level 11, the mover at the copy's destination may too, so clear the
 		// reporting account, which skips the check of who reports.

@@ -192,8 +192,7 @@ func leasedDeletion(v kv.View, scopes *did.ScopeIDs, job *command.Job) (ref kv.R
 // MayBeLastCopy reports whether a mover must verify the file before deleting it: either the file was declared lost,
 // or the replica was declared bad, possibly by mistake, and no other good copy is reserved to remain.
 func (d *GuardedDeletion) MayBeLastCopy() bool {
-	checked := d.File.Adler32 != "" || d.File.MD5 != ""
-	return d.File.Lost || checked && d.Unproven && d.Survivor == nil && d.Replica.Claimant == 0 && d.Replica.Written != 0
+	return d.File.Lost || d.File.HasChecksum() && d.Unproven && d.Survivor == nil && d.Replica.Claimant == 0 && d.Replica.Written != 0
 }
 
 func (d *GuardedDeletion) findSurvivor(v kv.View) error {

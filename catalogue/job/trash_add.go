@@ -142,7 +142,7 @@ func describeReplica(v kv.View, e *trash.Entry, element *rse.RSE, c *command.Add
 		return nil, nil
 	}
 	if !r.Unproven {
-		e.Adler32, e.MD5 = d.Adler32, d.MD5
+		e.Adler32, e.MD5, e.SHA256 = d.Adler32, d.MD5, d.SHA256
 	}
 	switch mover := e.Release.Account; r.Release.Cause {
 	case 0:

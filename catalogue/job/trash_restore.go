@@ -136,8 +136,7 @@ func isBeingRestored(v kv.View, element uint32, file kv.Ref) (bool, error) {
 
 // isSameFile reports whether two records are those of one file at different times, and not of two files with one name.
 func isSameFile(a, b *did.DID) bool {
-	agree := func(x, y string) bool { return x == "" || y == "" || strings.EqualFold(x, y) }
-	return a.Type == b.Type && a.Created == b.Created && a.Bytes == b.Bytes && agree(a.Adler32, b.Adler32) && agree(a.MD5, b.MD5)
+	return a.Type == b.Type && a.Created == b.Created && a.Bytes == b.Bytes && !custody.ChecksumsOf(a).Contradict(b)
 }
 
 // failRestore cancels the restore of a trash entry if err is a *command.Error, such as a name conflict. It then
@@ -201,7 +200,8 @@ func (p *restore) registerFile(tx changes.Tx, at kv.Stamp) error {
 // exempts it from rules, so that no rule asks for a copy at an RSE where another restore is under way.
 func (p *restore) replaceContent(tx changes.Tx, at kv.Stamp) error {
 	former, was := *p.file, p.snapshot.DID
-	p.file.Created, p.file.Bytes, p.file.Adler32, p.file.MD5, p.file.Replicas = was.Created, was.Bytes, was.Adler32, was.MD5, nil
+	p.file.Created, p.file.Bytes, p.file.Replicas = was.Created, was.Bytes, nil
+	p.file.Adler32, p.file.MD5, p.file.SHA256 = was.Adler32, was.MD5, was.SHA256
 	if err := catalogue.ReplaceContent(tx, at, p.File, &former, p.file); err != nil {
 		return err
 	}
@@ -235,7 +235,8 @@ func (p *restore) lastSnapshot(v kv.View) (*trash.Snapshot, error) {
 func (p *restore) addDID(tx changes.Tx, at kv.Stamp, s *trash.Snapshot) error {
 	was := s.DID
 	p.file = &did.DID{
-		Type: command.TypeFile, Account: was.Account, Created: was.Created, Updated: at.Time, Bytes: was.Bytes, Adler32: was.Adler32, MD5: was.MD5,
+		Type: command.TypeFile, Account: was.Account, Created: was.Created, Updated: at.Time,
+		Bytes: was.Bytes, Adler32: was.Adler32, MD5: was.MD5, SHA256: was.SHA256,
 	}
 	p.file.Revision = tx.Note(at, did.Added(p.File, p.file))
 	end, ends, err := did.ExpiryOf(s.Meta)

@@ -81,6 +81,9 @@ func CheckChecksums(f *command.NewFile) error {
 	if f.Md5 != "" && !IsHex(f.Md5, 32) {
 		return command.Errorf(command.CodeInvalidObject, "Problem validating md5: '%.64s' of %s:%s is not 32 hexadecimal digits", f.Md5, f.Scope, f.Name)
 	}
+	if f.Sha256 != "" && !IsHex(f.Sha256, 64) {
+		return command.Errorf(command.CodeInvalidObject, "Problem validating sha256: '%.80s' of %s:%s is not 64 hexadecimal digits", f.Sha256, f.Scope, f.Name)
+	}
 	return nil
 }
 

@@ -42,9 +42,9 @@ type ReplicaQuery struct {
 
 // ListedFile is a file with its replicas. It and its slices are valid until the next iteration.
 type ListedFile struct {
-	Scope, Name  string
-	Bytes        uint64
-	Adler32, MD5 string // "" if unknown
+	Scope, Name          string
+	Bytes                uint64
+	Adler32, MD5, SHA256 string // "" if unknown
 	// PFNs are ordered by domain (lan, wan, zip), priority and text.
 	PFNs []ListedPFN
 	// Replicas are in ascending order of RSE number. Those of archives follow.
@@ -328,7 +328,7 @@ func (l *ReplicaList) resetRow(f ListedRef) error {
 		return err
 	}
 	l.row = ListedFile{
-		ref: f, Scope: scope, Name: f.ref.Name, Bytes: l.d.Bytes, Adler32: l.d.Adler32, MD5: l.d.MD5,
+		ref: f, Scope: scope, Name: f.ref.Name, Bytes: l.d.Bytes, Adler32: l.d.Adler32, MD5: l.d.MD5, SHA256: l.d.SHA256,
 		PFNs: l.row.PFNs[:0], Replicas: l.row.Replicas[:0], Parents: l.row.Parents[:0],
 	}
 	return nil

@@ -84,7 +84,7 @@ func (s *Verification) add(d *did.DID, r *did.Replica) {
 	if r.Claimant != 0 {
 		s.Unvouched++
 	}
-	if d.Adler32 == "" && d.MD5 == "" {
+	if !d.HasChecksum() {
 		s.WithoutChecksum++
 	}
 	if r.Changed {

@@ -32,6 +32,7 @@ type DID struct {
 	Type            command.DIDType
 	Bytes           uint64
 	Adler32, MD5    string
+	SHA256          string
 	Owner           string
 	Monotonic, Open bool
 }
@@ -65,7 +66,10 @@ func (m *State) applyEvent(t require.TestingT, e *changes.Event) {
 	switch e.Kind {
 	case changes.DIDAdded:
 		require.False(t, hasKey(m.DIDs, did), "%v is there already", did)
-		m.DIDs[did] = DID{Type: e.DID, Bytes: e.Bytes, Adler32: e.Adler32, MD5: e.MD5, Owner: e.Owner, Monotonic: e.Monotonic, Open: e.DID != command.TypeFile}
+		m.DIDs[did] = DID{
+			Type: e.DID, Bytes: e.Bytes, Adler32: e.Adler32, MD5: e.MD5, SHA256: e.SHA256,
+			Owner: e.Owner, Monotonic: e.Monotonic, Open: e.DID != command.TypeFile,
+		}
 	case changes.DIDChanged:
 		m.changeDID(t, did, e)
 	case changes.DIDDeleted:
@@ -130,7 +134,7 @@ func (m *State) changeDID(t require.TestingT, did did.FullName, e *changes.Event
 		m.DIDs[did] = d
 		return
 	}
-	if sum := map[string]*string{"adler32": &d.Adler32, "md5": &d.MD5}[e.Key]; sum != nil {
+	if sum := map[string]*string{"adler32": &d.Adler32, "md5": &d.MD5, changes.KeySHA256: &d.SHA256}[e.Key]; sum != nil {
 		require.NotEqual(t, *sum, strings.Trim(e.Value, `"`), "an event fills or corrects a checksum")
 		*sum = strings.Trim(e.Value, `"`)
 		m.DIDs[did] = d
@@ -229,7 +233,7 @@ func rseNameOf(t require.TestingT, v kv.View, id uint32) string {
 }
 
 func (m *State) scanDID(t require.TestingT, v kv.View, ref kv.Ref, name did.FullName, d *did.DID) {
-	at := DID{Type: d.Type, Bytes: d.Bytes, Adler32: d.Adler32, MD5: d.MD5, Monotonic: d.Monotonic, Open: d.Open}
+	at := DID{Type: d.Type, Bytes: d.Bytes, Adler32: d.Adler32, MD5: d.MD5, SHA256: d.SHA256, Monotonic: d.Monotonic, Open: d.Open}
 	if d.Type != command.TypeFile {
 		owner, err := did.OwnerOf(v, d)
 		require.NoError(t, err)

@@ -12,7 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Mover describes the abilities of a program that makes copies. The zero value can do everything: older
+// Mover describes the abilities of a program that makes copies. The zero value can reach all storage: older
 // movers do not say what they can do. A Mover is not safe for concurrent use.
 type Mover struct {
 	// Says is set if the mover has declared the URL schemes, hosts and folders that it can use.
@@ -24,6 +24,8 @@ type Mover struct {
 	// Folders are the local folders that the mover may use through file://, for the RSEs of FolderExpression.
 	Folders          []string
 	FolderExpression string
+	// SHA256 is set if the mover compares SHA-256 checksums.
+	SHA256 bool
 	// Expression selects the RSEs to which the mover copies.
 	Expression string
 
@@ -77,6 +79,7 @@ func NewMover(says *command.Mover, expression string) (*Mover, error) {
 		return nil, err
 	}
 	m.Says, m.Schemes, m.Hosts, m.Folders, m.FolderExpression = true, says.Schemes, says.Hosts, says.Folders, says.FolderExpression
+	m.SHA256 = says.Sha256
 	return m, nil
 }
 

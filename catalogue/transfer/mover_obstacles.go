@@ -71,12 +71,15 @@ func lastAsked(movers []*Mover) string {
 }
 
 // explainMissingAbility returns a message that says why no active mover can do the transfer c: none serves the
-// destination RSE, none can write to it, or none of those can read the source.
+// destination RSE, none can check the file, none can write to the RSE, or none of those can read the source.
 func (o *Obstacles) explainMissingAbility(c *Route) string {
 	to, from := c.to.element, c.from[0].element
 	there := slices.DeleteFunc(slices.Clone(o.working), func(m *Mover) bool { return !m.selects(m.Expression, to) })
 	if len(there) == 0 {
 		return fmt.Sprintf("no mover can copy to %s: none has it in its --rses", to.Name)
+	}
+	if there = slices.DeleteFunc(there, func(m *Mover) bool { return !m.canCheck(c) }); len(there) == 0 {
+		return fmt.Sprintf("no mover can copy to %s: the file has only a SHA-256, which needs a mover of 0.6.0 or later", to.Name)
 	}
 	writing := slices.DeleteFunc(slices.Clone(there), func(m *Mover) bool { return !m.canWrite(c) })
 	if len(writing) == 0 {

@@ -23,7 +23,11 @@ const (
 	activeWindow int64 = 10 * 60 * 1_000_000
 )
 
-const moverFormat = 1
+const (
+	moverFormat = 1
+	// moverFormatSHA256 ends with a flag. It is used only for movers that compare SHA-256 checksums.
+	moverFormatSHA256 = 2
+)
 
 // moverKeySize is the length of the key of a mover's record. The keys of the mover's queue positions (PlaceKey)
 // are longer, because they append an RSE number to it.
@@ -31,7 +35,11 @@ const moverKeySize = 17
 
 // AppendMover appends the record of a mover, which ParseMover reads.
 func AppendMover(b []byte, m *Mover) []byte {
-	b = binary.AppendVarint(append(b, moverFormat), m.Asked)
+	format := byte(moverFormat)
+	if m.SHA256 {
+		format = moverFormatSHA256
+	}
+	b = binary.AppendVarint(append(b, format), m.Asked)
 	return m.appendAbilities(b)
 }
 
@@ -43,12 +51,16 @@ func (m *Mover) appendAbilities(b []byte) []byte {
 			b = kv.AppendString(b, one)
 		}
 	}
-	return kv.AppendString(kv.AppendString(b, m.FolderExpression), m.Expression)
+	b = kv.AppendString(kv.AppendString(b, m.FolderExpression), m.Expression)
+	if m.SHA256 {
+		b = kv.AppendBool(b, true)
+	}
+	return b
 }
 
 // ParseMover decodes the record of a mover.
 func ParseMover(b []byte) (*Mover, error) {
-	d := kv.NewRecordReader(b, moverFormat)
+	d := kv.NewRecordReader(b, moverFormatSHA256)
 	m := &Mover{Asked: d.Varint(), Says: d.Bool()}
 	for _, all := range [...]*[]string{&m.Schemes, &m.Hosts, &m.Folders} {
 		for n := d.Uvarint(); n > 0 && d.Err() == nil; n-- {
@@ -56,6 +68,9 @@ func ParseMover(b []byte) (*Mover, error) {
 		}
 	}
 	m.FolderExpression, m.Expression = d.Text(), d.Text()
+	if d.Err() == nil && b[0] == moverFormatSHA256 {
+		m.SHA256 = d.Bool()
+	}
 	return m, kv.RecordError(d.Done(), "record of", "a mover")
 }
 

@@ -16,6 +16,8 @@ type Route struct {
 	from []origin // the possible sources of the copy, the nearest first
 
 	operations Operations
+	// needsSHA256 is set if only a SHA-256 can show that the copy is intact.
+	needsSHA256 bool
 	// Barred says why access restrictions on the source or destination RSEs forbid the copy, or is "" if they do
 	// not.
 	Barred string
@@ -30,7 +32,7 @@ func (r *Request) Route(v kv.View, file *did.DID, job *command.Job) (*Route, err
 	if err != nil {
 		return nil, err
 	}
-	route := &Route{job: job, to: origin{element: element, replica: &did.Replica{}}}
+	route := &Route{job: job, to: origin{element: element, replica: &did.Replica{}}, needsSHA256: file.HasOnlySHA256()}
 	if i, found := file.Replica(r.RSE); found {
 		route.to.replica = &file.Replicas[i]
 	}
@@ -71,11 +73,16 @@ func (c *Route) applyRestrictions(p *privilege) error {
 	return nil
 }
 
-// CanMake reports whether the mover can write a copy and read one of its sources. If the file has no source,
-// writing is enough: the mover then reports the failure.
+// CanMake reports whether the mover can check and write a copy, and read one of its sources. If the file has no
+// source, writing is enough: the mover then reports the failure.
 func (m *Mover) CanMake(c *Route) bool {
-	return c.Barred == "" && m.canWrite(c) && (len(c.from) == 0 || slices.ContainsFunc(c.from, func(o origin) bool { return m.canRead(c, o) }))
+	if c.Barred != "" || !m.canCheck(c) || !m.canWrite(c) {
+		return false
+	}
+	return len(c.from) == 0 || slices.ContainsFunc(c.from, func(o origin) bool { return m.canRead(c, o) })
 }
+
+func (m *Mover) canCheck(c *Route) bool { return m.SHA256 || !c.needsSHA256 }
 
 func (m *Mover) canWrite(c *Route) bool {
 	return m.CanUse(c.to.element, c.operations.Write, c.job, c.to.replica)

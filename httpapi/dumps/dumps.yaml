@@ -44,6 +44,7 @@ components:
         bytes: {type: integer}
         adler32: {type: string}
         md5: {type: string}
+        sha256: {type: string}
         replicas:
           type: array
           items:

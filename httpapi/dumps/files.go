@@ -55,6 +55,9 @@ func (l *fileLines) appendFile(b []byte, f *query.FileInDatasets) []byte {
 	if f.MD5 != "" {
 		b = rucio.AppendJSONString(append(b, `,"md5":`...), f.MD5)
 	}
+	if f.SHA256 != "" {
+		b = rucio.AppendJSONString(append(b, `,"sha256":`...), f.SHA256)
+	}
 	b = append(b, `,"replicas":[`...)
 	for i := range f.Replicas {
 		b = l.appendReplica(appendComma(b, i), &f.Replicas[i])

@@ -40,6 +40,7 @@ type jobResponse struct {
 	Bytes   uint64 `json:"bytes"`
 	Adler32 any    `json:"adler32"`
 	MD5     any    `json:"md5"`
+	SHA256  string `json:"sha256,omitempty"`
 	// PFNs lists the URLs to write the copy to, or to delete, the preferred one first.
 	PFNs []string `json:"pfns"`
 }
@@ -47,7 +48,7 @@ type jobResponse struct {
 func newJobResponse(job *command.Job, file *did.DID, pfns []string) jobResponse {
 	return jobResponse{
 		jobName{&job.Scope, &job.Name, &job.Rse, &job.Lease},
-		file.Bytes, rucio.TextOrNil(file.Adler32), rucio.TextOrNil(file.MD5),
+		file.Bytes, rucio.TextOrNil(file.Adler32), rucio.TextOrNil(file.MD5), file.SHA256,
 		append([]string{}, pfns...),
 	}
 }
@@ -71,7 +72,7 @@ func readLease(req *edge.Request) leaseBody {
 }
 
 // readMover parses the body's field "mover", which lists the URL schemes, hosts and folders that the mover can
-// reach. It returns nil if the field is missing.
+// reach, and says whether it compares SHA-256 checksums. It returns nil if the field is missing.
 func readMover(body *rucio.Fields) *command.Mover {
 	object, err := body.OptionalObject("mover")
 	body.Check(err)
@@ -82,6 +83,7 @@ func readMover(body *rucio.Fields) *command.Mover {
 	m := &command.Mover{
 		Schemes: fields.Strings("schemes", transfer.MaxAbilities), Hosts: fields.Strings("hosts", transfer.MaxAbilities),
 		Folders: fields.Strings("folders", transfer.MaxAbilities), FolderExpression: fields.OptionalString("folder_rses"),
+		Sha256: fields.OptionalBool("sha256", false),
 	}
 	body.Check(rucio.FixedLimit(fields.Err))
 	return m
@@ -151,6 +153,7 @@ type reportItem struct {
 	Source  string `json:"source"`
 	Adler32 string `json:"adler32"`
 	MD5     string `json:"md5"`
+	SHA256  string `json:"sha256"`
 }
 
 // readReports parses the reports in the request body. Parse errors are kept in the request, and
@@ -178,6 +181,7 @@ func (r *reportItem) parseReport() (*command.JobReport, error) {
 			"'outcome' of a report is %.40q, and can be done, failed or returned", r.Outcome)
 	}
 	return &command.JobReport{
-		Job: job, Outcome: uint32(outcome), Reason: r.Reason, Source: r.Source, Cause: uint32(command.ParseFailureCause(r.Cause)), Adler32: r.Adler32, Md5: r.MD5,
+		Job: job, Outcome: uint32(outcome), Reason: r.Reason, Source: r.Source, Cause: uint32(command.ParseFailureCause(r.Cause)),
+		Adler32: r.Adler32, Md5: r.MD5, Sha256: r.SHA256,
 	}, nil
 }

@@ -214,12 +214,13 @@ components:
   schemas:
     MoverReach:
       type: [object, 'null']
-      description: The storage that the mover can reach. The mover gets only jobs that it can perform. Without this field, it can get any job.
+      description: The storage that the mover can reach. The mover gets only jobs that it can perform. Without this field, it can get any job that needs no SHA-256.
       properties:
         schemes: {type: array, items: {type: string}, maxItems: 100, description: 'The protocols that the mover supports, such as davs.'}
         hosts: {type: array, items: {type: string}, maxItems: 100, description: 'The servers, or domains such as .example.org, that the mover may use. The default is all servers.'}
         folders: {type: array, items: {type: string}, maxItems: 100, description: The folders on the mover's host that file:// may use.}
         folder_rses: {type: [string, 'null'], description: An expression for the RSEs whose files are in these folders. The default is all RSEs.}
+        sha256: {type: [boolean, 'null'], description: The mover compares and reports the SHA-256 of a file that has one. Other movers get no copy job for a file that has only this checksum.}
     Storage:
       type: object
       required: [rse, pfns]
@@ -251,6 +252,7 @@ components:
         source: {type: string, description: The RSE from which the file was copied. `/reports/moved` uses it.}
         adler32: {type: string, description: 'The Adler-32 of a finished copy. If the catalogue lacks this checksum or `md5`, it stores the reported one if `source` has the oldest replica and the account is a mover there.'}
         md5: {type: string}
+        sha256: {type: string, description: 'The SHA-256 of a finished copy. The catalogue compares it, but never stores it. If the file has only this checksum, a report without it counts as a failure.'}
     Deletion:
       type: object
       required: [scope, name, rse, lease, bytes, adler32, md5, pfns]
@@ -260,6 +262,7 @@ components:
           bytes: {type: integer}
           adler32: {type: [string, 'null']}
           md5: {type: [string, 'null']}
+          sha256: {type: string, description: Present only if the file has a SHA-256.}
           pfns: {type: array, items: {type: string}, description: 'The URLs at which to delete the file, the preferred one first.'}
         lost:
           type: boolean
@@ -303,7 +306,7 @@ components:
         activity: {type: string}
         priority: {type: integer}
         attempts: {type: integer, description: The number of failed attempts so far.}
-        unvouched: {type: boolean, description: 'An account that cannot vouch for the file has registered the destination. Accept an existing file there only if its MD5 is right, or if it equals a source.'}
+        unvouched: {type: boolean, description: 'An account that cannot vouch for the file has registered the destination. Accept an existing file there only if its MD5 or SHA-256 is right, or if it equals a source.'}
         sources:
           type: array
           description: The RSEs from which the file can be read, the nearest first.

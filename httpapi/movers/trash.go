@@ -44,6 +44,7 @@ type trashAnswer struct {
 	Bytes     uint64   `json:"bytes"`
 	Adler32   any      `json:"adler32"`
 	MD5       any      `json:"md5"`
+	SHA256    string   `json:"sha256,omitempty"`
 	Path      string   `json:"path"`
 	TrashPath string   `json:"trash_path"`
 	TrashPFNs []string `json:"trash_pfns"`
@@ -68,7 +69,8 @@ func newTrashAnswer(v kv.View, e *trash.Entry, element *rse.RSE) (a trashAnswer,
 	}
 	a = trashAnswer{
 		ID: e.ID, Scope: rucio.TextOrNil(scope), Name: rucio.TextOrNil(e.File.Name), RSE: element.Name,
-		Bytes: e.Bytes, Adler32: rucio.TextOrNil(e.Adler32), MD5: rucio.TextOrNil(e.MD5), Path: e.Path, TrashPath: e.TrashPath, TrashPFNs: []string{},
+		Bytes: e.Bytes, Adler32: rucio.TextOrNil(e.Adler32), MD5: rucio.TextOrNil(e.MD5), SHA256: e.SHA256,
+		Path: e.Path, TrashPath: e.TrashPath, TrashPFNs: []string{},
 		DeletedAt: rucio.FormatTime(e.Deleted), ExpiresAt: rucio.FormatTime(e.Expires()), DeletedBy: rucio.TextOrNil(by),
 		Cause: e.Release.Cause.String(), Reason: e.Reason(by), RuleID: rucio.TextOrNil(e.RuleID()),
 		Replica: e.IsReplica(), State: e.State(), Error: rucio.TextOrNil(e.Error),

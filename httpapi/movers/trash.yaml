@@ -244,6 +244,7 @@ components:
         bytes: {type: integer, description: The size of the file in the trash.}
         adler32: {type: [string, 'null'], description: Null if the file may have other content.}
         md5: {type: [string, 'null']}
+        sha256: {type: string, description: Present only if the file has a SHA-256.}
         path: {type: string, description: 'The file''s original path, below the prefix of the RSE.'}
         trash_path: {type: string, description: 'The file''s path in the trash. It equals `path` if the storage could not move the file.'}
         trash_pfns: {type: array, items: {type: string}, description: The URLs of the file in the trash.}

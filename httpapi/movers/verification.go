@@ -28,6 +28,7 @@ type readItem struct {
 	Bytes    *uint64 `json:"bytes"`
 	Adler32  string  `json:"adler32"`
 	MD5      string  `json:"md5"`
+	SHA256   string  `json:"sha256"`
 	Version  uint64  `json:"if_version"`
 	Compared bool    `json:"compared"`
 }
@@ -45,7 +46,8 @@ func reportVerified(req *edge.Request) {
 			break
 		}
 		c.Files = append(c.Files, &command.ReadFile{
-			Scope: *f.Scope, Name: *f.Name, Bytes: *f.Bytes, Adler32: f.Adler32, Md5: f.MD5, Version: f.Version, Compared: f.Compared,
+			Scope: *f.Scope, Name: *f.Name, Bytes: *f.Bytes, Adler32: f.Adler32, Md5: f.MD5, Sha256: f.SHA256,
+			Version: f.Version, Compared: f.Compared,
 		})
 	}
 	result, ok := req.Propose(command.TypeVerifyReplicas, c)

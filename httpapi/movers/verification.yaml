@@ -3,8 +3,8 @@ paths:
     post:
       tags: [movers]
       summary: Report replicas that a mover has read in full.
-      description: A replica that matches the catalogue becomes vouched for and verified, and its file gets any checksum that it lacks. Send both
-        checksums of the bytes that you have read. Only the movers of the RSE may report.
+      description: A replica that matches the catalogue becomes vouched for and verified, and its file gets any Adler-32 or MD5 that it lacks. Send both
+        checksums of the bytes that you have read, and the SHA-256 if the file has one. Only the movers of the RSE may report.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
         required: true
@@ -26,6 +26,7 @@ paths:
                       bytes: {type: integer, minimum: 0}
                       adler32: {type: [string, 'null']}
                       md5: {type: [string, 'null']}
+                      sha256: {type: [string, 'null'], description: 'The catalogue compares it, but never stores it. A file that has only this checksum is not verified without it.'}
                       if_version: {type: integer, minimum: 0, description: The version that the replica had when it was read.}
                       compared: {type: boolean, description: 'Set this if you have compared the content with a replica that is vouched for, and both are equal.'}
       responses:

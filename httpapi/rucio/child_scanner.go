@@ -124,7 +124,7 @@ func (s *childScanner) readChildField(i int, item *fileItem, key []byte) error {
 // childFields maps the JSON keys that an item in a list of DIDs to attach may have to their field flags.
 var childFields = map[string]itemFields{
 	"scope": fieldScope, "name": fieldName, "bytes": fieldBytes, "state": fieldState, "adler32": fieldAdler32,
-	"md5": fieldMD5, "pfn": fieldPFN, "type": fieldType, "meta": fieldMeta, "rules": fieldRules,
+	"md5": fieldMD5, "sha256": fieldSHA256, "pfn": fieldPFN, "type": fieldType, "meta": fieldMeta, "rules": fieldRules,
 }
 
 // readNull consumes a JSON null as the value of a field, which then counts as missing. In strict mode, or for the

@@ -214,13 +214,14 @@ func decodeChildren(raw json.RawMessage, limit int, strict bool) ([]*command.Chi
 }
 
 var (
-	adlerPattern = regexp.MustCompile(`\A[a-fA-F0-9]{8}\z`)
-	md5Pattern   = regexp.MustCompile(`\A[a-fA-F0-9]{32}\z`)
+	adlerPattern  = regexp.MustCompile(`\A[a-fA-F0-9]{8}\z`)
+	md5Pattern    = regexp.MustCompile(`\A[a-fA-F0-9]{32}\z`)
+	sha256Pattern = regexp.MustCompile(`\A[a-fA-F0-9]{64}\z`)
 )
 
 func newChild(item Object, strict bool) (*command.Child, error) {
 	if strict {
-		err := refuseUnknownKeys("dids", item, "scope", "name", "type", "meta", "rules", "bytes", "adler32", "md5", "state", "pfn")
+		err := refuseUnknownKeys("dids", item, "scope", "name", "type", "meta", "rules", "bytes", "adler32", "md5", "sha256", "state", "pfn")
 		if err != nil {
 			return nil, err
 		}
@@ -246,10 +247,7 @@ func newChild(item Object, strict bool) (*command.Child, error) {
 	if f.Bytes, err = item.OptionalUint("bytes", did.MaxFileBytes, 0); err != nil {
 		return nil, err
 	}
-	if f.Adler32, err = readChecksum(item, "adler32", adlerPattern); err != nil {
-		return nil, err
-	}
-	if f.Md5, err = readChecksum(item, "md5", md5Pattern); err != nil {
+	if err := readChecksums(item, f); err != nil {
 		return nil, err
 	}
 	if f.Pfn, err = item.OptionalString("pfn"); err != nil {
@@ -275,6 +273,17 @@ func checkChildType(item Object) error {
 }
 
 func knownChildType(t string) bool { return t == "" || slices.Contains(didTypes, t) }
+
+func readChecksums(item Object, f *command.NewFile) (err error) {
+	if f.Adler32, err = readChecksum(item, "adler32", adlerPattern); err != nil {
+		return err
+	}
+	if f.Md5, err = readChecksum(item, "md5", md5Pattern); err != nil {
+		return err
+	}
+	f.Sha256, err = readChecksum(item, "sha256", sha256Pattern)
+	return err
+}
 
 func readChecksum(item Object, key string, pattern *regexp.Regexp) (string, error) {
 	text, err := item.OptionalString(key)

@@ -22,7 +22,16 @@ func AppendFileSums(b []byte, d *did.DID) []byte {
 	}
 	b = AppendUint(append(b, `, "bytes": `...), d.Bytes)
 	b = AppendJSONStringOrNull(append(b, `, "adler32": `...), d.Adler32)
-	return AppendJSONStringOrNull(append(b, `, "md5": `...), d.MD5)
+	b = AppendJSONStringOrNull(append(b, `, "md5": `...), d.MD5)
+	return AppendSHA256(b, d.SHA256)
+}
+
+// AppendSHA256 appends the JSON field sha256, unless sum is empty. Rucio has no such field, so it is never null.
+func AppendSHA256(b []byte, sum string) []byte {
+	if sum == "" {
+		return b
+	}
+	return AppendJSONString(append(b, `, "sha256": `...), sum)
 }
 
 // AppendUint appends a number in decimal digits.

@@ -44,6 +44,7 @@ func (e *MetalinkEncoder) AppendFile(b []byte, f *query.ListedFile) []byte {
 	b = append(b, "</identity>\n"...)
 	b = appendHash(b, "adler32", f.Adler32)
 	b = appendHash(b, "md5", f.MD5)
+	b = appendHash(b, "sha-256", f.SHA256) // the name in the registry that RFC 5854 refers to
 	b = strconv.AppendUint(append(b, "  <size>"...), f.Bytes, 10)
 	b = append(append(b, "</size>\n  <glfn name=\"/"...), e.glfn...)
 	b = appendXML(append(b, "/rucio/"...), f.Scope)

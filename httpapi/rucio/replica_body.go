@@ -130,7 +130,7 @@ func ReadStateChanges(raw json.RawMessage, limit int) ([]*command.ReplicaChange,
 			return scanner.invalidItemError(i, "'state' is a required property")
 		}
 		files = append(files, &command.ReplicaChange{
-			Scope: item.Scope, Name: item.Name, State: item.State, Path: item.path, Adler32: item.Adler32, Md5: item.Md5,
+			Scope: item.Scope, Name: item.Name, State: item.State, Path: item.path, Adler32: item.Adler32, Md5: item.Md5, Sha256: item.Sha256,
 		})
 		versions.add(i, item)
 		return nil
@@ -212,6 +212,7 @@ const (
 	// The following bits are used only for lists of DIDs to attach to a collection (childScanner).
 	fieldAdler32
 	fieldMD5
+	fieldSHA256
 	fieldPFN
 	fieldType
 	fieldMeta
@@ -297,6 +298,8 @@ func (s *itemScanner) readField(i int, item *fileItem, key []byte) error {
 		return s.hexField(i, "adler32", 8, &item.Adler32)
 	case "md5":
 		return s.hexField(i, "md5", 32, &item.Md5)
+	case "sha256":
+		return s.hexField(i, "sha256", 64, &item.Sha256)
 	case "pfn":
 		return s.stringField(i, "pfn", &item.Pfn)
 	case "path":

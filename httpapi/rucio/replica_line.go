@@ -70,6 +70,7 @@ func (e *ReplicaEncoder) AppendFile(b []byte, f *query.ListedFile) []byte {
 	b = strconv.AppendUint(append(b, `, "bytes": `...), f.Bytes, 10)
 	b = AppendJSONStringOrNull(append(b, `, "md5": `...), f.MD5)
 	b = AppendJSONStringOrNull(append(b, `, "adler32": `...), f.Adler32)
+	b = AppendSHA256(b, f.SHA256)
 	b = append(b, `, "pfns": {`...)
 	b = e.appendPFNs(b, f)
 	b = e.appendRSEs(append(b, `}, "rses": {`...), f)

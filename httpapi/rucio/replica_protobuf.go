@@ -8,9 +8,9 @@ import (
 
 // The numbers of the fields in the messages of docs/reference/replicas.proto.
 const (
-	fileScope, fileName, fileBytes, fileAdler32, fileMD5, fileReplica, filePFN, fileParent = 1, 2, 3, 4, 5, 6, 7, 8
-	replicaRSE, replicaState, replicaVersion, replicaUpdated, replicaVerdict               = 1, 2, 3, 4, 5
-	pfnURL, pfnRSE, pfnDomain, pfnPriority, pfnExtract                                     = 1, 2, 3, 4, 5
+	fileScope, fileName, fileBytes, fileAdler32, fileMD5, fileReplica, filePFN, fileParent, fileSHA256 = 1, 2, 3, 4, 5, 6, 7, 8, 9
+	replicaRSE, replicaState, replicaVersion, replicaUpdated, replicaVerdict                           = 1, 2, 3, 4, 5
+	pfnURL, pfnRSE, pfnDomain, pfnPriority, pfnExtract                                                 = 1, 2, 3, 4, 5
 )
 
 // ProtobufEncoder writes files with their replicas as length-prefixed Protocol Buffers messages.
@@ -43,6 +43,7 @@ func (e *ProtobufEncoder) AppendFile(b []byte, f *query.ListedFile) []byte {
 	for _, parent := range f.Parents {
 		m = appendText(m, fileParent, parent.String())
 	}
+	m = appendText(m, fileSHA256, f.SHA256)
 	e.file = m
 	return protowire.AppendBytes(b, m)
 }

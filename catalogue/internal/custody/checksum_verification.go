@@ -16,12 +16,25 @@ import (
 const available = command.StateAvailable
 
 // Checksums holds the checksums of a file. An unknown one is "".
-type Checksums struct{ Adler32, MD5 string }
+type Checksums struct{ Adler32, MD5, SHA256 string }
+
+// ChecksumsOf returns the checksums in the record of a file.
+func ChecksumsOf(d *did.DID) Checksums { return Checksums{d.Adler32, d.MD5, d.SHA256} }
+
+// ChecksumsIn returns the checksums that a request gives for a file.
+func ChecksumsIn(f *command.NewFile) Checksums { return Checksums{f.Adler32, f.Md5, f.Sha256} }
+
+// keyedChecksum is a checksum with the key of its events in the change feed.
+type keyedChecksum struct{ key, value string }
+
+func (c Checksums) keyed() [3]keyedChecksum {
+	return [...]keyedChecksum{{"adler32", c.Adler32}, {"md5", c.MD5}, {changes.KeySHA256, c.SHA256}}
+}
 
 // Contradict reports whether one of the checksums differs from the one that the catalogue has for the file.
 func (c Checksums) Contradict(d *did.DID) bool {
 	differs := func(known, given string) bool { return known != "" && given != "" && !strings.EqualFold(known, given) }
-	return differs(d.Adler32, c.Adler32) || differs(d.MD5, c.MD5)
+	return differs(d.Adler32, c.Adler32) || differs(d.MD5, c.MD5) || differs(d.SHA256, c.SHA256)
 }
 
 // Missing returns the checksums in c that the catalogue's record d of the file lacks. The others are "".
@@ -32,18 +45,21 @@ func (c Checksums) Missing(d *did.DID) Checksums {
 	if d.MD5 != "" {
 		c.MD5 = ""
 	}
+	if d.SHA256 != "" {
+		c.SHA256 = ""
+	}
 	return c
 }
 
 // Fill gives a file the checksums that it lacks.
 func (c Checksums) Fill(d *did.DID) {
-	d.Adler32, d.MD5 = cmp.Or(d.Adler32, c.Adler32), cmp.Or(d.MD5, c.MD5)
+	d.Adler32, d.MD5, d.SHA256 = cmp.Or(d.Adler32, c.Adler32), cmp.Or(d.MD5, c.MD5), cmp.Or(d.SHA256, c.SHA256)
 }
 
 // Note emits a change feed event for each checksum in c, which has been added to the file record d. It updates d's
 // revision and modification time, so the caller must store d.
 func (c Checksums) Note(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *did.DID) {
-	for _, sum := range [...]struct{ key, value string }{{"adler32", c.Adler32}, {"md5", c.MD5}} {
+	for _, sum := range c.keyed() {
 		if sum.value != "" {
 			d.Revision = tx.Note(at, changes.Change{Kind: changes.DIDChanged, Ref: ref, Key: sum.key, Value: strconv.Quote(sum.value)})
 			d.Updated = at.Time
@@ -51,11 +67,30 @@ func (c Checksums) Note(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *did.DID) {
 	}
 }
 
-// Correct replaces the checksums in the file record d with those in c that are not "". Its replicas stop being
-// verified, because movers have compared them with the old checksums. The caller stores d.
+// NoteDropped emits a change feed event for each checksum in c that the file record d no longer has, since feature
+// level 13. The caller must store d.
+func (c Checksums) NoteDropped(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *did.DID) error {
+	if notes, err := kv.Reached(tx, kv.Level13); err != nil || !notes {
+		return err
+	}
+	for _, sum := range c.Missing(d).keyed() {
+		if sum.value != "" {
+			d.Revision = tx.Note(at, changes.Change{Kind: changes.DIDChanged, Ref: ref, Key: sum.key})
+		}
+	}
+	return nil
+}
+
+// Correct replaces the checksums in the file record d with those in c that are not "". It drops a SHA-256 that c does
+// not give, because that may belong to other content. The replicas stop being verified, because movers have compared
+// them with the old checksums. The caller stores d.
 func (c Checksums) Correct(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *did.DID) error {
-	d.Adler32, d.MD5 = cmp.Or(c.Adler32, d.Adler32), cmp.Or(c.MD5, d.MD5)
+	former := ChecksumsOf(d)
+	d.Adler32, d.MD5, d.SHA256 = cmp.Or(c.Adler32, d.Adler32), cmp.Or(c.MD5, d.MD5), c.SHA256
 	c.Note(tx, at, ref, d)
+	if err := former.NoteDropped(tx, at, ref, d); err != nil {
+		return err
+	}
 	var counters rse.CounterChanges
 	for i, was := range d.Replicas {
 		d.Replicas[i].Verified = 0
@@ -78,6 +113,15 @@ type Reading struct {
 	Foreign bool
 }
 
+// additions returns the checksums that the reading could add to the file record d. A mover never adds a SHA-256. If the
+// file has one, a mover that has not compared it adds nothing.
+func (r *Reading) additions(d *did.DID) Checksums {
+	if d.SHA256 != "" && r.SHA256 == "" {
+		return Checksums{}
+	}
+	return Checksums{Adler32: r.Adler32, MD5: r.MD5}.Missing(d)
+}
+
 // NoteOrigin decides whether the checksums of this reading may be added to the file, and sets Foreign if not.
 // They must come from the file's oldest trusted replica. Otherwise, one site's wrong checksum would make movers
 // replace the intact replicas at all other sites.
@@ -86,7 +130,7 @@ type Reading struct {
 // oldest replica's RSE. readAt is the number of the RSE at which the file was read, or 0. Since feature level 11,
 // that must be the oldest replica's RSE.
 func (r *Reading) NoteOrigin(v kv.View, mover string, readAt uint32, d *did.DID) error {
-	if r.Missing(d) == (Checksums{}) {
+	if r.additions(d) == (Checksums{}) {
 		return nil
 	}
 	var oldest *did.Replica
@@ -113,26 +157,34 @@ func (r *Reading) NoteOrigin(v kv.View, mover string, readAt uint32, d *did.DID)
 
 // Shows reports whether r, the result of a mover reading the whole replica, verifies the replica's content: by a
 // checksum that the catalogue has, or by equality with a trusted replica. If the file has no checksum yet, it is
-// enough that the mover has read its trusted original replica.
+// enough that the mover has read its trusted original replica. If the file has only a SHA-256, nothing else is enough.
 func (r *Reading) Shows(d *did.DID, replica *did.Replica) bool {
-	matches := d.Adler32 != "" && r.Adler32 != "" || d.MD5 != "" && r.MD5 != ""
-	first := d.Adler32 == "" && d.MD5 == "" && replica.Claimant == 0 && !replica.Adopted && !replica.Changed && !r.Foreign
+	if d.HasOnlySHA256() {
+		return r.SHA256 != ""
+	}
+	matches := d.Adler32 != "" && r.Adler32 != "" || r.matchesStrongly(d)
+	first := !d.HasChecksum() && replica.Claimant == 0 && !replica.Adopted && !replica.Changed && !r.Foreign
 	return matches || first || r.Compared
 }
 
+// matchesStrongly reports whether the reading shares a checksum with the file record d that is hard to forge.
+func (r *Reading) matchesStrongly(d *did.DID) bool {
+	return d.MD5 != "" && r.MD5 != "" || d.SHA256 != "" && r.SHA256 != ""
+}
+
 // Apply marks a replica that a mover has read as trusted and verified. It adds the checksums that the file lacks,
-// and returns them. An adler32 is easy to forge, so content from an untrusted account needs confirmation by an md5
-// or by a trusted replica. Without that, Apply adds no checksums and sets Replica.Adopted, which means partly
+// and returns them. An adler32 is easy to forge, so content from an untrusted account needs confirmation by an md5,
+// a SHA-256 or a trusted replica. Without that, Apply adds no checksums and sets Replica.Adopted, which means partly
 // trusted.
 func (r *Reading) Apply(d *did.DID, replica *did.Replica, now int64) (filled Checksums) {
-	proven := r.Compared || d.MD5 != "" && r.MD5 != ""
+	proven := r.Compared || r.matchesStrongly(d)
 	adopted := !proven && (replica.Claimant != 0 || replica.Adopted || r.Secondhand)
 	replica.Vouch()
 	replica.Adopted, replica.Changed, replica.Verified = adopted, false, now
 	if adopted || r.Foreign {
 		return Checksums{}
 	}
-	filled = r.Missing(d)
+	filled = r.additions(d)
 	filled.Fill(d)
 	return filled
 }

@@ -7,8 +7,6 @@ import (
 	"strconv"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 )
@@ -77,22 +75,4 @@ func (req *Request) limitHint(err error) string {
 		return fmt.Sprintf("; a request may have %d MiB in the log after compression, so send it in parts", command.MaxEntry>>20)
 	}
 	return ""
-}
-
-// explainQuota returns details to append to the error of a command that the state machine refused for exceeding a
-// quota. It returns "" if there are none.
-func (req *Request) explainQuota(refused proto.Message, code command.Code) string {
-	if req.Node.ExplainQuota == nil || code != command.CodeInsufficientAccountLimit && code != command.CodeRSEOverQuota {
-		return ""
-	}
-	v, err := req.Node.reader.View()
-	if err != nil {
-		return ""
-	}
-	defer v.Close()
-	text, err := req.Node.ExplainQuota(v, req.Issuer(), refused, code)
-	if err != nil || text == "" {
-		return ""
-	}
-	return " " + text
 }

@@ -77,7 +77,7 @@ func (n *namedReplicas[F]) areUnshared(v kv.View, owner string, takesAway func(F
 			continue // the command reports it as missing
 		}
 		file, r := did.FullName{Scope: f.GetScope(), Name: f.GetName()}, &d.Replicas[at]
-		if r.Borrowed && takesAway(f) {
+		if r.Borrowed && !r.Original && takesAway(f) {
 			n.refused, n.cause = i, fmt.Sprintf("A rule has borrowed the replica of %s, so 'owner' is false until its rules end (`dapple rule list --keeps` lists them). ", file)
 			return false, nil
 		}

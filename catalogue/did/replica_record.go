@@ -69,10 +69,13 @@ type Replica struct {
 	// saved in Returns, or none if that is 0.
 	Borrowed bool
 	Returns  int64
+	// Original is set, since feature level 13, for a Borrowed replica that only rules of its Registrant have locked.
+	// That account is an application, which keeps its rights over the replica.
+	Original bool
 	// Registrant is the number of the unprivileged account that registered the replica. While no rule locks the
 	// replica, it counts against that account's quota. The field is cleared when the replica is locked by a rule
 	// whose removal may cause its deletion. If that rule belongs to the untrusted account in Claimant, the field is
-	// cleared only when the rule's lock is removed.
+	// cleared only when the rule's lock is removed. Since feature level 13, an application's own rule leaves it set.
 	Registrant uint32
 }
 
@@ -98,6 +101,7 @@ const (
 	replicaRelease
 	replicaWritten
 	replicaChanged
+	replicaOriginal
 )
 
 // IsUpload reports whether the replica belongs to an upload that is in progress or has timed out.

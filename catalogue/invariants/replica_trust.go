@@ -17,6 +17,7 @@ import (
 // the replica to the sums of bytes that unprivileged accounts have registered, which are later compared with the
 // stored totals (rse.Claims).
 func (c *invariants) checkCustody(ref kv.Ref, d *did.DID, r *did.Replica) {
+	require(!r.Original || r.Borrowed, "the replica at RSE %d is an original that no rule has borrowed", r.RSE)
 	if r.Claimant == 0 && r.Registrant == 0 && r.Verified == 0 && !r.Adopted && !r.Offered && !r.Borrowed {
 		return
 	}

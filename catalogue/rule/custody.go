@@ -50,6 +50,7 @@ func (f *lockedFile) saveTombstone(r *Rule, replica *did.Replica) error {
 // giveUpBorrowed runs before a rule removes its lock from a replica. A replica that existed before it was locked
 // may have a saved tombstone (earliest deletion time), which it gets back after its last lock. If this rule has the
 // right to make the replica deletable, the saved tombstone becomes the time of its last access or creation.
+// An application's rule gives up the application's own replica only if it purges replicas, or was moved or reduced.
 func (f *lockedFile) giveUpBorrowed(r *Rule, replica *did.Replica) error {
 	f.countClaim(replica, -1)
 	defer f.countClaim(replica, 1)
@@ -59,7 +60,14 @@ func (f *lockedFile) giveUpBorrowed(r *Rule, replica *did.Replica) error {
 	if r == nil || !replica.Borrowed {
 		return nil
 	}
-	may, err := f.rights.MayGiveUp(f.tx, f.custodyLock(r, replica))
+	lock := f.custodyLock(r, replica)
+	// A successor that locks the replica too has not taken its place.
+	if movesAway := r.Succeeded && len(replica.Locks) == 1; !r.PurgeReplicas && !movesAway {
+		if own, err := custody.IsOwnOriginal(f.tx, lock); err != nil || own {
+			return err
+		}
+	}
+	may, err := f.rights.MayGiveUp(f.tx, lock)
 	if may {
 		replica.Returns, replica.Registrant = max(replica.Created, replica.Accessed), 0
 	}

@@ -16,8 +16,8 @@ import (
 type ruleBook struct {
 	tx changes.Tx
 	at kv.Stamp
-	// level10 and level11 are set if the cluster has reached feature level 10 and 11, respectively.
-	level10, level11 bool
+	// Each of these is set if the cluster has reached that feature level.
+	level10, level11, level13 bool
 
 	rules          map[uint64]*Rule             // by number; nil for a removed rule
 	order          []*Rule                      // the cached rules, in the order of first access

@@ -61,7 +61,15 @@ func (s *settler) expireWhenSatisfied(r, other *Rule) error {
 	// If other is already satisfied, r need not wait for it. Also check that other has started to add locks: a rule
 	// without locks only looks satisfied.
 	if other.addsLocks() && other.stateOfLocks() == command.RuleOK {
+		s.noteSucceeded(r)
 		return nil
 	}
 	return s.setChild(r, other)
+}
+
+// noteSucceeded marks a rule whose successor is satisfied, if the rule therefore ends in this command.
+func (b *ruleBook) noteSucceeded(r *Rule) {
+	if b.level13 && r.canExpire() && r.Expires <= b.at.Time {
+		r.Succeeded = true
+	}
 }

@@ -96,6 +96,7 @@ func Reduce(tx changes.Tx, at kv.Stamp, c *command.ReduceRule) ([]byte, error) {
 	case successor.Unsettled > 0:
 		err = s.expireWhenSatisfied(r, successor)
 	default:
+		r.Succeeded = s.level13
 		if err = s.endRule(r); err == nil {
 			err = s.settleQueued()
 		}

@@ -40,6 +40,8 @@ type Rule struct {
 	// Surplus is set, since feature level 11, if an admin has made the rule lock more replicas of a file or
 	// dataset than the number of copies that the rule asks for.
 	Surplus bool
+	// Succeeded is set, since feature level 13, if the rule ends because the rule that replaces it is satisfied.
+	Succeeded bool
 	// Lacks is the size in bytes of the smallest file or dataset that the rule could not lock for lack of quota, or
 	// 0. It is meaningful only while the rule is stuck and locks no more files until its next retry (Halted).
 	Lacks uint64
@@ -87,10 +89,9 @@ type Held struct {
 
 const ruleFormat = 1
 
-// ruleLacks and ruleSurplus are the two highest flag bits in use in a stored rule. ruleLacks says that the record
-// ends with the optional field Rule.Lacks (a size that exceeded the quota). ruleSurplus stores the boolean
-// Rule.Surplus (the rule locks more replicas than it asks for).
-const ruleLacks, ruleSurplus = 1 << 9, 1 << 10
+// These are the flag bits of a stored rule above those of flagFields. ruleLacks says that the record ends with the
+// optional field Rule.Lacks (a size that exceeded the quota). The others store Rule.Surplus and Rule.Succeeded.
+const ruleLacks, ruleSurplus, ruleSucceeded = 1 << 9, 1 << 10, 1 << 11
 
 func (r *Rule) flagFields() [9]*bool {
 	return [...]*bool{
@@ -131,6 +132,9 @@ func AppendRecord(b []byte, r *Rule) []byte {
 	}
 	if r.Surplus {
 		flags |= ruleSurplus
+	}
+	if r.Succeeded {
+		flags |= ruleSucceeded
 	}
 	b = binary.AppendUvarint(b, flags)
 	for _, field := range r.timeFields() {
@@ -173,7 +177,7 @@ func ParseRecord(number uint64, b []byte) (*Rule, error) {
 	r.DID = kv.Ref{Scope: d.Uint32(), Name: d.Text()}
 	r.Account = d.Uint32()
 	flags := d.Uvarint()
-	r.Surplus = flags&ruleSurplus != 0
+	r.Surplus, r.Succeeded = flags&ruleSurplus != 0, flags&ruleSucceeded != 0
 	for i, field := range r.flagFields() {
 		*field = flags&(1<<i) != 0
 	}

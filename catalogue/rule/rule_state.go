@@ -43,6 +43,7 @@ func (b *ruleBook) releaseParents(r *Rule) error {
 		}
 		if parent != nil && parent.Child == r.Number {
 			parent.Child, parent.Updated = 0, b.at.Time
+			b.noteSucceeded(parent)
 		}
 	}
 	return nil

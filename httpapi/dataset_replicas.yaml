@@ -21,7 +21,7 @@ paths:
                 required: [files, missing, suspect, suspect_replicas, partial]
                 properties:
                   files: {type: integer, description: The number of files that were examined.}
-                  missing: {type: integer, description: 'The number of files that have neither a good nor a suspect copy, of their own or in an archive. It includes lost files that have left the datasets.'}
+                  missing: {type: integer, description: 'The number of files that have neither a good nor a suspect copy, of their own or in an archive. It includes lost files that have left the datasets, and deleted files that a dataset had when it was closed.'}
                   suspect: {type: integer, description: The number of files whose best copy is suspect or changed.}
                   suspect_replicas: {type: integer, description: 'The number of available replicas that are suspect, changed, away or closed for reading.'}
                   complete_at: {type: integer, description: The number of RSEs that have a good copy of every file.}

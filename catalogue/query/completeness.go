@@ -9,7 +9,8 @@ import (
 // Completeness counts the files below a DID. In a container, a file counts once for each of its datasets.
 type Completeness struct {
 	// Files is the number of files. Missing counts those with neither a good nor a suspect copy, of their own
-	// or in an archive. Both numbers include the lost files that were detached from the datasets.
+	// or in an archive. Both numbers include the lost files that were detached from the datasets, and the files that
+	// a deletion has removed from a closed dataset.
 	Files, Missing uint64
 	// Suspect counts the Files whose best copy is suspected of damage, or was modified on the storage.
 	// SuspectReplicas counts the available replicas with either problem, or at an RSE that is closed for reading or
@@ -65,7 +66,7 @@ func (c *missingCount) addCollection(ref kv.Ref) (err error) {
 		if err = c.checkEarlierLosses(open[0]); err != nil {
 			break
 		}
-		if err = c.addLostFiles(open[0]); err != nil || c.Partial {
+		if err = c.addFormerFiles(open[0]); err != nil || c.Partial {
 			continue
 		}
 		err = did.ScanChildRefs(c.v, open[0], func(child kv.Ref, t command.DIDType) (bool, error) {
@@ -93,6 +94,25 @@ func (c *missingCount) checkEarlierLosses(collection kv.Ref) error {
 	c.checkedScopes[collection.Scope] = true
 	c.MayLackLost, err = did.MayHaveEarlierLoss(c.v, collection.Scope)
 	return err
+}
+
+// addFormerFiles counts the files that have left a dataset although no user has detached them. A detachment lowers the
+// length that a dataset had when it was closed, and the loss or deletion of a file does not.
+func (c *missingCount) addFormerFiles(dataset kv.Ref) error {
+	before := c.Missing
+	if err := c.addLostFiles(dataset); err != nil {
+		return err
+	}
+	d, err := did.MustLoad(c.v, dataset)
+	if err != nil {
+		return err
+	}
+	counted := d.Length + c.Missing - before
+	if closed, known := d.KnownLength(); known && d.Type == command.TypeDataset && !d.Open && closed > counted {
+		c.Files += closed - counted
+		c.Missing += closed - counted
+	}
+	return nil
 }
 
 // addLostFiles counts the files that were detached from a dataset because they are lost. Each counts against the

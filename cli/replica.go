@@ -76,10 +76,14 @@ func replicaRows(files iter.Seq2[client.Replicas, error]) iter.Seq2[replicaRow, 
 	}
 }
 
+// sha256Level is the feature level from which files can have a SHA-256.
+const sha256Level = 13
+
 type replicaAddCmd struct {
 	Session `embed:""`
 	Adler32 string   `name:"adler32" env:"-" help:"Checksum of the file, as 8 hexadecimal digits." placeholder:"SUM"`
 	MD5     string   `name:"md5" env:"-" help:"Checksum of the file, as 32 hexadecimal digits." placeholder:"SUM"`
+	SHA256  string   `name:"sha256" env:"-" help:"Checksum of the file, as 64 hexadecimal digits." placeholder:"SUM"`
 	PFN     string   `name:"pfn" env:"-" help:"URL of the file. It is required at a non-deterministic RSE." placeholder:"URL"`
 	RSE     string   `arg:"" name:"rse" help:"RSE that has the file." predictor:"rse"`
 	DID     didName  `arg:"" name:"scope:name" help:"Name of the file."`
@@ -89,8 +93,13 @@ type replicaAddCmd struct {
 // Run registers the file.
 func (a *replicaAddCmd) Run(ctx context.Context, s *Streams) error {
 	return a.Do(s, func(api *client.Client) error {
+		if a.SHA256 != "" {
+			if err := api.RequireFeatureLevel(ctx, sha256Level, "--sha256"); err != nil {
+				return err
+			}
+		}
 		err := api.AddReplicas(ctx, a.RSE, []client.NewFile{{
-			Scope: a.DID.Scope, Name: a.DID.Name, Bytes: uint64(a.Size), Adler32: a.Adler32, MD5: a.MD5, PFN: a.PFN,
+			Scope: a.DID.Scope, Name: a.DID.Name, Bytes: uint64(a.Size), Adler32: a.Adler32, MD5: a.MD5, SHA256: a.SHA256, PFN: a.PFN,
 		}})
 		if answered, ok := errors.AsType[*client.Error](err); a.PFN == "" && ok && answered.Class == "UnsupportedOperation" {
 			return explainError(&rewordedError{a.RSE + " is not deterministic: say where the file is with --pfn URL", err})

@@ -28,6 +28,7 @@ func drawChange(t *rapid.T) Change {
 		Bytes:     rapid.Uint64().Draw(t, "bytes"),
 		Adler32:   rapid.SampledFrom([]string{"", "0cc737eb", "0CC737EB", "odd"}).Draw(t, "adler32"),
 		MD5:       rapid.SampledFrom([]string{"", "d41d8cd98f00b204e9800998ecf8427e", "odd"}).Draw(t, "md5"),
+		SHA256:    rapid.SampledFrom([]string{"", "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855", "odd"}).Draw(t, "sha256"),
 		Monotonic: rapid.Bool().Draw(t, "monotonic"), Type: text.Draw(t, "what"), Key: text.Draw(t, "key"), Value: text.Draw(t, "value"),
 		Path: text.Draw(t, "path"), Tombstone: rapid.Int64().Draw(t, "tombstone"),
 		Ref: ref(), child: ref(), OwnerID: rapid.Uint32().Draw(t, "owner"),

@@ -46,6 +46,7 @@ func drawDID(t *rapid.T) *DID {
 	}
 	d.Bytes = rapid.Uint64().Draw(t, "bytes")
 	d.Adler32, d.MD5 = checksum.Draw(t, "adler32"), checksum.Draw(t, "md5")
+	d.SHA256 = rapid.SampledFrom([]string{"", strings.Repeat("0a", 32), strings.Repeat("0A", 32)}).Draw(t, "sha256")
 	rseID := uint32(0)
 	for range rapid.IntRange(0, 4).Draw(t, "replicas") {
 		rseID += rapid.Uint32Range(1, math.MaxUint32/8).Draw(t, "step")
@@ -61,6 +62,19 @@ func drawDID(t *rapid.T) *DID {
 		}
 	}
 	return d
+}
+
+// The sizing page states these figures.
+func TestSizeOfASHA256(t *testing.T) {
+	d := &DID{Type: command.TypeFile, Adler32: "0cc737eb"}
+	added := func() int {
+		with := *d
+		with.SHA256 = strings.Repeat("0a", 32)
+		return len(AppendRecord(nil, &with)) - len(AppendRecord(nil, d))
+	}
+	require.Equal(t, 34, added())
+	d.Home = []byte("a dataset")
+	require.Equal(t, 33, added())
 }
 
 func TestDIDRecordRoundTrip(t *testing.T) {

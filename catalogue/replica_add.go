@@ -25,8 +25,8 @@ func AddReplicas(tx changes.Tx, at kv.Stamp, c *command.AddReplicas) ([]byte, er
 }
 
 // AddReplicasReporting executes command.AddReplicasReporting: it is like AddReplicas, but skips refused
-// files instead of failing. The result is a command.AddReport that lists the refused files and the
-// replicas that keep a path other than the given one.
+// files instead of failing. The result is a command.AddReport that lists the refused files, and the
+// files that keep a path, a state or metadata other than the given one.
 func AddReplicasReporting(tx changes.Tx, at kv.Stamp, c *command.AddReplicasReporting) ([]byte, error) {
 	report := &refusals{}
 	plan, err := planReplicas(tx, at, c.Rse, c.Files, c.IgnoreAvailability, report)
@@ -37,6 +37,9 @@ func AddReplicasReporting(tx changes.Tx, at kv.Stamp, c *command.AddReplicasRepo
 		return nil, err
 	}
 	report.recordKeptPaths(plan)
+	if err := report.recordKeptValues(tx, at, plan, c.Files); err != nil {
+		return nil, err
+	}
 	payload, err := report.encode(tx)
 	if err != nil {
 		return nil, err

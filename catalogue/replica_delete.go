@@ -14,15 +14,17 @@ import (
 
 // DeleteReplicas executes command.DeleteReplicas: it deletes replicas at an RSE, all or none. A file that has no
 // replicas left and is in no archive is deleted too, unless it is lost: then its name stays taken. A replica that a rule protects,
-// or that a mover is deleting, is CodeReplicaLocked.
+// or that a mover is deleting, is CodeReplicaLocked. With c.Report, it skips refused files instead of failing.
 func DeleteReplicas(tx changes.Tx, at kv.Stamp, c *command.DeleteReplicas) ([]byte, error) {
+	if c.Report {
+		return deleteReporting(tx, at, c, make([]uint64, len(c.Files)))
+	}
 	element, files, err := planDeletion(tx, at, c)
 	if err != nil {
 		return nil, err
 	}
 	for _, f := range files {
-		i, _ := f.d.Replica(element.ID)
-		if err := f.d.Replicas[i].CheckNoReaper(at.Time, did.FullName{Scope: f.scope, Name: f.ref.Name}, element.Name); err != nil {
+		if err := f.checkNoReaper(at, element); err != nil {
 			return nil, err
 		}
 	}
@@ -57,20 +59,26 @@ func planDeletion(v kv.View, at kv.Stamp, c *command.DeleteReplicas) (*rse.RSE, 
 	if err != nil {
 		return nil, nil, err
 	}
+	if err := checkOpenForDeletion(v, at, element, c.IgnoreAvailability); err != nil {
+		return nil, nil, err
+	}
+	files, err := checkDeletion(v, at, element, c.Files)
+	return element, files, err
+}
+
+// checkOpenForDeletion returns CodeRSEBlocked if an RSE is closed for deletion. ignore is as in checkBlocked.
+func checkOpenForDeletion(v kv.View, at kv.Stamp, element *rse.RSE, ignore bool) error {
 	// An RSE with the attribute in_place is an existing folder whose files were registered where they lie. Closing
 	// such an RSE for deletion is meant to protect the stored files. This command only removes catalogue records,
 	// so since feature level 11 it is allowed there.
 	level11, err := kv.Reached(v, kv.Level11)
 	if err != nil {
-		return nil, nil, err
+		return err
 	}
-	if inPlace, _ := element.Attribute("in_place"); !element.AvailableDelete && (inPlace != "true" || !level11) {
-		if err = checkBlocked(v, at, element, c.IgnoreAvailability, "%s is temporary unavailable for deleting"); err != nil {
-			return nil, nil, err
-		}
+	if inPlace, _ := element.Attribute("in_place"); element.AvailableDelete || inPlace == "true" && level11 {
+		return nil
 	}
-	files, err := checkDeletion(v, at, element, c.Files)
-	return element, files, err
+	return checkBlocked(v, at, element, ignore, "%s is temporary unavailable for deleting")
 }
 
 // doomedFile is a file that loses a replica, with its record before the command.
@@ -78,6 +86,12 @@ type doomedFile struct {
 	scope string
 	ref   kv.Ref
 	d     *did.DID
+}
+
+// checkNoReaper returns CodeReplicaLocked if a mover is deleting the file's replica at an RSE.
+func (f doomedFile) checkNoReaper(at kv.Stamp, element *rse.RSE) error {
+	i, _ := f.d.Replica(element.ID)
+	return f.d.Replicas[i].CheckNoReaper(at.Time, did.FullName{Scope: f.scope, Name: f.ref.Name}, element.Name)
 }
 
 // checkDeletion returns the files whose replicas are to be deleted, in the order of their keys.

@@ -38,6 +38,10 @@ func DeleteReplicasIf(tx changes.Tx, at kv.Stamp, c *command.DeleteReplicasIf) (
 	if deletion == nil {
 		deletion = &command.DeleteReplicas{}
 	}
+	// A wrong number of versions is refused below.
+	if deletion.Report && len(c.Versions) == len(deletion.Files) {
+		return deleteReporting(tx, at, deletion, c.Versions)
+	}
 	permitted := func() (*rse.RSE, error) { return rseToDeleteAt(tx, at, deletion) }
 	if err := checkVersions(tx, permitted, deletion.Files, c.Versions); err != nil {
 		return nil, err

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
 )
@@ -18,13 +19,15 @@ import (
 // they keep their remedy.
 const maxRefusalText, fullRefusals, maxFullText = 120, 100, 2000
 
-// refusals collects the errors for individual files of a bulk replica registration, so that the other files can
-// still be registered. With a nil *refusals, the first such error fails the whole command.
+// refusals collects the errors for individual files of a bulk replica registration or deletion, so that the
+// command can go on with the other files. With a nil *refusals, the first such error fails the whole command.
 type refusals struct {
 	list []*command.AddReport_Refusal
 	// pathKept holds the positions in the request of replicas that were already registered with another path. They
 	// keep that path instead of the requested one.
 	pathKept []uint32
+	// stateKept and metaKept hold the positions of files that keep another state of their replica, or other metadata.
+	stateKept, metaKept []uint32
 }
 
 // recordRefusal records err as the refusal of one item and returns nil, so that the command continues. It returns err
@@ -55,7 +58,10 @@ func (r *refusals) encode(v kv.View) ([]byte, error) {
 		refusal.Message = strings.ToValidUTF8(refusal.Message[:min(len(refusal.Message), most)], "")
 	}
 	slices.Sort(r.pathKept)
-	return proto.MarshalOptions{Deterministic: true}.Marshal(&command.AddReport{Refused: r.list, PathKept: r.pathKept})
+	slices.Sort(r.stateKept)
+	slices.Sort(r.metaKept)
+	report := &command.AddReport{Refused: r.list, PathKept: r.pathKept, StateKept: r.stateKept, MetaKept: r.metaKept}
+	return proto.MarshalOptions{Deterministic: true}.Marshal(report)
 }
 
 // recordKeptPaths records which replicas of a registration already exist with a path other than the requested one,
@@ -66,6 +72,33 @@ func (r *refusals) recordKeptPaths(plan *replicaPlan) {
 			r.pathKept = append(r.pathKept, uint32(plan.files[i].item))
 		}
 	}
+}
+
+// recordKeptValues records, since feature level 13, which existing replicas keep a state other than the requested one,
+// and which existing files keep metadata other than the given metadata.
+func (r *refusals) recordKeptValues(v kv.View, at kv.Stamp, plan *replicaPlan, files []*command.NewFile) error {
+	if tells, err := kv.Reached(v, kv.Level13); err != nil || !tells {
+		return err
+	}
+	for i := range plan.files {
+		p := &plan.files[i]
+		if p.isNew {
+			continue
+		}
+		f := files[p.item]
+		j, _ := p.d.Replica(plan.rse.ID)
+		if p.isKept && p.d.Replicas[j].State != cmp.Or(command.ReplicaState(f.State), command.StateAvailable) {
+			r.stateKept = append(r.stateKept, uint32(p.item))
+		}
+		has, err := did.HasMetadataValues(v, at, p.ref, p.d, f.Meta)
+		if err != nil {
+			return err
+		}
+		if !has {
+			r.metaKept = append(r.metaKept, uint32(p.item))
+		}
+	}
+	return nil
 }
 
 // dropUnauthorized removes a new file from a planned registration of replicas if the requesting account may not

@@ -62,6 +62,9 @@ func changeState(edits *ReplicaEdits, paths *pathCheck, witness *custody.Witness
 	}
 	was := *r.Replica
 	if f.Path != "" {
+		if err := checkNoURL(edits.v, f); err != nil {
+			return err
+		}
 		if err := changePath(edits, paths, r, f.Scope, "/"+strings.TrimLeft(f.Path, "/")); err != nil {
 			return err
 		}
@@ -101,6 +104,18 @@ func checkState(edits *ReplicaEdits, r EditedReplica, name did.FullName, state c
 		return command.Errorf(command.CodeStateForbidden, "State %s for replica %s on %s cannot be updated", state, name, r.rse.Name)
 	}
 	return nil
+}
+
+// checkNoURL refuses a whole URL as the new path of a replica, since feature level 13. The replica's URL would have the
+// RSE's prefix twice.
+func checkNoURL(v kv.View, f *command.ReplicaChange) error {
+	if scheme, _, found := strings.Cut(f.Path, "://"); !found || strings.Contains(scheme, "/") {
+		return nil
+	}
+	if refuses, err := kv.Reached(v, kv.Level13); err != nil || !refuses {
+		return err
+	}
+	return command.Errorf(command.CodeInvalidPath, "Path '%.512s' of %s:%s is a URL, and not the part after the RSE's prefix", f.Path, f.Scope, f.Name)
 }
 
 // changePath sets a new path for a replica at a non-deterministic RSE. At a deterministic RSE, it only

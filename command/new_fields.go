@@ -57,6 +57,8 @@ var omittedFields = map[protoreflect.FullName]uint64{
 	"dapple.command.JobReport.sha256": 13,
 	"dapple.command.ReadFile.sha256":  13,
 	"dapple.command.Mover.sha256":     13,
+	// Without a report, the deletion is all or none, as in the releases that ignored on_error.
+	"dapple.command.DeleteReplicas.report": 13,
 }
 
 // LeaveOutNewer clears the optional fields of a command that some members of a cluster at the given feature level may not know.

@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/internal/testkit/apitest"
 )
 
 func TestAddReplicasReporting(t *testing.T) {
@@ -40,4 +42,47 @@ func TestOtherPathOverHTTP(t *testing.T) {
 		require.Equal(t, []any{want}, ts.Do("POST", path, body(named)).Want(t, 201, "").Value(t))
 	}
 	require.Equal(t, map[string][]string{"n": {"davs://nd.example:443/dav/one/n"}}, ts.pfns(`{"dids":[{"scope":"s","name":"n"}]}`))
+}
+
+// itemStatuses returns the status of each item of a report.
+func itemStatuses(t *testing.T, report apitest.Answer) (all []float64) {
+	t.Helper()
+	for _, item := range report.Value(t).([]any) {
+		all = append(all, item.(map[string]any)["status"].(float64))
+	}
+	return all
+}
+
+func TestRegistrationTellsWhatItKept(t *testing.T) {
+	ts := newReplicaServer(t)
+	const path = "/replicas?on_error=report"
+	first := `"state": "COPYING", "meta": {"etag": "é", "shape": [1, 2], "guid": "0123456789abcdef0123456789ABCDEF"}`
+	for _, c := range []struct{ rse, more, kept string }{
+		{"ONE", first, ""},
+		{"ONE", first, ""},
+		{"ONE", `"state": "C", "meta": {"shape": [1,2], "etag": "\u00e9"}`, ""},
+		{"ONE", `"meta": {}`, `, "state_kept": true`},
+		{"ONE", `"state": "C", "meta": {"new": 1}`, `, "meta_kept": true`},
+		{"ONE", `"state": "A", "meta": {"name": "reserved"}`, `, "state_kept": true, "meta_kept": true`},
+		{"TWO", `"meta": {"etag": "other"}`, `, "meta_kept": true`},
+	} {
+		got := ts.Do("POST", path, fileAt(c.rse, c.more)).Want(t, 201, "")
+		require.JSONEq(t, `[{"scope": "s", "name": "x", "status": 201`+c.kept+`}]`, got.Body.String(), c.more)
+	}
+}
+
+func TestDeleteReplicasReporting(t *testing.T) {
+	ts := newReplicaServer(t)
+	const path = "/replicas?on_error=report"
+	const some = `{"rse": "ONE", "files": [{"scope": "s", "name": "none"}, {"scope": "s", "name": "dir/b"}, {"scope": "s", "name": "dir/b"},
+		{"scope": "s", "name": "a", "if_version": 99999}]}`
+	ts.Do("DELETE", path, some, apitest.As("joe")).Want(t, 401, "AccessDenied")
+	require.Equal(t, []float64{404, 200, 400, 412}, itemStatuses(t, ts.Do("DELETE", path, some).Want(t, 207, "")))
+	ts.Do("GET", "/dids/s/dir/b", "").Want(t, 404, "DataIdentifierNotFound")
+
+	const one = `{"rse": "ONE", "files": [{"scope": "s", "name": "a"}]}`
+	ts.Do("DELETE", "/replicas?on_error=skip", one).Want(t, 400, "ValueError")
+	require.Equal(t, []float64{200}, itemStatuses(t, ts.Do("DELETE", path, one).Want(t, 200, "")))
+	require.Equal(t, []float64{404}, itemStatuses(t, ts.Do("DELETE", path, one).Want(t, 207, "")))
+	ts.Do("DELETE", path, `{"rse": "NO", "files": [{"scope": "s", "name": "a"}]}`).Want(t, 404, "RSENotFound")
 }

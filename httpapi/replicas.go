@@ -1,10 +1,6 @@
 package httpapi
 
 import (
-	"net/http"
-
-	"google.golang.org/protobuf/proto"
-
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
@@ -33,15 +29,15 @@ func unnamedDID(req *edge.Request) {
 // addReplicas registers replicas of files at an RSE, all or none. With ?on_error=report, it registers
 // the valid ones and reports the others.
 func addReplicas(req *edge.Request) {
-	switch mode := req.DefaultQuery("on_error", "fail"); mode {
-	case "fail":
+	switch report, err := wantsReport(req); {
+	case err != nil:
+		req.Fail(err)
+	case report:
+		addReporting(req)
+	default:
 		if _, ok := req.ProposeBody(rucio.ReadAddReplicas); ok {
 			req.WriteCreated()
 		}
-	case "report":
-		addReporting(req)
-	default:
-		req.Fail(command.Errorf(command.CodeInvalidValue, "'on_error' is fail or report, not '%.64s'", mode))
 	}
 }
 
@@ -54,10 +50,18 @@ func updateReplicaStates(req *edge.Request) {
 }
 
 // deleteReplicas deletes replicas at an RSE. If an item of the request has the field if_version, the request fails
-// unless that replica's current version number equals it.
+// unless that replica's current version number equals it. With ?on_error=report, it deletes those that it can, and
+// reports the others.
 func deleteReplicas(req *edge.Request) {
-	if _, ok := req.ProposeBody(rucio.PathScopes(req.HasPathNames).ReadDeleteReplicas); ok {
-		req.WriteEmpty()
+	switch report, err := wantsReport(req); {
+	case err != nil:
+		req.Fail(err)
+	case report:
+		deleteReporting(req)
+	default:
+		if _, ok := req.ProposeBody(rucio.PathScopes(req.HasPathNames).ReadDeleteReplicas); ok {
+			req.WriteEmpty()
+		}
 	}
 }
 
@@ -87,52 +91,4 @@ func didsOfPFNs(req *edge.Request) {
 		}
 		return nil
 	})
-}
-
-// addedResponse is the outcome of one item of a registration: the status that the item would have
-// received in a request of its own.
-type addedResponse struct {
-	Scope  string `json:"scope"`
-	Name   string `json:"name"`
-	Status int    `json:"status"`
-	// PathKept is set if the replica already exists and keeps its path, which differs from the requested one.
-	PathKept bool   `json:"path_kept,omitempty"`
-	Class    string `json:"ExceptionClass,omitempty"`
-	Message  string `json:"ExceptionMessage,omitempty"`
-}
-
-// addReporting registers the valid files, and responds with the outcome of each file in the order of
-// the request. The status is 201 if all were registered, and otherwise 207.
-func addReporting(req *edge.Request) {
-	var files []*command.NewFile
-	result, ok := req.ProposeBody(func(body rucio.Object, limit int) (command.Type, proto.Message, error) {
-		add, err := rucio.ReadRegistration(body, limit)
-		files = add.GetFiles()
-		return command.TypeAddReplicasReporting, &command.AddReplicasReporting{
-			Rse: add.GetRse(), Files: files, IgnoreAvailability: add.GetIgnoreAvailability(),
-		}, err
-	})
-	if !ok {
-		return
-	}
-	var report command.AddReport
-	if err := proto.Unmarshal(result.Payload, &report); err != nil {
-		req.Fail(err)
-		return
-	}
-	answers := make([]addedResponse, len(files))
-	for i, f := range files {
-		answers[i] = addedResponse{Scope: f.Scope, Name: f.Name, Status: http.StatusCreated}
-	}
-	for _, item := range report.PathKept {
-		answers[item].PathKept = true
-	}
-	status := http.StatusCreated
-	for _, refusal := range report.Refused {
-		status = http.StatusMultiStatus
-		a := &answers[refusal.Item]
-		a.Status, a.Class = req.StatusOf(command.Code(refusal.Code))
-		a.Message = refusal.Message
-	}
-	req.WriteJSON(status, answers)
 }

@@ -74,12 +74,28 @@ paths:
     delete:
       tags: [replicas]
       summary: Delete replicas from the catalogue.
-      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+      parameters:
+        - {$ref: '#/components/parameters/IdempotencyKey'}
+        - name: on_error
+          in: query
+          schema: {type: string}
+          description: With `fail`, either all replicas are deleted or none. With `report`, refused files are skipped, and the response has a status for
+            each file. Below feature level 13, a refused file still fails the request.
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/ReplicaNames'}}}
       responses:
-        '200': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
+        '200':
+          description: The request succeeded.
+          content:
+            text/html: {schema: {type: string}}
+            application/json:
+              schema: {type: array, items: {$ref: '#/components/schemas/AddedReplica'}}
+        '207':
+          description: Some files were refused. With `on_error=report`, the status 200 has the same list.
+          content:
+            application/json:
+              schema: {type: array, items: {$ref: '#/components/schemas/AddedReplica'}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -238,13 +254,15 @@ components:
         ignore_availability: {type: boolean}
     AddedReplica:
       type: object
-      description: The result for one item.
+      description: The result for one item of a registration or deletion.
       required: [scope, name, status]
       properties:
         scope: {type: string}
         name: {type: string}
         status: {type: integer, description: The status that a request with only this item would have received.}
         path_kept: {type: boolean, description: 'Present if the replica already existed, and kept its path instead of taking the PFN''s path.'}
+        state_kept: {type: boolean, description: 'Present from feature level 13 if the replica already existed, and kept a state other than the requested one. The default is `AVAILABLE`.'}
+        meta_kept: {type: boolean, description: 'Present from feature level 13 if the file already existed, and lacks a value of `meta`. A registration does not change its metadata.'}
         ExceptionClass: {type: string}
         ExceptionMessage: {type: string, description: 'After 100 refusals, or below feature level 12, it is cut to 120 bytes.'}
       additionalProperties: false
@@ -262,7 +280,7 @@ components:
               scope: {type: string}
               name: {type: string}
               state: {$ref: '#/components/schemas/StateName'}
-              path: {type: string, description: "At a non-deterministic RSE, the replica's new path: the part of its URL after the protocol's prefix."}
+              path: {type: string, description: "At a non-deterministic RSE, the replica's new path: the part of its URL after the protocol's prefix. A whole URL is refused."}
               pfn: {type: string, description: 'It has no effect. To change the URL, send `path`.'}
               bytes: {type: integer, minimum: 0, description: It has no effect.}
               meta: {type: object, description: It has no effect.}

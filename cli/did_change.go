@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -53,6 +54,7 @@ type didDetachCmd struct {
 // Run detaches the DIDs from the collection, atomically.
 func (d *didDetachCmd) Run(ctx context.Context, s *Streams) error {
 	return d.Do(s, func(api *client.Client) error {
+		freshHost(s, api).WarnOfLeaving(ctx, []client.DIDName{client.DIDName(d.DID)}, clientNames(d.Children))
 		return s.confirmSuccess(api.Detach(ctx, client.DIDName(d.DID), clientNames(d.Children)), "detached %s from %s", describeDIDs(d.Children), d.DID)
 	})
 }
@@ -84,6 +86,7 @@ func (r *didReopenCmd) Run(ctx context.Context, s *Streams) error {
 type didDeleteCmd struct {
 	Session `embed:""`
 	After   Duration  `env:"-" help:"Delete datasets and containers after this time instead of now." placeholder:"7d"`
+	Yes     bool      `env:"-" help:"Do not ask on a terminal if a dataset or container keeps the last copies of files."`
 	DIDs    []didName `arg:"" name:"scope:name" help:"The files, datasets and containers."`
 }
 
@@ -91,6 +94,8 @@ type didDeleteCmd struct {
 // removes other files directly, because expiry would only detach them from their datasets.
 func (d *didDeleteCmd) Run(ctx context.Context, s *Streams) error {
 	return d.Do(s, func(api *client.Client) error {
+		host := freshHost(s, api)
+		api = host.API
 		var files, ending []didName
 		for _, name := range d.DIDs {
 			found, err := api.GetDID(ctx, client.DIDName(name))
@@ -112,7 +117,10 @@ func (d *didDeleteCmd) Run(ctx context.Context, s *Streams) error {
 				files = append(files, name)
 			}
 		}
-		if err := deleteFiles(ctx, s, api, files); err != nil || len(ending) == 0 {
+		if err := d.confirmLastCopies(ctx, s, host, clientNames(ending)); err != nil {
+			return err
+		}
+		if err := deleteFiles(ctx, s, host, files); err != nil || len(ending) == 0 {
 			return err
 		}
 		for _, name := range ending {
@@ -127,11 +135,29 @@ func (d *didDeleteCmd) Run(ctx context.Context, s *Streams) error {
 	})
 }
 
-func deleteFiles(ctx context.Context, s *Streams, api *client.Client, files []didName) error {
+// freshHost returns the access to the catalogue for a command that gives up copies. Its reads are linearizable: the
+// checks run in the client, and a node that lags may not know that a dataset was closed, or a rule locked.
+func freshHost(s *Streams, api *client.Client) removal.Host {
+	return removal.Host{API: api.Reading(client.Reads{Level: client.Linearizable}), Err: s.Err}
+}
+
+// confirmLastCopies warns if the collections keep the last copies of files, and then asks on a terminal. A script
+// has asked for the deletion, so it gets only the warning.
+func (d *didDeleteCmd) confirmLastCopies(ctx context.Context, s *Streams, host removal.Host, collections []client.DIDName) error {
+	if !host.WarnOfLeaving(ctx, collections, collections) || d.Yes || !isTerminal(s.Err) {
+		return nil
+	}
+	if answer, err := Ask(ctx, s, "Give up these files? Type yes: "); err != nil || answer != "yes" {
+		return errors.New("nothing was deleted: to keep the files, first attach them to another dataset that has a rule; to delete without the question, add --yes")
+	}
+	return nil
+}
+
+func deleteFiles(ctx context.Context, s *Streams, host removal.Host, files []didName) error {
 	if len(files) == 0 {
 		return nil
 	}
-	plan, err := removal.Host{API: api, Err: s.Err}.Prepare(ctx, clientNames(files))
+	plan, err := host.Prepare(ctx, clientNames(files))
 	if err != nil {
 		return err
 	}

@@ -72,7 +72,8 @@ func (m *didMetaCmd) convertAndConfirmLifetime(ctx context.Context, s *Streams, 
 		return fmt.Errorf("the key lifetime schedules a deletion, so give a measured value another name, such as my_lifetime: %w", err)
 	}
 	values["lifetime"] = seconds
-	found, err := api.GetDID(ctx, client.DIDName(m.DID))
+	host := freshHost(s, api)
+	found, err := host.API.GetDID(ctx, client.DIDName(m.DID))
 	if err != nil {
 		return err
 	}
@@ -82,6 +83,10 @@ func (m *didMetaCmd) convertAndConfirmLifetime(ctx context.Context, s *Streams, 
 	}
 	s.printWarnings([]string{fmt.Sprintf("the %s %s will be deleted %s: %s, and movers delete the copies that no other rule keeps",
 		strings.ToLower(found.Type), m.DID, units.FormatExpiry(seconds), effect)})
+	if found.Type != "FILE" {
+		collection := []client.DIDName{client.DIDName(m.DID)}
+		host.WarnOfLeaving(ctx, collection, collection)
+	}
 	if m.Yes {
 		return nil
 	}

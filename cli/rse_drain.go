@@ -15,6 +15,7 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/storageflags"
 	"github.com/dapple-catalogue/dapple/internal/process/timing"
 )
@@ -315,12 +316,20 @@ func (d *drain) reportOutcome(ctx context.Context, files int64) error {
 		return fmt.Errorf("no rule needs %s, but it may have the last copies of files: %w", d.RSE, err)
 	}
 	if n > 0 {
-		return fmt.Errorf("no rule needs %s, but it has the last good copies of %d files, such as %s: other copies are missing, suspicious or cannot be read. "+
-			"Add rules for those that you want to keep, and delete the others. For those in its trash, use dapple trash restore or dapple trash empty", d.RSE, n, one)
+		return fmt.Errorf("no rule needs %s, but it has the last good copies of %d files, such as %s: other copies are missing, suspicious or cannot be read, "+
+			"or lack an edit. Add rules for those that you want to keep, and delete the others. To keep an edit, use dapple add --accept. "+
+			"For those in its trash, use dapple trash restore or dapple trash empty", d.RSE, n, one)
 	}
 	for _, rse := range slices.Sorted(maps.Keys(others.unseenFiles)) {
 		fmt.Fprintf(d.progress, "%d files rely on %s unseen, because this command can read no marker there: check their copies with dapple verify\n",
 			others.unseenFiles[rse], rse)
+	}
+	attributes, err := d.api.RSEAttributes(ctx, d.RSE)
+	if err != nil {
+		return err
+	}
+	if attributes[locations.InPlace] == true {
+		fmt.Fprintf(d.progress, "%s is a catalogued folder: files that were created or edited since the last dapple add have no other copy\n", d.RSE)
 	}
 	fmt.Fprintf(d.progress, "%s may be switched off: no rule needs it, and all its files have copies elsewhere\n", d.RSE)
 	return nil

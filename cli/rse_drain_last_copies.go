@@ -59,7 +59,11 @@ func (d *drain) countLastCopies(ctx context.Context, others *otherStorages, tras
 }
 
 // hasLastCopy reports whether the RSE has a copy of a file, and no other RSE has a good one on a storage that works.
+// An edited file is a last copy, because the other RSEs have only its earlier content.
 func (d *drain) hasLastCopy(others *otherStorages, file *client.Replicas, inTrash bool) bool {
+	if file.Verdicts[d.RSE] == client.VerdictChanged {
+		return true
+	}
 	here := file.States[d.RSE]
 	if !inTrash && (here != "AVAILABLE" && here != "TEMPORARY_UNAVAILABLE" || file.Verdicts[d.RSE] == client.VerdictUnvouched) {
 		return false

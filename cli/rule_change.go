@@ -160,6 +160,9 @@ func (u *ruleUpdateCmd) Run(ctx context.Context, s *Streams) error {
 		} else if undoes {
 			update.PurgeReplicas = new(false)
 		}
+		if u.Lifetime != nil && time.Duration(*u.Lifetime) <= time.Hour { // as soon as dapple rule delete would end it
+			freshHost(s, api).WarnOfRuleEnd(ctx, id)
+		}
 		return s.confirmSuccess(api.UpdateRule(ctx, id, update), "changed the rule %s", u.ID)
 	})
 }
@@ -229,6 +232,7 @@ type ruleDeleteCmd struct {
 // scripts parse standard output.
 func (d *ruleDeleteCmd) Run(ctx context.Context, s *Streams) error {
 	return d.doRule(ctx, s, func(api *client.Client, id string) error {
+		freshHost(s, api).WarnOfRuleEnd(ctx, id)
 		err := api.DeleteRule(ctx, id, d.Purge)
 		if err == nil {
 			fmt.Fprintf(s.Err, "the rule ends within the hour, and works until then. To end it now: dapple rule update %s --lifetime 1s\n", d.ID)

@@ -204,7 +204,7 @@ var imports = map[string][]string{
 
 	"cli/internal/columns":         {},
 	"cmd/dapple/internal/trashcmd": {"cli", "client", "internal/cmdline/localcopies", "internal/cmdline/locations", "internal/cmdline/removal", "internal/cmdline/storageflags"},
-	"internal/cmdline/removal":     {"client", "mover", "storage", "internal/cmdline/locations", "internal/files/checksum", "internal/files/marker"},
+	"internal/cmdline/removal":     {"client", "mover", "storage", "internal/cmdline/locations", "internal/files/checksum", "internal/files/filetree", "internal/files/marker"},
 	"cli/internal/undo":            {"client", "internal/cmdline/localcopies", "internal/files/filetree", "internal/process/timing"},
 	"console/internal/nametext":    {},
 

@@ -4,6 +4,7 @@
 //
 // plan.go finds what a removal would touch, and refuses it before anything is changed. removal.go carries it out.
 // originals.go is the only code that moves an original: it puts restored content in its place.
+// last_copies.go warns before the end of a rule or a collection gives up the last copies of files.
 package removal
 
 import (
@@ -74,11 +75,16 @@ func newRefusal(kind *client.Error, cause string) error {
 	return fmt.Errorf("%w", kind)
 }
 
+func (h Host) newPlan() *Plan {
+	p := &Plan{Host: h, Unreached: map[string]error{}, HasTrash: map[string]bool{}, places: map[string]*locations.Place{}}
+	p.copies, p.originals = map[string][]client.DIDName{}, map[string][]client.DIDName{}
+	return p
+}
+
 // Locate returns a partial Plan without datasets and rules. It holds only the replicas of the files, and which of
 // these this host can reach.
 func (h Host) Locate(ctx context.Context, files []client.DIDName) (*Plan, error) {
-	p := &Plan{Host: h, Unreached: map[string]error{}, HasTrash: map[string]bool{}, places: map[string]*locations.Place{}}
-	p.copies, p.originals = map[string][]client.DIDName{}, map[string][]client.DIDName{}
+	p := h.newPlan()
 	for some := range slices.Chunk(files, Batch) {
 		query := client.ReplicaQuery{DIDs: some, Domain: "all", AllStates: true, IgnoreAvailability: true, Versions: true, Verdicts: true, OnlyOwn: true}
 		for f, err := range h.API.ListReplicas(ctx, query) {

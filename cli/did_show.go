@@ -22,6 +22,7 @@ type didCmd struct {
 	Detach    didDetachCmd    `cmd:"" help:"Detach DIDs from a dataset or container."`
 	Close     didCloseCmd     `cmd:"" help:"Close a dataset or container: nothing more can be attached."`
 	Reopen    didReopenCmd    `cmd:"" help:"Open a closed dataset or container again."`
+	Rename    didRenameCmd    `cmd:"" help:"Follow a file or folder that was renamed in a catalogued folder: the new names take over the metadata and datasets, and the old ones are deleted."`
 	Delete    didDeleteCmd    `cmd:"" help:"Delete files, or datasets and containers with their rules. Copies that no other rule keeps go to the trash."`
 	Restore   didRestoreCmd   `cmd:"" help:"Restore deleted or expired datasets and containers with their files, and name the rules to add again."`
 }

@@ -191,7 +191,7 @@ var imports = map[string][]string{
 	"storagecheck": {"internal/files/marker", "internal/files/listing", "client", "command", "dump", "storage"},
 	"shadow":       {"internal/text/jsondiff", "internal/process/timing"},
 
-	"cli":         {"internal/files/textfile", "internal/text/where", "client", "internal/catalogue/rseattr", "cli/internal/columns", "cli/internal/undo", "internal/files/filetree", "internal/files/durable", "internal/text/severity", "internal/text/typo", "internal/security/password", "internal/text/units", "internal/cmdline/localcopies", "internal/cmdline/locations", "internal/cmdline/removal", "internal/cmdline/storageflags", "internal/version", "internal/process/timing"},
+	"cli":         {"internal/files/textfile", "internal/text/where", "client", "internal/catalogue/rseattr", "cli/internal/columns", "cli/internal/renaming", "cli/internal/undo", "internal/files/filetree", "internal/files/durable", "internal/text/severity", "internal/text/typo", "internal/security/password", "internal/text/units", "internal/cmdline/localcopies", "internal/cmdline/locations", "internal/cmdline/removal", "internal/cmdline/storageflags", "internal/version", "internal/process/timing"},
 	"cli/operate": {"internal/text/shell", "internal/files/textfile", "cli", "client", "internal/text/units", "internal/process/timing"},
 
 	"cmd/dapple/internal/flagvalue": {"internal/text/units"},
@@ -207,6 +207,10 @@ var imports = map[string][]string{
 	"internal/cmdline/removal":     {"client", "mover", "storage", "internal/cmdline/locations", "internal/files/checksum", "internal/files/filetree", "internal/files/marker"},
 	"cli/internal/undo":            {"client", "internal/cmdline/localcopies", "internal/files/filetree", "internal/process/timing"},
 	"console/internal/nametext":    {},
+
+	"cli/internal/renaming": {
+		"client", "importer", "mover", "internal/cmdline/locations", "internal/cmdline/progress", "internal/cmdline/removal", "internal/files/checksum", "internal/files/marker",
+	},
 
 	"cmd/dapple": {
 		"internal/text/shell", "internal/cmdline/locations", "backup", "storage", "bench", "cli", "cli/operate", "client", "command", "dump", "importer", "migration", "mover", "node", "notify", "ruciodb", "shadow", "storagecheck", "transport", "cluster/raftlog", "cluster/recovery",

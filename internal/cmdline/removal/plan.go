@@ -62,6 +62,12 @@ func NameOf(f *client.Replicas) client.DIDName { return client.DIDName{Scope: f.
 // files were registered where they lie instead of being copied.
 func (p *Plan) IsInPlace(rse string) bool { return p.originals[rse] != nil }
 
+// Members returns the files of a plan that Prepare has made, by dataset. The caller must not change the map.
+func (p *Plan) Members() map[client.DIDName][]client.DIDName { return p.members }
+
+// OwnRules returns the rules on the files themselves, for a plan that Prepare has made.
+func (p *Plan) OwnRules() []client.Rule { return p.rules }
+
 // Refusal returns an error which says that nothing was changed, and why. The command line exits with its exit code
 // for conflicts on this error.
 func Refusal(format string, args ...any) error {

@@ -50,6 +50,7 @@ func stocked(t testing.TB, count int) (urls []string, names []client.DIDName) {
 		names = append(names, client.DIDName{Scope: "s", Name: files[i].Name})
 	}
 	files[0].MD5 = "d41d8cd98f00b204e9800998ecf8427e"
+	files[0].SHA256 = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"
 	on := client.Priorities{Read: 1, Write: 1, Delete: 1}
 	for _, rse := range []string{"ONE", "TWO"} {
 		require.NoError(t, c.AddRSE(ctx, rse, client.RSESettings{}))

@@ -183,6 +183,9 @@ func (r *importRun) setFileMetadata(ctx context.Context, some []fileMetadata) er
 func (i *item) addDatasetMeta(d *lineDataset) error {
 	meta := map[string]any{}
 	for key, value := range d.Meta {
+		if key == "events" {
+			continue // a dump has the sum of a closed dataset's files, which the catalogue computes again
+		}
 		if meta[key] = value; mirror.IsControl(key) {
 			return fmt.Errorf("%s is a built-in key of the catalogue, which an import does not set for a dataset", key)
 		}

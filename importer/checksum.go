@@ -25,7 +25,13 @@ const (
 var (
 	hexadecimal = regexp.MustCompile(`^[0-9a-fA-F]+$`)
 	// decimalAdler32 matches an Adler-32 written in decimal, which has too many digits to be hexadecimal.
-	decimalAdler32 = regexp.MustCompile(`^[1-9][0-9]{8,9}(\.0)?$`)
+	decimalAdler32   = regexp.MustCompile(`^[1-9][0-9]{8,9}(\.0)?$`)
+	severalChecksums = regexp.MustCompile(`^[0-9a-fA-F]{8,}([;, |]+[0-9a-fA-F]{8,})+$`)
+	// algorithmTitle matches the title of a column such as checksum_type.
+	algorithmTitle = regexp.MustCompile(`(?i)(sum|hash|digest).?(type|kind|alg|method)|^algo(rithm)?$`)
+	// otherAlgorithm matches the algorithms whose checksums have as many digits as one that the catalogue keeps.
+	otherAlgorithm = regexp.MustCompile(`(?i)crc|^cksum$|xxh|blake|sha-?3[-_]|md4`)
+	keptAlgorithm  = regexp.MustCompile(`(?i)adler|md5|sha-?256`)
 )
 
 var errDecimal = errors.New("looks like an Adler-32 in decimal digits: write it in hexadecimal ones")
@@ -38,15 +44,43 @@ func fullAdler32(text string) string {
 	return strings.Repeat("0", max(0, adler32Digits-len(text))) + text
 }
 
+// canBeAdler32 reports whether a file of this size can have a checksum: the lower 16 bits are 1 plus the sum of
+// the file's bytes.
+func canBeAdler32(text string, bytes uint64) bool {
+	sum, err := strconv.ParseUint(text, 16, 32)
+	return err == nil && sum != 0 && sum&0xffff <= 1+255*min(bytes, 0xffff)
+}
+
+// warnOfAdler32 warns if a checksum must be of another algorithm with 8 digits.
+func (o parseOptions) warnOfAdler32(line int, i *item) {
+	if i.file.Adler32 != "" && i.unsized == nil && !canBeAdler32(i.file.Adler32, i.file.Bytes) {
+		o.warn(line, "checksums cannot be the Adler-32 of a file of that size: if they are CRC-32s, leave them out, or the files will count as damaged")
+	}
+}
+
+// checkAlgorithm refuses a checksum if its title, or the row's cell in a column such as checksum_type, names an
+// algorithm that the catalogue does not keep.
+func (t *table) checkAlgorithm(cells []string) error {
+	for n, c := range t.columns {
+		if c.kind != columnChecksum || t.dumped || listing.IsUnknown(cellAt(cells, n)) {
+			continue
+		}
+		for _, algorithm := range []string{t.titles[n], cellAt(cells, t.algorithmColumn)} {
+			if algorithm != "" && otherAlgorithm.MatchString(algorithm) && !keptAlgorithm.MatchString(t.titles[n]) {
+				return fmt.Errorf("column %s: the checksum is a %s, which the catalogue does not keep: leave the column out with %s", t.titles[n], algorithm, columnFlag(t.titles[n], ""))
+			}
+		}
+	}
+	return nil
+}
+
 // checkShortAdler32 checks an Adler-32 with fewer than 8 digits, which may really be a decimal
-// number or a word. It returns an error if no file of this size can have that checksum: the lower
-// 16 bits are 1 plus the sum of the file's bytes.
+// number or a word. It returns an error if no file of this size can have that checksum.
 func checkShortAdler32(text string, bytes uint64) error {
 	if !hexadecimal.MatchString(text) || len(text) >= adler32Digits || len(text) > adler32Digits/2 && strings.Trim(text, "0123456789") != "" {
 		return nil
 	}
-	sum, err := strconv.ParseUint(text, 16, 32)
-	if err != nil || sum == 0 || sum&0xffff > 1+255*min(bytes, 0xffff) {
+	if !canBeAdler32(text, bytes) {
 		return fmt.Errorf("%q is too short for an Adler-32, and with leading zeros it is none of a file of %d bytes: write %d hexadecimal digits, or nothing",
 			text, bytes, adler32Digits)
 	}
@@ -72,6 +106,8 @@ func parseChecksum(kind, text string) (adler32, md5 string, err error) {
 	switch {
 	case kind != kindMD5 && decimalAdler32.MatchString(digits):
 		return "", "", fmt.Errorf("%q %w", text, errDecimal)
+	case !hexadecimal.MatchString(digits) && severalChecksums.MatchString(digits):
+		return "", "", fmt.Errorf("%q has several checksums: write one row for each file", text)
 	case !hexadecimal.MatchString(digits):
 		return "", "", fmt.Errorf("%q is no Adler-32 or MD5 in hexadecimal digits; in a spreadsheet, format the column as text", text)
 	case kind != kindMD5 && len(digits) <= adler32Digits:

@@ -23,6 +23,7 @@ const (
 	columnName     = "name"
 	columnSize     = "size"
 	columnRSE      = "RSE"
+	columnPFN      = "PFN"
 	columnChecksum = "checksum"
 	// columnPath holds a file's path. If the table has no name column, the path is also the file's name.
 	columnPath = "path"
@@ -49,7 +50,7 @@ var columns = map[string]column{
 	"rsereplica":      {columnRSE, setListedRSE}, // the title "RSE: REPLICA" in the output of Rucio's commands
 	"statersereplica": {columnRSE, setListedRSE}, // the title "(STATE) RSE: REPLICA" in the output of Rucio's commands
 	"state":           {"", func(l *line, cell string) error { return setIfConsistent(&l.State, strings.ToUpper(cell)) }},
-	"pfn":             {"", func(l *line, cell string) error { return setIfConsistent(&l.PFN, cell) }},
+	"pfn":             {columnPFN, func(l *line, cell string) error { return setIfConsistent(&l.PFN, cell) }},
 	"path":            {columnPath, func(l *line, cell string) error { return setIfConsistent(&l.Path, cell) }},
 	"createdat":       {"", func(l *line, cell string) error { return setIfConsistent(&l.Created, cell) }},
 	"dataset":         {"", func(l *line, cell string) error { return setIfConsistent(&l.dataset, cell) }},

@@ -35,9 +35,10 @@ func TestTablesWithTheirOwnTitles(t *testing.T) {
 		for _, format := range tableFormats {
 			content := writeTable(t, format, rows)
 			got := importFile(t, content, withAllColumns())
-			require.Equal(t, outcome{refused: []string{got.said()}}, got, "%q as %q", c.table, format)
-			require.Contains(t, got.said(), c.message)
-			require.Contains(t, got.said(), "--column")
+			require.Empty(t, got.files, "%q as %q", c.table, format)
+			require.Len(t, got.refused, 1, "%q as %q", c.table, format)
+			require.Contains(t, got.refused[0], c.message)
+			require.Contains(t, got.refused[0], "--column")
 			require.Equal(t, outcome{files: []string{c.file}}, importFile(t, content, withAllColumns(c.columns...)), "%q as %q", c.table, format)
 		}
 	}

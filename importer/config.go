@@ -46,6 +46,9 @@ type Config struct {
 	// Columns gives columns, or keys of JSON objects, another title, as TITLE=MEANING. MEANING is a column of an
 	// import, a key that Meta selects, or empty to ignore the column. TITLE#6 means only the sixth column.
 	Columns []string
+	// Strict refuses each row of a table in a text that has more or fewer cells than the header. By default, a
+	// row that lacks cells at its end, or has further empty ones, is imported with a warning.
+	Strict bool
 	// Expiring, if set, is called with each batch of lifetimes before the import sets them. A batch may have
 	// thousands of entries. If Expiring returns an error, the import stops and does not import that batch. Calls
 	// may be concurrent.

@@ -46,6 +46,8 @@ type parseOptions struct {
 	renamings []*renaming
 	// onlySource is set if the import has no other list, to which a renaming could apply.
 	onlySource bool
+	// strict is Config.Strict.
+	strict bool
 	// warn reports a doubt about a line that does not keep it from being imported.
 	warn func(line int, text string)
 }
@@ -145,13 +147,19 @@ var numberedHeader = regexp.MustCompile(`^(\s*#.*\n)*\s*[\pL _]+[\t|] *[0-9]+ *[
 // rootedPath matches the beginning of a line that can only be a path or a URL.
 var rootedPath = regexp.MustCompile(`^"?(\.?/|[a-z0-9]+://)`)
 
+// numberBetweenSeparators matches a line that has a cell with only a number, such as a size.
+var numberBetweenSeparators = regexp.MustCompile(`(^|[,;|]) *"?[0-9][0-9.]*"? *([,;|]|$)`)
+
 // arePaths reports whether the first lines of a list are bare paths. A path may have a separator too, so they are
-// rows of a table only if one is unlike a path, and most lines from there on have a separator.
+// rows of a table only if one has a number as a cell, one is unlike a path, and most lines from there on have a separator.
 func arePaths(head []byte) bool {
 	lines := strings.FieldsFunc(string(head), func(r rune) bool { return r == '\n' || r == '\r' })
 	lines = lines[:min(len(lines), headLines)]
 	if strings.ContainsAny(strings.Join(lines, ""), "\t{") {
 		return false
+	}
+	if !slices.ContainsFunc(lines, numberBetweenSeparators.MatchString) {
+		return true
 	}
 	separated := 0
 	for n, line := range slices.Backward(lines) {

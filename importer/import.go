@@ -95,6 +95,7 @@ func newRun(cfg Config, sources []Source) (*importRun, error) {
 		return nil, err
 	}
 	r := &importRun{cfg: cfg, sources: sources, requests: semaphore.NewWeighted(int64(cfg.Clients)), unusedFlags: cfg.listOptionalFlags(), defaultCluster: mirror.New(nil)}
+	r.warnings.byText = map[string]*warning{}
 	r.tally.start, r.tally.refusedTo = time.Now(), cfg.Refused
 	r.renamings, err = cfg.parseRenamings()
 	if err != nil {
@@ -247,9 +248,7 @@ func (r *importRun) eachEntry(ctx context.Context, n int, visit func(entry) erro
 	source := r.sources[n]
 	o := parseOptions{
 		scope: r.cfg.Scope, rse: r.cfg.RSE, meta: r.cfg.Meta, ignored: r.cfg.Ignored, renamings: r.renamings, onlySource: len(r.sources) == 1,
-		warn: func(line int, text string) {
-			r.addWarning(&item{source: n, itemPosition: itemPosition{number: line}}, text, "")
-		},
+		strict: r.cfg.Strict, warn: func(line int, text string) { r.warnOfLine(n, line, text) },
 	}
 	if sheet, isSheet := source.Reader.(sheetContent); isSheet {
 		return o.readSheet(ctx, source.Name, sheet.Sheet, visit)

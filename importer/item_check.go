@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"path"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -30,7 +32,7 @@ func (r *importRun) prepareItem(ctx context.Context, i *item) error {
 	if len(i.datasets) == 0 && r.cfg.Dataset.Name != "" {
 		i.datasets = []client.DIDName{r.cfg.Dataset}
 	}
-	if err := r.checkValues(i); err != nil {
+	if err := cmp.Or(r.checkValues(i), r.checkPathsAreFiles(i)); err != nil {
 		return itemError{err}
 	}
 	if r.destinations == nil { // the import only previews its input, and has no cluster to check against
@@ -80,6 +82,31 @@ func (r *importRun) checkValues(i *item) error {
 		return err
 	}
 	r.warnOfIncomparable(i)
+	return nil
+}
+
+var (
+	wholeURL = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9+]*://`)
+	// objectID matches the name of a file in a storage that names files by hashes or UUIDs.
+	objectID = regexp.MustCompile(`[0-9a-fA-F-]{16}`)
+)
+
+// checkPathsAreFiles refuses a path that is a URL or a folder, and warns of one that may be a folder. Dumps and
+// storage listings have the paths that a catalogue or a storage has reported.
+func (r *importRun) checkPathsAreFiles(i *item) error {
+	if i.dumped || i.stored {
+		return nil
+	}
+	for _, one := range i.replicas {
+		switch base := path.Base(one.path); {
+		case wholeURL.MatchString(one.path):
+			return fmt.Errorf("the path %q is a whole URL: import its column with --column 'TITLE=pfn'", one.path)
+		case strings.HasSuffix(one.path+one.pfn, "/") && !one.listed:
+			return fmt.Errorf("%q is a folder: add the name of the file to it", one.path+one.pfn)
+		case one.path != "" && classOf(i.file.Name) == fileCell && classOf(base) != fileCell && base != path.Base(i.file.Name) && !objectID.MatchString(base):
+			r.warnOfLine(i.source, i.number, "paths lack the extension of their file's name, so they may be folders: a path must end in the name of the stored file")
+		}
+	}
 	return nil
 }
 
@@ -179,13 +206,13 @@ func (r *importRun) checkPath(i *item, given string, at *rse.RSE) error {
 
 // pfnOf returns the PFN of a path at an RSE, using the RSE's first protocol. It refuses a path with a ?, which
 // would start the PFN's query string, unless pathNames is set: the file's scope accepts file paths as names.
-func pfnOf(at *rse.RSE, path string, pathNames bool) (string, error) {
-	if strings.Contains(path, "?") && !pathNames {
-		return "", itemError{fmt.Errorf("path %q: a PFN ends at ?, so rename the file", path)}
+func pfnOf(at *rse.RSE, below string, pathNames bool) (string, error) {
+	if strings.Contains(below, "?") && !pathNames {
+		return "", itemError{fmt.Errorf("path %q: a PFN ends at ?, so rename the file", below)}
 	}
 	if len(at.Protocols) == 0 {
 		return "", fmt.Errorf("RSE %s is not deterministic and has no protocol, which would say where its files are", at.Name)
 	}
 	first := at.Protocols[0]
-	return fmt.Sprintf("%s://%s:%d/%s/%s", first.Scheme, first.Hostname, first.Port, strings.Trim(first.Prefix, "/"), strings.TrimLeft(path, "/")), nil
+	return fmt.Sprintf("%s://%s:%d/%s/%s", first.Scheme, first.Hostname, first.Port, strings.Trim(first.Prefix, "/"), strings.TrimLeft(below, "/")), nil
 }

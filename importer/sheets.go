@@ -116,25 +116,15 @@ func (o parseOptions) readSheet(ctx context.Context, name string, sheet *workboo
 	if err := t.checkHeader(name); err != nil {
 		return err
 	}
-	length := 0
-	_ = sheet.Head(ctx, func(row workbook.Row) bool { // Rows returns any error again
-		if row.Number > t.line {
-			t.learnRow(textsOf(row))
-		}
-		length += row.Bytes
-		return length < headLength
-	})
 	var failed error
-	previous := t.line
 	err = sheet.Rows(ctx, func(row workbook.Row) error {
 		at, texts := itemPosition{number: row.Number}, textsOf(row)
 		if row.Number < t.line || t.isEmpty(texts) {
 			return nil
 		}
-		afterGap := row.Number > previous+1
-		t.typed, previous = row.Cells, row.Number
+		t.typed = row.Cells
 		e := entry{itemPosition: at, length: row.Bytes, read: func() (*item, error) { return t.parseRow(row.Number, texts, nil) }}
-		failed = t.visitRow(name, e, texts, afterGap, visit)
+		failed = t.visitRow(name, e, texts, visit)
 		return failed
 	})
 	if failed != nil || err == nil {

@@ -50,10 +50,27 @@ func (o parseOptions) newListingReader(f listing.Form) listReader {
 				if err != nil {
 					return nil, err
 				}
-				return o.storedItem(&e)
+				return o.parseListedLine(number, &e)
 			}})
 		})
 	}
+}
+
+// parseListedLine converts a line of a listing to an item. The columns have no titles, so it names a line whose
+// columns do not look like their meanings.
+func (o parseOptions) parseListedLine(line int, e *listing.Entry) (*item, error) {
+	if e.Shifted {
+		return nil, fmt.Errorf("%q would be the path, because the line has several columns before its size: add a header that says what the columns mean", e.Path)
+	}
+	i, err := o.storedItem(e)
+	if err != nil {
+		return nil, err
+	}
+	if e.Doubt != "" {
+		o.warn(line, "the list has no header, so its columns are read as path, size, time and checksum, but "+e.Doubt+": if they mean something else, add a header")
+	}
+	o.warnOfAdler32(line, i)
+	return i, nil
 }
 
 // isStoredObject reports whether a JSON object comes from rclone lsjson.
@@ -108,6 +125,10 @@ func (r *importRun) resolveListedPath(i *item, at *rse.RSE) error {
 	case own != "":
 		folders = []string{own}
 	}
+	// After a checksum, further spaces begin the name in the output of md5sum, but not in a manifest.
+	if trimmed := strings.TrimLeft(listed, " \t"); trimmed != listed && i.unsized != nil && !existsIn(folders, listed) && existsIn(folders, trimmed) {
+		listed = strings.TrimPrefix(trimmed, "./")
+	}
 	local := findLocal(i, listed, folders)
 	if _, err := os.Stat(local); err != nil && own != "" && i.unsized == nil {
 		r.addWarning(i, "listed files are not in the folder of their RSE: if the listing is of a folder below it, name that with --folder", local)
@@ -136,6 +157,12 @@ func localFolder(at *rse.RSE) string {
 		}
 	}
 	return ""
+}
+
+func existsIn(folders []string, listed string) bool {
+	trial := item{unsized: errNoSize}
+	findLocal(&trial, listed, folders)
+	return trial.unsized == nil
 }
 
 // findLocal returns the absolute path that a listed file would have in folders[0]. If the item has no size, findLocal

@@ -38,16 +38,12 @@ type table struct {
 	// renamed has the entry of Config.Columns for each column, or nil.
 	renamed []*renaming
 	// known counts the columns that are stored, or is 0 if none has the name. width counts the columns up to the
-	// last title, and storedWidth those up to the last stored one.
-	known, width, storedWidth int
+	// last title.
+	known, width int
 	// firstRow is the first line with several cells, which may be above the header.
 	firstRow int
-	// seen has what the first rows have in each column, and classes the part that can be trusted.
-	seen, classes map[int]cellClass
-	// mostCells is the length of the first rows, which exceeds that of the header if all end in a separator.
-	mostCells int
-	// ragged is set if one of the first rows of a text is short, and overflows if one has a value beyond the header.
-	ragged, overflows bool
+	// algorithmColumn is the column that names the algorithm of each row's checksum, or -1.
+	algorithmColumn int
 	// keysError describes the keys that are repeated or invalid, and invalid lists the columns of the latter.
 	keysError error
 	invalid   []int
@@ -55,7 +51,7 @@ type table struct {
 	noSize error
 	parseOptions
 	// dumped is set if the table is one of Rucio's replica dumps. decimal is set once a row had an Adler-32
-	// checksum in decimal instead of hexadecimal, so that later checksums made only of digits are suspect too.
+	// checksum in decimal instead of hexadecimal, so that later checksums made only of digits get a warning.
 	dumped, decimal bool
 	// padded is set if the header has spaces around its titles. Spaces around cells are then
 	// padding too.
@@ -106,12 +102,22 @@ func (t *table) isEmpty(cells []string) bool {
 
 // parseRow parses the cells of the row in a line. text is the row as it is written, or nil for a sheet.
 func (t *table) parseRow(line int, cells []string, text []byte) (*item, error) {
+	if t.losesCell(cells) {
+		return nil, t.keysError
+	}
+	if err := t.checkAlgorithm(cells); err != nil {
+		return nil, err
+	}
 	i, err := t.parseCells(cells, false)
 	if err != nil {
 		return nil, err
 	}
 	if !t.dumped {
 		t.warnOfCells(line, cells)
+		t.warnOfAdler32(line, i)
+	}
+	if sum := i.file.Adler32; t.decimal && sum != "" && sum[0] != '0' && strings.Trim(sum, "0123456789") == "" {
+		t.warn(line, "checksums may be in decimal digits, as that of an earlier row is: write all in hexadecimal ones")
 	}
 	i.unsized = cmp.Or(t.noSize, i.unsized)
 	if spaced := t.spacedCells(cells, text); spaced != nil {
@@ -144,9 +150,6 @@ func (t *table) parseCells(cells []string, spaced bool) (*item, error) {
 		if err := t.setCell(l, i, cell); err != nil {
 			return nil, fmt.Errorf("column %s: %w", t.titles[i], err)
 		}
-	}
-	if t.decimal && len(l.Adler32) > 1 && strings.Trim(l.Adler32, "0123456789") == "" && l.Adler32[0] != '0' {
-		return nil, fmt.Errorf("the checksum %q is ambiguous, because an earlier row has one in decimal digits: write all in hexadecimal ones", l.Adler32)
 	}
 	if err := l.checkTotals(); err != nil {
 		return nil, err

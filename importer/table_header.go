@@ -48,7 +48,7 @@ func (o parseOptions) tableOf(titles []string, separator rune) *table {
 		c, found := columnOf(meaning)
 		t.columns, t.keys = append(t.columns, c), append(t.keys, o.metaKey(meaning, found))
 		if t.isStored(n) {
-			t.known, t.storedWidth = t.known+1, n+1
+			t.known++
 		}
 		if t.isStored(n) || t.titles[n] != "" {
 			t.width = n + 1
@@ -116,9 +116,12 @@ func (t *table) isComment() bool { return strings.HasPrefix(t.titles[0], "#") }
 // checkHeader checks the header, and reports the columns and rows that are ignored.
 func (t *table) checkHeader(name string) error {
 	t.applyRenamings()
-	t.seen, t.classes = map[int]cellClass{}, map[int]cellClass{}
+	t.algorithmColumn = slices.IndexFunc(t.titles, algorithmTitle.MatchString)
 	if err := cmp.Or(t.checkColumns(), t.checkKeys()); err != nil {
 		return fmt.Errorf("%s:%d: %w", name, t.line, err)
+	}
+	if t.keysError != nil {
+		t.warn(t.line, t.keysError.Error())
 	}
 	if t.firstRow > 0 && t.firstRow < t.line {
 		t.warn(t.firstRow, fmt.Sprintf("the rows above the header in line %d are not imported", t.line))
@@ -135,8 +138,8 @@ func (t *table) checkHeader(name string) error {
 	return nil
 }
 
-// applyRenamings marks the header's renamings as used. A column that the user has chosen for the name, size, path
-// or RSE replaces a column with such a title.
+// applyRenamings marks the header's renamings as used. A column that the user has chosen for the name, size, path,
+// PFN or RSE replaces a column with such a title.
 func (t *table) applyRenamings() {
 	chosen := map[string]bool{}
 	for n, r := range t.renamed {

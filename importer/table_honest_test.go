@@ -1,6 +1,8 @@
 package importer
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -33,7 +35,8 @@ func TestValidRowsThatResembleDamage(t *testing.T) {
 		})
 	}
 	for _, text := range []string{
-		"name,size,temp,note\na,1,5,dry\nb,2,6", "name,size,temp,note\na,1,5,dry\nb,2,", "name,size,note\na,1,dry\nb,\"2\"",
+		"name,size,temp,note\na,1,5,dry\nb,2,6", "name,size,md5,note\na,1,,x\nb,2,9e107d9d372bb6826bd81d3542a419d6",
+		"name,size,temp,note\na,1,5,dry\nb,2,", "name,size,note\na,1,dry\nb,\"2\"",
 		`{"name":"a","size":1,"size":1,"Size": 1}` + "\n" + `{"name":"b","size":2,"u":null,"u":3}`,
 	} {
 		require.Len(t, importFile(t, text, withAllColumns()).files, 2, text)
@@ -60,25 +63,79 @@ func TestRowsBesideLabels(t *testing.T) {
 	}
 }
 
-func TestUnusableTitleStopsAtItsFirstValue(t *testing.T) {
+func TestUnusableTitleRefusesOnlyTheRowsThatLoseAValue(t *testing.T) {
 	t.Parallel()
 	for _, titles := range []string{"unit,unit", "unit,No."} {
-		inEachFormat(t, "name,size,"+titles+"\na,1,g,\nb,2,g,3\nc,3,g,4", withAllColumns(), func(got outcome, about string) {
-			require.Equal(t, []string{"a 1 map[unit:g]"}, got.files, about)
+		inEachFormat(t, "name,size,"+titles+"\na,1,g,\nb,2,g,3\nc,3,g,", withAllColumns(), func(got outcome, about string) {
+			require.Equal(t, []string{"a 1 map[unit:g]", "c 3 map[unit:g]"}, got.files, about)
 			require.Len(t, got.refused, 1, about)
 			require.Contains(t, got.refused[0], ":3: column 4")
 		})
 	}
 }
 
-func TestShiftedRowOfFullWidthIsNamed(t *testing.T) {
+func TestOrdinaryExportsGiveNoWarning(t *testing.T) {
 	t.Parallel()
-	for _, row := range []string{"b,20,6,wet,", "b,,5,20,6"} {
-		for _, cfg := range []Config{{}, withAllColumns()} {
-			inEachFormat(t, "name,temp,size,ph,note\n"+row+"\na,5,10,7,dry", cfg, func(got outcome, about string) {
-				require.Regexp(t, `shifted.*:2\)`, got.said(), about)
-			})
+	for _, text := range []string{
+		"name,size,note\na,1,x\nb,2,y", ",name,size\n0,a,1\n1,b,2\n", `"","name","size"` + "\n" + `"x","a",1` + "\n" + `"y","b",2` + "\n",
+		"name,size,temp,note\na,1,5,\nb,2,warm,\n", "name,size,adler32\na,0,00000001\nb,5,062c0215",
+		"name,size,path\na.raw,1,x/a.raw\nb.raw,2,5d/41402abc4b2a76b9719d911017c592\n",
+		"a|1|1767225600|00620062\nb|0|2026-01-01 10:00|1\n",
+	} {
+		cfg := Config{}
+		if strings.Contains(text, "note") {
+			cfg = withAllColumns()
 		}
+		got := importFile(t, text, cfg)
+		require.Empty(t, got.said(), text)
+		require.Len(t, got.files, 2, text)
+	}
+}
+
+func TestValuesThatCannotBeWhatTheirColumnMeans(t *testing.T) {
+	t.Parallel()
+	const md5 = "5d41402abc4b2a76b9719d911017c592"
+	for _, c := range []struct {
+		text, column, said string
+		files              int
+	}{
+		{"name,size,url\na.raw,1,https://h/pub/a.raw\n", "url=path", "is a whole URL", 0},
+		{"name,size,path\na.raw,1,pub/run1/\n", "", "is a folder", 0},
+		{"name,size,pfn\na.raw,1,https://h/pub/\n", "", "is a folder", 0},
+		{"name,size,path\na.raw,1,pub/run1\n", "", "may be folders", 1},
+		{"name,size,checksum,checksum_type\na,5000,3610a686,CRC32\n", "", "the checksum is a CRC32", 0},
+		{"name,size,crc32c\na,5000,3610a686\n", "crc32c=checksum", "the checksum is a crc32c", 0},
+		{"name,size,md5,hash_type\na,5," + md5 + ",crc32\n", "", "ignored [hash_type]", 1},
+		{"name,size,adler32\na,5,3610a686\n", "", "cannot be the Adler-32", 1},
+		{"name,size,adler32\na,5000,214382571\nb,5000,16422626\n", "", "may be in decimal digits", 1},
+		{"name,size,md5\na,5," + md5 + ";" + md5 + "\n", "", "one row for each file", 0},
+		{"lab.v1 | /data/t.nc | 1000 | mod_time=1700000000.0\n", "", "several columns before its size", 0},
+		{"v1|t.nc|1000\n", "", "the path contains a |", 1},
+		{"a.raw\t1000\t0cc737eb\n", "", "is no time", 1},
+		{"a.raw|1767225600|1000\n", "", "is no time", 1},
+		{"a.raw|1000|1767225600|644\n", "", "too small for a checksum", 1},
+	} {
+		got := importFile(t, c.text, Config{Columns: strings.Fields(c.column), PathNames: true})
+		require.Contains(t, got.said(), c.said, c.text)
+		require.Len(t, got.files, c.files, c.text)
+	}
+}
+
+func TestListsOfPathsOnDisk(t *testing.T) {
+	t.Parallel()
+	const sum = "5d41402abc4b2a76b9719d911017c592"
+	folder := t.TempDir()
+	for _, name := range []string{"a", "b c", " d", "Lake, north", "Lake, south"} {
+		require.NoError(t, os.WriteFile(filepath.Join(folder, name), []byte("hello"), 0o600))
+	}
+	for text, want := range map[string][]string{
+		"Lake, north\nLake, south\n":             {"Lake, north 5 map[]", "Lake, south 5 map[]"},
+		sum + " a\r\n" + sum + "\tb c\r\n":       {"a 5 map[]", "b c 5 map[]"},
+		sum + "    ./a\n" + sum + " \t b c\n":    {"a 5 map[]", "b c 5 map[]"},
+		sum + "  a\n" + sum + "   d\n":           {"a 5 map[]", " d 5 map[]"},
+		sum + "\t7\n" + sum[1:] + "0\t8\t0\t-\n": {sum + " 7 map[]", sum[1:] + "0 8 map[]"},
+	} {
+		require.Equal(t, outcome{files: want}, importFile(t, text, Config{Folder: folder, PathNames: true}), text)
 	}
 }
 

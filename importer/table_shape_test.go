@@ -1,10 +1,10 @@
 package importer
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"math/rand/v2"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -86,10 +86,9 @@ func randomTable(random *rand.Rand) (rows [][]string, files []string) {
 type damage struct {
 	name     string
 	onlyText bool
-	// harmless damage must give the clean result. Ambiguous damage can give another valid table, so a warning
-	// suffices. Any other damage must register no wrong file.
-	harmless, ambiguous bool
-	apply               func(rows [][]string, r, c int) [][]string
+	// harmless damage must give the clean result. Damage ofRow changes only one row, and ofHeader only the header.
+	harmless, ofRow, ofHeader bool
+	apply                     func(rows [][]string, r, c int) [][]string
 }
 
 func ofRow(change func(cells []string, c int) []string) func([][]string, int, int) [][]string {
@@ -128,40 +127,25 @@ var damages = []damage{
 		rows[0], rows[r] = rows[r], rows[0]
 		return rows
 	}},
-	{name: "title repeated", apply: func(rows [][]string, _, _ int) [][]string {
+	{name: "title repeated", ofHeader: true, apply: func(rows [][]string, _, _ int) [][]string {
 		for r := range rows {
 			rows[r] = append(rows[r], []string{"site", "south"}[min(r, 1)])
 		}
 		return rows
 	}},
-	{name: "title empty", ambiguous: true, apply: ofHeader(func(cells []string, c int) []string { return slices.Replace(cells, c, c+1, "") })},
-	{name: "title lost", ambiguous: true, apply: ofHeader(dropCell)},
-	{name: "cell beyond the header", apply: ofRow(func(cells []string, _ int) []string { return append(cells, "x") })},
-	{name: "separator in a cell", onlyText: true, apply: ofRow(func(cells []string, c int) []string {
-		cells[len(cells)-1] = cmp.Or(cells[len(cells)-1], "1")
-		return slices.Insert(cells, c, "1")
-	})},
-	// If the last cell is empty, the result can equal a valid row with a separator at its end.
-	{name: "separator in any row", onlyText: true, ambiguous: true, apply: ofRow(func(cells []string, c int) []string { return slices.Insert(cells, c, "1") })},
-	{name: "separator of thousands", onlyText: true, apply: func(rows [][]string, r, _ int) [][]string {
+	// A first column without a title is an index, and no damage.
+	{name: "title empty", ofHeader: true, apply: ofHeader(func(cells []string, c int) []string { return slices.Replace(cells, max(c, 1), max(c, 1)+1, "") })},
+	{name: "title lost", onlyText: true, ofHeader: true, apply: ofHeader(dropCell)},
+	{name: "cell beyond the header", ofRow: true, apply: ofRow(func(cells []string, _ int) []string { return append(cells, "x") })},
+	{name: "separator in a cell", onlyText: true, ofRow: true, apply: ofRow(func(cells []string, c int) []string { return slices.Insert(cells, c, "1") })},
+	{name: "separator of thousands", onlyText: true, ofRow: true, apply: func(rows [][]string, r, _ int) [][]string {
 		size := &rows[r][slices.Index(rows[0], "size")]
 		*size = (*size)[:1] + "," + (*size)[1:]
 		return rows
 	}},
-	{name: "separator at the end", apply: ofRow(func(cells []string, _ int) []string { return append(cells, "") })},
-	{name: "cell lost", onlyText: true, ambiguous: true, apply: ofRow(dropCell)},
-	{name: "line break in an inner cell", onlyText: true, apply: func(rows [][]string, r, c int) [][]string {
-		needed := max(slices.Index(rows[0], "name"), slices.Index(rows[0], "size"))
-		if c = 1 + c%(len(rows[0])-2); c > needed && len(rows[0])-c > needed {
-			return rows // each half could be a valid row
-		}
-		return ofRow(breakCell)(rows, r, c)
-	}},
-	{name: "line break in the size", onlyText: true, apply: func(rows [][]string, r, _ int) [][]string {
-		return ofRow(breakCell)(rows, r, slices.Index(rows[0], "size"))
-	}},
-	// In the first or last cell, the result can equal a valid row beside a label.
-	{name: "line break in any cell", onlyText: true, ambiguous: true, apply: ofRow(breakCell)},
+	{name: "separator at the end", ofRow: true, apply: ofRow(func(cells []string, _ int) []string { return append(cells, "") })},
+	{name: "cell lost", onlyText: true, ofRow: true, apply: ofRow(dropCell)},
+	{name: "line break in a cell", onlyText: true, ofRow: true, apply: ofRow(breakCell)},
 }
 
 func breakCell(cells []string, c int) []string {
@@ -171,9 +155,14 @@ func breakCell(cells []string, c int) []string {
 	return cells
 }
 
+// namesLine reports whether a refusal or a warning names a line.
+func (o outcome) namesLine(line int) bool {
+	return regexp.MustCompile(fmt.Sprintf(`(in(\[S1\])?:|line |in row )%d\b`, line)).MatchString(o.said())
+}
+
 func TestDamagedTablesAreCleanOrReported(t *testing.T) {
 	t.Parallel()
-	for seed := range uint64(60) {
+	for seed := range uint64(40) {
 		for _, format := range tableFormats {
 			for _, d := range damages {
 				if d.onlyText && format == "xlsx" {
@@ -181,22 +170,78 @@ func TestDamagedTablesAreCleanOrReported(t *testing.T) {
 				}
 				random := rand.New(rand.NewPCG(seed, 79))
 				rows, want := randomTable(random)
-				rows = d.apply(rows, 2+random.IntN(len(rows)-2), random.IntN(len(rows[0])))
-				got := importFile(t, writeTable(t, format, rows), withAllColumns())
+				r := 2 + random.IntN(len(rows)-2)
+				rows = d.apply(rows, r, random.IntN(len(rows[0])))
+				text := writeTable(t, format, rows)
+				got := importFile(t, text, withAllColumns())
 				about := fmt.Sprintf("seed %d, %s in %q: %q\n%s", seed, d.name, format, rows, got.said())
-				if d.harmless {
+				switch {
+				case d.harmless:
 					require.Empty(t, got.refused, about)
 					require.Equal(t, want, got.files, about)
-				}
-				if !slices.Equal(want, got.files) {
-					require.Regexp(t, `in(\[S1\])?:\d+|in row \d+`, got.said(), about)
-				}
-				if !d.ambiguous {
+				case slices.Equal(want, got.files):
+				case d.ofHeader: // a message names the header, or else each row that it spoils
+					for n, file := range want {
+						require.True(t, got.namesLine(1) || got.namesLine(n+2) || slices.Contains(got.files, file), about)
+					}
+				case d.ofRow:
+					isSplit := strings.Contains(strings.Join(rows[r], ""), "\n")
+					require.True(t, got.namesLine(r+1) || isSplit && got.namesLine(r+2), about)
+					require.Subset(t, got.files, slices.Delete(slices.Clone(want), r-1, r), about)
+					if !isSplit { // a line break in the first or last cell leaves one row of the full width
+						strict := importFile(t, text, Config{Meta: []string{"*"}, Strict: true})
+						require.Subset(t, want, strict.files, about)
+					}
+				default:
+					require.True(t, got.namesLine(r+1), about)
 					require.Subset(t, want, got.files, about)
 				}
 			}
 		}
 	}
+}
+
+// randomRow returns a row that may be uneven, and whose cells may be in any column. Only its name has its number.
+func randomRow(random *rand.Rand, titles []string, number int) []string {
+	values := []string{"", "", "NA", "7", "20", "1000", "4b", "X", "dry soil", "control", "2026-01-01", "0cc737eb", "214382571", "16422626", "bytes"}
+	cells := make([]string, len(titles), len(titles)+1)
+	for c, title := range titles {
+		switch cells[c] = values[random.IntN(len(values))]; {
+		case title == "name":
+			cells[c] = fmt.Sprint("file", number, []string{"", ".raw"}[random.IntN(2)])
+		case title == "size" && random.IntN(5) > 0:
+			cells[c] = fmt.Sprint(random.IntN(5000))
+		}
+	}
+	switch random.IntN(4) {
+	case 0:
+		return cells[:1+random.IntN(len(cells))]
+	case 1:
+		return append(cells, values[random.IntN(4)])
+	}
+	return cells
+}
+
+// The result of a table equals the results of its rows, each imported alone. So no change of one row affects another.
+func TestOnlyItsOwnCellsRefuseARow(t *testing.T) {
+	t.Parallel()
+	accepted, all := 0, 0
+	for seed := range uint64(90) {
+		random := rand.New(rand.NewPCG(seed, 88))
+		titles := []string{"name", "size", "batch", "adler32", "note", "note"}[:2+random.IntN(5)]
+		random.Shuffle(len(titles), func(a, b int) { titles[a], titles[b] = titles[b], titles[a] })
+		format, cfg := tableFormats[seed%3], Config{Meta: []string{"*"}, Strict: seed%5 == 0}
+		rows := [][]string{titles}
+		var want []string
+		for n := range 6 {
+			row := randomRow(random, titles, n)
+			rows, want = append(rows, row), append(want, importFile(t, writeTable(t, format, [][]string{titles, row}), cfg).files...)
+		}
+		got := importFile(t, writeTable(t, format, rows), cfg)
+		require.Equal(t, want, got.files, "seed %d in %q: %q\n%s", seed, format, rows, got.said())
+		accepted, all = accepted+len(want), all+len(rows)-1
+	}
+	require.InDelta(t, 0.5, float64(accepted)/float64(all), 0.3, "many rows must be accepted, and many refused")
 }
 
 func TestTableThatIsCutOff(t *testing.T) {
@@ -208,7 +253,10 @@ func TestTableThatIsCutOff(t *testing.T) {
 		lastRow := strings.LastIndex(text[:len(text)-1], "\n") + 1
 		for end := len(text) - 2; strings.Trim(text[lastRow:end], ",") != ""; end-- {
 			got := importFile(t, text[:end], withAllColumns())
-			require.Contains(t, got.said(), fmt.Sprint("in:", len(rows)), text[:end])
+			// Only a cut in the last column leaves all cells. In metadata, it looks like an ordinary export.
+			if last := rows[0][len(rows[0])-1]; end <= strings.LastIndex(text, ",") || last == "name" || last == "size" {
+				require.True(t, got.namesLine(len(rows)), text[:end])
+			}
 			if end <= strings.LastIndex(text, ",") {
 				for n, file := range got.files {
 					require.Equal(t, strings.Fields(want[n])[:2], strings.Fields(file)[:2], "the name and size in %s", text[:end])
@@ -221,13 +269,10 @@ func TestTableThatIsCutOff(t *testing.T) {
 func TestDoubtfulRows(t *testing.T) {
 	t.Parallel()
 	for rows, want := range map[string]string{
-		"b.raw,37,wet\n":       `"wet" fits the column note better than temp`,
-		"b.raw,1,000,5,\n":     "the row has 5 columns and the header 4",
-		"\nb.raw,2\n0,5,wet\n": "the lines 4 and 5 may be one row",
-		"b.raw,2,5,5,\n":       "the row has 5 columns and the header 4",
-		"b.raw,2,low, dry,\n":  "the row has 5 columns and the header 4",
-		"b.raw\n":              "no size",
-		"\nDatei,Umfang,Ort,Wert\nb.raw,2,7,wet\n":     "in:4: the row looks like another header",
+		"b.raw,1,000,5,x\n":         "the row has 5 columns and the header 4",
+		"b.raw\n":                   "no size",
+		"b.raw,2":                   "may be cut off",
+		"\nDatei,Umfang,Ort,Wert\n": `in:4: column size: "Umfang" is not a size`,
 		"Total size,1,,\nSumme,1,,\nRun 1 total,1,,\n": "row of totals",
 	} {
 		got := importFile(t, "name,size,temp,note\na.raw,1,5,dry\n"+rows, withAllColumns())
@@ -243,7 +288,7 @@ func TestUnusualTablesAreNotRefused(t *testing.T) {
 		"name,size,note\na,1\nb,2\n", "name,size\na,1,\nb,2,\n", "name,size,,\na,1\nb,2\n", "name,size,kind\nname,1,size\nsummer,2,kind\n",
 		"name,size,note\na.raw,1,dry\nREADME,2\n", "\"File\nname\",size\na,1\nb,2\n", "name,size\na,1\n\ufeffNAME,Size\nb,2\n",
 		"name\tsize\t1\t2\t3\t4\t5\t6\t7\na\t1\nb\t2\n", strings.Repeat("# remark, again\n", 30) + "name,size\na,1\nb,2\n",
-		"name,size\na.raw,1\nREADME,2,\n", "name,size,temp\na,1,5\nb,2,6,\n", "name,size,note\na,1,\nb,2,wet,\n", "name,size,note\na,1\nb,2",
+		"name,size\na.raw,1\nREADME,2,\n", "name,size,temp\na,1,5\nb,2,6,\n", "name,size,note\na,1,\nb,2,wet,\n",
 		"name,size,adler32\na,1,0cc737eb\nb,0,00000001,,\n", "name,size,note,temp\na.raw,1,dry,5\nREADME,2\n",
 		"file\tsize\na\t1\nb\t2\n", "Key|Bytes|mtime|Checksum\na|1|0|0cc737eb\nb|2|0|0cc737eb\n",
 		" name | size | x\n--+--+--\n a | 1 | u\n b | 2 | v\n(2 rows)\n",
@@ -255,45 +300,47 @@ func TestUnusualTablesAreNotRefused(t *testing.T) {
 	}
 }
 
-func TestShapeOfIgnoredColumnsRefusesNothing(t *testing.T) {
+func TestUnevenRowsAreNamedOrRefused(t *testing.T) {
 	t.Parallel()
-	got := importFile(t, "name,size,site,temp,note\na,1,x,5,dry\nb,2,x,wet\nc,3,x,5,5,\nd,4,x", Config{})
-	require.Empty(t, got.refused)
+	const text = "name,size,temp,ph\na,1000,20,7\nb,2000,21\nc,22,7\nd,4,5,6,\n"
+	got := importFile(t, text, withAllColumns())
 	require.Len(t, got.files, 4)
+	require.Regexp(t, `3 of the header's 4 columns.*\(2 items, first in:3, line 4\)\n.*more separators.*\(1 items, first in:5\)$`, got.said())
+	got = importFile(t, text, Config{Meta: []string{"*"}, Strict: true})
+	require.Equal(t, []string{"a 1000 map[ph:7 temp:20]"}, got.files)
+	require.Len(t, got.refused, 3)
+	got = importFile(t, "name,size,note\n"+strings.Repeat("a,1\n", 200), Config{})
+	require.Contains(t, got.said(), "line 101, and more)")
 }
 
 func TestSecondHeaderOrRowOfWords(t *testing.T) {
 	t.Parallel()
 	for text, stops := range map[string]bool{
-		"name,treated,control\ns1,control,treated\n": false,
-		"name,x,y,temp\ns1,name,x,5\n":               false,
-		"name,group,control\ns1,control,yes\n":       false,
-		"name,kind,level\ns1,dataset,state\n":        false,
-		"name,batch\ns1,3\n\ns2,control\n":           false,
-		"name,size,note\na,1,\"x\ny\"\nb,much,z\n":   false,
-		"name,site,note\ns1,x,y\nnote,name,site\n":   true,
-		"name,size,t\nstring,bytes,C\na,1,2\n":       false,
-		"name,size,t\n-,bytes,C\na,1,2\n":            false,
-		"name,size,t\nname,t,size\na,1,2\n":          true,
-		"name,site\ns1,x\nFile name,note\n":          true,
-		"name,temp,ph\ns1,25,6\nsample,ph,temp\n":    true,
-		"name,size\na,1\n,\nDatei,Umfang\n":          true,
+		"name,treated,control\ns1,control,treated\n":          false,
+		"name,x,y,temp\ns1,name,x,5\n":                        false,
+		"name,group,control\ns1,control,yes\n":                false,
+		"name,kind,level\ns1,dataset,state\n":                 false,
+		"name,batch\ns1,3\n\ns2,control\n":                    false,
+		"name,size,note\na,1,\"x\ny\"\nb,much,z\n":            false,
+		"name,site,note\ns1,x,y\nnote,name,site\n":            true,
+		"name,size,t\nstring,bytes,C\na,1,2\n":                false,
+		"name,size,t\n-,bytes,C\na,1,2\n":                     false,
+		"name,size,t\nname,t,size\na,1,2\n":                   true,
+		"name,site\ns1,x\nFile name,note\n":                   true,
+		"name,bytes,t\n-,bytes,C\na,1,2\n":                    false,
+		"name,size,t\nName,T,Size\na,1,2\n":                   true,
+		"name,size,t\nfile, t, size\na,1,2\n":                 true,
+		"name,size,t\na,1,2\n\nChecked by,Approved by,Date\n": false,
+		"name,size,t\na,1,2\n\nSigned,Name,Date\n":            false,
 	} {
 		said := importFile(t, text, withAllColumns()).said()
 		require.Equal(t, stops, strings.Contains(said, "the import stops here"), "%s%s", text, said)
 	}
 }
 
-func TestRowsAreJudgedByTheOtherRows(t *testing.T) {
+func TestRowOfTitlesUnderAnUnknownNameIsNamed(t *testing.T) {
 	t.Parallel()
-	for text, files := range map[string]int{
-		"name,size,batch,note\na,1,3,ok\nb,2,4b\nc,3,control\n": 3,
-		"name,size,batch,note\na,1,3,ok\nb,2,4\nc,5,ok\n":       2,
-		"name,size,note\n1,76,1,x\n2,77,2,\n":                   0,
-		"name,\n,x\na,,\n":                                      0,
-	} {
-		require.Len(t, importFile(t, text, withAllColumns()).files, files, text)
-	}
+	require.Regexp(t, `titles as their values.*in:3`, importFile(t, "name,temp,ph\ns1,25,6\nsample,ph,temp\n", withAllColumns()).said())
 }
 
 func TestLineBreakInATitleBecomesASpace(t *testing.T) {

@@ -3,7 +3,6 @@ package importer
 import (
 	"bufio"
 	"bytes"
-	"cmp"
 	"encoding/csv"
 	"errors"
 	"fmt"
@@ -14,8 +13,8 @@ import (
 type textRow struct {
 	line  int
 	cells []string // nil if the row is no valid CSV
-	text  []byte   // the row as it is written, with the empty lines before it
-	// refusal is the reason why the cells cannot be trusted, or nil.
+	text  []byte   // the row as it is written, with the empty lines before it; valid until the next row is read
+	// refusal is the reason why the row is no valid CSV, or nil.
 	refusal error
 }
 
@@ -40,7 +39,7 @@ func (t *table) newRowReader(from io.Reader) func() (*textRow, error) {
 	return func() (*textRow, error) {
 		limited.left = maxEntry
 		cells, err := rows.Read()
-		r := &textRow{text: bytes.Clone(recorded.takeUntil(rows.InputOffset()))}
+		r := &textRow{text: recorded.takeUntil(rows.InputOffset())}
 		switch wrong, isMalformed := errors.AsType[*csv.ParseError](err); {
 		case err == nil:
 			line, _ = rows.FieldPos(0)
@@ -58,52 +57,34 @@ func (t *table) newRowReader(from io.Reader) func() (*textRow, error) {
 	}
 }
 
-// eachRow parses the table's rows and calls visit for each. It reads one row ahead, which may be the rest of the
-// current one.
+// eachRow parses the table's rows and calls visit for each.
 func (t *table) eachRow(name string, from *bufio.Reader, visit func(entry) error) error {
 	if err := t.checkHeader(name); err != nil {
 		return err
 	}
 	_, _ = from.Discard(t.offset) // cannot fail: these bytes are already buffered
-	head, _ := from.Peek(from.Buffered())
-	sample := t.newCSVReader(bytes.NewReader(head[:bytes.LastIndexByte(head, '\n')+1]))
-	for cells, err := sample.Read(); !errors.Is(err, io.EOF); cells, err = sample.Read() {
-		if err == nil {
-			t.learnRow(cells)
-		}
-	}
-	read, afterGap := t.newRowReader(from), false
-	next, err := read()
-	for err == nil {
-		r := next
-		next, err = read()
-		if r.refusal == nil && t.isEmpty(r.cells) {
-			afterGap = !t.repeatsHeader(r.cells)
+	read := t.newRowReader(from)
+	for {
+		r, err := read()
+		switch {
+		case errors.Is(err, io.EOF):
+			return nil
+		case err != nil:
+			return fmt.Errorf("%s:%d: %w", name, r.line, err)
+		case r.refusal == nil && t.isEmpty(r.cells):
 			continue
 		}
-		if !t.dumped && next.line == r.line+1 && !t.isEmpty(next.cells) {
-			next.refusal = t.checkNotSplit(r, next)
-			r.refusal = cmp.Or(r.refusal, next.refusal)
-		}
 		e := entry{itemPosition: itemPosition{number: r.line}, length: len(r.text), read: func() (*item, error) { return t.parseTextRow(r) }}
-		if err := t.visitRow(name, e, r.cells, afterGap || r.text[0] == '\n' || r.text[0] == '\r', visit); err != nil {
+		if err := t.visitRow(name, e, r.cells, visit); err != nil {
 			return err
 		}
-		afterGap = false
 	}
-	if errors.Is(err, io.EOF) {
-		return nil
-	}
-	return fmt.Errorf("%s:%d: %w", name, next.line, err)
 }
 
 // parseTextRow checks the shape of a row, and parses it.
 func (t *table) parseTextRow(r *textRow) (*item, error) {
 	if r.refusal != nil {
 		return nil, r.refusal
-	}
-	if len(r.cells) == 1 {
-		t.warn(r.line, "rows have only one cell: check that none is a part of the row above or below")
 	}
 	if err := t.checkWidth(r); err != nil {
 		return nil, err

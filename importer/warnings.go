@@ -3,31 +3,64 @@ package importer
 import (
 	"fmt"
 	"slices"
+	"strconv"
+	"strings"
 	"sync"
 )
 
-// warningSet collects warnings, each with the number of affected items and the position of the first.
+// namedLines is the maximum number of lines that one warning names.
+const namedLines = 100
+
+// warningSet collects warnings, in the order of their first items.
 type warningSet struct {
-	mu    sync.Mutex
-	texts []string
-	first map[string]string
-	count map[string]int
+	mu     sync.Mutex
+	all    []*warning
+	byText map[string]*warning
+}
+
+// warning is a text with the number of affected items, and the positions of the first ones.
+type warning struct {
+	text   string
+	count  int
+	places []string
+	source int // of the last place
+}
+
+// add counts an item of a warning. The caller holds s.mu.
+func (s *warningSet) add(text string) *warning {
+	if s.byText[text] == nil {
+		s.byText[text] = &warning{text: text}
+		s.all = append(s.all, s.byText[text])
+	}
+	s.byText[text].count++
+	return s.byText[text]
 }
 
 // addWarning records a warning about an item that is imported anyway. detail is specific to this
-// item, or "".
+// item, or "". The warning names only its first item.
 func (r *importRun) addWarning(i *item, text, detail string) {
-	n := &r.warnings
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if n.count == nil {
-		n.first, n.count = map[string]string{}, map[string]int{}
-	}
-	if n.count[text]++; n.count[text] == 1 {
-		n.texts, n.first[text] = append(n.texts, text), i.formatIn(r.sources[i.source].Name)
+	r.warnings.mu.Lock()
+	defer r.warnings.mu.Unlock()
+	if w := r.warnings.add(text); w.count == 1 {
+		w.places = []string{i.formatIn(r.sources[i.source].Name)}
 		if detail != "" {
-			n.first[text] += ", " + detail
+			w.places = append(w.places, detail)
 		}
+	}
+}
+
+// warnOfLine records a doubt about a line. Any of the lines may be the damaged one, so the warning names each.
+func (r *importRun) warnOfLine(source, line int, text string) {
+	r.warnings.mu.Lock()
+	defer r.warnings.mu.Unlock()
+	switch w := r.warnings.add(text); {
+	case w.count == namedLines+1:
+		w.places = append(w.places, "and more")
+	case w.count > namedLines:
+	case w.count > 1 && w.source == source:
+		w.places = append(w.places, "line "+strconv.Itoa(line))
+	default:
+		w.places, w.source = append(w.places, itemPosition{number: line}.formatIn(r.sources[source].Name)), source
 	}
 }
 
@@ -36,8 +69,8 @@ func (r *importRun) reportWarnings() {
 	if r.cfg.Warning == nil {
 		return
 	}
-	for _, text := range r.warnings.texts {
-		r.cfg.Warning(fmt.Sprintf("%s (%d items, first %s)", text, r.warnings.count[text], r.warnings.first[text]))
+	for _, w := range r.warnings.all {
+		r.cfg.Warning(fmt.Sprintf("%s (%d items, first %s)", w.text, w.count, strings.Join(w.places, ", ")))
 	}
 	if r.tally.files.Load() == 0 {
 		return

@@ -9,11 +9,15 @@ import (
 
 const dateTime = `[0-9]{4}-[0-9]{2}-[0-9]{2} [0-9]{2}:[0-9]{2}:[0-9]{2}`
 
+// manifestPath matches a path that follows its checksum after any white space, as in a BagIt manifest. It does not
+// match the other columns of a file whose name is a hash.
+const manifestPath = `(?P<path>[^\t|]*[^\t|0-9 ][^\t|]*)`
+
 const rcloneLs = "rclone ls"
 
 // forms lists the line-based formats, in the order in which FindForm tries them.
 var forms = []Form{
-	{Name: "md5sum", pattern: regexp.MustCompile(`^(?P<more>\\)?(?:(?P<sum>[0-9a-fA-F]{32,128}) [ *](?P<path>.+)|` +
+	{Name: "md5sum", pattern: regexp.MustCompile(`^(?P<more>\\)?(?:(?P<sum>[0-9a-fA-F]{32,128})(?: [ *](?P<path>.+)|[ \t]+` + manifestPath + `)|` +
 		`(?:MD5|SHA[0-9]+) ?\((?P<path>.+)\) ?= (?P<sum>[0-9a-fA-F]+))$`), finish: unescapeSum},
 	{Name: "eos find", pattern: regexp.MustCompile(`^(?:path|url)=(?:"(?P<path>.+?)"|(?P<path>.+?))(?P<more>(?: +[a-z_]+=\S*)*) *$`), finish: parseKeyValues},
 	{Name: "xrdfs ls -l", pattern: regexp.MustCompile(`^(?:(?P<kind>d)|-)[-rwxsStT]{3,9} +(?:` + dateTime + ` +(?P<size>[0-9]+)|` +
@@ -22,8 +26,8 @@ var forms = []Form{
 	{Name: rcloneLs, pattern: regexp.MustCompile(`^(?P<size>[ 0-9]{8}[0-9]+) (?:` + dateTime + `\.[0-9]{9} )?(?P<path>.+)$`)},
 	{Name: "an S3 inventory", pattern: regexp.MustCompile(`^"[a-z0-9][a-z0-9._-]*","(?P<path>[^"]+)"(?P<more>(?:,"[^"]*")*)\s*$`), finish: parseInventoryColumns},
 	{Name: "an S3 inventory that a spreadsheet has saved", pattern: regexp.MustCompile(`^"?[a-z0-9][a-z0-9._-]*"?[,;\t]"?(?P<path>[^",;\t]+)"?[,;\t]"?(?P<size>[0-9]+)"?[,;\t]"?[0-9-]{10}T`), finish: parseInventoryColumns},
-	{Name: "path|size|time|checksum", pattern: regexp.MustCompile(`^(?P<path>.+?) *\| *(?P<size>[0-9]+) *(?:\|[^|]*(?:\|(?P<sum>[^|]*).*)?)?$`)},
-	{Name: "paths and sizes with tabs", pattern: regexp.MustCompile(`^(?P<path>[^\t]+)\t(?P<size>[0-9]+) *(?:\t[^\t]*(?:\t(?P<sum>[^\t]*).*)?)?$`)},
+	{Name: "path|size|time|checksum", pattern: regexp.MustCompile(`^(?P<path>.+?) *\| *(?P<size>[0-9]+) *(?:\|(?P<time>[^|]*)(?:\|(?P<sum>[^|]*).*)?)?$`), finish: checkBars},
+	{Name: "paths and sizes with tabs", pattern: regexp.MustCompile(`^(?P<path>[^\t]+)\t(?P<size>[0-9]+) *(?:\t(?P<time>[^\t]*)(?:\t(?P<sum>[^\t]*).*)?)?$`), finish: checkColumns},
 }
 
 // urlPrefix matches the part of a URL before the path, including the bucket of s3:// and the web
@@ -72,6 +76,27 @@ func (e *Entry) setChecksum(kind, text string) {
 		e.MD5 = text
 	default:
 		e.Unusable = true
+	}
+}
+
+// anyTime matches seconds since 1970, or a date or a time in any order.
+var anyTime = regexp.MustCompile(`^0$|^[0-9]{8,}(T|$)|\b[0-9]+[-:/., ][0-9A-Za-z]`)
+
+// checkColumns compares the columns after the size with their meanings.
+func checkColumns(e *Entry, group func(string) string) {
+	if at := strings.TrimSpace(group("time")); !IsUnknown(at) && !anyTime.MatchString(at) {
+		e.Doubt = "the third column is no time"
+	}
+	if strings.HasPrefix(e.Adler32, "0000") && e.Bytes > 0 {
+		e.Doubt = "the fourth column is too small for a checksum"
+	}
+}
+
+// checkBars also checks the path, which can contain a bar. A bar before a space or a slash separates columns.
+func checkBars(e *Entry, group func(string) string) {
+	checkColumns(e, group)
+	if path := group("path"); strings.Contains(path, "|") {
+		e.Doubt, e.Shifted = "the path contains a |", strings.Contains(path, "| ") || strings.Contains(path, "|/")
 	}
 }
 

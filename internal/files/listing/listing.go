@@ -28,6 +28,10 @@ type Entry struct {
 	// Unusable is set if the listing gives a size or checksum that cannot be used: only a rounded size, or only a
 	// checksum that is neither Adler-32 nor MD5.
 	Unusable bool
+	// Doubt names a column that does not look like the meaning that its position gives it, or is "". Shifted is
+	// set if the path is several columns.
+	Doubt   string
+	Shifted bool
 }
 
 // HeadLength is the number of leading bytes from which the format of a listing is detected.
@@ -74,7 +78,7 @@ type Form struct {
 	// Ambiguous is set if a line of this format could also be read as a bare path whose name begins with a number.
 	Ambiguous bool
 	// pattern matches one line. It has the named group "path" and, depending on the format, "size", "sum",
-	// "kind" and "more".
+	// "time", "kind" and "more".
 	pattern *regexp.Regexp
 	// finish, if set, fills in further fields of a parsed entry. group returns the text that a named group of pattern
 	// matched.

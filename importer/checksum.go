@@ -62,7 +62,7 @@ func (o parseOptions) warnOfAdler32(line int, i *item) {
 // algorithm that the catalogue does not keep.
 func (t *table) checkAlgorithm(cells []string) error {
 	for n, c := range t.columns {
-		if c.kind != columnChecksum || t.dumped || listing.IsUnknown(cellAt(cells, n)) {
+		if c.kind != columnChecksum && c.kind != columnSHA256 || t.dumped || listing.IsUnknown(cellAt(cells, n)) {
 			continue
 		}
 		for _, algorithm := range []string{t.titles[n], cellAt(cells, t.algorithmColumn)} {
@@ -100,7 +100,7 @@ func parseChecksum(kind, text string) (adler32, md5 string, err error) {
 			kind = kindAdler32
 		}
 		if kind != kindAdler32 && kind != kindMD5 {
-			return "", "", fmt.Errorf("%q is neither adler32 nor md5", text)
+			return "", "", fmt.Errorf("%q is no adler32, md5 or sha256", text)
 		}
 	}
 	switch {
@@ -115,8 +115,8 @@ func parseChecksum(kind, text string) (adler32, md5 string, err error) {
 	case kind != kindAdler32 && len(digits) == md5Digits:
 		return "", digits, nil
 	}
-	if other := map[int]string{40: "SHA-1", 64: "SHA-256", 128: "SHA-512"}[len(digits)]; other != "" {
-		return "", "", fmt.Errorf("%q looks like a %s: the catalogue keeps only Adler-32 and MD5, so give one of these, or leave the column out with --column 'TITLE='", text, other)
+	if other := map[int]string{40: "SHA-1", 56: "SHA-224", 96: "SHA-384", 128: "SHA-512"}[len(digits)]; other != "" {
+		return "", "", fmt.Errorf("%q looks like a %s: the catalogue keeps only Adler-32, MD5 and SHA-256, so give one of these, or leave the column out with --column 'TITLE='", text, other)
 	}
 	return "", "", fmt.Errorf("%q has the wrong number of digits for %s: it has %d, an MD5 has %d, and an Adler-32 up to %d",
 		text, cmp.Or(kind, "a checksum"), len(digits), md5Digits, adler32Digits)

@@ -24,7 +24,7 @@ func TestShortAndWrongChecksums(t *testing.T) {
 	for table, cause := range map[string]string{
 		"md5\n9e107d9d": "wrong number of digits for md5", "md5\n0": "wrong number", "adler32\n" + strings.Repeat("a", 31): "wrong number",
 		"adler32\n" + strings.Repeat("a", 32):  "",
-		"checksum\n" + strings.Repeat("a", 64): "SHA-256", "adler32\n0": "too short", "adler32\n6422626": "too short", "adler32\n214382571": "decimal",
+		"checksum\n" + strings.Repeat("a", 40): "SHA-1", "adler32\n0": "too short", "adler32\n6422626": "too short", "adler32\n214382571": "decimal",
 		"adler32\n0x0cc737eb": "", "md5sum\nNone": "",
 	} {
 		files, refused, err := preview(t, "did,size,rse,"+strings.ReplaceAll(table, "\n", "\ns:f,12,R,"))

@@ -25,6 +25,8 @@ const (
 	columnRSE      = "RSE"
 	columnPFN      = "PFN"
 	columnChecksum = "checksum"
+	// columnSHA256 has no parser, because it may be metadata too.
+	columnSHA256 = "SHA-256"
 	// columnPath holds a file's path. If the table has no name column, the path is also the file's name.
 	columnPath = "path"
 )
@@ -81,6 +83,9 @@ func setSize(l *line, cell string) error {
 
 func setChecksum(kind string) func(*line, string) error {
 	return func(l *line, cell string) error {
+		if sum := parseSHA256(cell); sum != "" && kind == "" {
+			return setIfConsistent(&l.sha256, sum)
+		}
 		adler32, md5, err := parseChecksum(kind, cell)
 		if fullAdler32(adler32) == fullAdler32(l.Adler32) {
 			adler32 = ""

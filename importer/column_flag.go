@@ -30,7 +30,7 @@ func (c Config) parseRenamings() (all []*renaming, err error) {
 			return nil, fmt.Errorf("%w: --column names %q twice: if two columns have that title, write TITLE#NUMBER", ErrConfig, r.title)
 		case r.meaning == "", known, isLineKey(r.meaning):
 		case !hasText(r.meaning) || (parseOptions{meta: c.Meta}).metaKey(r.meaning, false) == "":
-			return nil, fmt.Errorf("%w: --column %q: the meaning is name, did, scope, size, checksum, adler32, md5, rse, path, pfn, state, dataset, created_at, "+
+			return nil, fmt.Errorf("%w: --column %q: the meaning is name, did, scope, size, checksum, adler32, md5, sha256, rse, path, pfn, state, dataset, created_at, "+
 				"a key that --meta selects, or nothing to ignore the column", ErrConfig, text)
 		}
 		all = append(all, r)

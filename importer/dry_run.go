@@ -36,7 +36,7 @@ func Preview(ctx context.Context, cfg Config, visit func(File), sources ...Sourc
 	if err != nil {
 		return Summary{}, err
 	}
-	r.canSetDates = true
+	r.canSetDates, r.storesSHA256 = true, true
 	return r.runRehearsal(ctx)
 }
 

@@ -168,6 +168,7 @@ func (h *rehearsal) lookUpItems(ctx context.Context, items []*item) error {
 		}
 	}
 	known, err := h.run.lookUpDIDs(ctx, dids)
+	err = cmp.Or(err, h.run.lookUpSHA256(ctx, items, known))
 	for name, d := range known {
 		h.earlier.Add(name, d)
 	}
@@ -220,7 +221,10 @@ func (h *rehearsal) checkRegistration(ctx context.Context, items []*item, accept
 			accepted[i] = true
 			h.run.tally.replicas.Add(1)
 			d, _ := h.earlier.Get(i.didName())
-			h.earlier.Add(i.didName(), knownDID{Type: "FILE", Bytes: i.file.Bytes, Adler32: cmp.Or(d.Adler32, i.file.Adler32), MD5: cmp.Or(d.MD5, i.file.MD5)})
+			h.earlier.Add(i.didName(), knownDID{
+				Type: "FILE", Bytes: i.file.Bytes,
+				Adler32: cmp.Or(d.Adler32, i.file.Adler32), MD5: cmp.Or(d.MD5, i.file.MD5), SHA256: cmp.Or(d.SHA256, i.file.SHA256),
+			})
 			if path, ok := storedPath(one); ok {
 				h.paths.Add([2]string{one.rse, path}, i.didName())
 			}

@@ -50,6 +50,8 @@ type importRun struct {
 	destinations *destinations
 	// canSetDates is set if the cluster lets this account set the creation times of files.
 	canSetDates bool
+	// storesSHA256 is set if the feature level of the cluster allows a SHA-256.
+	storesSHA256 bool
 	// datasets caches the datasets that are known to exist.
 	datasets *lru.Cache[client.DIDName, struct{}]
 	// resume is the position in the input at which the import starts, so that an interrupted import can continue.
@@ -110,8 +112,8 @@ func newRun(cfg Config, sources []Source) (*importRun, error) {
 	return r, err
 }
 
-// readCluster fetches the cluster's scopes and RSEs, and checks whether creation times can be
-// imported.
+// readCluster fetches the cluster's scopes and RSEs, and checks whether creation times and SHA-256
+// checksums can be imported.
 func (r *importRun) readCluster(ctx context.Context) (err error) {
 	if r.destinations, err = readDestinations(ctx, r.clients[0], r.cfg); err != nil {
 		return err
@@ -119,7 +121,9 @@ func (r *importRun) readCluster(ctx context.Context) (err error) {
 	// Only admins may read the cluster status, so a successful read also shows that the account is an admin.
 	status, err := r.clients[0].ClusterStatus(ctx)
 	r.canSetDates = err == nil && status.FeatureLevel >= datesLevel
-	return nil
+	level, _, err := r.clients[0].FeatureLevel(ctx)
+	r.storesSHA256 = level >= sha256Level
+	return err
 }
 
 func (r *importRun) close() {

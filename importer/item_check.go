@@ -32,7 +32,7 @@ func (r *importRun) prepareItem(ctx context.Context, i *item) error {
 	if len(i.datasets) == 0 && r.cfg.Dataset.Name != "" {
 		i.datasets = []client.DIDName{r.cfg.Dataset}
 	}
-	if err := cmp.Or(r.checkValues(i), r.checkPathsAreFiles(i)); err != nil {
+	if err := cmp.Or(r.checkValues(i), r.checkSHA256(i), r.checkPathsAreFiles(i)); err != nil {
 		return itemError{err}
 	}
 	if r.destinations == nil { // the import only previews its input, and has no cluster to check against

@@ -79,7 +79,7 @@ func (o parseOptions) splitObject(text []byte) (rest []byte, meta map[string]any
 			}
 		}
 		known := isLineKey(title)
-		key := o.metaKey(title, known)
+		key := o.metaKey(title, known && !sha256Title.MatchString(title))
 		if known {
 			title = strings.ToLower(title) // the decoder ignores case
 		}

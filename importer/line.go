@@ -27,6 +27,7 @@ type line struct {
 	Bytes    json.Number   `json:"bytes"`
 	Adler32  string        `json:"adler32"`
 	MD5      string        `json:"md5"`
+	SHA256   any           `json:"sha256"`
 	Created  string        `json:"created_at"`
 	Replicas []lineReplica `json:"replicas"`
 	Dataset  *lineDataset  `json:"dataset"`
@@ -93,9 +94,12 @@ type item struct {
 	// creation time, or nil.
 	unsized, badDate error
 	// dumped is set if the item comes from a dump of a catalogue's replicas, and stored if it comes from a listing
-	// of a storage's files. unusable is set if that listing gives only a rounded size, or only a checksum that is
-	// neither Adler-32 nor MD5.
+	// of a storage's files. unusable is set if that listing gives only a rounded size, or only a checksum that the
+	// catalogue does not keep.
 	dumped, stored, unusable bool
+	// needsSHA256 is set if the item must be refused rather than imported without its SHA-256. badSHA256 is set if
+	// its value for sha256 is no checksum.
+	needsSHA256, badSHA256 bool
 }
 
 // replica is one copy of a file to import. listed is set if the input is a catalogue's listing of replicas. The
@@ -157,7 +161,13 @@ func (o parseOptions) parseObject(text []byte) (*item, error) {
 		}
 		l.setMeta(key, value)
 	}
-	return o.buildItem(&l)
+	i, err := o.buildItem(&l)
+	if err != nil || l.SHA256 == nil {
+		return i, err
+	}
+	isMeta := o.metaKey("sha256", false) != ""
+	i.needsSHA256 = i.needsSHA256 || !isMeta
+	return i, i.setSHA256(fmt.Sprint(l.SHA256), isMeta)
 }
 
 func decodeStrictly(text []byte, into any) error {
@@ -208,7 +218,8 @@ func (o parseOptions) buildItem(l *line) (*item, error) {
 	if l.Scope == "" {
 		return nil, errors.New("scope and name are required: name the scope in the list, or with --scope")
 	}
-	i := &item{file: client.NewFile{Scope: l.Scope, Name: l.Name, Adler32: fullAdler32(l.Adler32), MD5: l.MD5}, meta: l.meta, dumped: l.dumped}
+	i := &item{file: client.NewFile{Scope: l.Scope, Name: l.Name, Adler32: fullAdler32(l.Adler32), MD5: l.MD5, SHA256: l.sha256}, meta: l.meta, dumped: l.dumped}
+	i.needsSHA256 = l.sha256 != ""
 	if err := i.setSize(l, len(o.meta)+len(l.meta) > 0); err != nil {
 		return nil, err
 	}

@@ -22,6 +22,7 @@ type knownDID struct {
 	Bytes   uint64
 	Adler32 string
 	MD5     string
+	SHA256  string
 	Open    bool
 }
 
@@ -79,6 +80,8 @@ func (d *knownDID) checkAgrees(f *client.NewFile) error {
 		return fmt.Errorf("the file is known with adler32 %s, not %s", d.Adler32, f.Adler32)
 	case differs(d.MD5, f.MD5):
 		return fmt.Errorf("the file is known with md5 %s, not %s", d.MD5, f.MD5)
+	case differs(d.SHA256, f.SHA256):
+		return fmt.Errorf("the file is known with sha256 %s, not %s", d.SHA256, f.SHA256)
 	}
 	return nil
 }
@@ -95,7 +98,7 @@ func (r *importRun) completeFromCatalogue(ctx context.Context, items []*item, ac
 		}
 	}
 	known, err := r.lookUpDIDs(ctx, dids)
-	if err != nil {
+	if err = cmp.Or(err, r.lookUpSHA256(ctx, items, known)); err != nil {
 		return nil, err
 	}
 	return slices.DeleteFunc(items, func(i *item) bool {
@@ -133,7 +136,7 @@ func (r *importRun) completeFromCatalogue(ctx context.Context, items []*item, ac
 // warnOfUnusedChecksums warns if an item without replicas has a checksum that the existing file
 // lacks: only registering a replica stores checksums.
 func (r *importRun) warnOfUnusedChecksums(i *item, d *knownDID) {
-	if d.Type != "" && (i.file.Adler32 != "" && d.Adler32 == "" || i.file.MD5 != "" && d.MD5 == "") {
+	if d.Type != "" && (i.file.Adler32 != "" && d.Adler32 == "" || i.file.MD5 != "" && d.MD5 == "" || i.file.SHA256 != "" && d.SHA256 == "") {
 		r.addWarning(i, "checksums are not stored without an RSE: name it with --rse", "")
 	}
 	i.file.Adler32, i.file.MD5 = cmp.Or(d.Adler32, i.file.Adler32), cmp.Or(d.MD5, i.file.MD5)

@@ -53,7 +53,7 @@ func batchByRSE(items []*item, most int) []batch {
 // fileBytes estimates the number of bytes that a file's JSON entry takes in a registration request.
 func fileBytes(f *client.NewFile) int {
 	const keys = 100 // estimated bytes for the field names and numeric values of one file's JSON entry
-	return keys + len(f.Scope) + len(f.Name) + len(f.Adler32) + len(f.MD5) + len(f.PFN)
+	return keys + len(f.Scope) + len(f.Name) + len(f.Adler32) + len(f.MD5) + len(f.SHA256) + len(f.PFN)
 }
 
 // acceptedFiles records, for one group of input lines, the files of which the server has registered at least one

@@ -19,6 +19,7 @@ type row struct {
 	Path     string      `json:"path"` // below the prefix of the RSE
 
 	dataset string // SCOPE:NAME, or a name in the scope of the file
+	sha256  string // from the column or key checksum
 	listed  bool   // set if state, RSE and PFN were parsed from one table cell, as a listing of replicas prints them
 	dumped  bool   // set if the row comes from one of Rucio's replica dumps, which have no header
 	// pathIsName is set if the row has neither a name nor a DID, so that its path serves as the file's name.

@@ -36,10 +36,15 @@ func (o parseOptions) newListingReader(f listing.Form) listReader {
 		if len(o.meta) > 0 {
 			o.warn(1, "a storage listing has no metadata: if this is a table, choose its names with --column 'TITLE=name'")
 		}
+		isOtherAlgorithm := otherAlgorithm.MatchString(filepath.Base(name)) && !keptAlgorithm.MatchString(name)
 		return dump.EachLine(name, from, func(number int, text []byte) error {
 			e, err := f.Parse(string(text))
 			if err == nil && (e.Path == "" || e.IsDir) {
 				return nil
+			}
+			// Other algorithms have 64 digits too, and only the name of a manifest tells them apart.
+			if isOtherAlgorithm && e.SHA256 != "" {
+				e.SHA256, e.Unusable = "", true
 			}
 			// Unquote the path if the listing has only paths. A storage check, for example, may quote the paths in
 			// its list of stored files that the catalogue does not know.
@@ -100,7 +105,7 @@ func (o parseOptions) storedItem(e *listing.Entry) (*item, error) {
 	}
 	name := strings.TrimPrefix(e.Path, "./")
 	i := &item{
-		file:     client.NewFile{Scope: o.scope, Name: name, Bytes: e.Bytes, Adler32: e.Adler32, MD5: e.MD5},
+		file:     client.NewFile{Scope: o.scope, Name: name, Bytes: e.Bytes, Adler32: e.Adler32, MD5: e.MD5, SHA256: e.SHA256},
 		replicas: []replica{{rse: o.rse, state: "A", path: name}},
 		stored:   true, unusable: e.Unusable,
 	}
@@ -115,7 +120,7 @@ func (o parseOptions) storedItem(e *listing.Entry) (*item, error) {
 // without a cluster.
 func (r *importRun) resolveListedPath(i *item, at *rse.RSE) error {
 	if i.unusable {
-		r.addWarning(i, "rounded sizes, and checksums other than Adler-32 and MD5, are not imported", "")
+		r.addWarning(i, "rounded sizes, and checksums other than Adler-32, MD5 and SHA-256, are not imported", "")
 	}
 	listed, own := i.file.Name, localFolder(at)
 	folders := []string{".", filepath.Dir(r.sources[i.source].Name)}

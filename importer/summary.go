@@ -19,7 +19,7 @@ type Summary struct {
 	// Refused counts refused items: lines, replicas, and files in datasets. It includes those from before the import
 	// resumed.
 	Refused int64
-	// WithoutChecksum counts the files whose lines have neither an adler32 nor an md5.
+	// WithoutChecksum counts the files whose lines give them no adler32, md5 or sha256.
 	WithoutChecksum int64
 	// Described counts the files whose metadata were set.
 	Described int64
@@ -69,7 +69,7 @@ type tally struct {
 // countFile counts an accepted file, and whether it lacks a checksum.
 func (t *tally) countFile(i *item) {
 	t.files.Add(1)
-	if i.file.Adler32 == "" && i.file.MD5 == "" && len(i.replicas) > 0 {
+	if i.file.Adler32 == "" && i.file.MD5 == "" && i.file.SHA256 == "" && len(i.replicas) > 0 {
 		t.withoutChecksum.Add(1)
 	}
 }

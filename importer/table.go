@@ -112,6 +112,11 @@ func (t *table) parseRow(line int, cells []string, text []byte) (*item, error) {
 	if err != nil {
 		return nil, err
 	}
+	if n := t.findColumn(columnSHA256); n >= 0 {
+		if err := i.setSHA256(cellAt(cells, n), t.keys[n] != ""); err != nil {
+			return nil, err
+		}
+	}
 	if !t.dumped {
 		t.warnOfCells(line, cells)
 		t.warnOfAdler32(line, i)
@@ -163,7 +168,7 @@ var totalsLabel = regexp.MustCompile(`^(?i:(?:grand |sub)?totals?(?: size| bytes
 // otherwise take it for a file with the default scope and RSE (--scope, --rse).
 func (l *line) checkTotals() error {
 	label := l.Name + l.Path
-	if l.Bytes == "" || l.Scope != "" || l.DID != "" || l.RSE != "" || l.Adler32 != "" || l.MD5 != "" || !totalsLabel.MatchString(label) {
+	if l.Bytes == "" || l.Scope != "" || l.DID != "" || l.RSE != "" || l.Adler32 != "" || l.MD5 != "" || l.sha256 != "" || !totalsLabel.MatchString(label) {
 		return nil
 	}
 	return fmt.Errorf("%q looks like a row of totals: delete the row, or write ./%[1]s if it is a file", label)

@@ -46,6 +46,9 @@ func (o parseOptions) tableOf(titles []string, separator rune) *table {
 			meaning = oneLine(meaning)
 		}
 		c, found := columnOf(meaning)
+		if sha256Title.MatchString(meaning) {
+			c.kind = columnSHA256
+		}
 		t.columns, t.keys = append(t.columns, c), append(t.keys, o.metaKey(meaning, found))
 		if t.isStored(n) {
 			t.known++
@@ -128,7 +131,7 @@ func (t *table) checkHeader(name string) error {
 	}
 	var ignored []string
 	for n, title := range t.titles {
-		if r := t.renamed[n]; !t.isStored(n) && title != "" && (r == nil || r.meaning != "") {
+		if r := t.renamed[n]; !t.isStored(n) && n != t.findColumn(columnSHA256) && title != "" && (r == nil || r.meaning != "") {
 			ignored = append(ignored, title)
 		}
 	}

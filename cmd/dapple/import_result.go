@@ -109,8 +109,8 @@ func (r *importResult) printSummary(w io.Writer, s importer.Summary, asJSON bool
 		fmt.Fprintf(w, "%.1f s: %.0f files/s, %.0f replicas/s\n", s.Elapsed.Seconds(), s.Rate(s.Files), s.Rate(s.Replicas))
 	}
 	if s.WithoutChecksum > 0 {
-		r.addWarning(fmt.Sprintf("%d of %d files have no checksum in the input, so damage to them can go unnoticed. "+
-			"Import them again with adler32 or md5, or let a mover copy or scrub them.", s.WithoutChecksum, s.Files))
+		r.addWarning(fmt.Sprintf("%d of %d files have no checksum that the catalogue keeps, so damage to them can go unnoticed. "+
+			"Import them again with one, or let a mover copy or scrub them.", s.WithoutChecksum, s.Files))
 	}
 	if !asJSON {
 		return err
@@ -149,7 +149,7 @@ func (r *importResult) printFiles(out io.Writer) error {
 			meta = append(meta, key+"="+string(text))
 		}
 		slices.Sort(meta)
-		row(f.Scope+":"+f.Name, fmt.Sprint(f.Bytes), strings.TrimSpace(f.Adler32+" "+f.MD5), strings.Join(replicas, ", "), strings.Join(datasets, ", "), strings.Join(meta, " "))
+		row(f.Scope+":"+f.Name, fmt.Sprint(f.Bytes), strings.Join(strings.Fields(f.Adler32+" "+f.MD5+" "+f.SHA256), " "), strings.Join(replicas, ", "), strings.Join(datasets, ", "), strings.Join(meta, " "))
 	}
 	return w.Flush()
 }

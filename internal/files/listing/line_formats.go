@@ -74,6 +74,8 @@ func (e *Entry) setChecksum(kind, text string) {
 		e.Adler32 = strings.Repeat("0", 8-len(text)) + text
 	case isHex && len(text) == 32 && (kind == "" || kind == "md" || kind == "md5"):
 		e.MD5 = text
+	case isHex && len(text) == 64 && (kind == "" || kind == "sha256" || kind == "sha-256"):
+		e.SHA256 = text
 	default:
 		e.Unusable = true
 	}

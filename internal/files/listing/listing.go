@@ -23,10 +23,10 @@ type Entry struct {
 	// Bytes is the size, if Sized is set.
 	Bytes uint64
 	Sized bool
-	// Adler32 and MD5 are checksums in lower-case hexadecimal with leading zeros, or "" if the listing gives none.
-	Adler32, MD5 string
+	// Adler32, MD5 and SHA256 are checksums in lower-case hexadecimal with leading zeros, or "" if the listing gives none.
+	Adler32, MD5, SHA256 string
 	// Unusable is set if the listing gives a size or checksum that cannot be used: only a rounded size, or only a
-	// checksum that is neither Adler-32 nor MD5.
+	// checksum of another algorithm.
 	Unusable bool
 	// Doubt names a column that does not look like the meaning that its position gives it, or is "". Shifted is
 	// set if the path is several columns.

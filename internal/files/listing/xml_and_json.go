@@ -66,7 +66,7 @@ func (s *synCatEntry) toEntry() (e Entry) {
 	for _, sum := range s.Checksums {
 		e.setChecksum(sum.Kind, sum.Value)
 	}
-	e.Unusable = e.Unusable && e.Adler32+e.MD5 == ""
+	e.Unusable = e.Unusable && e.Adler32+e.MD5+e.SHA256 == ""
 	return e
 }
 
@@ -122,6 +122,6 @@ func ParseObject(text []byte) (e Entry, err error) {
 	for kind, sum := range given.Hashes {
 		e.setChecksum(kind, sum)
 	}
-	e.Unusable = e.Unusable && e.Adler32+e.MD5 == ""
+	e.Unusable = e.Unusable && e.Adler32+e.MD5+e.SHA256 == ""
 	return e, nil
 }

@@ -1,0 +1,82 @@
+package importer
+
+import (
+	"context"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/files/listing"
+)
+
+// sha256Level is the feature level from which the catalogue stores a SHA-256.
+const sha256Level = 13
+
+var (
+	// sha256Title matches the title of a column with SHA-256 checksums. Unlike the known columns, such a column can
+	// be metadata too, and its other values refuse nothing.
+	sha256Title = regexp.MustCompile(`^(?i)(checksum[ _-]?)?sha[ _-]?256([ _-]?(sum|checksum|hash))?$`)
+	sha256Value = regexp.MustCompile(`^(?i)(?:sha-?256:)?([0-9a-f]{64})$`)
+)
+
+// parseSHA256 returns the lower-case digits of a SHA-256, or "" if the text is none.
+func parseSHA256(text string) string {
+	if part := sha256Value.FindStringSubmatch(text); part != nil {
+		return strings.ToLower(part[1])
+	}
+	return ""
+}
+
+// setSHA256 gives an item the checksum in a column or JSON key sha256. isMeta is set if --meta stores the value too.
+func (i *item) setSHA256(text string, isMeta bool) error {
+	if isMeta && len(i.replicas) == 0 {
+		return nil // the entry only describes a registered file
+	}
+	sum := parseSHA256(text)
+	i.badSHA256 = sum == "" && !isMeta && !listing.IsUnknown(text)
+	return setIfConsistent(&i.file.SHA256, sum)
+}
+
+// checkSHA256 removes an item's SHA-256 if the cluster cannot store it yet.
+func (r *importRun) checkSHA256(i *item) error {
+	if i.badSHA256 {
+		r.warnOfLine(i.source, i.number, "values of sha256 are not imported, because they are not 64 hexadecimal digits")
+	}
+	if i.file.SHA256 == "" || r.storesSHA256 {
+		return nil
+	}
+	reason := fmt.Sprintf("the catalogue keeps a SHA-256 only from feature level %d", sha256Level)
+	if i.needsSHA256 {
+		return fmt.Errorf("%s: raise the level, or leave the checksum out with --column 'TITLE='", reason)
+	}
+	i.file.SHA256 = ""
+	r.addWarning(i, "checksums are not imported: "+reason, "")
+	return nil
+}
+
+// lookUpSHA256 adds the SHA-256 to the known files whose items have one. The metadata of a file does not include it.
+func (r *importRun) lookUpSHA256(ctx context.Context, items []*item, known map[client.DIDName]knownDID) error {
+	var dids []client.DIDName
+	for _, i := range items {
+		if i.file.SHA256 != "" && known[i.didName()].Type == "FILE" {
+			dids = append(dids, i.didName())
+		}
+	}
+	for some := range slices.Chunk(dids, r.cfg.Batch) {
+		for file, err := range r.nextClient().ListReplicas(ctx, client.ReplicaQuery{DIDs: some, AllStates: true, OnlyOwn: true}) {
+			if isRefusal(err) {
+				break // the files were deleted meanwhile
+			}
+			if err != nil {
+				return fmt.Errorf("look checksums up: %w", err)
+			}
+			name := client.DIDName{Scope: file.Scope, Name: file.Name}
+			d := known[name]
+			d.SHA256 = file.SHA256
+			known[name] = d
+		}
+	}
+	return nil
+}

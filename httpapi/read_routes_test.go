@@ -38,7 +38,7 @@ var shortReads = map[string]bool{
 // are.
 func TestRoutesOfLongReads(t *testing.T) {
 	ts := newTestServer(t)
-	contents := map[string]bool{"dids": true, "dumps": true, "replicas": true, "archives": true, "redirect": true, "rules": true, "locks": true, "requests": true, "reports": true, "verification": true, "completeness": true, "trash": true, "deletions": true}
+	contents := map[string]bool{"dids": true, "files": true, "dumps": true, "replicas": true, "archives": true, "redirect": true, "rules": true, "locks": true, "requests": true, "reports": true, "verification": true, "completeness": true, "trash": true, "deletions": true}
 	for _, r := range ts.api.routes() {
 		top := strings.Split(r.Path, "/")[1]
 		switch {

@@ -199,6 +199,7 @@ var roleRows = []roleRow{
 	{"GET", "/dids/new", "/dids/new", "", anyAccount, noPermission},
 	{"GET", "/dids/:guid/guid", "/dids/00000000000000000000000000000000/guid", "", anyAccount, noPermission},
 	{"GET", "/dids/:scope/dids/search", "/dids/own/dids/search?type=all&name=x", "", anyAccount, noPermission},
+	{"GET", "/files/:scope", "/files/own?delimiter=/", "", anyAccount, ownRoute + "as a search"},
 	{"GET", "/dids/:scope/*name", "/dids/own/set", "", anyAccount, noPermission},
 	{"POST", "/dids/:scope/*name", "/dids/own/new", `{"type": "DATASET"}`, scopeOwners, "perm_add_did"},
 	{"POST", "/dids/:scope/*name", "/dids/mock/new", `{"type": "DATASET"}`, anyAccount, "perm_add_did; the scope mock is open, as in Rucio"},

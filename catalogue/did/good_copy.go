@@ -94,12 +94,23 @@ func (c *CopySearch) IsGood(ref kv.Ref, r *Replica) (bool, error) {
 func (c *CopySearch) computeVerdict(ref kv.Ref, r *Replica) (Verdict, error) {
 	c.Looks--
 	element, err := rse.SharedByID(c.View, r.RSE)
+	if err != nil {
+		return "", err
+	}
+	// If a mover has verified the replica's checksum, a later report of damage from a trusted account would have
+	// cleared Verified, so the reports need not be read.
+	if verdict, err := c.verdictWithoutReports(element, r); err != nil || verdict != Good || r.Verified != 0 {
+		return verdict, err
+	}
+	return c.verdictOfReports(ref, r)
+}
+
+// verdictWithoutReports returns the verdict on a replica at element, if nobody has reported it as suspicious.
+func (c *CopySearch) verdictWithoutReports(element *rse.RSE, r *Replica) (Verdict, error) {
 	// awaited is set if a rule locks the replica and its data has not arrived. The verdict is then Unavailable,
 	// even if an untrusted account registered the replica.
 	awaited := !r.IsPresent() && len(r.Locks) > 0
 	switch {
-	case err != nil:
-		return "", err
 	case r.Claimant != 0 && !awaited, r.Adopted && !c.Adopted:
 		return Unvouched, nil
 	case r.State != command.StateAvailable:
@@ -113,12 +124,7 @@ func (c *CopySearch) computeVerdict(ref kv.Ref, r *Replica) (Verdict, error) {
 			return Away, err
 		}
 	}
-	// A mover has verified this replica's checksum. A later report of damage from a trusted account would have
-	// cleared Verified, so the reports need not be read.
-	if r.Verified != 0 {
-		return Good, nil
-	}
-	return c.verdictOfReports(ref, r)
+	return Good, nil
 }
 
 // verdictOfReports returns Suspect if reports cast doubt on a replica that is otherwise good.

@@ -72,6 +72,7 @@ var readQueries = map[string][]string{
 		"name={name}", "type=file&name={name}*", "type=file&name=*{name}.1", "type=file&guid={guid}", "type=file&part=1", "project=none",
 	},
 	"/dumps/replicas":        {"rse_expression={rse}", "rse_expression=" + vacantRSE},
+	"/files/{scope}":         {"prefix={name}", "rse={rse}"},
 	"/identities/accounts":   {"identity_key={identity}&type={type}"},
 	"/locks/{rse}":           {"did_type=dataset"},
 	"/locks/{scope}/{name}":  {"did_type=dataset"},

@@ -1,0 +1,107 @@
+package did
+
+import (
+	"math"
+	"slices"
+
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/command"
+)
+
+// CopyCounter counts good copies by the verdict of VerdictOn, for a scan over the files of one scope. It must get
+// the files in ascending order of name. It then reads the reports of suspicious replicas in step with the scan,
+// instead of searching them for each replica. It is only for queries.
+type CopyCounter struct {
+	search CopySearch
+	scope  uint32
+	rses   map[uint32]*countedRSE
+	// good lists the RSEs at which the current file has a good copy.
+	good []uint32
+}
+
+// countedRSE is an RSE with the position of a CopyCounter in its reports of suspicious replicas.
+type countedRSE struct {
+	*rse.RSE
+	// reported is the name of the next file with a report, or "" before the first search. exhausted is set if no
+	// further file has a report.
+	reported  string
+	exhausted bool
+}
+
+// NewCopyCounter returns a counter for the files of a scope.
+func NewCopyCounter(v kv.View, scope uint32) *CopyCounter {
+	search := CopySearch{View: v, Trusts: Unsuspected, Looks: math.MaxInt, Adopted: true}
+	return &CopyCounter{search: search, scope: scope, rses: map[uint32]*countedRSE{}}
+}
+
+// HasFewer reports whether fewer than n RSEs have a good copy of a file, or of an archive that contains it. A file
+// whose content is being replaced has no good copy of its own.
+func (c *CopyCounter) HasFewer(n int, name []byte, file *FileSummary) (bool, error) {
+	inArchive := file.flags&didConstituent != 0
+	if file.replicaCount < n && !inArchive {
+		return true, nil
+	}
+	replicas, err := file.Replicas()
+	c.good = c.good[:0]
+	for i := 0; err == nil && file.flags&didWithdrawn == 0 && i < len(replicas) && len(c.good) < n; i++ {
+		var good bool
+		if good, err = c.isGood(name, &replicas[i]); good {
+			c.good = append(c.good, replicas[i].RSE)
+		}
+	}
+	if err == nil && inArchive && len(c.good) < n {
+		err = c.addArchives(n, kv.Ref{Scope: c.scope, Name: string(name)})
+	}
+	return len(c.good) < n, err
+}
+
+func (c *CopyCounter) isGood(name []byte, r *Replica) (bool, error) {
+	at := c.rses[r.RSE]
+	if at == nil {
+		element, err := rse.SharedByID(c.search.View, r.RSE)
+		if err != nil {
+			return false, err
+		}
+		at = &countedRSE{RSE: element}
+		c.rses[r.RSE] = at
+	}
+	if verdict, err := c.search.verdictWithoutReports(at.RSE, r); err != nil || verdict != Good {
+		return false, err
+	}
+	if !at.exhausted && at.reported < string(name) {
+		if err := c.seekReport(at, string(name)); err != nil {
+			return false, err
+		}
+	}
+	if at.reported != string(name) {
+		return true, nil
+	}
+	return c.search.IsGood(kv.Ref{Scope: c.scope, Name: at.reported}, r)
+}
+
+// seekReport finds the first file, from the name from on, whose replica at an RSE was reported as suspicious.
+func (c *CopyCounter) seekReport(at *countedRSE, from string) error {
+	prefix := kv.AppendID(BadStatePrefix(byte(command.BadStateSuspicious), at.ID), c.scope)
+	at.exhausted = true
+	return c.search.View.Scan(slices.Concat(prefix, []byte(from)), kv.PrefixEnd(prefix), func(key, _ []byte) (more bool, err error) {
+		at.exhausted = false
+		at.reported, _, err = kv.ParseText0(key[len(prefix):])
+		return false, err
+	})
+}
+
+// addArchives adds the RSEs with a good copy of an archive that contains a file, until n RSEs are known.
+func (c *CopyCounter) addArchives(n int, file kv.Ref) error {
+	return ScanArchiveRefs(c.search.View, file, func(ref kv.Ref) (bool, error) {
+		archive, err := MustLoad(c.search.View, ref)
+		for i := 0; err == nil && !archive.Withdrawn && i < len(archive.Replicas); i++ {
+			r := &archive.Replicas[i]
+			var good bool
+			if good, err = c.search.IsGood(ref, r); good && !slices.Contains(c.good, r.RSE) {
+				c.good = append(c.good, r.RSE)
+			}
+		}
+		return len(c.good) < n, err
+	})
+}

@@ -1,0 +1,154 @@
+package query
+
+import (
+	"bytes"
+	"math"
+	"slices"
+
+	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/rseindex"
+)
+
+// FolderQuery lists the files of a scope whose names begin with Prefix and that pass the filter. A folder is only a
+// common prefix of names, so the catalogue stores nothing for it.
+type FolderQuery struct {
+	Scope, Prefix string
+	// Folders replaces the files whose names have a slash after Prefix by one entry per folder. Totals adds the
+	// number and the size of these files to the entry.
+	Folders, Totals bool
+	Filter          FileFilter
+}
+
+// FolderEntry is a file or a folder. It is valid until the next entry.
+type FolderEntry struct {
+	// Name is the whole name. That of a folder ends with a slash.
+	Name string
+	// File is nil for a folder.
+	File *did.DID
+	// Files and Bytes are the totals of a folder, if the query asks for them. Bytes stops at the largest int64.
+	Files, Bytes uint64
+}
+
+// afterFolder follows a folder's name in a key that sorts after all names in the folder, because no text has
+// this byte.
+const afterFolder = 0xff
+
+// List calls emit with each entry in ascending order of name, until emit returns an error. It also calls emit with
+// nil periodically while it finds nothing, so that the caller can end a page there. The error is CodeScopeNotFound
+// for an unknown scope.
+//
+// Without Totals, the list reads a folder only up to its first file that passes the filter.
+func (q *FolderQuery) List(v kv.View, emit func(*FolderEntry) error) error {
+	scope, found, err := account.FindScopeID(v, q.Scope)
+	if err != nil {
+		return err
+	}
+	if !found {
+		return command.Errorf(command.CodeScopeNotFound, "Scope '%s' not found!", q.Scope)
+	}
+	low := did.Key(kv.Ref{Scope: scope, Name: q.Prefix})
+	w := &folderWalk{FolderQuery: q, nameAt: len(low) - len(q.Prefix)}
+	return kv.ScanFrom(v, func(v kv.View, low, high []byte, visit func(key, value []byte) (bool, error)) error {
+		// The matcher gets this view, whose scans do not count toward the position of a page.
+		w.matcher = fileMatcher{FileFilter: &q.Filter, copies: did.NewCopyCounter(v, scope)}
+		w.visit = visit
+		return w.walk(v, low, high)
+	}, low, kv.PrefixEnd(low), func(_, _ []byte) (bool, error) { return true, emit(w.pending) })
+}
+
+// folderWalk is one run of a FolderQuery. To a view that pages lists, it looks like a scan with one key per entry.
+type folderWalk struct {
+	*FolderQuery
+	matcher fileMatcher
+	// nameAt is the offset of the name in a key.
+	nameAt int
+	// visit passes pending to the caller. A page that ends there continues after the key.
+	visit   func(key, value []byte) (bool, error)
+	pending *FolderEntry
+	entry   FolderEntry
+	record  did.DID
+	// folder is the key prefix of the folder that has been found but not yet emitted, or empty.
+	folder []byte
+	// idle counts the records since the last call of visit.
+	idle int
+}
+
+// walk emits the entries in [low, high).
+func (w *folderWalk) walk(v kv.View, low, high []byte) error {
+	source := kv.View.Scan
+	if w.Filter.RSE != 0 {
+		source = rseindex.Source([]uint32{w.Filter.RSE})
+	}
+	for {
+		err := source(v, low, high, func(key, record []byte) (bool, error) {
+			if w.Filter.RSE != 0 && bytes.Compare(key, high) >= 0 { // the index ignores the upper bound
+				return false, nil
+			}
+			err := w.addRecord(key, record)
+			return w.Totals || len(w.folder) == 0, err
+		})
+		if err != nil || len(w.folder) == 0 {
+			return err
+		}
+		if low, err = w.emitFolder(); err != nil || w.Totals {
+			return err
+		}
+	}
+}
+
+// addRecord emits a file, or counts it in its folder, if it passes the filter.
+func (w *folderWalk) addRecord(key, record []byte) error {
+	if len(w.folder) > 0 && !bytes.HasPrefix(key, w.folder) {
+		if _, err := w.emitFolder(); err != nil {
+			return err
+		}
+	}
+	name := key[w.nameAt:]
+	matches, err := w.matcher.matches(name, record)
+	switch {
+	case err != nil:
+		return err
+	case !matches:
+		// A page cannot end in a folder whose totals are incomplete.
+		if w.idle++; w.idle < searchCheckInterval || len(w.folder) > 0 {
+			return nil
+		}
+		return w.emitAt(key, nil)
+	case len(w.folder) == 0:
+		slash := bytes.IndexByte(name[len(w.Prefix):], '/')
+		if !w.Folders || slash < 0 {
+			return w.emitFile(key, record)
+		}
+		w.folder = append(w.folder, key[:w.nameAt+len(w.Prefix)+slash+1]...)
+		w.entry = FolderEntry{Name: string(w.folder[w.nameAt:])}
+	}
+	if w.Totals {
+		w.entry.Files++
+		w.entry.Bytes = min(w.entry.Bytes+w.matcher.file.Bytes, math.MaxInt64)
+	}
+	return nil
+}
+
+func (w *folderWalk) emitFile(key, record []byte) error {
+	w.entry = FolderEntry{Name: string(key[w.nameAt:]), File: &w.record}
+	if err := did.ParseRecordInto(&w.record, record); err != nil {
+		return kv.RecordError(err, "DID", w.entry.Name)
+	}
+	return w.emitAt(key, &w.entry)
+}
+
+// emitFolder emits the folder that has been found, and returns the key at which the list continues.
+func (w *folderWalk) emitFolder() (next []byte, err error) {
+	next = slices.Concat(w.folder, []byte{afterFolder})
+	w.folder = w.folder[:0]
+	return next, w.emitAt(next, &w.entry)
+}
+
+func (w *folderWalk) emitAt(key []byte, entry *FolderEntry) error {
+	w.pending, w.idle = entry, 0
+	_, err := w.visit(key, nil)
+	return err
+}

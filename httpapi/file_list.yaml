@@ -1,0 +1,62 @@
+paths:
+  /files/{scope}:
+    get:
+      tags: [dids]
+      summary: List and find the files of a scope, also by folder.
+      description: >-
+        The lines are in ascending order of the UTF-8 bytes of their names. A file must pass all filters, and a folder appears only if a file below it does.
+        Datasets and containers never appear. Rucio lacks this route. An unknown or repeated parameter, or an invalid value, gets 400.
+      parameters:
+        - {name: scope, in: path, required: true, schema: {type: string}}
+        - {name: prefix, in: query, schema: {type: string}, description: 'Only names that begin with this text, which has no wildcards. To list a folder, end the prefix with a slash.'}
+        - {name: delimiter, in: query, schema: {type: string, enum: [/]}, description: 'Replaces the files whose names have a slash after the prefix by one line per folder, as in S3.'}
+        - {name: totals, in: query, schema: {type: boolean}, description: 'Adds `files` and `bytes` to each folder. It needs `delimiter`, and reads all files below the listed folders.'}
+        - name: fewer_copies_than
+          in: query
+          schema: {type: integer, minimum: 1}
+          description: Only files with a good copy at fewer RSEs than this, by the verdict that `/completeness` uses. A good copy of an archive counts for the files in it.
+        - {name: rse, in: query, schema: {type: string}, description: Only files with an available replica at the RSE of this name.}
+        - {name: created_after, in: query, schema: {type: string}, description: 'Only files registered at this time or later, such as 2026-03-01 or 2026-03-01T12:00:00Z. The default zone is UTC.'}
+        - {name: created_before, in: query, schema: {type: string}, description: Only files registered before this time.}
+        - {name: sha256, in: query, schema: {type: string}, description: 'Only files with this checksum, as 64 hexadecimal digits in either case.'}
+        - {name: md5, in: query, schema: {type: string}, description: 'Only files with this checksum, as 32 hexadecimal digits in either case.'}
+        - {$ref: '#/components/parameters/PageSize'}
+        - {$ref: '#/components/parameters/After'}
+        - {$ref: '#/components/parameters/Limit'}
+        - name: page_time
+          in: query
+          schema: {type: string}
+          description: 'With `page_size`, the time after which a page ends, such as 200ms. The page can be empty, and still have a cursor. The totals of a folder are always completed first.'
+        - {$ref: '#/components/parameters/Consistency'}
+        - {$ref: '#/components/parameters/ConsistencyHeader'}
+        - {$ref: '#/components/parameters/MaxStale'}
+        - {$ref: '#/components/parameters/MaxStaleHeader'}
+        - {$ref: '#/components/parameters/MinIndex'}
+      responses:
+        '200':
+          description: One JSON value per line.
+          content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/FolderEntry'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '406': {$ref: '#/components/responses/NotAcceptable'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '503': {$ref: '#/components/responses/Busy'}
+components:
+  schemas:
+    FolderEntry:
+      type: object
+      description: A file or a folder. Only a file has checksums, `created_at` and `rses`.
+      required: [type, scope, name]
+      properties:
+        type: {type: string, enum: [FILE, FOLDER]}
+        scope: {type: string}
+        name: {type: string, description: 'The whole name, including the prefix. The name of a folder ends with a slash.'}
+        bytes: {type: integer, format: int64, description: 'The size of a file or, with `totals`, of the files below a folder that pass the filters.'}
+        files: {type: integer, format: int64, description: 'With `totals`, the number of files below a folder that pass the filters.'}
+        adler32: {type: [string, 'null']}
+        md5: {type: [string, 'null']}
+        sha256: {type: [string, 'null']}
+        created_at: {type: string}
+        rses: {type: array, items: {type: string}, description: 'The RSEs with an available replica, which need not be a good copy.'}
+      additionalProperties: false

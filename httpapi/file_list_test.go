@@ -1,0 +1,148 @@
+package httpapi
+
+import (
+	"fmt"
+	"math"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/httpapi/edge"
+	"github.com/dapple-catalogue/dapple/internal/testkit/apitest"
+)
+
+// listedNames returns the names that an ordinary account gets from GET /files/s with a query.
+func listedNames(t *testing.T, ts *testServer, query string) (names []string) {
+	t.Helper()
+	for _, line := range ts.Do("GET", "/files/s?"+query, "", apitest.As("bob")).Want(t, 200, "").Lines(t) {
+		names = append(names, line.(map[string]any)["name"].(string))
+	}
+	return names
+}
+
+func registerNumbered(ts *testServer, format string, count int, size uint64) {
+	add := &command.AddReplicas{Rse: "ONE"}
+	for i := range count {
+		add.Files = append(add.Files, &command.NewFile{Scope: "s", Name: fmt.Sprintf(format, i), Bytes: size})
+	}
+	ts.Command(command.TypeAddReplicas, add)
+}
+
+func TestFileListLines(t *testing.T) {
+	for _, level := range []uint32{kv.Level12, kv.NewestFeatureLevel} {
+		ts := didServerAt(t, level)
+		registerNumbered(ts, "f0/%d", 2, 7)
+		require.Regexp(t, `^\{"type": "FILE", "scope": "s", "name": "f0", "bytes": 100, "adler32": "0cc737eb", "md5": null, "sha256": null, `+
+			`"created_at": "[^"]+ UTC", "rses": \["ONE"\]\}\n\{"type": "FOLDER", "scope": "s", "name": "f0/", "files": 2, "bytes": 14\}\n$`,
+			ts.Do("GET", "/files/s?prefix=f0&delimiter=/&totals=true", "").Want(t, 200, "").Body.String())
+		require.Equal(t, `{"type": "FOLDER", "scope": "s", "name": "f0/"}`,
+			strings.Split(ts.Do("GET", "/files/s?prefix=f0&delimiter=/", "").Body.String(), "\n")[1])
+		require.Empty(t, ts.Do("GET", "/files/a", "").Want(t, 200, "").Lines(t))
+		ts.Do("GET", "/files/none", "").Want(t, 404, "ScopeNotFound")
+	}
+}
+
+func TestFileListRefusesWhatItWouldIgnore(t *testing.T) {
+	ts := didServer(t)
+	for query, cause := range map[string]string{
+		"name=f*": "unknown parameter 'name'", "prefix=a&prefix=b": "'prefix' occurs more than once", "delimiter=.": "'delimiter' must be /",
+		"delimiter=": "'delimiter'", "totals=true": "needs delimiter=/", "delimiter=/&totals=yes": "'totals'",
+		"fewer_copies_than=0": "at least 1", "fewer_copies_than=two": "at least 1", "fewer_copies_than=": "at least 1",
+		"rse=NONE": "an existing RSE", "rse=": "an existing RSE", "created_after=yesterday": "'created_after'", "created_before=": "'created_before'",
+		"md5=abcd": "32 hexadecimal digits", "md5=": "32 hexadecimal digits", "sha256=" + strings.Repeat("x", 64): "64 hexadecimal digits",
+		"page_size=0": "'page_size'", "after=x": "no cursor",
+	} {
+		got := ts.Do("GET", "/files/s?"+query, "")
+		require.Equal(t, 400, got.Code, query)
+		require.Contains(t, got.Body.String(), cause, query)
+	}
+	require.Len(t, listedNames(t, ts, "prefix=&totals=false&consistency=local&limit=2"), 2)
+}
+
+func TestFileListByChecksumAndTime(t *testing.T) {
+	ts := didServer(t)
+	md5, sha := strings.Repeat("ab", 16), strings.Repeat("cd", 32)
+	ts.Command(command.TypeAddReplicas, &command.AddReplicas{Rse: "ONE", Files: []*command.NewFile{
+		{Scope: "s", Name: "lower", Md5: md5, Sha256: sha}, {Scope: "s", Name: "upper", Adler32: "0CC737EB", Md5: strings.ToUpper(md5), Sha256: strings.ToUpper(sha)},
+		{Scope: "s", Name: "other", Md5: sha[:32], Sha256: md5 + md5},
+	}})
+	for _, query := range []string{"md5=" + md5, "md5=" + strings.ToUpper(md5), "sha256=" + sha, "rse=ONE&sha256=" + sha + "&md5=" + md5} {
+		require.Equal(t, []string{"lower", "upper"}, listedNames(t, ts, query), query)
+	}
+	ts.Do("POST", "/dids/s/f1/meta/created_at", `{"value": "1971-01-02T00:00:00"}`).Want(t, 201, "")
+	require.Equal(t, []string{"f1"}, listedNames(t, ts, "created_after=1971-01-02&created_before=1971-01-03"))
+	require.Empty(t, listedNames(t, ts, "created_before=1971-01-02"))
+	require.Empty(t, listedNames(t, ts, "created_before=1970-01-01"))
+	require.NotContains(t, listedNames(t, ts, "created_after=1971-01-02T00:00:01Z"), "f1")
+}
+
+// A file has no good copy exactly if /completeness counts it as missing or suspect.
+func TestFileListCountsCopiesAsCompletenessDoes(t *testing.T) {
+	ts := didServer(t)
+	ts.Command(command.TypeAddRSE, &command.AddRSE{Name: "TWO", Uuid: []byte("two two two two "), Settings: &command.RSESettings{}})
+	ts.Do("POST", "/replicas", `{"rse": "TWO", "files": [{"scope": "s", "name": "a.zip", "bytes": 100}, {"scope": "s", "name": "f3", "bytes": 100}]}`).Want(t, 201, "")
+	ts.Do("POST", "/dids/s/a.zip/dids", `{"dids": [{"scope": "s", "name": "f0", "bytes": 100, "adler32": "0cc737eb"},
+		{"scope": "s", "name": "packed", "bytes": 1, "adler32": "0cc737eb"}]}`).Want(t, 201, "")
+	ts.Do("POST", "/replicas/suspicious", `{"replicas": [{"scope": "s", "name": "f1", "rse": "ONE"}], "reason": "odd"}`).Want(t, 201, "")
+	ts.Do("POST", "/dids/s/f3/meta/availability", `{"value": "WITHDRAWN"}`).Want(t, 201, "")
+	all := listedNames(t, ts, "")
+	check := func(without, fewerThanTwo []string) {
+		t.Helper()
+		var incomplete []string
+		for _, name := range all {
+			counts := ts.Do("GET", "/completeness?scope=s&name="+name, "").Want(t, 200, "").Value(t).(map[string]any)
+			if fmt.Sprint(counts["missing"], counts["suspect"]) != "0 0" {
+				incomplete = append(incomplete, name)
+			}
+		}
+		require.Equal(t, without, incomplete)
+		require.Equal(t, without, listedNames(t, ts, "fewer_copies_than=1"))
+		require.Equal(t, fewerThanTwo, listedNames(t, ts, "fewer_copies_than=2"))
+	}
+	check([]string{"f1", "f3"}, []string{"f1", "f2", "f3"})
+	require.Equal(t, all, listedNames(t, ts, "fewer_copies_than=3"), "a file and its archive at one RSE are one copy")
+	ts.Do("PUT", "/rses/ONE", `{"availability_read": false}`).Want(t, 201, "")
+	check([]string{"f1", "f2", "f3"}, all)
+}
+
+// With page_time, a search that finds little ends its pages early, but never within the totals of a folder.
+func TestFileListEndsPagesInTime(t *testing.T) {
+	ts := didServer(t)
+	registerNumbered(ts, "big/%04d", 2500, 1)
+	md5 := strings.Repeat("a", 32)
+	ts.Command(command.TypeAddReplicas, &command.AddReplicas{Rse: "ONE", Files: []*command.NewFile{
+		{Scope: "s", Name: "big/1200x", Bytes: 1, Md5: md5}, {Scope: "s", Name: "big/2400x", Bytes: 2, Md5: md5}, {Scope: "s", Name: "z/z", Bytes: 4, Md5: md5},
+	}})
+	for _, query := range []string{"", "&delimiter=/", "&delimiter=/&totals=true"} {
+		target := "/files/s?md5=" + md5 + query
+		var pages []string
+		for after := ""; after != "&after="; {
+			got := ts.Do("GET", target+"&page_size=100&page_time=1ns"+after, "").Want(t, 200, "")
+			pages, after = append(pages, got.Body.String()), "&after="+got.Raw(edge.HeaderNext)
+		}
+		require.Empty(t, pages[0], query)
+		require.Equal(t, ts.Do("GET", target, "").Body.String(), strings.Join(pages, ""), query)
+	}
+}
+
+// A folder is listed once, even if it gains files on both sides of the file by which it was found.
+func TestFileListContinuesAfterAFolderThatChanges(t *testing.T) {
+	ts := didServer(t)
+	registerNumbered(ts, "d/%d/m", 2, 1)
+	next := ts.Do("GET", "/files/s?prefix=d/&delimiter=/&page_size=1", "").Raw(edge.HeaderNext)
+	registerNumbered(ts, "d/%d/a", 2, 1)
+	registerNumbered(ts, "d/%d/z", 2, 1)
+	require.Equal(t, []string{"d/1/"}, listedNames(t, ts, "prefix=d/&delimiter=/&after="+next))
+}
+
+func TestFileListTotalsDoNotOverflow(t *testing.T) {
+	ts := didServer(t)
+	for _, name := range []string{"A", "B", "C"} {
+		ts.Command(command.TypeAddRSE, &command.AddRSE{Name: name, Uuid: []byte(strings.Repeat(name, 16)), Settings: &command.RSESettings{}})
+		ts.Command(command.TypeAddReplicas, &command.AddReplicas{Rse: name, Files: []*command.NewFile{{Scope: "s", Name: "huge/" + name, Bytes: math.MaxInt64}}})
+	}
+	require.Contains(t, ts.Do("GET", "/files/s?prefix=huge&delimiter=/&totals=true", "").Body.String(), `"files": 3, "bytes": 9223372036854775807}`)
+}

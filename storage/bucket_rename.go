@@ -78,6 +78,10 @@ func (r *bucketReplica) Rename(ctx context.Context, to Stored) error {
 	if err := target.checkFree(ctx, true); err != nil {
 		return err
 	}
+	// Do not even request such a copy in parts: the request can crash Ceph's gateway.
+	if r.isAmbiguousSource() && before.Size > r.store.wholeCopy {
+		return renameByCopy(ctx, r, target, nil)
+	}
 	err = target.copyFrom(ctx, r, &before)
 	if !IsFull(err) && hasStatus(err, http.StatusNotImplemented, http.StatusBadRequest, http.StatusMethodNotAllowed) {
 		return renameByCopy(ctx, r, target, nil)
@@ -95,14 +99,21 @@ func (r *bucketReplica) Rename(ctx context.Context, to Stored) error {
 	if err != nil {
 		return err
 	}
-	one, other := md5Of(&before), md5Of(&copied)
 	// If the MD5s differ, compare the contents too: an ETag may look like an MD5 without being one.
-	differs := one != "" && other != "" && one != other && !hasSameContent(ctx, r, target)
+	doubted := r.isAmbiguousSource()
+	if one, other := md5Of(&before), md5Of(&copied); one != "" && other != "" {
+		doubted = one != other
+	}
+	differs := doubted && !hasSameContent(ctx, r, target)
 	if copied.Size != before.Size || differs || after.ETag != before.ETag {
 		return errors.Join(fmt.Errorf("%s is not renamed, because its copy differs from it", r.Locate(r.key)), target.Delete(ctx))
 	}
 	return r.Delete(ctx)
 }
+
+// isAmbiguousSource reports whether a store may take the object's name for another one in a request to copy it.
+// Ceph decodes the source of a part copy twice, so that it copies "run 1" instead of "run%201".
+func (r *bucketReplica) isAmbiguousSource() bool { return strings.ContainsAny(r.key, "%?") }
 
 func hasSameContent(ctx context.Context, a, b Replica) bool {
 	one, err := readFingerprint(ctx, a)

@@ -51,8 +51,10 @@ func (r *bucketReplica) Write(ctx context.Context, c Content) error {
 
 func (r *bucketReplica) coreClient() minio.Core { return minio.Core{Client: r.client} }
 
+// objectOptions returns the options of an upload. Over plain HTTP, the library would sign the body in chunks, which
+// Ceph refuses for an empty body. The signed header Content-MD5 protects the body instead.
 func objectOptions(exclusive bool) minio.PutObjectOptions {
-	options := minio.PutObjectOptions{ContentType: "application/octet-stream"}
+	options := minio.PutObjectOptions{ContentType: "application/octet-stream", DisableContentSha256: true}
 	if exclusive {
 		options.SetMatchETagExcept("*")
 	}
@@ -76,7 +78,7 @@ func (r *bucketReplica) putParts(ctx context.Context, c *Content, parts *partRea
 				return nil, err
 			}
 			part, err := r.coreClient().PutObjectPart(ctx, r.name, r.key, upload, len(all)+1, parts.partBody(), int64(len(parts.buffer)),
-				minio.PutObjectPartOptions{Md5Base64: parts.md5})
+				minio.PutObjectPartOptions{Md5Base64: parts.md5, DisableContentSha256: true})
 			if err != nil {
 				return nil, err
 			}
@@ -111,7 +113,7 @@ func (r *bucketReplica) inParts(ctx context.Context, c *Content, options minio.P
 
 // publishObject calls create, which makes the object. If Content.Displace is set, an existing object must not be
 // overwritten: Displace moves it away first, and the store is asked to refuse the write if the name is in use. For
-// stores without such conditional writes, such as Swift, it only checks beforehand that the name is free.
+// stores without such conditional writes, such as Swift and Ceph, it only checks beforehand that the name is free.
 func (r *bucketReplica) publishObject(ctx context.Context, c *Content, create func(exclusive bool) error) error {
 	if c.Displace == nil {
 		return create(false)

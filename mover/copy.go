@@ -116,7 +116,7 @@ func (c *copier) makeCopy(ctx context.Context, job *copyJob) (source string, err
 	if err := c.checkDestination(job, to); err != nil {
 		return "", err
 	}
-	if c.cfg.Resumable && storage.InFolder(to) {
+	if storage.InFolder(to) {
 		c.unsynced.Store(job.Job, to)
 	}
 	if c.silentCopies.isSilent(job.RSE) {

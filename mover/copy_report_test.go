@@ -41,7 +41,6 @@ func TestCopyThatSucceedsLaterIsNoFailure(t *testing.T) {
 func TestCopyIsGivenBackIfItsNameIsNotOnTheDisk(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	s.cfg.Resumable = true
 	one, _ := s.folder("ONE"), s.folder("TWO")
 	rule := s.want(s.put("ONE", one, "f", "content"), "TWO")
 	m, err := New(s.cfg)

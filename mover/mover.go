@@ -117,6 +117,8 @@ func New(cfg Config) (*Mover, error) {
 	if cfg.Client == nil || !cfg.Copy && !cfg.Delete && !cfg.Restore && cfg.Quarantined == 0 && cfg.Scrub == 0 && !cfg.OtherWork {
 		return nil, fmt.Errorf("%w: nothing to do, or no client", ErrConfig)
 	}
+	// A node that is cut off could let the mover delete, replace or confirm a file by stale data.
+	cfg.Client = cfg.Client.Reading(client.Reads{Level: client.Linearizable})
 	cfg.Parallel = cmp.Or(cfg.Parallel, 8)
 	cfg.Lease = cmp.Or(cfg.Lease, 10*time.Minute)
 	cfg.Idle = cmp.Or(cfg.Idle, 10*time.Second)

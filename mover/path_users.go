@@ -47,8 +47,7 @@ func (del *deleter) lookUpPaths(ctx context.Context, rse string, pfns []string) 
 		Replicas []pathUser `json:"replicas"`
 		Folders  []string   `json:"folders"`
 	}
-	api := del.cfg.Client.Reading(client.Reads{Level: client.Linearizable})
-	err := callTrashRoute(ctx, api, "deletions/paths", map[string]any{"rse": rse, "pfns": pfns}, &answer)
+	err := callTrashRoute(ctx, del.cfg.Client, "deletions/paths", map[string]any{"rse": rse, "pfns": pfns}, &answer)
 	return answer.Replicas, answer.Folders, err
 }
 

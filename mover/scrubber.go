@@ -138,7 +138,7 @@ var errElsewhere = errors.New("not within reach of this mover")
 func (scr *scrubber) scrubRSE(ctx context.Context, rse string) error {
 	began := time.Now()
 	place := scrubCursor{Read: began.Add(-scrubInterval)}
-	err := scr.cfg.Client.Reading(client.Reads{Level: client.Linearizable}).GetOption(ctx, scrubSection, rse, &place)
+	err := scr.cfg.Client.GetOption(ctx, scrubSection, rse, &place)
 	first := errors.Is(err, client.ErrNotFound)
 	if err != nil && !first || began.Before(place.Until) && place.Until.Before(began.Add(2*scrubClaim)) {
 		return err

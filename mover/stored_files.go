@@ -70,10 +70,9 @@ func (w *worker) listPage(ctx context.Context, rse, after string, size int) (fil
 	return files, next, err
 }
 
-// listPageNames returns the names of the available files in one page of an RSE's replicas. It reads linearizably,
-// because a lagging node might list no files.
+// listPageNames returns the names of the available files in one page of an RSE's replicas.
 func (w *worker) listPageNames(ctx context.Context, rse, after string, size int) (names []client.DIDName, next string, err error) {
-	list, err := w.cfg.Client.Reading(client.Reads{Level: client.Linearizable}).DumpReplicaPage(ctx, rse, after, size)
+	list, err := w.cfg.Client.DumpReplicaPage(ctx, rse, after, size)
 	if err != nil {
 		return nil, "", err
 	}

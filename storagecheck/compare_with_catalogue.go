@@ -164,6 +164,8 @@ func Run(ctx context.Context, cfg Config) (Summary, error) {
 	if (cfg.Before == "") != (cfg.After == "") {
 		return Summary{}, fmt.Errorf("%w: a dump from before the listing and one from after it are needed, not only one", ErrConfig)
 	}
+	// A lagging node would not know files that are already in the storage.
+	cfg.Client = cfg.Client.Reading(client.Reads{Level: client.Linearizable})
 	c := &check{Config: cfg, ctx: ctx, changed: &changedFiles{}}
 	c.prover = prover{exists: cfg.Exists, healthCheck: c.checkHealth}
 	c.Suspect = cfg.Suspect && cfg.Exists != nil
@@ -265,8 +267,7 @@ func (c *check) readCatalogue(ctx context.Context, from source, name string, add
 		text, err = dump.Open(name)
 	} else {
 		name = "catalogue"
-		// Use a linearizable read: a lagging node would not know files that are already in the storage.
-		text, err = c.Client.Reading(client.Reads{Level: client.Linearizable}).DumpReplicas(ctx, c.RSE)
+		text, err = c.Client.DumpReplicas(ctx, c.RSE)
 	}
 	if err != nil {
 		return err

@@ -120,7 +120,7 @@ func (o *overlaps) isInner(path string) bool {
 // readOuter lists the replicas of other, an RSE whose storage folder contains that of the RSE being checked. It
 // calls add for each replica inside the checked folder, so that its file is not reported as uncatalogued.
 func (c *check) readOuter(ctx context.Context, other outerRSE, add func(record) error) error {
-	text, err := c.Client.Reading(client.Reads{Level: client.Linearizable}).DumpReplicas(ctx, other.name)
+	text, err := c.Client.DumpReplicas(ctx, other.name)
 	if err != nil {
 		return fmt.Errorf("%s keeps files in the folder of %s, and its replicas cannot be listed: %w", other.name, c.RSE, err)
 	}

@@ -61,6 +61,9 @@ func (c *Get) Run(ctx context.Context, s *cli.Streams) error {
 		return err
 	}
 	return c.Do(s, func(api *client.Client) (err error) {
+		if c.Overwrite { // stale checksums could replace a file with its earlier content
+			api = api.Reading(client.Reads{Level: client.Linearizable})
+		}
 		d := &download{Get: c, api: api, storages: newStorages(c.Options.Stall)}
 		if d.named, err = c.Options.openReplicas(api, web); err != nil {
 			return err

@@ -42,7 +42,7 @@ func (e differenceError) Error() string { return describeDifference(e.cause) }
 func (e differenceError) Unwrap() error { return e.cause }
 
 func sumsOf(job *client.DeletionJob) checksum.Sums {
-	return checksum.Sums{Bytes: job.Bytes, Adler32: job.Adler32, MD5: job.MD5}
+	return checksum.Sums{Bytes: job.Bytes, Adler32: job.Adler32, MD5: job.MD5, SHA256: job.SHA256}
 }
 
 // corruptError returns an error that wraps errCorrupt and says how a file's size or checksum differs from the

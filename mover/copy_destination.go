@@ -31,7 +31,7 @@ func (c *copier) inspectDestination(ctx context.Context, job *copyJob, to storag
 	}
 	wrong := fmt.Errorf("%w: it has %d bytes, the catalogue says %d", storage.ErrDamaged, info.Size, job.Bytes)
 	if info.Size == int64(job.Bytes) {
-		if job.MD5 == "" && job.Adler32 != "" {
+		if !hasStrongChecksum(&job.DeletionJob) && job.Adler32 != "" {
 			source = c.learnMD5(ctx, job)
 		}
 		wrong = c.readDestination(ctx, job, to)
@@ -46,11 +46,11 @@ func (c *copier) inspectDestination(ctx context.Context, job *copyJob, to storag
 }
 
 // readDestination returns nil if the existing file at a copy's destination has the right content, and is not the
-// same stored file as a source. It requires an MD5, because anyone who can write there may have forged the
-// Adler-32. Adler-32 suffices only if the job has no sources and an untrusted account registered the replica: the
-// catalogue never relies on such a replica when it deletes another copy.
+// same stored file as a source. It requires an MD5 or a SHA-256, because anyone who can write there may have
+// forged the Adler-32. Adler-32 suffices only if the job has no sources and an untrusted account registered the
+// replica: the catalogue never relies on such a replica when it deletes another copy.
 func (c *copier) readDestination(ctx context.Context, job *copyJob, to storage.Replica) error {
-	if job.MD5 == "" && (job.Adler32 == "" || !job.Unvouched || len(job.Sources) > 0) {
+	if !hasStrongChecksum(&job.DeletionJob) && (job.Adler32 == "" || !job.Unvouched || len(job.Sources) > 0) {
 		return errors.New("no MD5 proves it")
 	}
 	if storage.InFolder(to) {
@@ -154,5 +154,5 @@ func (job *copyJob) addChecksums(report *client.JobReport) {
 	if sums == (checksum.Sums{}) {
 		sums = comparedSums(&job.DeletionJob)
 	}
-	report.Adler32, report.MD5 = sums.Adler32, sums.MD5
+	report.Adler32, report.MD5, report.SHA256 = sums.Adler32, sums.MD5, sums.SHA256
 }

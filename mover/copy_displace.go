@@ -140,10 +140,10 @@ func (c *copier) checkContents(ctx context.Context, job *copyJob, file storage.S
 			return fmt.Errorf("the catalogue does not know it; move it away, or quarantine it with dapple check: %w", err)
 		}
 	}
-	// Before a repair, verify both checksums of the source, because the copy itself verifies only one.
-	if isRepair && job.Adler32 != "" && job.MD5 != "" && !job.md5OfSource {
+	// Before a repair, verify all checksums of the source, because the copy itself verifies only the Adler-32.
+	if isRepair && job.Adler32 != "" && hasStrongChecksum(&job.DeletionJob) && !job.md5OfSource {
 		if _, err := c.readChecksums(ctx, from, &job.DeletionJob); err != nil {
-			return fmt.Errorf("the source must match both checksums: %w", err)
+			return fmt.Errorf("the source must match all checksums: %w", err)
 		}
 	}
 	return nil

@@ -220,7 +220,7 @@ func (scr *scrubber) proveDamage(ctx context.Context, f *storedFile, replica sto
 
 // rememberIntact keeps the smallest intact file of each RSE, so that findIntactFile has little to read.
 func (scr *scrubber) rememberIntact(f *storedFile) {
-	if f.Bytes == 0 || f.Adler32 == "" && f.MD5 == "" {
+	if f.Bytes == 0 || !hasChecksum(&f.DeletionJob) {
 		return
 	}
 	if known, found := scr.intactFiles.Load(f.RSE); !found || f.Bytes < known.(*storedFile).Bytes {
@@ -242,7 +242,7 @@ func (scr *scrubber) findIntactFile(ctx context.Context, but *storedFile) error 
 	if err != nil {
 		return err
 	}
-	files = slices.DeleteFunc(files, func(f storedFile) bool { return f.Bytes == 0 || f.key() == but.key() || f.Adler32 == "" && f.MD5 == "" })
+	files = slices.DeleteFunc(files, func(f storedFile) bool { return f.Bytes == 0 || f.key() == but.key() || !hasChecksum(&f.DeletionJob) })
 	slices.SortStableFunc(files, func(a, b storedFile) int { return cmp.Compare(a.Bytes, b.Bytes) })
 	files = files[:min(len(files), otherReads)]
 	for i := range files {

@@ -82,7 +82,7 @@ type deletionJob struct {
 // job is not reported, so the catalogue allows no new copy at that path until the lease ends.
 var errUnderWay = errors.New("the storage may still delete the file")
 
-func (j *deletionJob) key() string { return j.RSE + " " + j.Scope + ":" + j.Name }
+func (j *deletionJob) key() string { return contentKey(&j.DeletionJob) }
 
 // isPurgeDue reports whether the file may be deleted permanently at once, instead of being moved to the trash.
 func (j *deletionJob) isPurgeDue() bool {

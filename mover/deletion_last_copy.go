@@ -79,13 +79,13 @@ func (del *deleter) readLastCopy(ctx context.Context, job *deletionJob) (whole, 
 	if err != nil {
 		return false, false, err
 	}
-	_, wrong := del.readChecksums(ctx, file, &job.DeletionJob) // with the MD5, because the mover vouches for an intact copy
+	_, wrong := del.readChecksums(ctx, file, &job.DeletionJob) // with all checksums, because the mover vouches for an intact copy
 	switch {
 	case errors.Is(wrong, storage.ErrDamaged):
 		return false, false, del.scrubber.proveDamage(ctx, &storedFile{DeletionJob: job.DeletionJob}, file, wrong)
 	case errors.Is(wrong, storage.ErrMissing):
 		return false, true, errors.Join(del.confirmFinding(ctx, file, wrong), del.markers.confirmMissing(ctx, job.RSE, pfn, job.Path))
-	case wrong == nil && job.Adler32 == "" && job.MD5 == "":
+	case wrong == nil && !hasChecksum(&job.DeletionJob):
 		return false, false, errors.New("the catalogue has no checksum of it")
 	}
 	return wrong == nil, false, wrong

@@ -63,8 +63,8 @@ type Config struct {
 	FolderRSEs string
 	// OnlyToFolders lets the mover copy only into Folders. It may still read from servers.
 	OnlyToFolders bool
-	// CheckMD5 makes each copy verify the file's MD5, if the catalogue has one, as well as its Adler-32. A small
-	// edit can leave the Adler-32 unchanged. MD5 takes several times as much processor time.
+	// CheckMD5 makes each copy verify the file's MD5 and SHA-256, if the catalogue has them, as well as its Adler-32.
+	// A small edit can leave the Adler-32 unchanged. The other checksums take several times as much processor time.
 	CheckMD5 bool
 	// Resumable makes each copy use a temporary name that a later run can find and clean up. It is for commands
 	// that a person runs again after a kill. See storage.Content.Resumable.

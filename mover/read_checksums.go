@@ -15,13 +15,16 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-func hasChecksum(job *client.DeletionJob) bool { return job.Adler32 != "" || job.MD5 != "" }
+func hasChecksum(job *client.DeletionJob) bool { return sumsOf(job).HasChecksum() }
 
-// comparedSums returns the single checksum against which the job's stored file is verified, in lower case: the
-// catalogue's Adler-32, or its MD5 if there is no Adler-32.
+// hasStrongChecksum reports whether a file has a checksum that a stranger cannot forge.
+func hasStrongChecksum(job *client.DeletionJob) bool { return job.MD5 != "" || job.SHA256 != "" }
+
+// comparedSums returns the checksums against which the job's stored file is verified, in lower case: the
+// catalogue's Adler-32, or its MD5 and SHA-256 if there is no Adler-32.
 func comparedSums(job *client.DeletionJob) checksum.Sums {
 	checked := sumsOf(job).ToCheck(false)
-	return checksum.Sums{Adler32: strings.ToLower(checked.Adler32), MD5: strings.ToLower(checked.MD5)}
+	return checksum.Sums{Adler32: strings.ToLower(checked.Adler32), MD5: strings.ToLower(checked.MD5), SHA256: strings.ToLower(checked.SHA256)}
 }
 
 // readWhole reads a file to its end, and passes its content to the writers. It returns storage.ErrDamaged if the
@@ -41,11 +44,11 @@ func (w *worker) readWhole(ctx context.Context, replica storage.Replica, job *cl
 	}, replica)
 }
 
-// readChecksums reads a whole file, compares it with the catalogue, and returns its Adler-32 and MD5. An MD5 takes
-// several times as long as an Adler-32, so use readChecksums only for files that have no checksum or may be
-// forged, and before a deletion.
+// readChecksums reads a whole file, compares it with the catalogue, and returns its Adler-32 and MD5. It
+// returns a SHA-256 only if the catalogue has one, because movers never add one. An MD5 takes several times as long as
+// an Adler-32, so use readChecksums only for files that have no checksum or may be forged, and before a deletion.
 func (w *worker) readChecksums(ctx context.Context, replica storage.Replica, job *client.DeletionJob) (checksum.Sums, error) {
-	hasher := checksum.NewHasher()
+	hasher := checksum.NewHasherExtending(sumsOf(job))
 	if err := w.readWhole(ctx, replica, job, hasher); err != nil {
 		return checksum.Sums{}, err
 	}

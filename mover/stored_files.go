@@ -3,6 +3,7 @@ package mover
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
@@ -15,7 +16,13 @@ type storedFile struct {
 	version            uint64
 }
 
-func (f *storedFile) key() string { return f.RSE + " " + f.Scope + ":" + f.Name }
+func (f *storedFile) key() string { return contentKey(&f.DeletionJob) }
+
+// contentKey identifies a replica with its content, so that an earlier finding does not apply to new content
+// under the same name.
+func contentKey(job *client.DeletionJob) string {
+	return fmt.Sprint(job.RSE, " ", job.Scope, ":", job.Name, " ", sumsOf(job))
+}
 
 func (f *storedFile) name() client.DIDName { return client.DIDName{Scope: f.Scope, Name: f.Name} }
 
@@ -28,7 +35,10 @@ func (f *storedFile) newDeclaration(reason string) client.DamagedReplica {
 
 // storedAt returns the replica of a listed file at an RSE, with the PFNs that the mover may use.
 func storedAt(r *client.Replicas, rse string, usable func(rse string, pfns []string) []string) storedFile {
-	job := client.DeletionJob{Job: client.Job{Scope: r.Scope, Name: r.Name, RSE: rse}, Bytes: r.Bytes, Adler32: r.Adler32, MD5: r.MD5, PFNs: usable(rse, r.RSEs[rse])}
+	job := client.DeletionJob{
+		Job: client.Job{Scope: r.Scope, Name: r.Name, RSE: rse}, PFNs: usable(rse, r.RSEs[rse]),
+		Bytes: r.Bytes, Adler32: r.Adler32, MD5: r.MD5, SHA256: r.SHA256,
+	}
 	return storedFile{job, r.Versions[rse]}
 }
 

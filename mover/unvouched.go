@@ -28,7 +28,7 @@ const (
 	// doubles with each attempt.
 	longestClaimPause = 6 * time.Hour
 	// comparedCopies is the maximum number of a file's other replicas that the mover reads to verify a replica from
-	// an untrusted account, if the catalogue has no MD5 for the file.
+	// an untrusted account, if the catalogue has no MD5 or SHA-256 for the file.
 	comparedCopies = 3
 	// rememberedClaims is the maximum number of unverified replicas from untrusted accounts that the mover keeps
 	// in memory.
@@ -198,7 +198,8 @@ func (r *claimReader) sendReports(ctx context.Context, reports *claimReports, du
 }
 
 // readClaim reads a replica that an untrusted account has registered, and adds it to the reports if it is correct. An
-// Adler-32 is easy to forge, so a file without an MD5 is also compared with a trusted copy, if the mover can reach one.
+// Adler-32 is easy to forge, so a file without an MD5 or a SHA-256 is also compared with a trusted copy, if the mover
+// can reach one.
 func (scr *scrubber) readClaim(ctx context.Context, f *storedFile, reports *claimReports) error {
 	replica, err := scr.replicas.Find(f.PFNs)
 	if err != nil {
@@ -222,7 +223,7 @@ func (scr *scrubber) readClaim(ctx context.Context, f *storedFile, reports *clai
 	if err := scr.probeShared(ctx, replica, scr.findFiles(pfns)); errors.Is(err, storage.ErrShared) {
 		return err
 	}
-	for i := 0; f.MD5 == "" && i < min(len(others), comparedCopies); i++ {
+	for i := 0; !hasStrongChecksum(&f.DeletionJob) && i < min(len(others), comparedCopies); i++ {
 		theirs, read := scr.readOtherCopy(ctx, &others[i])
 		if !read {
 			continue

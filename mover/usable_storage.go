@@ -30,7 +30,7 @@ func (w *worker) describeAbilities(ctx context.Context) *client.MoverAbilities {
 	if len(schemes)+len(w.cfg.Hosts)+len(folders) > maxAbilities || slices.ContainsFunc(folders, func(f string) bool { return len(f) > longestAbility }) {
 		return nil
 	}
-	return &client.MoverAbilities{Schemes: schemes, Hosts: w.cfg.Hosts, Folders: folders, FolderRSEs: w.cfg.FolderRSEs}
+	return &client.MoverAbilities{Schemes: schemes, Hosts: w.cfg.Hosts, Folders: folders, FolderRSEs: w.cfg.FolderRSEs, SHA256: true}
 }
 
 // missingFolders remembers which of the mover's local storage folders are missing, so that the mover logs each one

@@ -31,7 +31,8 @@ func (b *verifiedBatch) addFile(f *storedFile, sums checksum.Sums, compared bool
 		b.since, b.first = time.Now(), map[client.DIDName]bool{}
 	}
 	b.files = append(b.files, client.VerifiedReplica{
-		Scope: f.Scope, Name: f.Name, Bytes: int64(f.Bytes), Adler32: sums.Adler32, MD5: sums.MD5, IfVersion: f.version, Compared: compared,
+		Scope: f.Scope, Name: f.Name, IfVersion: f.version, Compared: compared,
+		Bytes: int64(f.Bytes), Adler32: sums.Adler32, MD5: sums.MD5, SHA256: sums.SHA256,
 	})
 	if !hasChecksum(&f.DeletionJob) {
 		b.first[f.name()] = true

@@ -56,7 +56,7 @@ func FileOf(e *client.TrashEntry) string {
 // LatestEntries chooses the trash entries to restore, one for each path at an RSE: the one that the user has
 // chosen, or else the latest one that was a replica. Other entries, such as a damaged file that a repair has
 // replaced, rank last. All replicas of a file must be identical, so it also drops a replica's entry if the file's
-// latest entry has another MD5, unless the user has chosen it.
+// latest entry does not have its MD5 or SHA-256, unless the user has chosen it.
 func LatestEntries(found []client.TrashEntry, isChosen func(*client.TrashEntry) bool) []client.TrashEntry {
 	type rsePath struct{ rse, path string }
 	rank := func(e *client.TrashEntry) int {
@@ -74,19 +74,26 @@ func LatestEntries(found []client.TrashEntry, isChosen func(*client.TrashEntry) 
 		if other := best[rsePath{e.RSE, e.Path}]; other == nil || cmp.Or(cmp.Compare(rank(e), rank(other)), cmp.Compare(e.ID, other.ID)) > 0 {
 			best[rsePath{e.RSE, e.Path}] = e
 		}
-		if e.Replica && e.MD5 != "" && e.ID > latest[FileOf(e)].ID {
+		if hasStrongChecksum(e) && e.ID > latest[FileOf(e)].ID {
 			latest[FileOf(e)] = *e
 		}
 	}
 	var kept []client.TrashEntry
 	for i := range found {
 		e := &found[i]
-		isOutdated := e.Replica && e.MD5 != "" && e.MD5 != latest[FileOf(e)].MD5
+		last := latest[FileOf(e)]
+		isLatestContent := e.MD5 != "" && e.MD5 == last.MD5 || e.SHA256 != "" && e.SHA256 == last.SHA256
+		isOutdated := hasStrongChecksum(e) && !isLatestContent
 		if best[rsePath{e.RSE, e.Path}] == e && !isOutdated || isChosen(e) {
 			kept = append(kept, *e)
 		}
 	}
 	return kept
+}
+
+// hasStrongChecksum reports whether a trash entry was a replica with a known MD5 or SHA-256.
+func hasStrongChecksum(e *client.TrashEntry) bool {
+	return e.Replica && (e.MD5 != "" || e.SHA256 != "")
 }
 
 func (r *Restore) reportFailure(e *client.TrashEntry, err error) {

@@ -81,6 +81,13 @@ type Hasher struct {
 // NewHasher returns a Hasher that computes all three checksums.
 func NewHasher() *Hasher { return &Hasher{adler32: adler.New(), md5: md5.New(), sha256: sha256.New()} }
 
+// NewHasherExtending returns a Hasher of the Adler-32, the MD5 and, only if known has one, the SHA-256.
+func NewHasherExtending(known Sums) *Hasher {
+	h := NewHasherFor(known)
+	h.adler32, h.md5 = adler.New(), md5.New()
+	return h
+}
+
 // NewHasherFor returns a Hasher of only the checksums that want has.
 func NewHasherFor(want Sums) *Hasher {
 	h := &Hasher{}

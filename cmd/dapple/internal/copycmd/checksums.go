@@ -8,6 +8,9 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
+// sha256Level is the feature level from which the catalogue stores a SHA-256.
+const sha256Level = 13
+
 // compareSums returns storage.ErrDamaged unless got has the size and every checksum of want.
 func compareSums(got, want checksum.Sums) error {
 	if mismatch := checksum.Compare(got, want); mismatch != nil {
@@ -17,17 +20,17 @@ func compareSums(got, want checksum.Sums) error {
 }
 
 // hasherFor returns a hasher that computes the checksums that the catalogue has for a file to download. If the
-// catalogue has none, it computes both Adler-32 and MD5, so that the download can be compared with an existing file
+// catalogue has none, it computes all three, so that the download can be compared with an existing file
 // in the target folder.
 func hasherFor(want checksum.Sums) *checksum.Hasher {
-	if want.Adler32 == "" && want.MD5 == "" {
+	if !want.HasChecksum() {
 		return checksum.NewHasher()
 	}
 	return checksum.NewHasherFor(want)
 }
 
 func sumsOf(f *client.Replicas) checksum.Sums {
-	return checksum.Sums{Bytes: f.Bytes, Adler32: f.Adler32, MD5: f.MD5}
+	return checksum.Sums{Bytes: f.Bytes, Adler32: f.Adler32, MD5: f.MD5, SHA256: f.SHA256}
 }
 
-func hasChecksum(f *client.Replicas) bool { return f.Adler32 != "" || f.MD5 != "" }
+func hasChecksum(f *client.Replicas) bool { return sumsOf(f).HasChecksum() }

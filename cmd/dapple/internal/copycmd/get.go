@@ -22,7 +22,7 @@ type Get struct {
 	Arguments   []string `arg:"" name:"did-then-folder" sep:"none" help:"Files, datasets or containers as SCOPE:NAME, and then the folder to write to. A * in a name selects files, and stands for any text."`
 	RSEs        string   `name:"rses" env:"-" help:"Download only from the RSEs of this expression; by default from any RSE." placeholder:"EXPRESSION"`
 	Overwrite   bool     `env:"-" help:"Replace files in the folder that have other content."`
-	MD5         bool     `name:"md5" env:"-" help:"Check the MD5 of files over 64 MiB too. That is slower, but finds edits that keep the Adler-32."`
+	MD5         bool     `name:"md5" env:"-" help:"Check the MD5 and SHA-256 of files over 64 MiB too. That is slower, but finds edits that keep the Adler-32."`
 	IgnoreLost  bool     `env:"-" help:"Do not fail if lost files have left the dataset."`
 	Options     options  `embed:""`
 }

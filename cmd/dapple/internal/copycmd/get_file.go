@@ -24,8 +24,9 @@ import (
 // retried.
 const maxAttempts = 4
 
-// md5UpTo is the size up to which every download gets its MD5 checked. A higher value finds more edits that keep
-// the Adler-32, and slows down more downloads: a fast network delivers bytes faster than a core computes their MD5.
+// md5UpTo is the size up to which every download gets its MD5 and SHA-256 checked. A higher value finds more
+// edits that keep the Adler-32, and slows down more downloads: a fast network delivers bytes faster than a core
+// computes their MD5.
 const md5UpTo = 64 << 20
 
 const errOtherFile = conflictError("the folder has another file of that name: add --overwrite to replace it")
@@ -178,7 +179,7 @@ func (d *download) hasContent(ctx context.Context, folder *storage.Root, name st
 	file := filetree.Guarded(ctx, d.target.Name(), opened)
 	defer file.Close()
 	defer context.AfterFunc(ctx, func() { _ = file.Close() })()
-	got, err := checksum.Read(file, want.Bytes+1)
+	got, err := checksum.NewHasherFor(want).Add(file, want.Bytes+1)
 	return err == nil && compareSums(got, want) == nil, true, err
 }
 
@@ -262,9 +263,9 @@ func (d *download) readFrom(ctx context.Context, f *client.Replicas, from source
 	}
 }
 
-// sumsToCheck returns the size and the checksums that a download must have. The MD5 is included for small files,
-// for resumed downloads and on request. It is also included if the catalogue does not rate the replica as a good
-// copy, because an untrusted account may have registered that replica, and forged its Adler-32.
+// sumsToCheck returns the size and the checksums that a download must have. The MD5 and the SHA-256 are included
+// for small files, for resumed downloads and on request. They are also included if the catalogue does not rate the
+// replica as a good copy, because an untrusted account may have registered that replica, and forged its Adler-32.
 func (d *download) sumsToCheck(f *client.Replicas, rse string, p *part) checksum.Sums {
 	want := sumsOf(f)
 	return want.ToCheck(want.Bytes <= md5UpTo || d.MD5 || p.resumed || f.Verdicts[rse] != client.VerdictGood)
@@ -308,7 +309,7 @@ func (d *download) readReplica(ctx context.Context, w *watchdog.Watchdog, replic
 // openSource opens a replica at an offset, and returns the offset at which the content really starts. It follows
 // redirects to other paths only if want has a checksum, which will show whether they led to the right file.
 func openSource(ctx context.Context, replica storage.Replica, offset int64, want checksum.Sums) (io.ReadCloser, int64, error) {
-	if want.Adler32 == "" && want.MD5 == "" {
+	if !want.HasChecksum() {
 		body, err := replica.Open(ctx, true)
 		return body, 0, err
 	}

@@ -52,6 +52,8 @@ type upload struct {
 	// ruled are the RSEs that the dataset's active, non-expiring rules may use.
 	ruled       []string
 	reportFault faultReporter
+	// storesSHA256 is set if the cluster's feature level lets a file have a SHA-256.
+	storesSHA256 bool
 
 	batch []*localFile
 	names map[string]bool // names of the files in the current batch
@@ -80,12 +82,17 @@ func (c *Put) Run(ctx context.Context, s *cli.Streams) error {
 		// Use linearizable reads, because a node that lags behind might not show a file that another run of put
 		// has already uploaded.
 		u.api = api.Reading(client.Reads{Level: client.Linearizable})
+		level, _, err := u.api.FeatureLevel(ctx)
+		if err != nil {
+			return err
+		}
+		u.storesSHA256 = level >= sha256Level
 		if u.replicas, err = c.Options.openReplicas(api, web); err != nil {
 			return err
 		}
 		defer u.replicas.Close()
-		u.reportFault = newFaultReporter(ctx, api, u.replicas)
-		if u.usable, err = c.Options.usablePFNs(ctx, api); err != nil {
+		u.reportFault = newFaultReporter(ctx, u.api, u.replicas)
+		if u.usable, err = c.Options.usablePFNs(ctx, u.api); err != nil {
 			return err
 		}
 		if u.to, err = u.chooseRSE(ctx); err != nil {

@@ -118,7 +118,7 @@ func (r *run) chooseCopies(ctx context.Context, file *client.Replicas) map[strin
 	if r.listed++; len(states) == 0 && r.expression == "" {
 		r.addFinding(did, "", mover.Missing, noCopy)
 	}
-	if file.Adler32 == "" && file.MD5 == "" {
+	if file.Adler32 == "" && file.MD5 == "" && file.SHA256 == "" {
 		r.withoutChecksum++
 	}
 	// A rule also sets the copies of a lost file to COPYING, although no mover can make them.

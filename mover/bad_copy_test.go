@@ -1,12 +1,16 @@
 package mover
 
 import (
+	"net/http"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/dapple-catalogue/dapple/catalogue"
 	"github.com/dapple-catalogue/dapple/client"
 )
 
@@ -36,4 +40,19 @@ func TestIntactBadReplicaOutlivesTheOtherCopy(t *testing.T) {
 	replicas, err := client.Collect(s.ListReplicas(t.Context(), client.ReplicaQuery{DIDs: []client.DIDName{file}}))
 	require.NoError(t, err)
 	require.Contains(t, replicas[0].RSEs, "A")
+}
+
+// An object store's ETag looks like an MD5, but need not be one.
+func TestWrongMD5CondemnsNoLastCopy(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	ctx, one, file := t.Context(), s.folder("ONE"), clientName("f")
+	store(t, one, "f", genuine, time.Now().Add(-time.Hour))
+	require.NoError(t, s.AddReplicas(ctx, "ONE", []client.NewFile{{
+		Scope: "data", Name: "f", Bytes: uint64(len(genuine)), Adler32: checksumsOf(genuine).Adler32, MD5: checksumsOf("other").MD5,
+	}}))
+	require.NoError(t, s.Call(ctx, http.MethodPut, strings.Split("cluster/settings/"+catalogue.SettingLostGrace, "/"), map[string]string{"value": "0s"}, nil))
+	s.declareBad("ONE", file)
+	require.Eventually(t, func() bool { done := s.run(); return done.Failed+done.Deleted > 0 }, DefaultStall, searchPause/50)
+	require.Equal(t, genuine, contentOf(t, one, "f"))
 }

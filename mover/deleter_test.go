@@ -218,13 +218,14 @@ func TestLastCopyStaysIfItsStorageMayBeBroken(t *testing.T) {
 	require.FileExists(t, file)
 }
 
-func TestLastCopyWithOnlyTheRightAdler32IsNotRevived(t *testing.T) {
+func TestLastCopyWithOnlyTheRightAdler32IsNeitherRevivedNorDeleted(t *testing.T) {
 	t.Parallel()
 	m, _, catalogue := newDeleter(t)
 	server := teststorage.Start(t, teststorage.Kind{})
 	server.Put("/d/f", "dmotent") // it has the Adler-32 of "content"
 	job := lastCopyAt(server.URL + "/d/f")
 	job.MD5 = "9a0364b9e99bb480dd25e1f0284c8555"
-	require.NoError(t, m.deleter.deleteReplica(t.Context(), job, soon()))
+	require.ErrorContains(t, m.deleter.deleteReplica(t.Context(), job, soon()), "its Adler-32 is right, but its MD5 is")
 	require.Empty(t, catalogue.Requests(http.MethodPut))
+	require.Empty(t, server.Requests(http.MethodDelete))
 }

@@ -81,6 +81,10 @@ func (del *deleter) readLastCopy(ctx context.Context, job *deletionJob) (whole, 
 	}
 	_, wrong := del.readChecksums(ctx, file, &job.DeletionJob) // with all checksums, because the mover vouches for an intact copy
 	switch {
+	// The copy may be forged, or the catalogue may be wrong, as if it has an object's ETag for the MD5.
+	case errors.Is(wrong, errOnlyAdler32):
+		return false, false, fmt.Errorf("its Adler-32 is right, but %s: if the file is intact, correct that checksum with dapple did meta; "+
+			"otherwise remove the stored file", describeDifference(wrong))
 	case errors.Is(wrong, storage.ErrDamaged):
 		return false, false, del.scrubber.proveDamage(ctx, &storedFile{DeletionJob: job.DeletionJob}, file, wrong)
 	case errors.Is(wrong, storage.ErrMissing):

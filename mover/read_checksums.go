@@ -55,10 +55,13 @@ func (w *worker) readChecksums(ctx context.Context, replica storage.Replica, job
 	got := hasher.Sums()
 	// Compare only the checksums: readWhole has already compared the size.
 	if wrong := checksum.Compare(got, sumsOf(job).ToCheck(true)); wrong != nil {
-		return checksum.Sums{}, fmt.Errorf("%w: its %s is %s, the catalogue says %s", storage.ErrDamaged, wrong.Algorithm, wrong.Sum, wrong.WantSum)
+		return checksum.Sums{}, fmt.Errorf("%w: its %s is %s, the catalogue says %s", errOnlyAdler32, wrong.Algorithm, wrong.Sum, wrong.WantSum)
 	}
 	return got, nil
 }
+
+// errOnlyAdler32 is the error for a file that has the right size and Adler-32, but not the right MD5 or SHA-256.
+var errOnlyAdler32 = fmt.Errorf("%w", storage.ErrDamaged)
 
 // errDisputed is the error for a file without a checksum whose replicas differ, so that nothing says which one is right.
 var errDisputed = errors.New("the file gets no checksum, because its replicas differ: register it again with the right checksum")

@@ -235,3 +235,35 @@ func TestRepairDestroysNothingWhileDeletionsArePaused(t *testing.T) {
 	requireText(t, "CONTENT", folders["NONE"], "data", "f")
 	require.Contains(t, s.failure(file, "NONE"), "deletions are paused")
 }
+
+// An application writes a file, and a mover trashes it before the application registers it under a new name.
+func TestPurgeGivesBackOnlyTheContentThatWasRegisteredAtItsPath(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	ctx, one := t.Context(), s.folder("ONE")
+	require.NoError(t, s.AddRSE(ctx, "APP", client.RSESettings{Deterministic: new(false)}))
+	on := client.Priorities{Read: 1, Write: 1, Delete: 1}
+	require.NoError(t, s.AddProtocol(ctx, "APP", client.Protocol{
+		Scheme: "file", Hostname: "localhost", Prefix: one + "/data", Impl: "rucio.rse.protocols.posix.Default", LAN: on, WAN: on,
+	}))
+	register := func(name, path, content string) {
+		require.NoError(t, s.AddReplicas(ctx, "APP", []client.NewFile{{
+			Scope: "data", Name: name, Bytes: 7, Adler32: checksumsOf(content).Adler32, PFN: "file://localhost" + one + "/data/" + path,
+		}}))
+	}
+	for _, path := range []string{"same", "other"} {
+		store(t, one, path, "content", time.Now().Add(-time.Hour))
+		register("old-"+path, path, "content")
+		s.giveUp("APP", clientName("old-"+path))
+	}
+	require.Equal(t, Progress{Deleted: 2}, s.run())
+	register("new-same", "same", "content")
+	register("new-other", "other", "CONTENT")
+	for _, entry := range s.trash() {
+		require.NoError(t, s.EmptyTrash(ctx, []uint64{entry.ID}))
+	}
+	require.Zero(t, s.run())
+	require.Empty(t, s.trash())
+	require.Equal(t, "content", contentOf(t, one, "same"))
+	require.NoFileExists(t, filepath.Join(one, "data", "other"))
+}

@@ -35,11 +35,14 @@ func (f *storedFile) newDeclaration(reason string) client.DamagedReplica {
 
 // storedAt returns the replica of a listed file at an RSE, with the PFNs that the mover may use.
 func storedAt(r *client.Replicas, rse string, usable func(rse string, pfns []string) []string) storedFile {
-	job := client.DeletionJob{
-		Job: client.Job{Scope: r.Scope, Name: r.Name, RSE: rse}, PFNs: usable(rse, r.RSEs[rse]),
-		Bytes: r.Bytes, Adler32: r.Adler32, MD5: r.MD5, SHA256: r.SHA256,
-	}
+	job := describeStored(r, rse)
+	job.PFNs = usable(rse, r.RSEs[rse])
 	return storedFile{job, r.Versions[rse]}
+}
+
+// describeStored returns the name, size and checksums of a listed file's replica at an RSE.
+func describeStored(r *client.Replicas, rse string) client.DeletionJob {
+	return client.DeletionJob{Job: client.Job{Scope: r.Scope, Name: r.Name, RSE: rse}, Bytes: r.Bytes, Adler32: r.Adler32, MD5: r.MD5, SHA256: r.SHA256}
 }
 
 // listStored returns the replicas of files at an RSE that are available, with the PFNs that the mover may use.

@@ -260,21 +260,39 @@ func isUnchangedSinceDeletion(e *client.TrashEntry, info storage.Info) bool {
 	return err == nil && uint64(info.Size) == e.Bytes && !modifiedSince(info, deleted.Add(time.Second).UnixMicro())
 }
 
-// isRegisteredSince reports whether a quarantined file was registered as a replica after it went to the trash,
+// isRegisteredSince reports whether a file was registered as a replica after it went to the trash,
 // and its original path is still empty. The trashed file may then be the only copy of that replica.
 func (w *trashWork) isRegisteredSince(ctx context.Context, f *trashedFile) (bool, error) {
-	if f.Name != "" {
-		return false, nil
-	}
 	users, err := w.findPathUsers(ctx, f.RSE, f.placePFN)
-	if err != nil || !slices.ContainsFunc(users, func(u pathUser) bool { return u.State == "AVAILABLE" }) {
+	users = slices.DeleteFunc(users, func(u pathUser) bool { return u.State != "AVAILABLE" })
+	if err != nil || len(users) == 0 {
 		return false, err
 	}
 	if _, err := w.describeOwnFile(ctx, f.place); !errors.Is(err, storage.ErrMissing) {
 		return false, err
 	}
-	w.cfg.Logger.Warn("a quarantined file goes back from the trash, because it has been registered", "pfn", f.placePFN, "replica", users[0].String())
+	// A deleted or repaired replica usually holds earlier content, which must not pass for the registered file.
+	if f.Name != "" {
+		if same, err := w.hasContentOf(ctx, f, users[0]); !same {
+			return false, err
+		}
+	}
+	w.cfg.Logger.Warn("a file goes back from the trash, because it has been registered", "pfn", f.placePFN, "replica", users[0].String())
 	return true, nil
+}
+
+// hasContentOf reports whether a trashed file has the size and the checksums of a replica.
+func (w *trashWork) hasContentOf(ctx context.Context, f *trashedFile, user pathUser) (bool, error) {
+	query := client.ReplicaQuery{DIDs: []client.DIDName{user.DIDName}, AllStates: true, IgnoreAvailability: true, OnlyOwn: true}
+	files, err := client.Collect(w.cfg.Client.ListReplicas(ctx, query))
+	if err != nil || len(files) == 0 || files[0].Bytes != uint64(f.info.Size) {
+		return false, err
+	}
+	_, err = w.readChecksums(ctx, f.file, new(describeStored(&files[0], user.RSE)))
+	if errors.Is(err, storage.ErrDamaged) {
+		return false, nil
+	}
+	return err == nil, err
 }
 
 // judgeMissing handles a job whose file is not in the trash. It returns nil if the job counts as done, because a

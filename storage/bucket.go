@@ -167,6 +167,11 @@ func (b *bucket) exists(ctx context.Context, name string) (bool, error) {
 	return false, b.explainError(name, err)
 }
 
+func (b *bucket) sizeOf(ctx context.Context, name string) (int64, error) {
+	object, err := b.client.StatObject(ctx, b.name, b.prefix+name, minio.StatObjectOptions{})
+	return object.Size, b.explainError(name, err)
+}
+
 func (b *bucket) Delete(ctx context.Context, name string) error {
 	return b.explainError(name, b.client.RemoveObject(ctx, b.name, b.prefix+name, minio.RemoveObjectOptions{}))
 }

@@ -27,14 +27,22 @@ type folderListing struct {
 }
 
 func folderTree(root string) *Tree {
-	return &Tree{listFolder(root), func(_ context.Context, name string) (bool, error) {
+	exists := func(_ context.Context, name string) (bool, error) {
 		name = filepath.Join(root, name)
 		_, err := os.Stat(name)
 		if errors.Is(err, fs.ErrNotExist) {
 			return false, checkLinks(name, os.Stat, os.Lstat)
 		}
 		return err == nil, err
-	}}
+	}
+	size := func(_ context.Context, name string) (int64, error) {
+		info, err := os.Stat(filepath.Join(root, name))
+		if err != nil {
+			return 0, err
+		}
+		return info.Size(), nil
+	}
+	return &Tree{List: listFolder(root), Exists: exists, Size: size}
 }
 
 // checkLinks is called for a file that was not found. It returns an error if the file's path leads through a

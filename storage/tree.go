@@ -18,6 +18,8 @@ type Access struct {
 type Tree struct {
 	List   Listing
 	Exists Exists
+	// Size returns the size of a file, by its path below the folder.
+	Size func(ctx context.Context, path string) (int64, error)
 }
 
 // File is a file in a listing.
@@ -62,7 +64,7 @@ func OpenTree(location string, access Access) (*Tree, error) {
 		if err != nil {
 			return nil, err
 		}
-		return &Tree{b.listFiles, b.exists}, nil
+		return &Tree{List: b.listFiles, Exists: b.exists, Size: b.sizeOf}, nil
 	}
 	return nil, fmt.Errorf("%s begins with none of file://, https://, davs:// and s3://", location)
 }

@@ -30,6 +30,11 @@ type webListing struct {
 // openTree returns the files below a folder.
 func (w *web) openTree(u *url.URL) *Tree {
 	root := strings.TrimSuffix(path.Clean("/"+u.Path), "/") + "/"
+	urlOf := func(name string) *url.URL {
+		file := *u
+		file.Path, file.RawPath = root+name, ""
+		return &file
+	}
 	return &Tree{
 		List: func(ctx context.Context, visit func(File) error) error {
 			group, ctx := errgroup.WithContext(ctx)
@@ -38,10 +43,9 @@ func (w *web) openTree(u *url.URL) *Tree {
 			group.Go(func() error { return l.visitFolder(ctx, root) })
 			return group.Wait()
 		},
-		Exists: func(ctx context.Context, name string) (bool, error) {
-			file := *u
-			file.Path, file.RawPath = root+name, ""
-			return w.exists(ctx, &file)
+		Exists: func(ctx context.Context, name string) (bool, error) { return w.exists(ctx, urlOf(name)) },
+		Size: func(ctx context.Context, name string) (int64, error) {
+			return SizeOf(ctx, &webReplica{web: w, url: urlOf(name)})
 		},
 	}
 }

@@ -64,9 +64,7 @@ func DeclareLost(
 	err = inBatches(lost, func(lines []string) error {
 		files, paths := make([]client.DIDName, len(lines)), make([]string, len(lines))
 		for i, line := range lines {
-			scope, rest, _ := strings.Cut(line, "\t")
-			name, path, _ := strings.Cut(rest, "\t")
-			files[i], paths[i] = client.DIDName{Scope: scope, Name: name}, strings.TrimPrefix(path, "/")
+			files[i], paths[i] = parseLost(line)
 		}
 		answers, err := asked.queryPaths(ctx, paths)
 		if err != nil {

@@ -128,7 +128,7 @@ func (k *checkCmd) Run(ctx context.Context, s *cli.Streams) error {
 			if err != nil {
 				return err
 			}
-			if tree.Exists = own.Exists; tree.List == nil {
+			if tree.Exists, tree.Size = own.Exists, own.Size; tree.List == nil {
 				tree.List = own.List
 			}
 		}
@@ -162,7 +162,7 @@ func (k *checkCmd) checkStorage(ctx context.Context, s *cli.Streams, c *client.C
 		fmt.Fprintf(s.Err, "%d files belong to other RSEs with an overlapping prefix, and are not dark\n", result.Foreign)
 	}
 	result.warnOfSummary(s.Err)
-	err = k.actOnFindings(ctx, s, c, tree.Exists, &result)
+	err = k.actOnFindings(ctx, s, c, tree, &result)
 	if result.Unknown > 0 {
 		err = errors.Join(err, fmt.Errorf("%d files are not listed, and the storage does not say whether it has them: nothing was done about them", result.Unknown))
 	}
@@ -311,7 +311,11 @@ func (k *checkCmd) writeLists(
 }
 
 // actOnFindings declares the lost files bad and quarantines the dark files, if the flags ask for these actions.
-func (k *checkCmd) actOnFindings(ctx context.Context, s *cli.Streams, c *client.Client, exists storage.Exists, result *checkResult) error {
+func (k *checkCmd) actOnFindings(ctx context.Context, s *cli.Streams, c *client.Client, tree *storage.Tree, result *checkResult) error {
+	exists, err := k.exceptMoved(ctx, c, tree, result)
+	if err != nil {
+		return err
+	}
 	var lost, dark error
 	if k.DeclareLost {
 		lost = k.declareLost(ctx, s, c, exists, result)
@@ -320,6 +324,21 @@ func (k *checkCmd) actOnFindings(ctx context.Context, s *cli.Streams, c *client.
 		dark = k.quarantineDark(ctx, s, c, exists, result)
 	}
 	return errors.Join(lost, dark)
+}
+
+// exceptMoved returns the function by which the actions confirm their files. If dark files are about to be quarantined,
+// it confirms no file that may only have been moved.
+func (k *checkCmd) exceptMoved(ctx context.Context, c *client.Client, tree *storage.Tree, result *checkResult) (exists storage.Exists, err error) {
+	if !k.QuarantineDark || result.Dark == 0 || k.MaxDark.Check(result.Dark, result.Replicas) != nil {
+		return tree.Exists, nil
+	}
+	err = readDumpFile(result.LostFile, func(lost io.Reader) error {
+		return readDumpFile(result.DarkFile, func(dark io.Reader) error {
+			exists, err = storagecheck.ExceptMoved(ctx, c, k.RSE, lost, dark, tree)
+			return err
+		})
+	})
+	return exists, err
 }
 
 // adviceLimit is the advice that is printed, followed by the flag's name, if a check finds more lost files or more

@@ -50,9 +50,11 @@ type run struct {
 	skipped      atomic.Int64
 	reportedAway sync.Map
 	// claims has a copyAt key for each unvouched copy: one that an untrusted account has registered, and no mover
-	// has read. ignoredClaims counts the findings about such copies, which are not printed.
+	// has read. It also has the missing copies that only strangers' rules want. ignoredClaims counts the findings
+	// about such copies, which are not printed.
 	claims        sync.Map
 	ignoredClaims atomic.Int64
+	rules         ruleFacts
 
 	listed, withoutChecksum int64
 	right, read             atomic.Int64
@@ -199,6 +201,9 @@ func (r *run) printAdvice(ctx context.Context, s *cli.Streams, result *summary) 
 	}
 	if ignored := r.ignoredClaims.Load(); ignored > 0 {
 		fmt.Fprintf(s.Err, "note: left out %s that only a stranger has registered\n", findings.Number(ignored, "copy/copies"))
+	}
+	if ignored := len(r.rules.ignored); ignored > 0 {
+		fmt.Fprintf(s.Err, "note: left out %s of a stranger, for which copies are missing\n", findings.Number(int64(ignored), "rule/rules"))
 	}
 	if result.Damaged+result.Missing+result.Changed > 0 {
 		fmt.Fprintln(s.Err, "to replace damaged and missing copies with good ones, run a mover or, for folders:", wait)

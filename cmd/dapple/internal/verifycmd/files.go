@@ -34,7 +34,12 @@ func (r *run) listFiles(ctx context.Context) iter.Seq2[client.Replicas, error] {
 			yield(client.Replicas{}, failed)
 			return
 		}
-		for file, err := range spool.All(r.api.ListReplicas(ctx, r.replicaQuery(r.did))) {
+		query := r.replicaQuery(r.did)
+		query.Parents = len(stuck) > 0
+		for file, err := range spool.All(r.api.ListReplicas(ctx, query)) {
+			if err == nil {
+				err = r.separateStrangersRequests(ctx, &file)
+			}
 			if err == nil {
 				isNew(file.Scope, file.Name)
 				file.RSEs = r.chooseCopies(ctx, &file)

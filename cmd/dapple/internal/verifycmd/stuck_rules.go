@@ -8,21 +8,16 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
 )
 
 // A rule that lacks quota or an RSE requests no copy, so no replica shows that a copy is missing.
 
-// stuckRules holds the rules that make no progress. A rule of any collection above a file may be among them.
-type stuckRules struct {
-	byDID    map[client.DIDName][]client.Rule
-	ancestry *locations.Ancestry
-	selected map[string]map[string]bool // the names of the RSEs, by expression
-}
+// stuckRules holds the rules that make no progress, by SCOPE:NAME. A rule of any collection above a file may be among them.
+type stuckRules map[string][]client.Rule
 
 // findStuckRules returns the stuck and suspended rules. It finds none for a run with --rses, which sees only some copies.
-func (r *run) findStuckRules(ctx context.Context) (*stuckRules, error) {
-	stuck := &stuckRules{map[client.DIDName][]client.Rule{}, locations.NewAncestry(r.api), map[string]map[string]bool{}}
+func (r *run) findStuckRules(ctx context.Context) (stuckRules, error) {
+	stuck := stuckRules{}
 	if r.expression != "" {
 		return stuck, nil
 	}
@@ -31,54 +26,60 @@ func (r *run) findStuckRules(ctx context.Context) (*stuckRules, error) {
 			if err != nil {
 				return nil, err
 			}
-			did := client.DIDName{Scope: rule.Scope, Name: rule.Name}
-			stuck.byDID[did] = append(stuck.byDID[did], rule)
+			did := rule.Scope + ":" + rule.Name
+			stuck[did] = append(stuck[did], rule)
 		}
 	}
 	return stuck, nil
 }
 
-// reportUnrequested adds a finding for each stuck rule that wants more replicas of a file than it has.
-func (r *run) reportUnrequested(ctx context.Context, stuck *stuckRules, file *client.Replicas) error {
-	if len(stuck.byDID) == 0 {
-		return nil
-	}
-	name := client.DIDName{Scope: file.Scope, Name: file.Name}
-	above, err := stuck.ancestry.SelfAndAbove(ctx, name)
-	if err != nil && !errors.Is(err, client.ErrNotFound) { // the file may have been deleted during the run
-		return err
-	}
-	for _, did := range above {
-		for _, rule := range stuck.byDID[did] {
-			copies, err := r.countReplicas(ctx, stuck, rule.RSEExpression, file)
-			if err != nil {
+// reportUnrequested adds a finding for each stuck rule that wants more replicas of a file than it has. The file must
+// have been listed with its parents.
+func (r *run) reportUnrequested(ctx context.Context, stuck stuckRules, file *client.Replicas) error {
+	for _, did := range append(file.Parents, file.Scope+":"+file.Name) {
+		for i := range stuck[did] {
+			if err := r.reportStuck(ctx, &stuck[did][i], file); err != nil {
 				return err
-			}
-			if copies < rule.Copies {
-				why := *cmp.Or(rule.Error, new("see dapple rule show"))
-				r.addFinding(name, "", notCopied, fmt.Sprintf("the rule %s is %s: %s", rule.ID, strings.ToLower(rule.State), why))
 			}
 		}
 	}
 	return nil
 }
 
-// countReplicas counts the replicas of a file at the RSEs of an expression, in any state, except unvouched ones.
-func (r *run) countReplicas(ctx context.Context, stuck *stuckRules, expression string, file *client.Replicas) (n int, _ error) {
-	if stuck.selected[expression] == nil {
+// reportStuck adds a finding if a file has too few replicas for a stuck rule, unless that is a stranger's rule. It
+// counts the replicas in any state, except those that only a stranger has registered or requested.
+func (r *run) reportStuck(ctx context.Context, rule *client.Rule, file *client.Replicas) error {
+	if stranger, err := r.isStrangers(ctx, rule, file.Scope); stranger || err != nil {
+		return err
+	}
+	selected, err := r.selectRSEs(ctx, rule.RSEExpression)
+	if err != nil {
+		return err
+	}
+	name, copies := client.DIDName{Scope: file.Scope, Name: file.Name}, 0
+	for rse := range file.States {
+		if _, claimed := r.claims.Load(copyAt{name, rse}); selected[rse] && !claimed {
+			copies++
+		}
+	}
+	if copies < rule.Copies {
+		why := *cmp.Or(rule.Error, new("see dapple rule show"))
+		r.addFinding(name, "", notCopied, fmt.Sprintf("the rule %s is %s: %s", rule.ID, strings.ToLower(rule.State), why))
+	}
+	return nil
+}
+
+// selectRSEs returns the names of the RSEs of an expression.
+func (r *run) selectRSEs(ctx context.Context, expression string) (map[string]bool, error) {
+	if r.rules.selected[expression] == nil {
 		rses, err := client.Collect(r.api.ListRSEs(ctx, expression))
 		if err != nil && !errors.Is(err, client.ErrNoRSE) {
-			return 0, err
+			return nil, err
 		}
-		stuck.selected[expression] = map[string]bool{}
+		r.rules.selected[expression] = map[string]bool{}
 		for i := range rses {
-			stuck.selected[expression][rses[i].RSE] = true
+			r.rules.selected[expression][rses[i].RSE] = true
 		}
 	}
-	for rse := range file.States {
-		if stuck.selected[expression][rse] && file.Verdicts[rse] != client.VerdictUnvouched {
-			n++
-		}
-	}
-	return n, nil
+	return r.rules.selected[expression], nil
 }

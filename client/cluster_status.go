@@ -90,6 +90,9 @@ type Member struct {
 	Fault              string   `json:"fault,omitempty"`
 	UnreachableSince   string   `json:"unreachable_since,omitempty"`
 	UnreachableSeconds *float64 `json:"unreachable_seconds,omitempty"`
+	// Reads is "refused" while the member refuses default reads, because it cannot catch up with the leader. It is
+	// "fall_back" while they fall back, because the member knows no leader. Otherwise it is empty.
+	Reads string `json:"reads,omitempty"`
 }
 
 // Alarm is a fault of a member that needs an operator.

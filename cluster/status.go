@@ -87,6 +87,8 @@ type Member struct {
 	// describes the member's problem, or is empty.
 	Writes bool   `json:"writes,omitempty"`
 	Fault  string `json:"fault,omitempty"`
+	// Reads is "refused" or "fall_back" while the member cannot serve default reads fresh.
+	Reads string `json:"reads,omitempty"`
 }
 
 // Voters counts the voters, those that can be reached, and those that can write.
@@ -156,6 +158,11 @@ func (n *Node) statusWithoutLeader(ctx context.Context, own Status) Status {
 func (n *Node) mergeLeaderStatus(s, leaders Status) Status {
 	s.Members, s.Membership, s.Writes = leaders.Members, leaders.Membership, leaders.Writes
 	s.Unlinked = leaders.Unlinked
+	for i := range s.Members {
+		if m := &s.Members[i]; m.ID == s.ServerID { // the leader may be unable to poll this node
+			m.Reads = n.watch.ReadsOf(m.ID)
+		}
+	}
 	s.Alarms = alarm.Merge(leaders.Alarms, s.Alarms)
 	if leaders.LastBackup.After(s.LastBackup) {
 		s.LastBackup = leaders.LastBackup
@@ -284,6 +291,9 @@ func (n *Node) describeMember(s raft.Server, v core.View, commit uint64) Member 
 	}
 	h := n.watch.HealthOf(m.ID)
 	m.Reachable, m.Writes, m.Fault = reachable, reachable && h.Writes(), h.Fault
+	if reachable {
+		m.Reads = n.watch.ReadsOf(m.ID)
+	}
 	if reachable && commit > applied {
 		m.Lag = commit - applied
 	}
@@ -300,6 +310,9 @@ func (n *Node) handleStatus(context.Context, []byte) (command.Code, []byte) {
 // BackedUp records the start time of a complete backup by this node, for Status. It returns false if a later
 // backup is known.
 func (n *Node) BackedUp(begun time.Time) bool { return n.watch.Own.BackedUp(begun) }
+
+// ReportReads records what this node does with default reads, for Status. See Member.Reads.
+func (n *Node) ReportReads(state string) { n.watch.Own.SetReads(state) }
 
 // BackupAlarm raises the alarm that this node cannot make backups. An empty message ends it.
 func (n *Node) BackupAlarm(message string) { n.setOwnAlarm(alarm.Backup, message) }

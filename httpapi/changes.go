@@ -8,6 +8,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
+	"github.com/dapple-catalogue/dapple/httpapi/state"
 )
 
 func (f *feeds) routes() []edge.Route { return []edge.Route{edge.Get("/changes", f.getChanges)} }
@@ -20,6 +21,9 @@ const (
 	heartbeatLeast, heartbeatMost = time.Second, 5 * time.Minute
 	// reauthInterval is the maximum time that a feed may continue after its token was revoked.
 	reauthInterval = 5 * time.Second
+	// leaderPatience is the time without a leader after which a following feed ends, so that its reader moves to
+	// another node. It is longer than an election.
+	leaderPatience = 5 * time.Second
 )
 
 // getChanges streams the change feed: first the stored events after the requested revision, then new events as
@@ -151,14 +155,14 @@ func (f *feedReader) checkPosition() (behind bool, err error) {
 
 // streamFeed sends events and heartbeats. It returns nil if the feed ends normally.
 func (f *feedReader) streamFeed(st *edge.Stream) error {
-	now := time.Now()
-	next, proven, reached := now.Add(f.heartbeat), now.Add(reauthInterval), false
+	began := time.Now()
+	next, proven, reached := began.Add(f.heartbeat), began.Add(reauthInterval), false
 	for {
 		b, tail, err := f.appendNext(st.Open())
 		if err != nil {
 			return f.finalError(st, err)
 		}
-		now = time.Now()
+		now := time.Now()
 		beat := tail && !reached || !now.Before(next)
 		if beat || !now.Before(proven) {
 			if err := f.req.Reauthenticate(); err != nil {
@@ -174,7 +178,8 @@ func (f *feedReader) streamFeed(st *edge.Stream) error {
 		if err := st.Push(b); err != nil {
 			return err
 		}
-		if tail && !f.follow {
+		// A new feed lasts for a while too. Otherwise readers would reconnect without a pause while no node has a leader.
+		if tail && (!f.follow || now.Sub(began) >= leaderPatience && f.hasLostLeader()) {
 			return nil
 		}
 		if tail {
@@ -187,6 +192,16 @@ func (f *feedReader) streamFeed(st *edge.Stream) error {
 			}
 		}
 	}
+}
+
+// hasLostLeader reports whether the node has not heard from a leader for leaderPatience, so that it gets no new events.
+func (f *feedReader) hasLostLeader() bool {
+	cluster := f.req.Node.Freshness()
+	if age, known := cluster.LeaderContact(); known && age < leaderPatience {
+		return false
+	}
+	single, ok := cluster.(state.SingleServer)
+	return !ok || !single.IsSingleServer()
 }
 
 // awaitEntry waits until the node applies another log entry, or until the deadline.

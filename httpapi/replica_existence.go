@@ -40,6 +40,12 @@ func checkExistence(req *edge.Request) {
 			return err
 		}
 		lines := existenceLines{dids: did.NewReader(v), chosen: chosen}
+		if req.FellBack {
+			// Check before the first line is sent, while an error can still become a response.
+			if err := requireAll(lines.dids, dids); err != nil {
+				return err
+			}
+		}
 		if details {
 			lines.details = v
 		}
@@ -54,6 +60,20 @@ func checkExistence(req *edge.Request) {
 		}
 		return nil
 	})
+}
+
+// requireAll returns CodeDIDNotFound unless all DIDs exist.
+func requireAll(reader *did.Reader, dids []did.FullName) error {
+	for _, one := range dids {
+		_, found, err := reader.Load(one.Scope, one.Name)
+		if err != nil {
+			return err
+		}
+		if !found {
+			return did.NotFound(one.Scope, one.Name)
+		}
+	}
+	return nil
 }
 
 // rsesOf returns the names of the RSEs that an expression matches, keyed by internal RSE id. An empty expression

@@ -226,7 +226,7 @@ func (r *replicaLists) sendReplicas(req *edge.Request, l *replicaListing) {
 	}
 	st := req.StreamQuery(l.contentType, v, gather)
 	list, err := query.NewReplicaList(paged, l.query)
-	if command.CodeOf(err) == command.CodeDIDNotFound && req.Route.Method == http.MethodPost {
+	if command.CodeOf(err) == command.CodeDIDNotFound && req.Route.Method == http.MethodPost && !req.FellBack {
 		list, err = l.listOfUnknownDIDs(v, err)
 	}
 	if err != nil {

@@ -129,6 +129,12 @@ func printStatus(s *cli.Streams, status client.ClusterStatus) error {
 		if m.Fault != "" && m.Reachable && !alarmed {
 			fmt.Fprintln(w, m.Fault)
 		}
+		switch m.Reads {
+		case "refused":
+			fmt.Fprintf(w, "%s is refusing reads: it cannot catch up with the leader\n", m.Name)
+		case "fall_back":
+			fmt.Fprintf(w, "reads at %s fall back, and may miss recent writes: it knows no leader\n", m.Name)
+		}
 	}
 	return nil
 }
@@ -176,6 +182,8 @@ func formatFaultTolerance(status client.ClusterStatus) string {
 	}
 	text := fmt.Sprintf("%s, %s, %d needed for writes: ", count, reachable, v.Needed)
 	switch {
+	case v.Tolerates < 0 && status.Leader == nil: // this node may be cut off from a majority that accepts writes
+		text += "writes have stopped at this node"
 	case v.Tolerates < 0:
 		text += "writes have stopped"
 	case status.Leader == nil: // without a leader, it is unknown how many more voters may fail

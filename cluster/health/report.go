@@ -28,6 +28,8 @@ type Report struct {
 	// CannotDial is the server id of a leader from which the member receives messages, but to which it cannot open
 	// a connection; "" for none.
 	CannotDial string `json:"cannot_dial,omitempty"`
+	// Reads is "refused" or "fall_back" while the member cannot serve default reads fresh.
+	Reads string `json:"reads,omitempty"`
 	// Preferred says that the member's own settings name it as a preferred leader.
 	Preferred bool `json:"preferred,omitempty"`
 }
@@ -72,4 +74,11 @@ func (o *Own) Appended(err error) {
 	if err != nil {
 		o.report.Log = err.Error()
 	}
+}
+
+// SetReads records in the node's health report what the node does with default reads.
+func (o *Own) SetReads(state string) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.report.Reads = state
 }

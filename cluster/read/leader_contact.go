@@ -52,3 +52,6 @@ func (r *Reader) LeaderContact() (time.Duration, bool) {
 	at := r.LastHeard(r.Leadership.Get())
 	return time.Since(at), !at.IsZero()
 }
+
+// KnowsLeader reports whether this node knows of a working leader, even one that it cannot catch up with.
+func (r *Reader) KnowsLeader() bool { return r.watch.KnowsLeader() }

@@ -70,6 +70,9 @@ func (w *Watcher) reportOf(id string) health.Report {
 	return w.Peer(id).Report
 }
 
+// ReadsOf returns what a member has last reported about its default reads. See health.Report.
+func (w *Watcher) ReadsOf(id string) string { return w.reportOf(id).Reads }
+
 // LastBackup returns the start time of the last complete backup that any member has reported, or zero. Only
 // the leader has the reports of all members.
 func (w *Watcher) LastBackup() time.Time {

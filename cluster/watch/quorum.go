@@ -21,6 +21,13 @@ func (w *Watcher) hasQuorum() bool {
 	return have > voters/2 || voters == 0
 }
 
+// KnowsLeader reports whether this node leads, follows a leader, or reaches a member that has just heard from one.
+// Raft names a lost leader until its timeout ends, so that leader does not count once the majority is missing too.
+func (w *Watcher) KnowsLeader() bool {
+	v := w.Leadership.Get()
+	return v.Leading || v.LeaderID != "" && (w.hasQuorum() || w.liveLeader(v) != "") || w.ReportedLeader() != ""
+}
+
 // quorumLoss tracks since when a majority of the voters has been unreachable, and whether that was logged.
 type quorumLoss struct {
 	since        time.Time

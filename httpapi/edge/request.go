@@ -27,6 +27,9 @@ type Request struct {
 	Route *Route
 	// Principal is the caller of the request; nil on public routes.
 	Principal *Principal
+	// FellBack is set if the request was to see every acknowledged write, but the node could not catch up. The absence
+	// of an item then proves nothing.
+	FellBack bool
 
 	// query holds the query parameters once one was asked for. usedValues counts, for each, the values that take effect.
 	query      url.Values

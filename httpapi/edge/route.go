@@ -12,6 +12,8 @@ type Route struct {
 	Path    string
 	Handler func(*Request)
 	Access  Access
+	// Freshness says how fresh the node's state must be for a request that names no consistency level.
+	Freshness Freshness
 	// MayBeLong is set if a read may scan or send much data, so that it can count against Limits.LongReads.
 	MayBeLong bool
 	// ownLimit is set if Rucio's API gives the parameter limit another meaning than the size of a page.
@@ -31,6 +33,22 @@ const (
 	NeedsTokenToRead
 	// NotServed routes exist in Rucio but not in Dapple. They respond with CodeNotServed, with or without a token.
 	NotServed
+)
+
+// Freshness says how fresh the state that a route reads must be, unless the request names a consistency level.
+type Freshness uint8
+
+const (
+	// FreshAsConfigured routes follow Config.DefaultConsistency. Public routes, such as health probes, never wait. This
+	// is the default.
+	FreshAsConfigured Freshness = iota
+	// FreshWithLeader routes fall back without a leader, even if other reads are strictly linearizable.
+	FreshWithLeader
+	// FreshIfPossible routes wait as a read does, but fall back whenever the node cannot catch up. Logins do so, because
+	// operators must be able to log in at a node that has a fault.
+	FreshIfPossible
+	// FreshNever routes do not ask the leader for a read index.
+	FreshNever
 )
 
 // Reads reports whether the route only reads the catalogue, so that its requests may choose a consistency level.
@@ -68,6 +86,9 @@ func (r Route) Public() Route { r.Access = AccessPublic; return r }
 
 // Reading marks the route of a POST that changes nothing. Like a GET, such a request may choose a consistency level.
 func (r Route) Reading() Route { r.Access = NeedsTokenToRead; return r }
+
+// Fresh returns the route with another demand for freshness than the node's default.
+func (r Route) Fresh(f Freshness) Route { r.Freshness = f; return r }
 
 // OwnLimit marks the route of a list whose handler interprets the parameter limit as Rucio defines it. On other
 // routes, limit is the size of a page.

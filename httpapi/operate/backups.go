@@ -31,7 +31,8 @@ type Backup interface {
 const typeBackup = "application/vnd.dapple.backup"
 
 func (o *Operator) backupRoutes() []edge.Route {
-	return []edge.Route{edge.Get("/cluster/backup", o.sendBackup)}
+	// Without a leader, an operator must still be able to take a backup.
+	return []edge.Route{edge.Get("/cluster/backup", o.sendBackup).Fresh(edge.FreshWithLeader)}
 }
 
 // sendBackup streams a backup of this node's state. It needs neither the leader nor the log.

@@ -44,7 +44,7 @@ func newStatus(s cluster.Status) client.ClusterStatus {
 	for i, m := range s.Members {
 		shown := client.Member{
 			ID: m.ID, Name: m.Name, Address: m.Address, HTTP: m.HTTP, Role: m.Role, Leader: m.ID == s.LeaderID, Version: m.Version,
-			FeatureLevel: m.Features, Reachable: m.Reachable, Waits: m.Waits, Fault: m.Fault, LastContact: m.Contact,
+			FeatureLevel: m.Features, Reachable: m.Reachable, Waits: m.Waits, Fault: m.Fault, Reads: m.Reads, LastContact: m.Contact,
 		}
 		if m.Reachable {
 			shown.Lag = &m.Lag
@@ -63,7 +63,7 @@ func newStatus(s cluster.Status) client.ClusterStatus {
 
 func (o *Operator) statusRoutes() []edge.Route {
 	return []edge.Route{
-		edge.Get("/cluster/status", o.showStatus),
+		edge.Get("/cluster/status", o.showStatus).Fresh(edge.FreshNever), // operators need it most when no leader responds
 		edge.Get("/cluster/digest", o.showDigest),
 	}
 }

@@ -72,6 +72,7 @@ components:
               lag: {type: integer, description: 'The number of log entries that the member has not applied yet, if the member responds.'}
               reachable: {type: boolean, description: 'Whether the leader reaches the member or, without a leader, whether this node does.'}
               fault: {type: string, description: 'What is wrong with the member, if it is not healthy.'}
+              reads: {type: string, enum: [refused, fall_back], description: 'Set while the member refuses default reads because it cannot catch up with the leader, or lets them fall back because it knows no leader.'}
               unreachable_since: {type: string, description: 'The time since which the member has not responded, such as Mon, 02 Jan 2006 15:04:05 UTC.'}
               unreachable_seconds: {type: number, description: The number of seconds for which the member has not responded.}
         indexed_percent: {type: integer, description: 'An estimate of how far the indexes of a new feature level are built after an upgrade. It is omitted if they are complete.'}

@@ -24,13 +24,10 @@ const (
 	levelBounded consistencyLevel = "bounded"
 	// levelLinearizable reflects every write that was acknowledged before the read began.
 	levelLinearizable consistencyLevel = "linearizable"
-	// levelFresh is levelLinearizable if possible, and otherwise levelSession or levelLocal. It is only a node's
-	// default: neither requests nor responses name it.
+	// levelFresh is levelLinearizable, but levelSession or levelLocal at a node that knows no leader. It is only a
+	// node's default: neither requests nor responses name it.
 	levelFresh consistencyLevel = "fresh"
 )
-
-// statusPath is the route that operators need most when no leader responds, so it asks for no read index by default.
-const statusPath = "/cluster/status"
 
 // parseDefaultLevel parses Config.DefaultConsistency.
 func parseDefaultLevel(text string) (consistencyLevel, error) {
@@ -66,18 +63,14 @@ func (s *Server) awaitFreshness(req *edge.Request) error {
 	if err != nil {
 		return err
 	}
-	if err = s.waitForDemand(req, d); err != nil {
-		s.Metrics.Reads.WithLabelValues(string(d.level), "refused").Inc()
-		return err
-	}
-	if d.preferFresh {
-		var fresh bool
-		if fresh, err = s.fresh.await(req); err != nil {
-			return err
-		}
-		if fresh {
+	if err = s.waitForDemand(req, d); err == nil && d.preferFresh {
+		if err = s.fresh.await(req); !req.FellBack {
 			d.level = levelLinearizable
 		}
+	}
+	if err != nil {
+		s.Metrics.Reads.WithLabelValues(string(d.level), "refused").Inc()
+		return err
 	}
 	s.Metrics.Reads.WithLabelValues(string(d.level), "served").Inc()
 	req.Tell(headerLevel, string(d.level))
@@ -141,14 +134,12 @@ func (s *Server) defaultDemand(route *edge.Route, index uint64) freshnessDemand 
 	if index > 0 {
 		d.level = levelSession
 	}
-	if route.Path == statusPath {
-		return d
-	}
-	// Without a leader, an operator must still be able to log in, which validates the token, and to take a backup.
-	if s.defaultLevel == levelLinearizable && route.Path != "/cluster/backup" && route.Path != "/auth/validate" {
+	switch {
+	case route.Freshness == edge.FreshNever, s.defaultLevel == levelSession:
+	case route.Freshness == edge.FreshAsConfigured && s.defaultLevel == levelLinearizable:
 		d.level = levelLinearizable
-	} else {
-		d.preferFresh = s.defaultLevel != levelSession
+	default:
+		d.preferFresh = true
 	}
 	return d
 }

@@ -152,7 +152,7 @@ func (s *Server) admitRequest(req *edge.Request) (err error) {
 	}
 	if req.Route.Access == edge.AccessPublic {
 		// Among public routes, only logins wait for earlier writes. Health probes must never wait.
-		if strings.HasPrefix(req.Route.Path, "/auth/") {
+		if req.Route.Freshness == edge.FreshIfPossible {
 			return s.awaitLogin(req)
 		}
 		return nil
@@ -172,12 +172,12 @@ func (s *Server) admitRequest(req *edge.Request) (err error) {
 	return err
 }
 
-// awaitLogin waits until a login sees the identities and passwords that were written before it. It falls back as a
-// read does, even if reads are strictly linearizable, so that operators can log in without a majority.
+// awaitLogin waits until a login sees the identities and passwords that were written before it. It is never refused,
+// even if reads are strictly linearizable, so that operators can log in without a majority.
 func (s *Server) awaitLogin(req *edge.Request) error {
 	err := s.awaitSession(req)
-	if err == nil && s.defaultLevel != levelSession && req.Route.Method == http.MethodGet {
-		_, err = s.fresh.await(req)
+	if err == nil && s.defaultLevel != levelSession {
+		err = s.fresh.await(req)
 	}
 	return err
 }

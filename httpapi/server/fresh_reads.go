@@ -2,35 +2,64 @@ package server
 
 import (
 	"context"
+	"errors"
+	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 	"github.com/dapple-catalogue/dapple/internal/process/timing"
 )
 
-// recoveryPause is the time between two attempts of a lagging node to catch up. A higher value makes reads fall
-// back for longer after the node has recovered.
-const recoveryPause = 20 * time.Millisecond
+// headerFallback marks the response to a request that fell back, so that it may miss acknowledged writes.
+const headerFallback = "X-Dapple-Fallback"
 
-// freshReads makes requests wait until the node has every acknowledged write. If that is not possible, they fall
-// back: they continue without the wait. It is safe for concurrent use.
+// recoveryPause is the time between two attempts to catch up. A higher value makes a node notice its recovery later.
+const recoveryPause = 50 * time.Millisecond
+
+// readMode says what a node does with default reads.
+type readMode = int32
+
+const (
+	modeWait     readMode = iota // reads wait until the node has caught up
+	modeRefuse                   // the node knows a leader, but has not caught up in time
+	modeFallBack                 // the node knows no leader
+)
+
+// modeNames are the values of a member's field "reads" in the cluster's status.
+var modeNames = [...]string{modeRefuse: "refused", modeFallBack: "fall_back"}
+
+var (
+	errBehind = command.Errorf(command.CodeNotReady,
+		"this node has not caught up with the leader, and could miss recent writes; retry, or ask another node")
+	errNoSlot = command.Errorf(command.CodeOverloaded,
+		"too many reads of one client wait for this node to catch up (the limit is half of --max-connections); retry, or ask another node")
+)
+
+// freshReads makes requests wait until the node has every acknowledged write. If that is not possible and the node
+// knows a leader, another node has the right answer, so reads are refused. If it knows none, they fall back: they
+// continue without the wait. It is safe for concurrent use.
 type freshReads struct {
 	node *edge.Node
 	// isSingle reports whether the node is a single server, whose state is always fresh.
 	isSingle func() bool
-	// serving ends when the server shuts down.
+	// member is nil if the node's cluster cannot tell whether there is a leader.
+	member state.Member
+	// serving ends when the server has shut down.
 	serving context.Context
 	stop    context.CancelFunc
-	// slots counts the waiting requests per client. Requests that wait for a cookie or a token have other slots,
-	// because they fail if none is free.
-	slots *edge.Shares
-	// lagging is set from a wait that has timed out until the node has caught up.
-	lagging   atomic.Bool
+	// slots counts the waiting requests per client. Requests that wait for a cookie or a token have other slots.
+	slots     *edge.Shares
 	fallbacks prometheus.Counter
+
+	mode atomic.Int32 // a readMode; changed under mu
+	mu   sync.Mutex
+	// since is the time at which the mode last changed.
+	since time.Time
 }
 
 func newFreshReads(node *edge.Node) (*freshReads, error) {
@@ -39,68 +68,123 @@ func newFreshReads(node *edge.Node) (*freshReads, error) {
 		slots: edge.NewShares(int64(max(1, node.Limits().Connections/2))),
 		fallbacks: prometheus.NewCounter(prometheus.CounterOpts{
 			Namespace: "dapple", Name: "read_fallbacks_total",
-			Help: "Reads without a consistency level, and logins, that may have missed writes because the node could not catch up with a leader.",
+			Help: "Reads without a consistency level that may have missed writes because the node knew no leader, and logins at a node that could not catch up.",
 		}),
 	}
 	if single, ok := node.Freshness().(state.SingleServer); ok {
 		f.isSingle = single.IsSingleServer
 	}
+	f.member, _ = node.Freshness().(state.Member)
 	f.serving, f.stop = context.WithCancel(context.Background())
 	return f, node.Registry().Register(f.fallbacks)
 }
 
-// await reports whether the node's state has every write that was acknowledged before the request, after waiting
-// for up to Limits.Wait. It fails only if the request needs a token and has no valid one.
-func (f *freshReads) await(req *edge.Request) (fresh bool, err error) {
+// await waits for up to Limits.Wait until the node's state has every write that was acknowledged before the request.
+// If the request falls back instead, await sets req.FellBack. It fails if the read is refused, or if the request
+// needs a token and has no valid one.
+func (f *freshReads) await(req *edge.Request) (err error) {
 	if f.isSingle() {
-		return true, nil
+		return nil
 	}
 	client := ""
 	if req.Route.Access != edge.AccessPublic {
 		if client, err = f.node.Authenticator.Prove(req); err != nil {
-			return false, err
+			return err
 		}
 	}
 	if client == "" {
 		client = req.ClientNetwork()
 	}
-	if !f.lagging.Load() && f.waitOnce(client) {
-		return true, nil
+	mode, err := f.chooseMode(client)
+	if err == nil && mode == modeRefuse {
+		err = errBehind
 	}
-	f.fallbacks.Inc()
-	return false, nil
+	if err != nil && req.Route.Freshness != edge.FreshIfPossible {
+		return err
+	}
+	if err != nil || mode == modeFallBack {
+		f.fallbacks.Inc()
+		req.FellBack = true
+		req.Tell(headerFallback, "true")
+	}
+	return nil
 }
 
-// waitOnce reports whether the node has caught up in time. After a timeout, it marks the node as lagging. The other
-// failures need no mark, because they repeat at once while their cause lasts.
+// chooseMode returns modeWait once the node has caught up, or else what to do with the read. After a failed wait, it
+// returns at once until the node has recovered, or has found or lost a leader. The only error is errNoSlot.
 //
-// The wait outlives a client that disconnects. Otherwise clients with a short timeout would never see a fallback.
-func (f *freshReads) waitOnce(client string) bool {
+// The wait outlives a client that disconnects. Otherwise clients with a short timeout would never get a response.
+func (f *freshReads) chooseMode(client string) (readMode, error) {
+	if mode := f.mode.Load(); mode != modeWait && mode == f.modeAfterFailure() {
+		return mode, nil
+	}
 	ctx, cancel := context.WithTimeout(f.serving, f.node.Limits().Wait)
 	defer cancel()
-	if f.catchUp(ctx, client) {
-		return true
+	for {
+		err := f.catchUp(ctx, client)
+		if err == nil || errors.Is(err, errNoSlot) {
+			return modeWait, err
+		}
+		// A node that has just found or lost its leader fails at once, so retry before refusing.
+		mode := f.modeAfterFailure()
+		if mode == modeRefuse && timing.Sleep(ctx, recoveryPause) == nil {
+			continue
+		}
+		if f.node.RequireCluster() == nil { // a node that is still joining has no fault to report
+			f.setMode(mode, err)
+		}
+		return mode, nil
 	}
-	if ctx.Err() != nil && f.lagging.CompareAndSwap(false, true) {
-		go f.awaitRecovery()
-	}
-	return false
 }
 
-// catchUp asks the leader for a read index, and reports whether the node has applied it before ctx ends.
-func (f *freshReads) catchUp(ctx context.Context, client string) bool {
-	index, err := f.node.Freshness().ReadIndex(ctx)
-	if err != nil {
-		return false
+// modeAfterFailure returns what to do with a read for which the node cannot catch up.
+func (f *freshReads) modeAfterFailure() readMode {
+	if f.member != nil && f.member.KnowsLeader() {
+		return modeRefuse
 	}
-	if index <= f.node.Reader().AppliedIndex() {
-		return true
+	return modeFallBack
+}
+
+// catchUp asks the leader for a read index, and waits until the node has applied it.
+func (f *freshReads) catchUp(ctx context.Context, client string) error {
+	index, err := f.node.Freshness().ReadIndex(ctx)
+	if err != nil || index <= f.node.Reader().AppliedIndex() {
+		return err
 	}
 	if !f.slots.Take(client, 1) {
-		return false
+		return errNoSlot
 	}
 	defer f.slots.Release(client, 1)
-	return f.node.Reader().WaitApplied(ctx, index) == nil
+	return f.node.Reader().WaitApplied(ctx, index)
+}
+
+// setMode logs a change of the mode, and shows it in the cluster's status. Only awaitRecovery sets modeWait.
+func (f *freshReads) setMode(mode readMode, cause error) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	old := f.mode.Swap(mode)
+	if old == mode {
+		return
+	}
+	log, lasted := f.node.Logger(), time.Since(f.since).Round(time.Millisecond)
+	f.since = time.Now()
+	switch old {
+	case modeWait:
+		go f.awaitRecovery()
+	case modeRefuse:
+		log.Info("this node has stopped refusing reads", "after", lasted)
+	case modeFallBack:
+		log.Info("reads no longer fall back", "after", lasted)
+	}
+	switch mode {
+	case modeRefuse:
+		log.Warn("this node is refusing reads: it cannot catch up with the leader", "cause", cause)
+	case modeFallBack:
+		log.Warn("reads fall back, and may miss recent writes: this node knows no leader", "cause", cause)
+	}
+	if f.member != nil {
+		f.member.ReportReads(modeNames[mode])
+	}
 }
 
 // awaitRecovery repeats the wait of a read until it succeeds in time, and then lets reads wait again.
@@ -110,7 +194,7 @@ func (f *freshReads) awaitRecovery() {
 		err := f.node.CatchUp(ctx)
 		cancel()
 		if err == nil {
-			f.lagging.Store(false)
+			f.setMode(modeWait, nil)
 			return
 		}
 		_ = timing.Sleep(f.serving, recoveryPause) // the loop's condition sees the error

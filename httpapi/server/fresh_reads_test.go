@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"net/http"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -27,8 +28,9 @@ func behindLeader(t *testing.T, test func(*testing.T, *routeServer), configure .
 		ts := newRouteServer(t, nil, configure...)
 		defer ts.fresh.stop()
 		empty := (*edge.Request).WriteEmpty
-		ts.route(edge.Get("/r", empty), edge.Get("/cluster/status", empty), edge.Get("/cluster/backup", empty),
-			edge.Get("/auth/validate", empty), edge.Get("/auth/userpass", empty).Public())
+		ts.route(edge.Get("/r", empty), edge.Get("/cluster/status", empty).Fresh(edge.FreshNever),
+			edge.Get("/cluster/backup", empty).Fresh(edge.FreshWithLeader), edge.Get("/auth/validate", empty).Fresh(edge.FreshIfPossible),
+			edge.Get("/auth/userpass", empty).Public().Fresh(edge.FreshIfPossible))
 		ts.Store.Advance(7)
 		ts.Freshness.Index = 9
 		test(t, ts)
@@ -42,6 +44,39 @@ func (ts *routeServer) wantRead(t *testing.T, path string, level consistencyLeve
 	got := ts.Do("GET", path, "", options...).Want(t, 200, "")
 	require.Equal(t, string(level), got.Header().Get(headerLevel))
 	require.Equal(t, after, time.Since(began))
+	require.Empty(t, got.Header().Get(headerFallback))
+}
+
+// wantFallback checks that a GET falls back to a level after the given time.
+func (ts *routeServer) wantFallback(t *testing.T, path string, level consistencyLevel, after time.Duration, options ...apitest.Option) {
+	t.Helper()
+	began := time.Now()
+	got := ts.Do("GET", path, "", options...).Want(t, 200, "")
+	require.Equal(t, string(level), got.Header().Get(headerLevel))
+	require.Equal(t, after, time.Since(began))
+	require.Equal(t, "true", got.Header().Get(headerFallback))
+}
+
+// wantRefusal checks that a GET is refused after the given time.
+func (ts *routeServer) wantRefusal(t *testing.T, path string, after time.Duration, options ...apitest.Option) {
+	t.Helper()
+	began := time.Now()
+	got := ts.Do("GET", path, "", options...).Want(t, 503, "ResourceTemporaryUnavailable")
+	require.Equal(t, after, time.Since(began))
+	require.Equal(t, "1", got.Header().Get("Retry-After"))
+	require.Empty(t, got.Header().Get(headerFallback))
+}
+
+// leaderFails sets the error of the node's requests for a read index. nil ends the fault.
+func (ts *routeServer) leaderFails(err error) {
+	ts.Freshness.Change(func(f *apitest.Freshness) { f.Err = err })
+}
+
+// wantReported checks what the node shows in the cluster's status once it has had time to notice a recovery.
+func (ts *routeServer) wantReported(t *testing.T, state string) {
+	t.Helper()
+	time.Sleep(2 * recoveryPause)
+	ts.Freshness.Change(func(f *apitest.Freshness) { require.Equal(t, state, f.Reads) })
 }
 
 func (ts *routeServer) advanceInASecond(index uint64) {
@@ -61,48 +96,86 @@ func TestDefaultReadWaitsForTheLeadersIndex(t *testing.T) {
 	}
 }
 
-func TestReadsFallBackUntilTheNodeHasCaughtUp(t *testing.T) {
+func TestNodeWithALeaderRefusesReadsUntilItHasCaughtUp(t *testing.T) {
 	behindLeader(t, func(t *testing.T, ts *routeServer) {
-		for _, index := range []uint64{9, 12} {
-			ts.Freshness.Index = index
-			ts.wantRead(t, "/r", levelLocal, indexTimeout)
+		for i, index := range []uint64{9, 12} {
+			ts.Freshness.Change(func(f *apitest.Freshness) { f.Index = index })
+			ts.wantRefusal(t, "/r", indexTimeout)
 			time.Sleep(time.Minute)
-			ts.wantRead(t, "/r", levelLocal, 0)
-			ts.wantRead(t, "/r", levelSession, 0, apitest.Header("Cookie", ourCookie+"7"))
-			ts.Do("GET", "/r", "", apitest.Header("Cookie", ourCookie+"12")).Want(t, 503, "ResourceTemporaryUnavailable")
+			ts.wantRefusal(t, "/r", 0)
+			ts.wantRefusal(t, "/r", 0, apitest.Header("Cookie", ourCookie+"7"))
+			ts.wantRefusal(t, "/cluster/backup", 0)
+			ts.wantRead(t, "/r?consistency=local", levelLocal, 0)
+			ts.wantRead(t, "/cluster/status", levelLocal, 0)
+			ts.wantFallback(t, "/auth/userpass", "", 0)
+			ts.wantFallback(t, "/auth/validate", levelLocal, 0)
+			ts.wantReported(t, "refused")
 			ts.Store.Advance(index)
-			time.Sleep(2 * recoveryPause)
+			ts.wantReported(t, "")
 			ts.wantRead(t, "/r", levelLinearizable, 0)
+			require.Equal(t, i+1, strings.Count(ts.Logs.String(), "is refusing reads"))
+			require.Equal(t, i+1, strings.Count(ts.Logs.String(), "has stopped refusing reads"))
 		}
 	})
 }
 
-func TestImpatientClientGetsAFallback(t *testing.T) {
+func TestNodeFallsBackOnlyWhileItKnowsNoLeader(t *testing.T) {
+	behindLeader(t, func(t *testing.T, ts *routeServer) {
+		ts.wantRefusal(t, "/r", indexTimeout)
+		ts.leaderFails(apitest.Fault(command.CodeNoLeader))
+		ts.wantFallback(t, "/r", levelLocal, 0)
+		ts.wantFallback(t, "/r", levelSession, 0, apitest.Header("Cookie", ourCookie+"7"))
+		ts.wantReported(t, "fall_back")
+
+		// With a leader, reads wait again. A leader that cannot be asked is still a leader.
+		ts.leaderFails(apitest.Fault(command.CodeNotReady))
+		ts.wantRefusal(t, "/r", indexTimeout)
+		ts.leaderFails(apitest.Fault(command.CodeNoLeader))
+		ts.wantFallback(t, "/r", levelLocal, 0)
+		ts.leaderFails(nil)
+		ts.advanceInASecond(9)
+		ts.wantRead(t, "/r", levelLinearizable, time.Second)
+		ts.wantReported(t, "")
+		require.Equal(t, 2, strings.Count(ts.Logs.String(), "reads fall back"))
+		require.Equal(t, 2, strings.Count(ts.Logs.String(), "reads no longer fall back"))
+	})
+}
+
+func TestFallbackDeniesNoDIDReplicaOrRule(t *testing.T) {
+	for code, status := range map[command.Code]int{
+		command.CodeDIDNotFound: 503, command.CodeReplicaNotFound: 503, command.CodeRuleNotFound: 503, command.CodeRSENotFound: 404,
+	} {
+		behindLeader(t, func(t *testing.T, ts *routeServer) {
+			ts.route(edge.Get("/absent", func(req *edge.Request) { req.Fail(command.Errorf(code, "not found")) }))
+			ts.leaderFails(apitest.Fault(command.CodeNoLeader))
+			got := ts.Do("GET", "/absent", "")
+			require.Equal(t, status, got.Code, code)
+			require.Equal(t, status == 503, got.Header().Get("Retry-After") != "")
+			require.Equal(t, "true", got.Header().Get(headerFallback))
+			require.Equal(t, 404, ts.Do("GET", "/absent?consistency=local", "").Code)
+		})
+	}
+}
+
+func TestImpatientClientIsRefusedAtOnceNextTime(t *testing.T) {
 	behindLeader(t, func(t *testing.T, ts *routeServer) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		ts.Do("GET", "/r", "", func(r *http.Request) { *r = *r.WithContext(ctx) })
-		ts.wantRead(t, "/r", levelLocal, 0)
+		ts.wantRefusal(t, "/r", 0)
 	})
 }
 
-func TestReadFallsBackWithoutASlot(t *testing.T) {
+func TestReadIsRefusedWithoutASlot(t *testing.T) {
 	behindLeader(t, func(t *testing.T, ts *routeServer) {
 		first := make(chan apitest.Answer)
 		go func() { first <- ts.Do("GET", "/r", "") }()
 		synctest.Wait()
-		ts.wantRead(t, "/r", levelLocal, 0)
+		ts.wantRefusal(t, "/r", 0)
 		ts.advanceInASecond(9)
 		ts.wantRead(t, "/r", levelLinearizable, time.Second, apitest.Header("Cookie", ourCookie+"8"))
 		require.Equal(t, "linearizable", (<-first).Header().Get(headerLevel))
 	}, func(c *edge.Config) { c.Limits.Connections = 2 })
-}
-
-func TestReadFallsBackAtShutdown(t *testing.T) {
-	behindLeader(t, func(t *testing.T, ts *routeServer) {
-		time.AfterFunc(time.Second, func() { _ = ts.Shutdown(t.Context()) })
-		ts.wantRead(t, "/r", levelLocal, time.Second)
-	})
 }
 
 func TestLoginWaitsForTheLeadersIndex(t *testing.T) {
@@ -117,11 +190,16 @@ func TestDefaultConsistencySetting(t *testing.T) {
 		behindLeader(t, func(t *testing.T, ts *routeServer) {
 			ts.wantRead(t, "/cluster/status", levelLocal, 0)
 			ts.Do("GET", "/r?consistency=fresh", "").Want(t, 400, "ValueError")
-			ts.Freshness.Err = apitest.Fault(command.CodeNoLeader)
+			ts.leaderFails(apitest.Fault(command.CodeNoLeader))
 			require.Equal(t, status, ts.Do("GET", "/r", "").Code, level)
-			ts.wantRead(t, "/cluster/backup", levelLocal, 0)
-			ts.wantRead(t, "/auth/validate", levelLocal, 0)
-			ts.wantRead(t, "/auth/userpass", "", 0)
+			want := ts.wantFallback
+			if level == levelSession {
+				want = ts.wantRead
+			}
+			want(t, "/cluster/backup", levelLocal, 0)
+			want(t, "/auth/validate", levelLocal, 0)
+			want(t, "/auth/userpass", "", 0)
+			ts.wantRead(t, "/cluster/status", levelLocal, 0)
 		}, defaultOf(level))
 	}
 	_, err := parseDefaultLevel("bounded")

@@ -199,7 +199,7 @@ func (s *Server) Shutdown(ctx context.Context) error {
 			f()
 		}
 	}()
-	s.fresh.stop()
+	defer s.fresh.stop() // reads in flight may finish their wait
 	err := s.http.Shutdown(ctx)
 	if err != nil {
 		err = errors.Join(err, s.http.Close())

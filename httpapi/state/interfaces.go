@@ -72,6 +72,15 @@ type SingleServer interface {
 	IsSingleServer() bool
 }
 
+// Member is an optional extension of Freshness. Without it, a default read falls back whenever the node cannot catch up.
+type Member interface {
+	// KnowsLeader reports whether this node knows of a working leader, even one that it cannot catch up with.
+	KnowsLeader() bool
+	// ReportReads shows in the cluster's status what this node does with default reads: "refused", "fall_back", or ""
+	// if it serves them fresh.
+	ReportReads(state string)
+}
+
 // Clock provides the time that the cluster agrees on. It is optional: the API uses it if its implementation of the
 // interface Freshness also implements Clock, and otherwise uses the node's own clock.
 type Clock interface {

@@ -227,7 +227,26 @@ type Freshness struct {
 	Age   time.Duration // since the leader's last word
 	Heard time.Duration // what age is after ReadIndex and HeardWithin
 	Alone bool          // no leader was ever heard of
+	// Reads is what ReportReads was last given.
+	Reads string
 }
+
+// Change calls change while no method runs. Use it once the server has goroutines that call them.
+func (f *Freshness) Change(change func(*Freshness)) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	change(f)
+}
+
+// KnowsLeader implements state.Member. It returns false if Err has the code CodeNoLeader.
+func (f *Freshness) KnowsLeader() bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.Err == nil || command.CodeOf(f.Err) != command.CodeNoLeader
+}
+
+// ReportReads implements state.Member.
+func (f *Freshness) ReportReads(state string) { f.Change(func(f *Freshness) { f.Reads = state }) }
 
 // ReadIndex implements state.Freshness.
 func (f *Freshness) ReadIndex(context.Context) (uint64, error) {

@@ -34,7 +34,8 @@ type Config struct {
 	TLS *tls.Config
 	// Transport replaces the default HTTP transport if it is set. TLS and Timeout are then ignored.
 	Transport http.RoundTripper
-	// Attempts is the maximum number of times that a request is sent. The default is 8.
+	// Attempts is the maximum number of times that a request is sent. The default is 8. After a fallback, one
+	// attempt also asks each other node.
 	Attempts int
 	// Timeout limits how long each attempt waits for the response to begin. The default is 30 s.
 	// Use the context to limit the total time.
@@ -42,6 +43,10 @@ type Config struct {
 	// Wait, if set, is called before each attempt. If it returns an error, the request fails. It
 	// can be the Wait method of a rate limiter.
 	Wait func(context.Context) error
+	// OnFallback, if set, is called when the result of a read may miss acknowledged writes, because no node that
+	// responded knew a leader. It gets the context of that read and the URL of the node, before the caller gets the
+	// result. To get an error instead of such a result, read at the level Linearizable.
+	OnFallback func(ctx context.Context, node string)
 }
 
 // Client sends requests to a cluster. Create one with New. It is safe for concurrent use.
@@ -62,6 +67,8 @@ type connection struct {
 	http      *http.Client
 	next      atomic.Uint32 // index in nodes of the node that the next request tries first
 	tokens    tokenKeeper
+	// noSearchUntil is the time until which a fallback is accepted without asking the other nodes. See searchRest.
+	noSearchUntil atomic.Pointer[time.Time]
 
 	mu sync.Mutex
 	// session is the session cookie with the highest log index so far. It lets the client read its own writes.

@@ -30,6 +30,8 @@ type Error struct {
 	// Accounts lists the choices for Config.Account, if the identity has several accounts and no
 	// default.
 	Accounts []string
+
+	fallback *fallback // nil unless the response is a fallback
 }
 
 // OtherVersion is a replica whose version did not match in a conditional write. Version is 0 if the
@@ -155,6 +157,7 @@ func errorOf(response *http.Response) *Error {
 	e := &Error{
 		Status: response.StatusCode, Class: response.Header.Get("ExceptionClass"),
 		Message: response.Header.Get("ExceptionMessage"), Node: response.Header.Get("X-Dapple-Node"),
+		fallback: fallbackOf(response.Header),
 	}
 	if seconds, err := strconv.Atoi(response.Header.Get("Retry-After")); err == nil && seconds > 0 {
 		e.RetryAfter = time.Duration(seconds) * time.Second

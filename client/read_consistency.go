@@ -22,7 +22,8 @@ const (
 )
 
 // Reads configures the consistency of a Client's reads. The zero value means the node's default: a read
-// reflects every acknowledged write, and falls back to the Client's own writes if the node reaches no leader.
+// reflects every acknowledged write. If no node knows a leader, it falls back to the Client's own writes, and the
+// Client calls Config.OnFallback.
 type Reads struct {
 	// Level is the level of all reads, or empty for the default.
 	Level Level

@@ -29,6 +29,10 @@ type request struct {
 // isReadOnly reports whether the request may be sent again after any failure.
 func (r *request) isReadOnly() bool { return r.reads || r.method == http.MethodGet }
 
+// followsFeed reports whether the request follows the change feed. Such a reader misses nothing by a fallback: it
+// gets the events later.
+func (r *request) followsFeed() bool { return r.path == "/changes" && !r.query.Has("follow") }
+
 // sendWrite sends a write and discards the body of the response.
 func (c *Client) sendWrite(ctx context.Context, method, path string, body any) error {
 	return c.callJSON(ctx, request{method: method, path: path, body: body}, nil)
@@ -88,9 +92,7 @@ func (c *Client) sendToNode(ctx context.Context, node, id string, r *request, bo
 	if r.body != nil {
 		out.Header.Set("Content-Type", "application/json")
 	}
-	if r.isReadOnly() {
-		c.reads.setHeaders(out.Header)
-	}
+	c.reads.setHeaders(out.Header) // writes ignore them, and Call cannot tell whether a POST only reads
 	if session := c.currentSession(); session != "" {
 		out.Header.Set("Cookie", session)
 	}

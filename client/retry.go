@@ -14,7 +14,7 @@ import (
 )
 
 // sendWithRetries sends a request, and retries at the next node until it succeeds, fails permanently, runs out of
-// attempts, or the context ends. The caller closes the body.
+// attempts, or the context ends. After a fallback, it looks for a node that is fresh. The caller closes the body.
 func (c *Client) sendWithRetries(ctx context.Context, r request) (*http.Response, error) {
 	body, err := encodeBody(r.body)
 	if err != nil {
@@ -30,11 +30,16 @@ func (c *Client) sendWithRetries(ctx context.Context, r request) (*http.Response
 				return nil, fmt.Errorf("%s %s: %w", r.method, r.path, err)
 			}
 		}
-		node := c.nodes[(int(first)+attempt)%len(c.nodes)]
-		response, err := c.sendToNode(ctx, node, id, &r, body)
+		began, got := time.Now(), outcome{node: (int(first) + attempt) % len(c.nodes)}
+		got.response, got.err = c.sendToNode(ctx, c.nodes[got.node], id, &r, body)
+		if got.fallback() != nil && (r.isReadOnly() || !neverSent(got.err)) {
+			r.reads = true // only reads fall back, apart from the login before a write
+			got = c.findFresh(ctx, &r, body, got, time.Since(began), attempt+len(c.nodes) >= c.cfg.Attempts)
+		}
+		err := got.err
 		if err == nil {
-			c.next.Store(uint32((int(first) + attempt) % len(c.nodes)))
-			return response, nil
+			c.settle(ctx, &r, got)
+			return got.response, nil
 		}
 		last = err
 		switch {
@@ -45,6 +50,9 @@ func (c *Client) sendWithRetries(ctx context.Context, r request) (*http.Response
 			renewed = true
 			continue
 		case !c.mayRetry(&r, err):
+			if r.isReadOnly() {
+				c.settle(ctx, &r, got)
+			}
 			return nil, fmt.Errorf("%s %s: %w", r.method, r.path, err)
 		}
 		renewed = false // the new token can expire too while the cluster is unavailable

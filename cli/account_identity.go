@@ -80,7 +80,7 @@ type deleteIdentityCmd struct {
 
 // Run removes the identity from the account, unless no one could log in as root afterwards.
 func (d *deleteIdentityCmd) Run(ctx context.Context, s *Streams) error {
-	return d.Do(s, func(api *client.Client) error {
+	return d.DoFresh(s, func(api *client.Client) error {
 		if d.Name == "root" {
 			identities, err := collectIfPermitted(api.Identities(ctx, d.Name))
 			if err != nil {

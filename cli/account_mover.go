@@ -37,7 +37,7 @@ func (c *addMoverCmd) Run(ctx context.Context, s *Streams) error {
 	if err != nil {
 		return err
 	}
-	return c.Do(s, func(api *client.Client) error {
+	return c.DoFresh(s, func(api *client.Client) error {
 		rses, err := selectRSEs(ctx, api, c.RSEs)
 		if err != nil {
 			return err

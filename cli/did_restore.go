@@ -25,7 +25,7 @@ type didRestoreCmd struct {
 // all files are restored. Without --wait, missing files cause only a warning, so that a script can continue and
 // add the rules again.
 func (c *didRestoreCmd) Run(ctx context.Context, s *Streams) error {
-	return c.Do(s, func(api *client.Client) error {
+	return c.DoFresh(s, func(api *client.Client) error {
 		tooOld := checkRestoresFiles(ctx, api)
 		if tooOld != nil && (c.Waiting.Wait || !errors.Is(tooOld, client.ErrNeedsUpgrade)) {
 			return tooOld

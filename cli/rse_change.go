@@ -78,7 +78,7 @@ func (a *rseAddCmd) addLocation(ctx context.Context, s *Streams) error {
 	if err != nil {
 		return usageError("%w", err)
 	}
-	return a.Do(s, func(api *client.Client) error {
+	return a.DoFresh(s, func(api *client.Client) error {
 		if err := locations.Add(ctx, api, a.RSE, protocol, func(text string) { fmt.Fprintln(s.Err, text) }); err != nil || !a.JSON {
 			return a.suggestName(err)
 		}
@@ -240,7 +240,7 @@ func (i *rseImportCmd) Run(ctx context.Context, s *Streams) error {
 	if err != nil {
 		return err
 	}
-	return i.Do(s, func(api *client.Client) error {
+	return i.DoFresh(s, func(api *client.Client) error {
 		s.printWarnings(rseattr.DocumentNotes(document))
 		if !i.DryRun {
 			return s.confirmSuccess(api.ImportData(ctx, document), "imported %s", i.File)
@@ -288,7 +288,7 @@ type rseDeleteCmd struct {
 
 // Run deletes the RSE.
 func (d *rseDeleteCmd) Run(ctx context.Context, s *Streams) error {
-	return d.Do(s, func(api *client.Client) error {
+	return d.DoFresh(s, func(api *client.Client) error {
 		// Read the size of the RSE's trash while the RSE still exists. usage is nil if the server has no trash.
 		usage, _ := api.TrashUsageAt(ctx, d.RSE)
 		err := api.DeleteRSE(ctx, d.RSE)

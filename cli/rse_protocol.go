@@ -67,7 +67,7 @@ func (c *rseSetProtocolCmd) Run(ctx context.Context, s *Streams) error {
 	if parts := strings.Split(c.Impl, "."); c.Impl != "" && (len(parts) < 2 || slices.Contains(parts, "")) {
 		return usageError("--impl %q is not MODULE.CLASS, such as rucio.rse.protocols.webdav.Default", c.Impl)
 	}
-	return c.Do(s, func(api *client.Client) error {
+	return c.DoFresh(s, func(api *client.Client) error {
 		known, err := findProtocol(ctx, api, c.RSE, wanted)
 		if err != nil {
 			return err
@@ -125,7 +125,7 @@ func (d *rseDeleteProtocolCmd) Run(ctx context.Context, s *Streams) error {
 	if err != nil {
 		return err
 	}
-	return d.Do(s, func(api *client.Client) error {
+	return d.DoFresh(s, func(api *client.Client) error {
 		if err := d.checkPrefix(ctx, api, protocol); err != nil {
 			return err
 		}

@@ -49,7 +49,7 @@ func (r *rseReleaseCmd) Run(ctx context.Context, s *Streams) error {
 	if r.All == (len(r.Paths) > 0) {
 		return usageError("name the paths to release, or give --all")
 	}
-	return r.Do(s, func(api *client.Client) error {
+	return r.DoFresh(s, func(api *client.Client) error {
 		unknown := map[string]bool{}
 		for _, name := range r.Paths {
 			unknown[name] = true

@@ -183,7 +183,7 @@ type ruleShowCmd struct {
 
 // Run shows the rule.
 func (c *ruleShowCmd) Run(ctx context.Context, s *Streams) error {
-	return c.doRule(ctx, s, func(api *client.Client, id string) error {
+	return c.showRule(ctx, s, func(api *client.Client, id string) error {
 		r, err := api.GetRule(ctx, id)
 		if err != nil {
 			return err
@@ -231,7 +231,7 @@ type ruleLocksCmd struct {
 
 // Run lists the replica locks of a rule, each with its file, RSE and state.
 func (l *ruleLocksCmd) Run(ctx context.Context, s *Streams) error {
-	return l.doRule(ctx, s, func(api *client.Client, id string) error {
+	return l.showRule(ctx, s, func(api *client.Client, id string) error {
 		inState := filterItems(api.LocksOf(ctx, id), func(k *client.Lock) bool { return l.State == "" || k.State == string(l.State) })
 		return PrintList(s, &l.Format, atMost(inState, l.Limit),
 			Col("FILE", func(k *client.Lock) string { return k.Scope + ":" + k.Name }),

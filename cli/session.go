@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
@@ -40,6 +41,27 @@ type Session struct {
 // the error that work returns.
 func (s *Session) Do(to *Streams, work func(*client.Client) error) error {
 	return s.DoAs(to, s.Account, work)
+}
+
+// DoFresh is like Do, but every read sees all acknowledged writes, or fails. Use it for a command that deletes or
+// replaces something because of what it reads, or that gives an all-clear.
+func (s *Session) DoFresh(to *Streams, work func(*client.Client) error) error {
+	return s.Do(to, func(api *client.Client) error { return work(Fresh(api)) })
+}
+
+// Fresh returns a client like api whose reads never fall back.
+func Fresh(api *client.Client) *client.Client {
+	return api.Reading(client.Reads{Level: client.Linearizable})
+}
+
+// warnOfFallback returns a function for client.Config.OnFallback that prints one warning, at its first call.
+func warnOfFallback(s *Streams) func(context.Context, string) {
+	var once sync.Once
+	return func(_ context.Context, node string) {
+		once.Do(func() {
+			fmt.Fprintf(s.Err, "dapple: warning: the result may miss recent changes: %s knows no leader, and no other node gave a fresh response\n", node)
+		})
+	}
 }
 
 // DoAs is like Session.Do for the given account. "" selects the account of the login.
@@ -94,7 +116,7 @@ func (c *Connection) ClientConfig(s *Streams, account string) (client.Config, er
 	if err != nil {
 		return client.Config{}, err
 	}
-	cfg := client.Config{URLs: c.nodeURLs(saved), Account: account}
+	cfg := client.Config{URLs: c.nodeURLs(saved), Account: account, OnFallback: warnOfFallback(s)}
 	if cfg.TLS, err = TLSConfig("", cmp.Or(c.CA, saved.CA), "", ""); err != nil {
 		return cfg, err
 	}

@@ -54,5 +54,8 @@ func (c Config) withDefaults() (Config, error) {
 	case c.MaxDelete < 0:
 		return c, fmt.Errorf("%w: the number of items to delete must not be negative", ErrConfig)
 	}
+	// A stale source would make the target lose items, and a stale read of either could hide a difference.
+	fresh := client.Reads{Level: client.Linearizable}
+	c.Source, c.Target = c.Source.Reading(fresh), c.Target.Reading(fresh)
 	return c, nil
 }

@@ -12,7 +12,7 @@ import (
 
 // undoLost makes replicas available again that an earlier check wrongly declared lost.
 func (k *checkCmd) undoLost(ctx context.Context, s *cli.Streams) error {
-	return k.Session.Do(s, func(c *client.Client) error {
+	return k.Session.DoFresh(s, func(c *client.Client) error {
 		not := 0
 		refused := func(why string) {
 			if not++; not <= shownRefusals {

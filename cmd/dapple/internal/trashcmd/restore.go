@@ -28,7 +28,7 @@ type restoreCmd struct {
 // Run asks the catalogue to restore the selected files from the trash, and prints their trash entries. An entry
 // that is refused does not stop the others.
 func (c *restoreCmd) Run(ctx context.Context, s *cli.Streams) error {
-	return c.Do(s, func(api *client.Client) error {
+	return c.DoFresh(s, func(api *client.Client) error {
 		found, err := c.Selection.collectEntries(ctx, api, c.All)
 		if err != nil {
 			return err

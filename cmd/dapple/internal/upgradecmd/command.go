@@ -95,6 +95,6 @@ func askNode(ctx context.Context, cfg client.Config) (plan upgrade.Plan, err err
 		return plan, cli.WithCode(cli.ExitUsage, err)
 	}
 	defer api.Close()
-	err = api.Call(ctx, http.MethodGet, []string{"cluster", "upgrade"}, nil, &plan)
+	err = cli.Fresh(api).Call(ctx, http.MethodGet, []string{"cluster", "upgrade"}, nil, &plan)
 	return plan, err
 }

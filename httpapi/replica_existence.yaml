@@ -5,6 +5,7 @@ paths:
       summary: Check whether DIDs exist, and where their available replicas are.
       description: >-
         The response has one line per DID, in request order. `rse_expression` restricts the RSEs.
+        A node that falls back responds with 503 if it does not know one of the DIDs.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}

@@ -16,6 +16,8 @@ info:
       midway, the node drops the connection.
     - Responses have the headers `X-Dapple-Node` and `X-Dapple-Index`. `X-Dapple-Leader-Contact` has the seconds since the node last
       heard from a leader, and `X-Dapple-Consistency` has the level of a read.
+    - A read at a node that knows no leader falls back to that node's data, and its response has the header `X-Dapple-Fallback: true`.
+      Such a read returns 503 instead of 404 for an unknown DID, replica or rule.
     - A read lists the query parameters that it ignored in the header `X-Dapple-Ignored-Parameters`.
     - An unknown path returns 404 `NotFound`. A path of Rucio that Dapple does not serve returns 404 `UnsupportedOperation`.
       A method that the path does not support returns 405 `UnsupportedOperation`.
@@ -67,7 +69,7 @@ components:
       in: query
       schema: {type: string, enum: [local, session, bounded, linearizable]}
       description: How fresh the data of the read must be. By default, a read is `linearizable`, and falls back to `session` or `local` if the
-        node cannot catch up with a leader.
+        node knows no leader. A node that cannot catch up with its leader returns 503.
     ConsistencyHeader:
       name: X-Dapple-Consistency
       in: header

@@ -142,7 +142,8 @@ func (c Config) newClients(attempts int) (all []*client.Client, err error) {
 		if err != nil {
 			return nil, fmt.Errorf("%w: %w", ErrConfig, err)
 		}
-		all = append(all, one)
+		// A stale read could hide a file that is registered, or let a dry run accept what the import refuses.
+		all = append(all, one.Reading(client.Reads{Level: client.Linearizable}))
 	}
 	return all, nil
 }

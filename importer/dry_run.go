@@ -47,7 +47,7 @@ func Rehearse(ctx context.Context, cfg Config, visit func(File), sources ...Sour
 	if err != nil {
 		return Summary{}, err
 	}
-	if r.clients, err = r.cfg.newClients(1); err != nil {
+	if r.clients, err = r.cfg.newClients(len(r.cfg.Targets)); err != nil {
 		return Summary{}, fmt.Errorf("%w: %w", ErrUnreached, err)
 	}
 	defer r.close()

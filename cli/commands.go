@@ -6,6 +6,7 @@ type Commands struct {
 	Logout       logoutCmd       `cmd:"" help:"Revoke and forget the saved login."`
 	Whoami       whoamiCmd       `cmd:"" help:"Show the current account and server."`
 	Context      contextCmd      `cmd:"" help:"List saved logins, and switch between them."`
+	Ls           lsCmd           `cmd:"" help:"List the files and folders of a scope, and find files."`
 	DID          didCmd          `cmd:"" name:"did" help:"Show and change files, datasets and containers."`
 	Replica      replicaCmd      `cmd:"" help:"Show and change the copies of files at RSEs."`
 	Rule         ruleCmd         `cmd:"" help:"Show and change replication rules."`

@@ -56,7 +56,7 @@ func (l didList) Unknown() bool { return !slices.Contains(l.Scopes, l.Scope) }
 // Types returns the DID types that a search can select.
 func (didList) Types() []string { return didTypes }
 
-// showDIDs searches a scope for names.
+// showDIDs searches a scope for names. Without a name or a type, it shows the scope's folders.
 func showDIDs(p *page) (err error) {
 	p.Title, p.Section = "Data", "dids"
 	found := didList{Scope: p.Query("scope"), Name: strings.TrimSpace(p.Query("name")), Type: cmp.Or(p.Query("type"), didTypes[0])}
@@ -69,6 +69,9 @@ func showDIDs(p *page) (err error) {
 	p.Command = dappleCommand("did", "list")
 	if found.Scopes, err = getJSON[[]string](p, "/scopes"); err != nil || found.Scope == "" && len(found.Scopes) == 0 {
 		return p.renderUnless(err, "dids", found)
+	}
+	if found.Name == "" && p.Query("type") == "" && !found.Unknown() {
+		return showFolder(p)
 	}
 	if found.Scope == "" {
 		found.Scope = found.Scopes[0]

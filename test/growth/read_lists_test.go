@@ -12,6 +12,8 @@ var narrowReads = []string{
 	"GET /identities/accounts?identity_key={identity}&type={type}", "GET /rses/{rse}/lfns2pfns?lfn=s:z0", "GET /rses/{rse}/usage?per_account=true",
 	"GET /changes?follow=false&since=0&limit=10",
 	"GET /dids/{scope}/dids/search?name=zset", "GET /dids/{scope}/dids/search?type=file&name=z*", "GET /dids/{scope}/dids/search?type=file&guid={guid}",
+	"GET /files/{scope}?prefix=z", "GET /files/{scope}?prefix=z&delimiter=/&totals=true", "GET /files/{scope}?prefix=z&fewer_copies_than=2",
+	"GET /files/{scope}?rse=SMALL", "GET /ui/dids?scope=s&prefix=z", "dapple ls s:z",
 	"GET /dumps/replicas?rse_expression=SMALL", "GET /locks/{rse}?did_type=dataset", "GET /locks/{scope}/{name}?did_type=dataset",
 	"GET /replicas/bad/states?rse=SMALL", "GET /replicas/bad/summary?rse_expression=SMALL", "GET /replicas/suspicious?rse_expression=SMALL",
 	"GET /replicas/quarantine?rse=SMALL", "GET /verification?rse=SMALL", "GET /verification?scope=s&name=zset", "GET /verification/unvouched?rse=SMALL",
@@ -75,7 +77,7 @@ var wideReads = map[string]string{
 	"GET /ui/reports?show=datasets": wholeCatalogue, "GET /ui/reports?show=space": wholeCatalogue, "GET /ui/unread": wholeCatalogue,
 	"dapple report datasets": wholeCatalogue, "dapple report space --by project": wholeCatalogue,
 
-	"GET /dids/{scope}": wholeScope, "GET /rules?scope=s": wholeScope,
+	"GET /dids/{scope}": wholeScope, "GET /files/{scope}?fewer_copies_than=1": wholeScope, "GET /rules?scope=s": wholeScope,
 
 	"GET /dids/{scope}/dids/search?type=file&name=*z0": noIndex, "GET /dids/{scope}/dids/search?project=none": noIndex,
 	"GET /rules?activity=Debug": noIndex, "GET /ui/search?q=none&whole=true": noIndex,

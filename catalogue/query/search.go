@@ -69,7 +69,8 @@ func NewSearch(scope string, groups [][]Condition, o SearchOptions) (*Search, er
 	}
 	mixed := own > 0 && fixed > 0
 	if mixed && !o.MixedKeys {
-		return nil, command.Errorf(command.CodeInvalidMetadata, "Filter keys used do not all belong to the same metadata plugin.")
+		return nil, command.Errorf(command.CodeInvalidMetadata, "Filter keys used do not all belong to the same metadata plugin. "+
+			"To combine built-in and custom keys, add the parameter keys.mixed=true.")
 	}
 	s.custom = own > 0
 	if o.Type == "" {

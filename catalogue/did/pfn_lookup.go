@@ -19,7 +19,7 @@ type PFNFinder struct {
 	v kv.View
 	// only is the RSE to search, or nil for all except staging areas.
 	only   *rse.RSE
-	byHost map[string][]*rse.RSE
+	all    *rse.PrefixIndex
 	schema *names.Schema
 	scopes ScopeIDs
 	d      DID
@@ -117,11 +117,10 @@ func (f *PFNFinder) findCandidates(pfn string) ([]PFNMatch, error) {
 		if err := f.loadRSEs(); err != nil {
 			return nil, err
 		}
-		parsed, err := rse.ParsePFN(pfn, f.schema.HashInPath())
-		if err != nil {
-			return nil, nil //nolint:nilerr // an invalid PFN belongs to no RSE
+		var valid bool
+		if rses, valid = f.all.Find(pfn); !valid {
+			return nil, nil
 		}
-		rses = f.byHost[parsed.Host]
 	}
 	if refused, err := rse.RefusesHost(f.v, pfn); err != nil || refused {
 		return nil, err
@@ -147,28 +146,16 @@ func (f *PFNFinder) findCandidates(pfn string) ([]PFNMatch, error) {
 }
 
 func (f *PFNFinder) loadRSEs() error {
-	if f.byHost != nil {
+	if f.all != nil {
 		return nil
 	}
-	f.byHost = map[string][]*rse.RSE{}
-	add := func(host string, r *rse.RSE) {
-		if list := f.byHost[host]; len(list) == 0 || list[len(list)-1] != r {
-			f.byHost[host] = append(list, r)
-		}
-	}
+	f.all = &rse.PrefixIndex{}
 	for r, err := range rse.All(f.v) {
 		if err != nil {
 			return err
 		}
-		if r.Staging {
-			continue
-		}
-		for i := range r.Protocols {
-			p := &r.Protocols[i]
-			add(p.Host(), r)
-			if p.Hostname == "localhost" {
-				add("", r)
-			}
+		if !r.Staging {
+			f.all.Add(r)
 		}
 	}
 	return nil

@@ -330,15 +330,9 @@ func (l *replicaListing) makeURLs(v kv.View, signer *signing.List, f *query.List
 		p.PFN = address
 	}
 	if changed {
-		markRepeated(pfns)
+		query.MarkRepeated(pfns)
 	}
 	return nil
-}
-
-func markRepeated(pfns []query.ListedPFN) {
-	for i := range pfns {
-		pfns[i].Repeated = slices.ContainsFunc(pfns[:i], func(o query.ListedPFN) bool { return o.PFN == pfns[i].PFN })
-	}
 }
 
 var listedDomains = []string{rse.DomainWAN, rse.DomainLAN, rse.DomainAll}

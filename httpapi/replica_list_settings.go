@@ -84,7 +84,7 @@ func (l *replicaListing) applySettings(pfns []query.ListedPFN) {
 		}
 	}
 	if changed {
-		markRepeated(pfns)
+		query.MarkRepeated(pfns)
 	}
 }
 

@@ -168,13 +168,26 @@ func sortPFNs(pfns []ListedPFN) {
 		}
 		return strings.Compare(a.RSE.Name, b.RSE.Name)
 	})
-	for i := range pfns {
-		for j := range i {
-			if pfns[j].PFN == pfns[i].PFN {
-				pfns[i].Repeated = true
-				break
+	MarkRepeated(pfns)
+}
+
+// fewPFNs is the number of PFNs up to which comparing all pairs is faster than a map.
+const fewPFNs = 16
+
+// MarkRepeated sets the field Repeated of each of a file's PFNs. Call it again after changing their texts.
+func MarkRepeated(pfns []ListedPFN) {
+	if len(pfns) <= fewPFNs {
+		for i := range pfns {
+			pfns[i].Repeated = false
+			for j := range i {
+				pfns[i].Repeated = pfns[i].Repeated || pfns[j].PFN == pfns[i].PFN
 			}
 		}
+		return
+	}
+	seen := make(map[string]bool, len(pfns))
+	for i := range pfns {
+		pfns[i].Repeated, seen[pfns[i].PFN] = seen[pfns[i].PFN], true
 	}
 }
 

@@ -12,11 +12,10 @@ import (
 // ReplicaEncoder writes files with their replicas as lines of JSON. It avoids encoding/json, because a list may
 // have millions of files.
 type ReplicaEncoder struct {
-	// rses caches, for each RSE, the encoded JSON fields that are the same for all its PFNs.
-	rses map[*rse.RSE][]byte
-	// pfns has the position of each quoted PFN in the output. A PFN appears under both "pfns" and "rses", so the
-	// second occurrence is copied from the first. The span is empty for a PFN that was omitted from "pfns".
-	pfns  []span
+	rses map[*rse.RSE]*encodedRSE
+	// file numbers the files that the encoder has begun. pfns has an entry for each PFN of the current one.
+	file  uint64
+	pfns  []encodedPFN
 	limit int
 	// parents is set if the collections above a file were asked for.
 	parents bool
@@ -39,7 +38,7 @@ func NewReplicaEncoder(limit int, parents, versions, times bool) *ReplicaEncoder
 }
 
 // replicaEncoders is a pool of closed encoders. Their cached RSE fields stay valid, because a changed RSE is a new object.
-var replicaEncoders = sync.Pool{New: func() any { return &ReplicaEncoder{rses: map[*rse.RSE][]byte{}} }}
+var replicaEncoders = sync.Pool{New: func() any { return &ReplicaEncoder{rses: map[*rse.RSE]*encodedRSE{}} }}
 
 // maxKeptRSEs is the maximum number of RSEs that a pooled encoder keeps cached.
 const maxKeptRSEs = 256
@@ -52,8 +51,24 @@ func (e *ReplicaEncoder) Close() {
 	replicaEncoders.Put(e)
 }
 
-// span is a range of bytes in a buffer.
-type span struct{ from, to int }
+// encodedRSE holds what a ReplicaEncoder knows about an RSE.
+type encodedRSE struct {
+	// fields are the encoded JSON fields that are the same for all PFNs of the RSE.
+	fields []byte
+	// file is the number of the last file with a PFN at the RSE, and lastPFN the index of that file's last such PFN.
+	file    uint64
+	lastPFN int
+}
+
+// encodedPFN links the PFNs of a file by RSE, so that grouping them takes linear time.
+type encodedPFN struct {
+	// from and to are the position of the quoted PFN in the output. A PFN appears under both "pfns" and "rses", so the
+	// second occurrence is copied from the first. They are 0 for a PFN that was omitted from "pfns".
+	from, to int
+	// isFirst is set for the first PFN of an RSE. next is the index of its next PFN, or 0 if it has no more.
+	isFirst bool
+	next    int
+}
 
 // limitPFNs returns the first limit PFNs, or all if limit is negative.
 func limitPFNs(pfns []query.ListedPFN, limit int) []query.ListedPFN {
@@ -139,34 +154,46 @@ func AppendComma(b []byte, i int) []byte {
 // appendPFNs appends the members of the JSON object "pfns" of a file, up to the encoder's limit on PFNs per file.
 // It skips a PFN that another RSE also has, which would be a duplicate key.
 func (e *ReplicaEncoder) appendPFNs(b []byte, f *query.ListedFile) []byte {
+	e.file++
 	e.pfns = e.pfns[:0]
 	written := 0
 	for i := range f.PFNs {
 		p := &f.PFNs[i]
+		at := e.encodedRSEOf(p.RSE)
+		e.pfns = append(e.pfns, encodedPFN{isFirst: at.file != e.file})
+		if at.file == e.file {
+			e.pfns[at.lastPFN].next = i
+		}
+		at.file, at.lastPFN = e.file, i
 		if p.Repeated || (e.limit >= 0 && written >= e.limit) {
-			e.pfns = append(e.pfns, span{})
 			continue
 		}
-		b = e.appendPFN(AppendComma(b, written), p, written+1)
+		b = AppendComma(b, written)
+		e.pfns[i].from = len(b)
+		b = AppendJSONString(b, p.PFN)
+		e.pfns[i].to = len(b)
 		written++
+		b = appendPFNFields(append(b, at.fields...), p, written)
 	}
 	return b
 }
 
-func (e *ReplicaEncoder) appendPFN(b []byte, p *query.ListedPFN, priority int) []byte {
-	fields := e.rses[p.RSE]
-	if fields == nil {
-		fields = AppendJSONString([]byte(`: {"rse_id": `), p.RSE.UUIDString())
-		fields = AppendJSONString(append(fields, `, "rse": `...), p.RSE.Name)
-		fields = AppendJSONString(append(fields, `, "type": `...), p.RSE.Type)
-		fields = strconv.AppendBool(append(fields, `, "volatile": `...), p.RSE.Volatile)
-		fields = append(fields, `, "domain": "`...)
-		e.rses[p.RSE] = fields
+func (e *ReplicaEncoder) encodedRSEOf(element *rse.RSE) *encodedRSE {
+	encoded := e.rses[element]
+	if encoded == nil {
+		fields := AppendJSONString([]byte(`: {"rse_id": `), element.UUIDString())
+		fields = AppendJSONString(append(fields, `, "rse": `...), element.Name)
+		fields = AppendJSONString(append(fields, `, "type": `...), element.Type)
+		fields = strconv.AppendBool(append(fields, `, "volatile": `...), element.Volatile)
+		encoded = &encodedRSE{fields: append(fields, `, "domain": "`...)}
+		e.rses[element] = encoded
 	}
-	from := len(b)
-	b = AppendJSONString(b, p.PFN)
-	e.pfns = append(e.pfns, span{from, len(b)})
-	b = append(append(b, fields...), p.Domain...)
+	return encoded
+}
+
+// appendPFNFields completes the JSON object of a PFN, after the fields of its RSE.
+func appendPFNFields(b []byte, p *query.ListedPFN, priority int) []byte {
+	b = append(b, p.Domain...)
 	b = strconv.AppendInt(append(b, `", "priority": `...), int64(priority), 10)
 	b = strconv.AppendBool(append(b, `, "client_extract": `...), p.ClientExtract)
 	return append(b, '}')
@@ -177,40 +204,27 @@ func (e *ReplicaEncoder) appendPFN(b []byte, p *query.ListedPFN, priority int) [
 func (e *ReplicaEncoder) appendRSEs(b []byte, f *query.ListedFile) []byte {
 	written := 0
 	for i := range f.PFNs {
-		rse := f.PFNs[i].RSE
-		if containsRSE(f.PFNs[:i], rse) {
+		if !e.pfns[i].isFirst {
 			continue
 		}
-		b = AppendJSONString(AppendComma(b, written), rse.Name)
-		b = append(b, ": ["...)
+		b = AppendJSONString(AppendComma(b, written), f.PFNs[i].RSE.Name)
+		b = e.appendQuotedPFN(append(b, ": ["...), f, i)
 		written++
-		listed := 0
-		for j := i; j < len(f.PFNs); j++ {
-			if f.PFNs[j].RSE == rse {
-				b = AppendComma(b, listed)
-				if at := e.pfns[j]; at.to > 0 {
-					b = append(b, b[at.from:at.to]...)
-				} else {
-					// A PFN is normally copied from where it was already encoded, in the JSON field "pfns". This
-					// one was omitted there, as a duplicate or because of the limit on PFNs per file, so encode it
-					// now.
-					b = AppendJSONString(b, f.PFNs[j].PFN)
-				}
-				listed++
-			}
+		for j := e.pfns[i].next; j != 0; j = e.pfns[j].next {
+			b = e.appendQuotedPFN(append(b, ", "...), f, j)
 		}
 		b = append(b, ']')
 	}
 	return b
 }
 
-func containsRSE(pfns []query.ListedPFN, rse *rse.RSE) bool {
-	for i := range pfns {
-		if pfns[i].RSE == rse {
-			return true
-		}
+// appendQuotedPFN appends a file's PFN number i as a JSON string. It copies the string from the field "pfns", unless
+// the PFN was omitted there, as a duplicate or because of the limit on PFNs per file.
+func (e *ReplicaEncoder) appendQuotedPFN(b []byte, f *query.ListedFile, i int) []byte {
+	if at := e.pfns[i]; at.to > 0 {
+		return append(b, b[at.from:at.to]...)
 	}
-	return false
+	return AppendJSONString(b, f.PFNs[i].PFN)
 }
 
 // AppendReplicaName opens a JSON object and appends the fields that name a replica.

@@ -90,6 +90,7 @@ nav:
       - Formats: reference/formats.md
       - Security model: reference/security-model.md
       - Catalogued folders: reference/folders.md
+      - Freeing a folder: reference/freeing.md
       - Renames: reference/renames.md
       - Which copies count: reference/good-copies.md
       - Copy and deletion jobs: reference/jobs.md

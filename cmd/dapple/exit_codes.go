@@ -86,7 +86,7 @@ const (
 	// exitFindings means that stored files are damaged, changed, unreadable, missing or dark. `dapple check`
 	// and `dapple mover --once` return 21 with --fail-on-findings, and `dapple add`, `dapple verify` and a
 	// mover that neither scrubs nor checks always.
-	// For `verify`, a required copy that does not exist yet counts too.
+	// For `verify`, a required copy that does not exist yet counts too. `dapple free` returns 21 if it has kept a file.
 	//
 	// Read the summary, and see docs/use/damaged-files.md.
 	exitFindings = 21

@@ -16,6 +16,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/addcmd"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/copycmd"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/flagvalue"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/freecmd"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/trashcmd"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/verifycmd"
 	"github.com/dapple-catalogue/dapple/command"
@@ -31,6 +32,7 @@ type commandLine struct {
 	Get          copycmd.Get       `cmd:"" group:"catalogue" help:"Download files, datasets and containers into a folder."`
 	Add          addcmd.Command    `cmd:"" group:"catalogue" help:"Catalogue a folder in place, with checksums."`
 	Verify       verifycmd.Command `cmd:"" group:"catalogue" help:"Read every copy, and name the damaged, changed and missing ones."`
+	Free         freecmd.Command   `cmd:"" group:"catalogue" help:"Remove originals from a catalogued folder once they are safe elsewhere."`
 	Trash        trashcmd.Commands `cmd:"" group:"catalogue" help:"List and restore deleted files, or destroy them early."`
 	Import       importCmd         `cmd:"" group:"catalogue" help:"Register files, replicas and datasets from a list."`
 	Dump         dumpCmd           `cmd:"" group:"catalogue" help:"Write the files and replicas of a catalogue to a file."`

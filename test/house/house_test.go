@@ -219,7 +219,7 @@ var imports = map[string][]string{
 		"cmd/dapple/internal/flagvalue", "cmd/dapple/internal/spool", "internal/text/units",
 		"internal/cmdline/storageflags", "cmd/dapple/internal/copycmd",
 		"internal/cmdline/storageflags",
-		"cmd/dapple/internal/addcmd", "cmd/dapple/internal/keeping", "cmd/dapple/internal/verifycmd", "internal/files/filetree", "internal/process/timing",
+		"cmd/dapple/internal/addcmd", "cmd/dapple/internal/freecmd", "cmd/dapple/internal/keeping", "cmd/dapple/internal/verifycmd", "internal/files/filetree", "internal/process/timing",
 	},
 
 	"internal/cmdline/storageflags": {"storage"},
@@ -239,8 +239,13 @@ var imports = map[string][]string{
 	"cmd/dapple/internal/findings": {"internal/files/filetree", "internal/cmdline/progress"},
 	"cmd/dapple/internal/keeping":  {"client", "importer", "internal/cmdline/locations"},
 	"cmd/dapple/internal/addcmd": {
-		"mover", "internal/cmdline/removal", "internal/cmdline/storageflags",
+		"mover", "internal/cmdline/removal", "internal/cmdline/storageflags", "cmd/dapple/internal/originals",
 		"internal/files/marker", "cmd/dapple/internal/keeping", "cli", "client", "cmd/dapple/internal/findings", "internal/text/units", "internal/files/filetree", "internal/cmdline/locations", "internal/cmdline/progress", "cmd/dapple/internal/spool",
+	},
+	"cmd/dapple/internal/originals": {"client", "internal/cmdline/locations"},
+	"cmd/dapple/internal/freecmd": {
+		"cli", "client", "dump", "mover", "storage", "cmd/dapple/internal/findings", "cmd/dapple/internal/keeping", "cmd/dapple/internal/originals", "internal/cmdline/locations", "internal/cmdline/progress",
+		"internal/cmdline/removal", "internal/cmdline/storageflags", "internal/files/checksum", "internal/files/filetree", "internal/files/marker", "internal/files/watchdog",
 	},
 	"cmd/dapple/internal/verifycmd": {
 		"cli", "client", "mover", "storage", "cmd/dapple/internal/findings", "internal/cmdline/locations", "internal/cmdline/progress", "cmd/dapple/internal/spool", "internal/cmdline/storageflags", "internal/files/filetree", "internal/files/marker",

@@ -25,7 +25,7 @@ import (
 const monthGuide = "docs/use/when-files-change.md"
 
 // mostCommands is the number of commands that a lab may need in its first month.
-const mostCommands = 35
+const mostCommands = 33
 
 // files are the contents of a folder by path.
 type files map[string]string

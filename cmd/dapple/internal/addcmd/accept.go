@@ -10,6 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/findings"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/originals"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/progress"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/removal"
@@ -31,8 +32,7 @@ type acceptance struct {
 	// undoable has the shell-quoted names of the changed files whose previous content can be restored from an RSE's
 	// trash. They are printed as arguments of the command that restores it.
 	undoable []string
-	// wantsHere caches, by rule id, whether a rule may lock files at the folder's RSE.
-	wantsHere map[string]bool
+	rules    *originals.RuleAdviser
 }
 
 func (a *acceptance) printMessage(format string, args ...any) {
@@ -46,15 +46,19 @@ func (c *Command) acceptDifferences(ctx context.Context, s *cli.Streams, r *run)
 	if err != nil {
 		return usageError("%w", err)
 	}
-	a := &acceptance{run: r, host: removal.Host{API: r.api, Servers: locations.Servers{Web: web, Hosts: c.Storage.Hosts}, Err: s.Err}, named: len(c.Paths) > 0, wantsHere: map[string]bool{}}
+	a := &acceptance{run: r, host: removal.Host{API: r.api, Servers: locations.Servers{Web: web, Hosts: c.Storage.Hosts}, Err: s.Err}, named: len(c.Paths) > 0}
+	a.rules = originals.NewRuleAdviser(r.api, r.place.Name, a.printMessage)
 	r.accepted = map[client.DIDName]bool{}
 	found := &differences{all: map[client.DIDName]*difference{}}
 	line := progress.Show(s.Err, r.formatProgress)
 	r.differences, r.dryRun, r.report = found, true, findings.New(s.Err, false, line)
 	err = filetree.Guard(ctx, c.Stall, r.scanFolder)
 	line.Stop()
-	newFiles := r.added.Load()
+	newFiles, asides := r.added.Load(), r.asides.Load()
 	r.differences, r.dryRun, r.counts = nil, c.DryRun, counts{}
+	if err == nil && asides > 0 {
+		err = removal.Refusal("dapple free has not finished")
+	}
 	if err == nil && r.report.Count(notAdded) > 0 {
 		err = removal.Refusal("a part of the folder cannot be read")
 	}

@@ -190,7 +190,7 @@ func (a *acceptance) judgeChanged(ctx context.Context, f *difference, known *rem
 func (a *acceptance) judgeMissing(ctx context.Context, f *difference, held map[string]keeping.Replica) (err error) {
 	locked := held[a.place.Name].Locked
 	if locked && len(f.rightAt) > 0 {
-		if locked, err = a.adviseMove(ctx, f.DID); err != nil {
+		if locked, err = a.rules.CopiesBack(ctx, f.DID); err != nil {
 			return err
 		}
 	}
@@ -209,60 +209,4 @@ func (a *acceptance) judgeMissing(ctx context.Context, f *difference, held map[s
 		a.printMessage("forget %s at %s: it stays at %s", f.Path, a.place.Name, strings.Join(slices.Sorted(slices.Values(f.rightAt)), ", "))
 	}
 	return nil
-}
-
-// adviseMove reports whether a rule requires a replica of the file in the local folder given to `dapple add`. Once
-// per such rule, it prints the command that moves the rule to other RSEs.
-func (a *acceptance) adviseMove(ctx context.Context, did client.DIDName) (wanted bool, _ error) {
-	for rule, err := range a.api.RulesKeeping(ctx, did) {
-		if err != nil {
-			return false, err
-		}
-		if _, known := a.wantsHere[rule.ID]; !known {
-			if a.wantsHere[rule.ID], err = a.adviseRule(ctx, &rule); err != nil {
-				return false, err
-			}
-		}
-		wanted = wanted || a.wantsHere[rule.ID]
-	}
-	return wanted, nil
-}
-
-func (a *acceptance) adviseRule(ctx context.Context, rule *client.Rule) (wantsHere bool, _ error) {
-	// Build the suffix of an RSE expression that excludes this RSE and all in-place RSEs (users' own folders that
-	// were catalogued where they are). Those hold unrelated data, so the rule's copies must not move there.
-	elsewhere := `\` + a.place.Name + `\` + locations.InPlace
-	others := 0
-	for rse, err := range a.api.ListRSEs(ctx, rule.RSEExpression) {
-		if err != nil {
-			return false, err
-		}
-		attributes, err := a.api.RSEAttributes(ctx, rse.RSE)
-		switch {
-		case err != nil:
-			return false, err
-		case rse.RSE == a.place.Name:
-			wantsHere = true
-		case attributes[locations.InPlace] != true:
-			others++
-		}
-	}
-	end, err := time.Parse(time.RFC1123, *cmp.Or(rule.ExpiresAt, new("")))
-	narrowed := locations.Quote("(" + rule.RSEExpression + ")" + elsewhere)
-	switch move := "dapple rule move " + rule.ID; {
-	case !wantsHere, err == nil && time.Until(end) < time.Minute && rule.ChildID == nil:
-		// Ignore a rule that does not use this RSE, or that expires within a minute.
-		return false, nil
-	case rule.ChildID != nil:
-		a.printMessage("to keep the files only elsewhere, first run: dapple rule wait %s", *rule.ChildID)
-	case others < rule.Copies:
-		a.printMessage("to keep the files only elsewhere, have %d other RSEs, and run: %s %s", rule.Copies, move, locations.Quote("*"+elsewhere))
-		if others > 0 {
-			a.printMessage("or keep fewer copies: dapple rule add %s %d %s --wait && dapple rule update %s --lifetime 1s",
-				locations.Quote(rule.Scope+":"+rule.Name), others, narrowed, rule.ID)
-		}
-	default:
-		a.printMessage("to keep the files only elsewhere, first run: %s %s", move, narrowed)
-	}
-	return true, nil
 }

@@ -59,7 +59,8 @@ func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 		return err
 	}
 	return c.Do(s, func(api *client.Client) error {
-		r.api = api
+		// Stale lists could hide a missing file, or let --accept rely on a copy that is gone.
+		r.api = api.Reading(client.Reads{Level: client.Linearizable})
 		if err := r.prepareTarget(ctx, c.RSE, protocol, func(text string) { fmt.Fprintln(s.Err, text) }); err != nil {
 			return err
 		}

@@ -19,6 +19,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/findings"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/keeping"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/originals"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/spool"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
 	"github.com/dapple-catalogue/dapple/internal/files/filetree"
@@ -53,6 +54,8 @@ type counts struct {
 	added, unchanged, excluded, read, bytesAdded, bytesRead atomic.Int64
 	// unprefixed counts the already catalogued files whose names lack the prefix of --prefix.
 	unprefixed atomic.Int64
+	// asides counts the originals that a killed dapple free has left under a temporary name.
+	asides atomic.Int64
 }
 
 // file is a file of the folder or of the catalogue. Its fields are exported so that package spool can encode them.
@@ -133,6 +136,9 @@ func (r *run) listFiles(ctx context.Context, visit func(file) error) error {
 		case ctx.Err() != nil:
 			return ctx.Err()
 		case len(listed) > 0 && listed.has(keyOf(path)):
+		case originals.IsAside(path):
+			r.asides.Add(1)
+			r.addFinding(notAdded, path, originals.ExplainAside(r.localPath(path)))
 		case e.Excluded:
 			if r.excluded.Add(1); r.dryRun {
 				r.addFinding(excluded, path, "")

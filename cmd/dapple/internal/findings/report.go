@@ -47,6 +47,13 @@ func New(out io.Writer, asJSON bool, line *progress.Line) *Report {
 	return &Report{out: out, asJSON: asJSON, line: line, counts: map[string]int64{}}
 }
 
+// ShowAbove makes the report print further findings above another progress line.
+func (r *Report) ShowAbove(line *progress.Line) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.line = line
+}
+
 const jsonOpening = `{"findings": [`
 
 // Add prints a finding.

@@ -16,8 +16,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/cli"
-	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
@@ -142,10 +140,7 @@ func TestFreeReliesOnTheRuleOfAnAdministratorOnAContainer(t *testing.T) {
 	} {
 		l.prints(command)
 	}
-	root, err := client.New(client.Config{URLs: l.urls, User: testcluster.User, Password: testcluster.Password, Account: "root"})
-	require.NoError(t, err)
-	defer root.Close()
-	require.NoError(t, root.Call(t.Context(), http.MethodPost, []string{"accounts", "ann", "attr", "admin"}, map[string]string{"value": "true"}, nil))
+	require.NoError(t, l.rootClient().Call(t.Context(), http.MethodPost, []string{"accounts", "ann", "attr", "admin"}, map[string]string{"value": "true"}, nil))
 	l.prints("rule add lab:top 1 DISK2 --owner ann --wait")
 	l.expect("free data --yes", 0, "freed 1 file ")
 }

@@ -2,7 +2,8 @@
 //
 // Start with command.go. target_rse.go finds or creates the RSE. scan.go, unchanged_cache.go and still_written.go
 // decide which files to read, and register.go sends them to the catalogue. accept.go and accept_decisions.go handle
-// the files that are changed or missing, and record_findings.go records those that stay so.
+// the files that are changed or missing, and record_findings.go records those that stay so. uncopied.go and
+// rename_advice.go print warnings and advice at the end.
 package addcmd
 
 import (
@@ -48,6 +49,9 @@ type Command struct {
 // mostParallel is the maximum of --parallel. It keeps the number of open files below the usual limit.
 const mostParallel = 256
 
+// sha256Level is the feature level from which a file can have a SHA-256.
+const sha256Level = 13
+
 func usageError(format string, args ...any) error {
 	return cli.WithCode(cli.ExitUsage, fmt.Errorf(format, args...))
 }
@@ -61,6 +65,11 @@ func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 	return c.Do(s, func(api *client.Client) error {
 		// Stale lists could hide a missing file, or let --accept rely on a copy that is gone.
 		r.api = api.Reading(client.Reads{Level: client.Linearizable})
+		level, _, err := r.api.FeatureLevel(ctx)
+		if err != nil {
+			return err
+		}
+		r.takesSHA256 = level >= sha256Level
 		if err := r.prepareTarget(ctx, c.RSE, protocol, func(text string) { fmt.Fprintln(s.Err, text) }); err != nil {
 			return err
 		}
@@ -73,9 +82,10 @@ func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 			}
 			// Forget the changed and missing files that --accept has found. The scan below finds those that remain.
 			r.toRecord.Clear()
+			r.renames.missing = nil
 		}
 		r.report = findings.New(s.Out, c.JSON, progress.Show(s.Err, r.formatProgress))
-		err := filetree.Guard(ctx, c.Stall, r.scanFolder)
+		err = filetree.Guard(ctx, c.Stall, r.scanFolder)
 		if ctx.Err() == nil && !errors.Is(err, filetree.ErrNoAnswer) {
 			err = cmp.Or(err, r.recordFindings(ctx, c.Stall))
 		}
@@ -87,8 +97,10 @@ func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 			fmt.Fprintf(s.Err, "warning: --prefix has no effect on %s that the catalogue already has: catalogued files keep their names\n",
 				findings.Number(n, "file/files"))
 		}
+		r.uncopied.warn(s.Err)
 		if result.Added > 0 && !r.dryRun {
 			r.adviseWait(ctx, s)
+			r.adviseRename(ctx, s.Err)
 		}
 		return result.exitError()
 	})

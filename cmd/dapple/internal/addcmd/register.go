@@ -106,6 +106,9 @@ func (r *run) registerFiles(ctx context.Context, batch []readFile) error {
 	files := make([]client.NewFile, len(batch))
 	for i, f := range batch {
 		files[i] = client.NewFile{Scope: f.DID.Scope, Name: f.DID.Name, Bytes: f.content.Bytes, Adler32: f.content.Adler32, MD5: f.content.MD5, PFN: r.address + f.Path}
+		if r.takesSHA256 {
+			files[i].SHA256 = f.content.SHA256
+		}
 	}
 	results, err := r.api.AddExistingReplicas(ctx, r.place.Name, files)
 	answer := (*client.Error)(nil)
@@ -157,6 +160,7 @@ func (r *run) attachFiles(ctx context.Context, batch []readFile, results []clien
 	if err := r.api.AttachMany(ctx, []client.Attachment{{Scope: r.dataset.Scope, Name: r.dataset.Name, Children: children}}, true); err != nil {
 		return err
 	}
+	r.renames.addNew(children)
 	r.added.Add(int64(len(children)))
 	r.bytesAdded.Add(int64(bytes))
 	return nil

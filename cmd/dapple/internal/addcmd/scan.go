@@ -36,6 +36,8 @@ type run struct {
 	exclude    filetree.Patterns
 	dryRun     bool
 	unfinished unfinished
+	// takesSHA256 is set if the feature level of the cluster allows files to have a SHA-256.
+	takesSHA256 bool
 	target
 	report *findings.Report
 	stamps *stamps
@@ -47,6 +49,9 @@ type run struct {
 	// recorded as damaged, missing or changed. After the scan, the run updates the recorded condition of these
 	// files.
 	toRecord sync.Map
+	// renames and uncopied collect what the advice at the end of the run needs.
+	renames  renames
+	uncopied uncopied
 	counts
 }
 
@@ -149,6 +154,7 @@ func (r *run) listFiles(ctx context.Context, visit func(file) error) error {
 			r.addFinding(notAdded, path, e.Err.Error())
 		case e.Skipped != "":
 			r.addFinding(skipped, path, e.Skipped)
+			r.noteLink(ctx, path)
 		default:
 			paths = append(paths, path)
 		}
@@ -187,7 +193,7 @@ func (r *run) listReplicas(ctx context.Context, dids []client.DIDName) iter.Seq2
 				Path: path, DID: client.DIDName{Scope: one.Scope, Name: one.Name}, Available: one.States[r.place.Name] == "AVAILABLE",
 				Awaited: slices.Contains([]string{"COPYING", "UNAVAILABLE"}, one.States[r.place.Name]),
 				Doubted: slices.Contains([]client.Verdict{client.VerdictSuspect, client.VerdictChanged}, one.Verdicts[r.place.Name]),
-				Sums:    filetree.Sums{Bytes: one.Bytes, Adler32: strings.ToLower(one.Adler32), MD5: strings.ToLower(one.MD5)},
+				Sums:    filetree.Sums{Bytes: one.Bytes, Adler32: strings.ToLower(one.Adler32), MD5: strings.ToLower(one.MD5), SHA256: strings.ToLower(one.SHA256)},
 			}
 			if (within || err != nil) && !yield(f, err) {
 				return
@@ -312,10 +318,11 @@ func (r *run) readNew(ctx context.Context, path string) (content filetree.File, 
 	if err == nil {
 		if why := r.unfinished.explainUnfinished(local, info); why != "" {
 			r.addFinding(skipped, path, why)
+			r.noteUnfinished(path, info)
 			return content, false
 		}
 		if content.Bytes = uint64(info.Size()); !r.dryRun {
-			content, err = r.hashFile(ctx, path)
+			content, err = r.hashFile(ctx, path, r.takesSHA256)
 		} else {
 			var opened *os.File
 			if opened, err = filetree.Await(ctx, local, func() (*os.File, error) { return os.Open(local) }); err == nil {
@@ -344,6 +351,7 @@ func (r *run) compareFile(ctx context.Context, f *file) (content filetree.File, 
 		if f.Available { // an unavailable replica has not been copied yet, so it is not missing
 			r.addFinding(missing, f.Path, "")
 			r.differences.add(f, missing)
+			r.renames.addMissing(f)
 		}
 	case err != nil:
 		r.addFinding(notAdded, f.Path, filetree.Cause(err).Error())
@@ -355,11 +363,11 @@ func (r *run) compareFile(ctx context.Context, f *file) (content filetree.File, 
 		if content = (filetree.File{Sums: f.Sums, Modified: info.ModTime()}); !f.Doubted && r.stamps.has(f.Path, content) {
 			return content, true
 		}
-		content, err = r.hashFile(ctx, f.Path)
+		content, err = r.hashFile(ctx, f.Path, f.SHA256 != "")
 		if same = err == nil; !same && ctx.Err() == nil {
 			r.addFinding(notAdded, f.Path, filetree.Cause(err).Error())
 		}
-		if same && (checksumDiffers(f.MD5, content.MD5) || checksumDiffers(f.Adler32, content.Adler32)) {
+		if same && (checksumDiffers(f.MD5, content.MD5) || checksumDiffers(f.Adler32, content.Adler32) || checksumDiffers(f.SHA256, content.SHA256)) {
 			r.reportDifference(f, "its checksum differs from the catalogue")
 			return content, false
 		}
@@ -381,8 +389,13 @@ func (r *run) reportDifference(f *file, how string) {
 
 func checksumDiffers(known, found string) bool { return known != "" && known != found }
 
-func (r *run) hashFile(ctx context.Context, path string) (filetree.File, error) {
+// hashFile reads a file, and stamps it. withSHA256 says whether the catalogue has or will get its SHA-256: a stamp
+// is found only by the catalogue's checksums.
+func (r *run) hashFile(ctx context.Context, path string, withSHA256 bool) (filetree.File, error) {
 	content, err := filetree.Read(ctx, r.localPath(path), func(n int) { r.bytesRead.Add(int64(n)) })
+	if !withSHA256 {
+		content.SHA256 = ""
+	}
 	if err == nil {
 		r.read.Add(1)
 		r.stamps.add(path, content)

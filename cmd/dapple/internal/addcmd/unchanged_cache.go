@@ -36,8 +36,8 @@ func (k keys) has(one key) bool {
 }
 
 // stamps is a cache that saves reading unchanged files again. Each stamp is a hash of a file's path, size,
-// modification time and MD5. The catalogue cannot replace this cache: it has no modification times, and its clock
-// may differ from that of the disk.
+// modification time, MD5 and SHA-256. The catalogue cannot replace this cache: it has no modification times, and
+// its clock may differ from that of the disk.
 //
 // The stamps are stored in a file in the user's cache folder. If that file is lost, damaged or not writable, the
 // only effect is that files are read again.
@@ -78,7 +78,7 @@ func openStamps(rseID string) *stamps {
 
 func stampOf(path string, f filetree.File) key {
 	numbers := binary.AppendVarint(binary.AppendUvarint(nil, f.Bytes), f.Modified.UnixNano())
-	return keyOf(string(numbers) + f.MD5 + "/" + path)
+	return keyOf(string(numbers) + f.MD5 + f.SHA256 + "/" + path)
 }
 
 func (s *stamps) has(path string, f filetree.File) bool { return s.known.has(stampOf(path, f)) }

@@ -26,6 +26,7 @@ nav:
       - Quick start: start/quick-start.md
       - Catalogue your files: start/your-files.md
       - Your first application: start/first-application.md
+      - An application that changes its files: start/changing-files.md
       - Concepts: start/concepts.md
   - Use:
       - Command line: use/command-line.md
@@ -92,6 +93,7 @@ nav:
       - Catalogued folders: reference/folders.md
       - Freeing a folder: reference/freeing.md
       - Renames: reference/renames.md
+      - New content under the same name: reference/replacing.md
       - Which copies count: reference/good-copies.md
       - Copy and deletion jobs: reference/jobs.md
       - Deletions and repairs: reference/deletions.md

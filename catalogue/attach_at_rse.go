@@ -105,7 +105,7 @@ func (a *attacher) planReplicasAt(r *filesAtRSE, known bool) error {
 	} else if !r.sized {
 		return command.Errorf(command.CodeInvalidObject, "files to be registered at %s need their size in bytes", rse.Name)
 	}
-	plan, err := checkNewReplicas(a.v, a.at, rse, r.files, attached, nil)
+	plan, err := checkNewReplicas(a.v, a.at, rse, r.files, attached, nil, nil)
 	if err != nil {
 		return err
 	}

@@ -2,11 +2,11 @@ package catalogue
 
 import (
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/internal/custody"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
 )
@@ -137,19 +137,8 @@ func (c *planCheck) checkBadCopy(p *plannedFile, r *did.Replica, lost bool) erro
 // catalogue can compare with its own. The new replica would make the file count as recovered, and movers would
 // then delete the old copies, which may have been declared bad by mistake.
 func checkComparableChecksum(f *command.NewFile, d *did.DID) error {
-	var known []string
-	for _, sum := range [...]struct{ name, known, given string }{
-		{"adler32", d.Adler32, f.Adler32}, {"md5", d.MD5, f.Md5}, {"sha256", d.SHA256, f.Sha256},
-	} {
-		if sum.known != "" && sum.given != "" { // both have this checksum, and an earlier check has refused any mismatch
-			return nil
-		}
-		if sum.known != "" {
-			known = append(known, sum.name)
-		}
-	}
-	if len(known) == 0 {
+	if !d.HasChecksum() || custody.ChecksumsIn(f).Compares(d) { // an earlier check has refused any mismatch
 		return nil
 	}
-	return command.Errorf(command.CodeFileMismatch, "%s:%s has no good replica: to register a new one, give its %s", f.Scope, f.Name, strings.Join(known, " or "))
+	return command.Errorf(command.CodeFileMismatch, "%s:%s has no good replica: to register a new one, give its %s", f.Scope, f.Name, custody.ChecksumsOf(d).Kinds())
 }

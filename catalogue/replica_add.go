@@ -11,25 +11,38 @@ import (
 // maxRSEBytes is the maximum sum of the file sizes at an RSE, so that no counter can overflow.
 const maxRSEBytes = 1<<63 - 1
 
-// AddReplicas executes command.AddReplicas: it registers replicas of files at an RSE, all or none. Unknown
-// files become DIDs of the issuer. An existing replica stays as it is and keeps its path.
+// Registrar executes the commands that register replicas. Without Rules, it refuses to replace the content of a file.
+type Registrar struct{ Rules Rules }
+
+// AddReplicas is Registrar.Add without Rules.
 func AddReplicas(tx changes.Tx, at kv.Stamp, c *command.AddReplicas) ([]byte, error) {
-	plan, err := planReplicas(tx, at, c.Rse, c.Files, c.IgnoreAvailability, nil)
+	return Registrar{}.Add(tx, at, c)
+}
+
+// AddReplicasReporting is Registrar.AddReporting without Rules.
+func AddReplicasReporting(tx changes.Tx, at kv.Stamp, c *command.AddReplicasReporting) ([]byte, error) {
+	return Registrar{}.AddReporting(tx, at, c)
+}
+
+// Add executes command.AddReplicas: it registers replicas of files at an RSE, all or none. Unknown
+// files become DIDs of the issuer. An existing replica stays as it is and keeps its path.
+func (r Registrar) Add(tx changes.Tx, at kv.Stamp, c *command.AddReplicas) ([]byte, error) {
+	plan, err := r.planReplicas(tx, at, c.Rse, c.Files, c.IgnoreAvailability, nil)
 	if err == nil {
 		err = plan.authorizeNewFiles(tx, at)
 	}
 	if err != nil {
 		return nil, err
 	}
-	return nil, plan.write(tx, at)
+	return nil, r.write(tx, at, plan)
 }
 
-// AddReplicasReporting executes command.AddReplicasReporting: it is like AddReplicas, but skips refused
+// AddReporting executes command.AddReplicasReporting: it is like Add, but skips refused
 // files instead of failing. The result is a command.AddReport that lists the refused files, and the
 // files that keep a path, a state or metadata other than the given one.
-func AddReplicasReporting(tx changes.Tx, at kv.Stamp, c *command.AddReplicasReporting) ([]byte, error) {
+func (r Registrar) AddReporting(tx changes.Tx, at kv.Stamp, c *command.AddReplicasReporting) ([]byte, error) {
 	report := &refusals{}
-	plan, err := planReplicas(tx, at, c.Rse, c.Files, c.IgnoreAvailability, report)
+	plan, err := r.planReplicas(tx, at, c.Rse, c.Files, c.IgnoreAvailability, report)
 	if err == nil {
 		err = plan.dropUnauthorized(tx, at, report)
 	}
@@ -44,10 +57,18 @@ func AddReplicasReporting(tx changes.Tx, at kv.Stamp, c *command.AddReplicasRepo
 	if err != nil {
 		return nil, err
 	}
-	return payload, plan.write(tx, at)
+	return payload, r.write(tx, at, plan)
 }
 
-func planReplicas(v kv.View, at kv.Stamp, name string, files []*command.NewFile, ignore bool, report *refusals) (*replicaPlan, error) {
+func (r Registrar) write(tx changes.Tx, at kv.Stamp, plan *replicaPlan) error {
+	replaced := plan.replacements()
+	if err := plan.write(tx, at); err != nil || len(replaced) == 0 {
+		return err
+	}
+	return r.Rules.FollowReplacements(tx, at, replaced)
+}
+
+func (r Registrar) planReplicas(v kv.View, at kv.Stamp, name string, files []*command.NewFile, ignore bool, report *refusals) (*replicaPlan, error) {
 	rse, err := rse.GetShared(v, name)
 	if err != nil {
 		return nil, err
@@ -61,7 +82,7 @@ func planReplicas(v kv.View, at kv.Stamp, name string, files []*command.NewFile,
 			return nil, err
 		}
 	}
-	plan, err := checkNewReplicas(v, at, rse, files, nil, report)
+	plan, err := checkNewReplicas(v, at, rse, files, nil, report, r.Rules)
 	if err != nil {
 		return nil, err
 	}

@@ -27,6 +27,8 @@ type replicaPlan struct {
 	// witness decides for which files the catalogue trusts the issuing account. bytes is the total size of the new replicas.
 	witness custody.Witness
 	bytes   uint64
+	// freed is the size of the replicas that the command replaces, as far as they count against the account's quota.
+	freed uint64
 	// files are the files to register, in the order of their keys in the store.
 	files []plannedFile
 }
@@ -60,12 +62,16 @@ type plannedFile struct {
 	// former is the file's record from before this command, if the registration gives an existing file a new size
 	// and new checksums. Otherwise it is nil.
 	former *did.DID
+	// outdated are the trash entries for the copies that lack the new content of a file, without their IDs.
+	outdated []outdatedCopy
+	// overwritten has the ids of the trash entries whose outdated copies the registered file has overwritten.
+	overwritten []uint64
 }
 
 // checkNewReplicas validates files for registration at an RSE and returns the files and replicas to store. It
 // checks neither permissions nor the RSE's availability. If report is not nil, a refused file is recorded there and
 // skipped. attached is nil unless the command also attaches the files.
-func checkNewReplicas(v kv.View, at kv.Stamp, rse *rse.RSE, files []*command.NewFile, attached *attachedFiles, report *refusals) (*replicaPlan, error) {
+func checkNewReplicas(v kv.View, at kv.Stamp, rse *rse.RSE, files []*command.NewFile, attached *attachedFiles, report *refusals, rules Rules) (*replicaPlan, error) {
 	if rse.Volatile {
 		return nil, command.Errorf(command.CodeUnsupportedOperation, "Cannot add replicas on volatile RSE %s ", rse.Name)
 	}
@@ -84,7 +90,7 @@ func checkNewReplicas(v kv.View, at kv.Stamp, rse *rse.RSE, files []*command.New
 		}
 	}
 	c := planCheck{
-		v: v, at: at, schema: schema, paths: pathCheck{rse: rse, schema: schema}, attached: attached, reports: report != nil,
+		v: v, at: at, schema: schema, paths: pathCheck{rse: rse, schema: schema}, attached: attached, reports: report != nil, rules: rules,
 		plan:      &replicaPlan{rse: rse, account: issuer.ID, files: make([]plannedFile, 0, len(files))},
 		tombstone: defaultTombstone(at, rse),
 		uploads:   uploads,
@@ -95,6 +101,9 @@ func checkNewReplicas(v kv.View, at kv.Stamp, rse *rse.RSE, files []*command.New
 		return nil, err
 	}
 	if c.paths.overlaps, err = custody.OverlapsOf(v, at.Issuer, rse); err != nil {
+		return nil, err
+	}
+	if c.mayBeOutdated, err = mayHaveOutdated(v, rse); err != nil {
 		return nil, err
 	}
 	named, err := c.sortFiles(files, report)
@@ -178,6 +187,9 @@ type planCheck struct {
 	// whose replica is declared bad are still left out, and skipped holds the error for the first of them.
 	reports bool
 	skipped error
+	// rules is nil if the command cannot replace content. mayBeOutdated is set if outdated copies may lie at the RSE.
+	rules         Rules
+	mayBeOutdated bool
 }
 
 func (c *planCheck) planFile(i int, n namedFile) error {
@@ -207,6 +219,9 @@ func (c *planCheck) planFile(i int, n namedFile) error {
 	} else if err == nil && !planned.isKept {
 		err = cmp.Or(conflict, c.needPFN(f), c.paths.claimMade(c.v, n.ref, f.Scope), c.paths.overlaps.Check(c.v, c.plan.rse, n.ref, f.Scope, path))
 	}
+	if err == nil {
+		err = c.planOverwritten(&planned, f, path)
+	}
 	if err != nil {
 		return err
 	}
@@ -222,6 +237,7 @@ func (c *planCheck) planFile(i int, n namedFile) error {
 			return err
 		}
 	}
+	c.plan.freed += c.freedBy(&planned)
 	c.plan.files = append(c.plan.files, planned)
 	return nil
 }
@@ -249,6 +265,9 @@ func (c *planCheck) planKnownFile(p *plannedFile, f *command.NewFile, path strin
 	if err := c.planReplacement(p, f); err != nil {
 		return err
 	}
+	if err := c.planNewContent(p, f, path); err != nil {
+		return err
+	}
 	if err := checkKnown(f, p.d, c.attached.lacksSize(p.item)); err != nil {
 		if p.d.Lost && len(p.d.Replicas) == 0 {
 			return kv.WithAdvice(c.v, err, ". It is lost: to free its name, set its metadata 'lifetime' to 0, or run `dapple did delete`")
@@ -264,7 +283,7 @@ func (c *planCheck) planKnownFile(p *plannedFile, f *command.NewFile, path strin
 	at, there := p.d.Replica(c.plan.rse.ID)
 	there = there && p.claim == nil
 	p.isKept = there
-	if err := c.checkLost(p, f); err != nil {
+	if err := cmp.Or(c.checkLost(p, f), checkNotOutdated(f, p.d, !there)); err != nil {
 		return err
 	}
 	if there && p.d.Replicas[at].Path != path {
@@ -399,6 +418,9 @@ func (p *replicaPlan) write(tx changes.Tx, at kv.Stamp) error {
 	for i := range p.files {
 		f := &p.files[i]
 		f.filled.Note(tx, at, f.ref, f.d)
+		if err := dropEntries(tx, f.overwritten); err != nil {
+			return err
+		}
 		if f.isKept {
 			f.writeKept(tx, p.rse.ID)
 			continue
@@ -406,7 +428,7 @@ func (p *replicaPlan) write(tx changes.Tx, at kv.Stamp) error {
 		if f.isNew {
 			tx.Note(at, did.Added(f.ref, f.d))
 		} else if f.former != nil {
-			if err := ReplaceContent(tx, at, f.ref, f.former, f.d); err != nil {
+			if err := f.writeNewContent(tx, at); err != nil {
 				return err
 			}
 		}

@@ -24,6 +24,8 @@ type ReplicaEdits struct {
 	counters rse.CounterChanges
 	paths    []movedPath
 	bad      badEdits
+	// overwritten has the ids of the trash entries whose outdated copies the changed replicas have overwritten.
+	overwritten []uint64
 }
 
 // editedFile holds the record d of a file whose replicas a command is changing. d is nil if there is no such file.
@@ -186,6 +188,9 @@ func (e *ReplicaEdits) Write(tx changes.Tx) error {
 		if err := did.PutPath(tx, p.rse, p.to, p.ref); err != nil {
 			return err
 		}
+	}
+	if err := dropEntries(tx, e.overwritten); err != nil {
+		return err
 	}
 	if err := e.bad.write(tx, e.at); err != nil {
 		return err

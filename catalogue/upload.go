@@ -72,7 +72,7 @@ func (u *Upload) Forget(tx kv.Writer) { tx.Delete(uploadKey(u.at, u.RSE, u.File)
 // then been checked already, and the replicas expire unless a rule locks them.
 func (p *replicaPlan) applyLimits(at kv.Stamp, needsRoom bool) error {
 	if !needsRoom {
-		return p.witness.CheckRoom(p.rse, p.bytes)
+		return p.witness.CheckRoom(p.rse, p.bytes-min(p.freed, p.bytes))
 	}
 	p.setTombstones(at.Time + unlockedLifetime)
 	return nil

@@ -36,7 +36,7 @@ type TrashEntry struct {
 	// DeletedBy is the account that set the replica's tombstone or owned its last rule. If there is none, it is the
 	// mover's account.
 	DeletedBy string `json:"deleted_by"`
-	// Cause is one of rule_ended, detached, tombstone, no_space, cached, bad, repair and quarantine.
+	// Cause is one of rule_ended, detached, tombstone, no_space, cached, bad, repair, quarantine and outdated.
 	// Reason says the same in a sentence. RuleID is the last rule that locked the replica, if it is known.
 	Cause  string `json:"cause"`
 	Reason string `json:"reason"`

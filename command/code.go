@@ -126,6 +126,7 @@ const (
 	CodeStateForbidden  Code = 194 // the requested change is not allowed in the current state
 	CodeVersionMismatch Code = 195 // the replica's version differs from the one that the request expects
 	CodeAmbiguousPFN    Code = 196 // several RSEs have a replica with this PFN
+	CodeNotReplaceable  Code = 197 // the file cannot get new content
 )
 
 // The change feed.

@@ -16,11 +16,14 @@ const (
 	DeletedAsBad     DeletionCause = 'B' // the replica was declared bad, or never arrived
 	DeletedByRepair  DeletionCause = 'P' // a repair replaced the stored file with a new copy
 	DeletedAsDark    DeletionCause = 'Q' // the stored file was unknown to the catalogue, and was quarantined
+	// DeletedAsOutdated means that the file has new content, which this copy lacks. It exists since feature level 13.
+	DeletedAsOutdated DeletionCause = 'O'
 )
 
 var deletionCauses = map[DeletionCause]string{
 	DeletedByRule: "rule_ended", DeletedByDetaching: "detached", DeletedByTombstone: "tombstone", DeletedForSpace: "no_space",
 	DeletedFromCache: "cached", DeletedAsBad: "bad", DeletedByRepair: "repair", DeletedAsDark: "quarantine",
+	DeletedAsOutdated: "outdated",
 }
 
 // String returns the API's name of the cause, or "" for an unknown letter.

@@ -45,7 +45,7 @@ func addReporting(req *edge.Request) {
 		}, err
 	})
 	if ok {
-		writeReport(req, files, result, http.StatusCreated)
+		writeReport(req, &command.AddReplicasReporting{}, files, result, http.StatusCreated)
 	}
 }
 
@@ -63,7 +63,7 @@ func deleteReporting(req *edge.Request) {
 		return t, message, err
 	})
 	if ok {
-		writeReport(req, files, result, http.StatusOK)
+		writeReport(req, &command.DeleteReplicas{}, files, result, http.StatusOK)
 	}
 }
 
@@ -74,8 +74,8 @@ type namedFile interface {
 }
 
 // writeReport responds with the outcome of each file, in the order of the request. The status is success if the command
-// has refused no file, and otherwise 207.
-func writeReport[F namedFile](req *edge.Request, files []F, result command.Result, success int) {
+// has refused no file, and otherwise 207. kind is an empty command of the type that has run.
+func writeReport[F namedFile](req *edge.Request, kind proto.Message, files []F, result command.Result, success int) {
 	var report command.AddReport
 	if err := proto.Unmarshal(result.Payload, &report); err != nil {
 		req.Fail(err)
@@ -99,7 +99,7 @@ func writeReport[F namedFile](req *edge.Request, files []F, result command.Resul
 		status = http.StatusMultiStatus
 		a := &answers[refusal.Item]
 		a.Status, a.Class = req.StatusOf(command.Code(refusal.Code))
-		a.Message = refusal.Message
+		a.Message = edge.WithAdvice(kind, command.Code(refusal.Code), refusal.Message)
 	}
 	req.WriteJSON(status, answers)
 }

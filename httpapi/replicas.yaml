@@ -244,6 +244,15 @@ components:
         tombstone:
           type: [string, 'null']
           description: When the replica may be deleted.
+        replace:
+          type: boolean
+          description: The RSE now holds new content under this name. The file gets the size and the checksums of the item, and its other replicas become
+            trash entries. If the file is new, or has this content already, the item is an ordinary registration. It needs feature level 13.
+        if_version:
+          type: integer
+          minimum: 1
+          description: With `replace`, the version that the replica at this RSE had before you overwrote its file. If it has another version now, the
+            request gets 412.
       additionalProperties: false
     NewReplicas:
       type: object

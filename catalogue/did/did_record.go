@@ -64,6 +64,9 @@ type DID struct {
 	// Withdrawn is set for a file whose content is being replaced. The file stays in its datasets, but no
 	// replication rule applies to it meanwhile.
 	Withdrawn bool
+	// Replaced is the log time at which a registration last gave the file new content, or 0, since feature level 13.
+	// Sizes and checksums alone cannot tell two contents apart, because these may have checksums of different kinds.
+	Replaced int64
 	// Accessed is the time at which a collection, or one of its files, was last read, or 0.
 	Accessed int64
 }
@@ -107,6 +110,7 @@ const (
 	didWithdrawn // the file's content is being replaced (DID.Withdrawn), since feature level 11
 	didSHA256    // the SHA-256 was lower-case hexadecimal, and is stored as 32 bytes
 	didSHA256Text
+	didReplaced
 )
 
 // AppendRecord appends the record of d, which ParseRecord reads. Replicas must be in order of RSE.
@@ -140,6 +144,7 @@ func AppendRecord(b []byte, d *DID) []byte {
 	set(d.Lost, didLost)
 	set(d.Withdrawn, didWithdrawn)
 	set(d.BadSince != 0, didBadSince)
+	set(d.Replaced != 0, didReplaced)
 	set(d.HoldsEvents(), didEvents)
 
 	format := d.oldestFormat()
@@ -177,6 +182,9 @@ func AppendRecord(b []byte, d *DID) []byte {
 	}
 	if d.BadSince != 0 {
 		b = binary.AppendVarint(b, d.BadSince)
+	}
+	if d.Replaced != 0 {
+		b = binary.AppendVarint(b, d.Replaced-d.Created)
 	}
 	return appendHome(b, d)
 }
@@ -250,6 +258,9 @@ func ParseRecordInto(d *DID, b []byte) error {
 		d.Replicas = replicas
 		if flags&didBadSince != 0 {
 			d.BadSince = r.Varint()
+		}
+		if flags&didReplaced != 0 {
+			d.Replaced = d.Created + r.Varint()
 		}
 	case command.TypeDataset, command.TypeContainer:
 		d.Length, d.Size, d.ClosedAt = r.Uvarint(), r.Uvarint(), r.Varint()

@@ -81,9 +81,15 @@ func (g *purgeGuard) isMounted(id uint32) (bool, error) {
 }
 
 // keepsEntry reports whether a file in the trash must not be deleted permanently, because the file is still needed
-// and has no good copy.
+// and has no good copy. An outdated copy also stays while its path waits for a new copy: without the entry, a mover
+// would not move it out of the way.
 func (g *purgeGuard) keepsEntry(e *trash.Entry) (bool, error) {
 	d, copies, err := g.findCopiesFor(e, 1)
+	if d != nil && e.IsOutdatedAtPath() {
+		if i, there := d.Replica(e.RSE); there && !d.Replicas[i].IsPresent() && len(d.Replicas[i].Locks) > 0 {
+			return true, err
+		}
+	}
 	return d != nil && len(copies) == 0, err
 }
 

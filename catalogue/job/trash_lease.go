@@ -308,14 +308,31 @@ func findEntry(v kv.View, element uint32, file kv.Ref, meets func(*trash.Entry) 
 	return nil, nil
 }
 
+// findUnmoved returns the entry that has the file which a copy has displaced under the new entry e, or nil.
+func findUnmoved(v kv.View, e *trash.Entry) (*trash.Entry, error) {
+	hasFile := func(old *trash.Entry) bool {
+		return old.TrashPath == e.Path && old.Bytes == e.Bytes && old.Task == trash.TaskNone
+	}
+	if replaces, err := kv.Reached(v, kv.Level13); err != nil {
+		return nil, err
+	} else if replaces {
+		outdated, err := trash.OutdatedAt(v, e.RSE, e.Path)
+		if err != nil {
+			return nil, err
+		}
+		if i := slices.IndexFunc(outdated, hasFile); i >= 0 {
+			return outdated[i], nil
+		}
+	}
+	return findEntry(v, e.RSE, e.File, hasFile)
+}
+
 // confirmEntry records that the file of a new entry is in the trash. reason says why the mover has not purged it at
 // once, or is "". If a copy has displaced a file that a full storage could not move when it was deleted, the entry of
 // that deletion takes the file over, so that it can still be restored as a replica.
 func confirmEntry(tx changes.Tx, e *trash.Entry, reason string) error {
 	if e.Release.Cause == command.DeletedByRepair {
-		unmoved, err := findEntry(tx, e.RSE, e.File, func(old *trash.Entry) bool {
-			return old.TrashPath == e.Path && old.Bytes == e.Bytes && old.Task == trash.TaskNone
-		})
+		unmoved, err := findUnmoved(tx, e)
 		if err != nil {
 			return err
 		}

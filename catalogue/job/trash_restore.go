@@ -134,9 +134,10 @@ func isBeingRestored(v kv.View, element uint32, file kv.Ref) (bool, error) {
 	return e != nil, err
 }
 
-// isSameFile reports whether two records are those of one file at different times, and not of two files with one name.
+// isSameFile reports whether two records are those of one file at different times, and not of two files with one name,
+// or of two contents of one file.
 func isSameFile(a, b *did.DID) bool {
-	return a.Type == b.Type && a.Created == b.Created && a.Bytes == b.Bytes && !custody.ChecksumsOf(a).Contradict(b)
+	return a.Type == b.Type && a.Created == b.Created && a.Replaced == b.Replaced && a.Bytes == b.Bytes && !custody.ChecksumsOf(a).Contradict(b)
 }
 
 // failRestore cancels the restore of a trash entry if err is a *command.Error, such as a name conflict. It then
@@ -200,7 +201,7 @@ func (p *restore) registerFile(tx changes.Tx, at kv.Stamp) error {
 // exempts it from rules, so that no rule asks for a copy at an RSE where another restore is under way.
 func (p *restore) replaceContent(tx changes.Tx, at kv.Stamp) error {
 	former, was := *p.file, p.snapshot.DID
-	p.file.Created, p.file.Bytes, p.file.Replicas = was.Created, was.Bytes, nil
+	p.file.Created, p.file.Replaced, p.file.Bytes, p.file.Replicas = was.Created, was.Replaced, was.Bytes, nil
 	p.file.Adler32, p.file.MD5, p.file.SHA256 = was.Adler32, was.MD5, was.SHA256
 	if err := catalogue.ReplaceContent(tx, at, p.File, &former, p.file); err != nil {
 		return err
@@ -235,7 +236,7 @@ func (p *restore) lastSnapshot(v kv.View) (*trash.Snapshot, error) {
 func (p *restore) addDID(tx changes.Tx, at kv.Stamp, s *trash.Snapshot) error {
 	was := s.DID
 	p.file = &did.DID{
-		Type: command.TypeFile, Account: was.Account, Created: was.Created, Updated: at.Time,
+		Type: command.TypeFile, Account: was.Account, Created: was.Created, Updated: at.Time, Replaced: was.Replaced,
 		Bytes: was.Bytes, Adler32: was.Adler32, MD5: was.MD5, SHA256: was.SHA256,
 	}
 	p.file.Revision = tx.Note(at, did.Added(p.File, p.file))

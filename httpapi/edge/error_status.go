@@ -119,6 +119,7 @@ var errorRows = [...]errorRow{
 	{code: command.CodeStateForbidden, status: 409, class: classUnsupported},
 	{code: command.CodeVersionMismatch, status: 412, class: "PreconditionFailed"},
 	{code: command.CodeAmbiguousPFN, status: 409, class: "RucioException"},
+	{code: command.CodeNotReplaceable, status: 409, class: classUnsupported},
 
 	{code: command.CodeChangesGone, status: 410, class: "ChangesGone"},
 

@@ -106,7 +106,7 @@ func (req *Request) proposeCommand(t command.Type, message proto.Message) (resul
 		req.setSession(result.Index)
 	}
 	if result.Code != command.CodeOK {
-		result.Message = req.Advise(message, result.Code, result.Message)
+		result.Message = WithAdvice(message, result.Code, result.Message) + req.explainQuota(message, result.Code)
 		return result, refusalError(result)
 	}
 	return result, nil

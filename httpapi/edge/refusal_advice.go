@@ -17,16 +17,41 @@ var adviceRows = [...]struct {
 	code   command.Code
 	fact   string
 	advice string
-}{}
+}{
+	{command.CodeInvalidValue, "has no if_version", "Read the replica's version from a list of replicas with ?versions=true, overwrite the stored file, and then send that version."},
+	{command.CodeInvalidValue, "has no checksum of a kind", "Add that checksum of the new content, which shows that it differs from the old content."},
+	{command.CodeFileMismatch, "has had other content", "Add that checksum, which shows that this copy has the present content."},
+	{command.CodeFileMismatch, "an outdated copy", "Write the present content there, register it with POST /replicas, and then set the state."},
+	{command.CodeReplicaLocked, "a mover holds a lease", "The mover may still change the stored file. Wait until it has finished, read the version again, write again, and repeat the request."},
+	{command.CodeAccessDenied, "of another account keeps it", "Ask that account to end its rule, or an administrator to replace the file."},
+	{command.CodeNotReplaceable, "which is a catalogued folder", "Change the file in that folder, and run `dapple add --accept`."},
+	{command.CodeNotReplaceable, "it has a replica at", "Its outdated copy could not go to the trash. Delete that replica first, or change the RSE's settings."},
+	{command.CodeNotReplaceable, "the locked rule", "Unlock the rule first, or give the new content another name."},
+	{command.CodeNotReplaceable, "it is withdrawn", "Let `dapple add --accept` finish first."},
+	{command.CodeNotReplaceable, "", "Give the new content another name."},
+}
 
-// Advise returns the text of a refusal of the command refused, or of one of its items, with advice on what to do.
-func (req *Request) Advise(refused proto.Message, code command.Code, text string) string {
+// WithAdvice returns the text of a refusal of the command refused, or of one of its items, with advice on what to do.
+func WithAdvice(refused proto.Message, code command.Code, text string) string {
+	if advice := adviceFor(refused, code, text); advice != "" {
+		return strings.TrimSuffix(text, ".") + ". " + advice
+	}
+	return text
+}
+
+func adviceFor(refused proto.Message, code command.Code, text string) string {
 	for _, row := range adviceRows {
 		if row.code == code && strings.Contains(text, row.fact) {
-			return strings.TrimSuffix(text, ".") + ". " + row.advice
+			return row.advice
 		}
 	}
-	return text + req.explainQuota(refused, code)
+	switch refused.(type) {
+	case *command.AddReplicas, *command.AddReplicasReporting:
+		if code == command.CodeFileMismatch && strings.Contains(text, "is known with") && !strings.Contains(text, "It is lost") {
+			return `If you have overwritten the file, send the item with "replace": true and the replica's if_version.`
+		}
+	}
+	return ""
 }
 
 // explainQuota returns details to append to the error of a command that the state machine refused for exceeding a

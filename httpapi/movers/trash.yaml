@@ -251,7 +251,7 @@ components:
         deleted_at: {type: string}
         expires_at: {type: string}
         deleted_by: {type: [string, 'null'], description: 'The account that set the tombstone or owned the rule. If there is none, the account of the mover.'}
-        cause: {type: string, enum: [rule_ended, detached, tombstone, no_space, cached, bad, repair, quarantine]}
+        cause: {type: string, enum: [rule_ended, detached, tombstone, no_space, cached, bad, repair, quarantine, outdated]}
         reason: {type: string, description: The cause in a sentence.}
         rule_id: {type: [string, 'null'], description: The last rule that locked the replica.}
         replica: {type: boolean, description: 'If true, a restore registers the replica again. Otherwise it only moves the file back.'}

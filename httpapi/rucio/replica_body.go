@@ -93,7 +93,7 @@ func ReadNewFiles(raw json.RawMessage, limit int) ([]*command.NewFile, error) {
 	var (
 		files   []*command.NewFile
 		chunk   []fileItem
-		scanner = itemScanner{jsonScanner: jsonScanner{b: raw}, key: "files", what: "dids"}
+		scanner = itemScanner{jsonScanner: jsonScanner{b: raw}, key: "files", what: "dids", conditional: true, replaces: true}
 	)
 	next := func(int) *fileItem {
 		if len(chunk) == 0 {
@@ -106,6 +106,9 @@ func ReadNewFiles(raw json.RawMessage, limit int) ([]*command.NewFile, error) {
 	err := scanner.scanList(limit, next, func(i int, item *fileItem) error {
 		if item.given&fieldBytes == 0 {
 			return scanner.invalidItemError(i, "'bytes' is a required property")
+		}
+		if item.IfVersion = item.version; item.IfVersion != 0 && !item.Replace {
+			return scanner.invalidItemError(i, "'if_version' is allowed only with \"replace\": true")
 		}
 		files = append(files, &item.NewFile)
 		return nil
@@ -241,6 +244,8 @@ type itemScanner struct {
 	// conditional is set if an item may have the key if_version, which makes the write fail unless the replica still
 	// has that version.
 	conditional bool
+	// replaces is set if an item may have the key replace, which says that the RSE holds new content.
+	replaces bool
 	// scope is the previous item's scope. It is reused, because most items of a list have the same one.
 	scope string
 }
@@ -310,6 +315,8 @@ func (s *itemScanner) readField(i int, item *fileItem, key []byte) error {
 		return s.tombstoneField(i, item)
 	case "if_version":
 		return s.versionField(i, item)
+	case "replace":
+		return s.replaceField(i, item)
 	case "type":
 		return s.typeField(i)
 	case "rules", "error_message", "broken_rule_id", "broken_message":
@@ -415,6 +422,17 @@ func (s *itemScanner) versionField(i int, item *fileItem) error {
 	item.version = n
 	item.given |= fieldVersion
 	return nil
+}
+
+func (s *itemScanner) replaceField(i int, item *fileItem) error {
+	if !s.replaces {
+		return s.invalidItemError(i, "Additional properties are not allowed ('replace' was unexpected)")
+	}
+	raw, err := s.readRaw()
+	if item.Replace = string(raw) == "true"; err == nil && !item.Replace && string(raw) != "false" {
+		return s.invalidItemError(i, "'replace' is not of type 'boolean'")
+	}
+	return err
 }
 
 func (s *itemScanner) hexField(i int, key string, size int, field *string) error {

@@ -136,7 +136,7 @@ const apiGuide = "docs/use/api.md"
 // TestConsoleSessions plays each page on the cluster that the page tells its reader to start.
 func TestConsoleSessions(t *testing.T) {
 	testrun.Slow(t)
-	for _, tool := range []string{"bash", "curl", "grep", "sed", "tr", "md5sum", "seq"} {
+	for _, tool := range []string{"bash", "curl", "grep", "sed", "tr", "md5sum", "sha256sum", "seq"} {
 		if _, err := exec.LookPath(tool); err != nil {
 			t.Skipf("%s is not here", tool)
 		}
@@ -167,6 +167,12 @@ func TestConsoleSessions(t *testing.T) {
 		lines := slices.Concat(general[:needsData], sessions(t, "docs/use/storage.md"), sessions(t, "docs/use/datasets.md"),
 			general[needsData:], sessions(t, "docs/use/subscriptions.md"))
 		check(t, testcluster.Start(t, 3).URLs(), lines)
+	})
+	t.Run("docs/start/changing-files.md", func(t *testing.T) {
+		if *heldLevel {
+			t.Skip("the page says that it needs the newest feature level")
+		}
+		check(t, testcluster.Start(t, 3).URLs(), sessions(t, "docs/start/changing-files.md"))
 	})
 	t.Run(apiGuide+" and the pages that continue it", func(t *testing.T) {
 		lines := append(sessions(t, apiGuide), line{"api -L http://127.0.0.1:8080/accounts/whoami; echo", `{..."account": "tour"...}` + "\n"})

@@ -37,6 +37,20 @@ func (c Checksums) Contradict(d *did.DID) bool {
 	return differs(d.Adler32, c.Adler32) || differs(d.MD5, c.MD5) || differs(d.SHA256, c.SHA256)
 }
 
+// Compares reports whether c has a checksum of a kind that the catalogue has for the file.
+func (c Checksums) Compares(d *did.DID) bool { return c.Missing(d) != c }
+
+// Kinds names the kinds of the checksums in c as requests name them, as in "adler32 or md5".
+func (c Checksums) Kinds() string {
+	var kinds []string
+	for _, sum := range [...]keyedChecksum{{"adler32", c.Adler32}, {"md5", c.MD5}, {"sha256", c.SHA256}} {
+		if sum.value != "" {
+			kinds = append(kinds, sum.key)
+		}
+	}
+	return strings.Join(kinds, " or ")
+}
+
 // Missing returns the checksums in c that the catalogue's record d of the file lacks. The others are "".
 func (c Checksums) Missing(d *did.DID) Checksums {
 	if d.Adler32 != "" {

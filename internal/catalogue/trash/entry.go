@@ -115,6 +115,11 @@ func (e *Entry) IsReplica() bool {
 	return e.Release.Cause != command.DeletedByRepair && e.Release.Cause != command.DeletedAsDark
 }
 
+// IsOutdatedAtPath reports whether the entry is that of a copy with a file's earlier content, which no mover has moved yet.
+func (e *Entry) IsOutdatedAtPath() bool {
+	return e.Release.Cause == command.DeletedAsOutdated && e.TrashPath == e.Path
+}
+
 // IsPurging reports whether movers are due to delete the file now.
 func (e *Entry) IsPurging() bool { return e.Task == TaskPurge || e.Task == TaskExpire }
 

@@ -18,6 +18,12 @@ func pathPrefix(element uint32, path string) []byte {
 	return append(append(kv.IDKey(kv.TableTrashPath, element), names.PlainPath(path)...), 0)
 }
 
+// outdatedPrefix extends pathPrefix by a byte with which no ID begins. A path that is often overwritten has many
+// entries, and this prefix leads straight to those whose file may still lie there.
+func outdatedPrefix(element uint32, path string) []byte {
+	return append(pathPrefix(element, path), 0xff)
+}
+
 // IndexKeys returns the keys of a trash entry in the indexes by age, file name, path, and the time at which a mover
 // must next act on it. Each key ends with the entry's ID.
 func (e *Entry) IndexKeys() [4][]byte {
@@ -25,10 +31,14 @@ func (e *Entry) IndexKeys() [4][]byte {
 	if e.Task == TaskNone {
 		due = max(due, e.Expires())
 	}
+	byPath := pathPrefix
+	if e.IsOutdatedAtPath() {
+		byPath = outdatedPrefix
+	}
 	return [...][]byte{
 		kv.AppendNumber(kv.IDKey(kv.TableTrashAge, e.RSE), e.ID),
 		kv.AppendNumber(namePrefix(e.File), e.ID),
-		kv.AppendNumber(pathPrefix(e.RSE, e.Path), e.ID),
+		kv.AppendNumber(byPath(e.RSE, e.Path), e.ID),
 		kv.AppendNumber(kv.AppendNumber(duePrefix(e.RSE, e.Task == TaskNone || e.IsPurging()), uint64(max(due, 0))), e.ID),
 	}
 }

@@ -89,6 +89,13 @@ func From(v kv.View, element uint32, path string) iter.Seq2[*Entry, error] {
 	return entriesInRange(v, prefix, kv.PrefixEnd(prefix))
 }
 
+// OutdatedAt returns the entries of outdated copies that no mover has moved away from a path of an RSE, the oldest first.
+// There are several only if it is unknown which of them lies there.
+func OutdatedAt(v kv.View, element uint32, path string) ([]*Entry, error) {
+	prefix := outdatedPrefix(element, path)
+	return kv.Collect(entriesInRange(v, prefix, kv.PrefixEnd(prefix)))
+}
+
 // Due returns the trash entries (records of deleted replicas) at an RSE that are ready for a mover to work on at
 // the log time now. purge selects the kind of work. If it is set, the files are to be deleted permanently.
 // Otherwise they are to be restored, or their move to the trash is to be confirmed.
@@ -153,6 +160,8 @@ func (e *Entry) Reason(by string) string {
 		return "the replica was bad, or its copy had not arrived"
 	case command.DeletedByRepair:
 		return "a repair or a new copy replaced the file"
+	case command.DeletedAsOutdated:
+		return by + " gave the file new content"
 	case command.DeletedAsDark:
 		return "the file was in quarantine"
 	}

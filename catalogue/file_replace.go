@@ -1,0 +1,218 @@
+package catalogue
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/catalogue/changes"
+	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/internal/custody"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/names"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/catalogue/transfer"
+	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
+)
+
+// Since feature level 13, a registration with NewFile.Replace says that its RSE holds new content of a file. The file
+// loses all its replicas and locks, and the command then registers the new replica like any other. The file keeps its
+// metadata, datasets and rules, which lock it again.
+
+// Rules is the part of a replacement that package rule does. That package imports this one.
+type Rules interface {
+	// CheckReplacement refuses new content for a file if its rules forbid that. name is for the refusal.
+	CheckReplacement(v kv.View, at kv.Stamp, d *did.DID, name did.FullName) error
+	// FollowReplacements ends the locks and the requests for copies in the former records, and locks the files again.
+	FollowReplacements(tx changes.Tx, at kv.Stamp, files []Replacement) error
+}
+
+// Replacement is a file that a command has given new content.
+type Replacement struct {
+	Ref kv.Ref
+	// Former is the file's record from before the command.
+	Former *did.DID
+}
+
+// notReplaced returns the refusal of new content. The nodes add advice to it by its code and its fact.
+func notReplaced(code command.Code, f *command.NewFile, fact string, args ...any) error {
+	return command.Errorf(code, "%s:%s is not replaced: %s", f.Scope, f.Name, fmt.Sprintf(fact, args...))
+}
+
+// planNewContent turns p.d into the record of a file with the content f and no replicas, if f replaces the file's content.
+func (c *planCheck) planNewContent(p *plannedFile, f *command.NewFile, path string) error {
+	if !f.Replace || p.former != nil {
+		return nil
+	}
+	given := custody.ChecksumsIn(f)
+	if err := names.CheckChecksums(f); err != nil {
+		return err
+	}
+	switch compares := given.Compares(p.d); {
+	case compares && f.Bytes == p.d.Bytes && !given.Contradict(p.d):
+		return nil
+	case !compares && p.d.HasChecksum():
+		return notReplaced(command.CodeInvalidValue, f, "the item has no checksum of a kind that the file has (%s)", custody.ChecksumsOf(p.d).Kinds())
+	case c.rules == nil:
+		return notReplaced(command.CodeInvalidValue, f, "only a registration of replicas can replace content")
+	case f.State != 0 && command.ReplicaState(f.State) != command.StateAvailable:
+		return notReplaced(command.CodeInvalidValue, f, "new content must have the state AVAILABLE")
+	case f.IfVersion == 0:
+		return notReplaced(command.CodeInvalidValue, f, "the item has no if_version")
+	}
+	if err := c.checkReplacement(p, f); err != nil {
+		return err
+	}
+	if err := c.planOutdatedCopies(p, f, path); err != nil {
+		return err
+	}
+	p.former = new(*p.d)
+	p.d.Bytes, p.d.Adler32, p.d.MD5, p.d.SHA256 = f.Bytes, f.Adler32, f.Md5, f.Sha256
+	p.d.Replicas, p.d.Replaced, p.d.Updated = nil, c.at.Time, c.at.Time
+	return nil
+}
+
+// checkReplacement returns an error unless the issuer may give the file p the content f now.
+func (c *planCheck) checkReplacement(p *plannedFile, f *command.NewFile) error {
+	d, name := p.d, did.FullName{Scope: f.Scope, Name: f.Name}
+	if err := c.authorizeReplacement(p, f); err != nil {
+		return err
+	}
+	switch {
+	case d.Lost:
+		return notReplaced(command.CodeNotReplaceable, f, "it is lost")
+	case d.Withdrawn:
+		return notReplaced(command.CodeNotReplaceable, f, "it is withdrawn")
+	case d.Archive || d.Constituent:
+		return notReplaced(command.CodeNotReplaceable, f, "it is an archive, or a member of one")
+	}
+	if err := cmp.Or(c.rules.CheckReplacement(c.v, c.at, d, name), c.checkDatasets(p, f), c.checkNoLease(p, f)); err != nil {
+		return err
+	}
+	found := &command.VersionMismatch_Item{Scope: f.Scope, Name: f.Name, Wanted: f.IfVersion}
+	if i, there := d.Replica(c.plan.rse.ID); there {
+		found.Found = d.Replicas[i].Revision
+	}
+	if found.Found == found.Wanted {
+		return nil
+	}
+	return refuseVersionMismatch(c.plan.rse.Name, &command.VersionMismatch{Count: 1, Items: []*command.VersionMismatch_Item{found}})
+}
+
+// checkNoLease refuses new content while a mover may write or delete a copy of the file.
+func (c *planCheck) checkNoLease(p *plannedFile, f *command.NewFile) error {
+	for i := range p.d.Replicas {
+		r := &p.d.Replicas[i]
+		written, err := transfer.IsBeingWritten(c.v, c.at.Time, p.ref, r.RSE)
+		if err != nil || written || r.HasReaper(c.at.Time) {
+			return cmp.Or(err, notReplaced(command.CodeReplicaLocked, f, "a mover holds a lease on it"))
+		}
+	}
+	return nil
+}
+
+// authorizeReplacement refuses an issuer that may not set the file's checksums, or may not delete one of its vouched replicas.
+func (c *planCheck) authorizeReplacement(p *plannedFile, f *command.NewFile) error {
+	if owns, err := c.plan.witness.MayAddChecksum(p.ref, p.d); err != nil || !owns {
+		return cmp.Or(err, notReplaced(command.CodeAccessDenied, f, "the account %s owns neither the file nor its scope", c.at.Issuer))
+	}
+	for i := range p.d.Replicas {
+		if p.d.Replicas[i].Claimant != 0 {
+			continue
+		}
+		element, err := rse.SharedByID(c.v, p.d.Replicas[i].RSE)
+		if err != nil {
+			return err
+		}
+		replicas := replacedReplicas{replicasAt(element, []*command.NewFile{f})}
+		if err := account.AuthorizeOn(c.v, c.at.Issuer, account.ActionDeleteReplicas, replicas, element.Name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// replacedReplicas are replicas that a replacement gives up. It implements account.Files.
+type replacedReplicas struct {
+	*namedReplicas[*command.NewFile]
+}
+
+// AreOwnedBy ignores whether a replica was borrowed, because Rules.CheckReplacement looks at the rules that lock it now.
+func (n replacedReplicas) AreOwnedBy(v kv.View, name string) (bool, error) {
+	if owns, err := n.ownsScopes(v, name); err != nil || !owns {
+		return false, err
+	}
+	return n.areUnshared(v, name, func(*command.NewFile) bool { return false })
+}
+
+// checkDatasets refuses new content that a dataset of the file forbids, or cannot count. Datasets of other scopes forbid
+// nothing, because any account can attach the file to its own.
+func (c *planCheck) checkDatasets(p *plannedFile, f *command.NewFile) error {
+	datasets, err := did.FirstParents(c.v, p.ref, p.d, kv.Ref{}, trash.MaxDatasets+1)
+	if err != nil {
+		return err
+	}
+	kv.CountObjects(c.v, len(datasets))
+	if len(datasets) > trash.MaxDatasets {
+		return notReplaced(command.CodeNotReplaceable, f, "it is in more than %d datasets", trash.MaxDatasets)
+	}
+	for _, ref := range datasets {
+		dataset, err := did.MustLoad(c.v, ref)
+		if err != nil {
+			return err
+		}
+		if ref.Scope == p.ref.Scope && (!dataset.Open || dataset.Monotonic) {
+			return notReplaced(command.CodeNotReplaceable, f, "its dataset %s:%s is closed or monotonic", f.Scope, ref.Name)
+		}
+		// The command's earlier files may be in the same dataset.
+		if room := did.MaxFileBytes - min(dataset.Size, did.MaxFileBytes); c.plan.bytes > room || f.Bytes > room-c.plan.bytes {
+			return notReplaced(command.CodeNotReplaceable, f, "a dataset cannot count %d more bytes", f.Bytes)
+		}
+	}
+	return nil
+}
+
+// freedBy returns the bytes that stop counting against the issuer's quota at the RSE, because new content takes their place.
+func (c *planCheck) freedBy(p *plannedFile) uint64 {
+	if p.former == nil {
+		return 0
+	}
+	i, _ := p.former.Replica(c.plan.rse.ID)
+	if r := &p.former.Replicas[i]; len(r.Locks) > 0 || r.Registrant == c.plan.account {
+		return p.former.Bytes
+	}
+	return 0
+}
+
+// writeNewContent removes the file's former replicas, and stores the trash entries of its outdated copies.
+func (p *plannedFile) writeNewContent(tx changes.Tx, at kv.Stamp) error {
+	rest := *p.former
+	rest.Replicas = slices.Clone(rest.Replicas)
+	var dropped droppedReplicas
+	for _, old := range p.outdated {
+		if err := dropped.drop(tx, at, old.element, p.ref, &rest); err != nil {
+			return err
+		}
+		old.entry.ID = rest.Revision // that of the replica's deletion, which no other entry can have
+		tx.Put(trash.SnapshotKey(old.entry.ID), trash.AppendSnapshot(nil, old.snapshot))
+		if err := trash.Put(tx, old.entry); err != nil {
+			return err
+		}
+	}
+	if err := dropped.write(tx, at); err != nil {
+		return err
+	}
+	return ReplaceContent(tx, at, p.ref, &rest, p.d)
+}
+
+// replacements returns the files to which the plan gives new content.
+func (p *replicaPlan) replacements() (files []Replacement) {
+	for i := range p.files {
+		if f := &p.files[i]; f.former != nil && f.former.Replaced != f.d.Replaced {
+			files = append(files, Replacement{f.ref, f.former})
+		}
+	}
+	return files
+}

@@ -1,0 +1,205 @@
+package catalogue
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/internal/custody"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/names"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/catalogue/transfer"
+	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
+)
+
+// When a file gets new content, its other copies are outdated. Each becomes a trash entry whose file stays at its path,
+// until a mover puts a new copy there or purges it. This file makes these entries, and keeps an outdated copy from
+// becoming a replica again.
+
+// outdatedCopy is the trash entry for a replica that lacks the new content of its file.
+type outdatedCopy struct {
+	element  *rse.RSE
+	entry    *trash.Entry
+	snapshot *trash.Snapshot
+}
+
+// storedPathOf returns the path of a replica's file as a trash entry has it. path is the path in the replica's record.
+func storedPathOf(element *rse.RSE, scope, name, path string) string {
+	if element.Deterministic {
+		return element.Path(scope, name)
+	}
+	return path
+}
+
+// planOutdatedCopies plans the trash entries for all replicas of a file, except the one that the content f overwrites at path.
+func (c *planCheck) planOutdatedCopies(p *plannedFile, f *command.NewFile, path string) error {
+	kv.CountObjects(c.v, len(p.d.Replicas))
+	for i := range p.d.Replicas {
+		r := &p.d.Replicas[i]
+		if r.RSE == c.plan.rse.ID && names.PlainPath(r.Path) == names.PlainPath(path) {
+			continue
+		}
+		element, err := rse.SharedByID(c.v, r.RSE)
+		if err != nil {
+			return err
+		}
+		if obstacle := trashObstacle(element); obstacle != "" {
+			if r.Claimant != 0 { // a stranger must not block the owner, so the stored file stays as an unknown one
+				continue
+			}
+			return notReplaced(command.CodeNotReplaceable, f, "it has a replica at %s, which %s", element.Name, obstacle)
+		}
+		// An entry lets movers remove the file at its path. If no copy has arrived there, that may be any file.
+		if arrived, err := mayHaveArrived(c.v, p.ref, r); err != nil {
+			return err
+		} else if !arrived {
+			continue
+		}
+		if err := c.planOutdatedCopy(p, element, i); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// trashObstacle says why an outdated copy at an RSE cannot go to the trash, or returns "".
+func trashObstacle(element *rse.RSE) string {
+	switch inPlace, _ := element.Attribute("in_place"); {
+	case inPlace == "true":
+		return "is a catalogued folder"
+	case !element.AvailableDelete:
+		return "allows no deletions"
+	case element.TrashDays() == 0:
+		return "has no trash"
+	}
+	return ""
+}
+
+// mayHaveArrived reports whether the file of a replica has been at its path, or a mover has begun to copy it and never reported.
+func mayHaveArrived(v kv.View, ref kv.Ref, r *did.Replica) (bool, error) {
+	if r.IsPresent() || r.Written != 0 {
+		return true, nil
+	}
+	if request, found, err := transfer.LoadAny(v, ref, r.RSE); err != nil || found && request.Lease != 0 {
+		return found, err
+	}
+	return did.IsDeclaredBad(v, r.RSE, ref)
+}
+
+func (c *planCheck) planOutdatedCopy(p *plannedFile, element *rse.RSE, i int) error {
+	r := &p.d.Replicas[i]
+	path := storedPathOf(element, p.scope, p.ref.Name, r.Path)
+	e := &trash.Entry{
+		RSE: element.ID, File: p.ref, Owner: p.d.Account, Path: path, TrashPath: path, Bytes: p.d.Bytes,
+		Release: did.Release{Cause: command.DeletedAsOutdated, Account: c.plan.account},
+		Deleted: c.at.Time, MoverTime: c.at.Time, Keep: int64(element.TrashDays() * float64((24 * time.Hour).Microseconds())),
+	}
+	snapshot, err := trash.TakeSnapshot(c.v, p.ref, p.d, i)
+	if err != nil {
+		return err
+	}
+	kept := *r
+	if r.IsPresent() {
+		e.Adler32, e.MD5, e.SHA256 = p.d.Adler32, p.d.MD5, p.d.SHA256
+	} else { // a restore must not make a copy available that may be damaged
+		kept.State, kept.Unproven = command.StateBeingDeleted, true
+	}
+	snapshot.DID.Replicas = []did.Replica{kept}
+	p.outdated = append(p.outdated, outdatedCopy{element, e, snapshot})
+
+	earlier, err := findOverwritten(c.v, c.at, element, path)
+	if r.IsPresent() {
+		p.overwritten = append(p.overwritten, earlier...)
+	}
+	return err
+}
+
+// mayHaveOutdated reports whether the trash of an RSE may have outdated copies. Most registrations read no more than this.
+func mayHaveOutdated(v kv.View, element *rse.RSE) (bool, error) {
+	if reached, err := kv.Reached(v, kv.Level13); err != nil || !reached {
+		return false, err
+	}
+	size, err := rse.TrashSizeOf(v, element.ID)
+	return size.Files > 0, err
+}
+
+// findOverwritten returns the ids of the entries of outdated copies at a path that now has another file. It refuses if a
+// mover works on such an entry, because the mover may delete the new file.
+func findOverwritten(v kv.View, at kv.Stamp, element *rse.RSE, path string) (ids []uint64, _ error) {
+	entries, err := trash.OutdatedAt(v, element.ID, path)
+	for _, e := range entries {
+		if e.Lease != 0 && e.Until > at.Time {
+			return nil, command.Errorf(command.CodeReplicaLocked, "a mover holds a lease on the outdated copy at the path %.512s of %s", path, element.Name)
+		}
+		ids = append(ids, e.ID)
+	}
+	return ids, err
+}
+
+// planOverwritten plans to drop the entry of the outdated copy, if any, at the path at which f is registered.
+func (c *planCheck) planOverwritten(p *plannedFile, f *command.NewFile, path string) error {
+	if !c.mayBeOutdated {
+		return nil
+	}
+	if p.isKept {
+		if !p.vouches || p.pathKept || c.attached != nil || p.d.HasChecksum() && !custody.ChecksumsIn(f).Compares(p.d) {
+			return nil // the request says nothing about the stored file
+		}
+		i, _ := p.d.Replica(c.plan.rse.ID)
+		path = p.d.Replicas[i].Path
+	}
+	ids, err := findOverwritten(c.v, c.at, c.plan.rse, storedPathOf(c.plan.rse, f.Scope, f.Name, path))
+	p.overwritten = append(p.overwritten, ids...)
+	return err
+}
+
+// checkNotOutdated refuses a statement about a file that was replaced, unless one of its checksums shows that it means
+// the present content. If adds is not set, the statement adds no replica, and may also have no checksum at all.
+func checkNotOutdated(f *command.NewFile, d *did.DID, adds bool) error {
+	if d.Replaced == 0 || !d.HasChecksum() {
+		return nil
+	}
+	if given := custody.ChecksumsIn(f); given.Compares(d) || !adds && given == (custody.Checksums{}) {
+		return nil
+	}
+	return command.Errorf(command.CodeFileMismatch, "%s:%s has had other content, and the item has no checksum of a kind that the file has (%s)",
+		f.Scope, f.Name, custody.ChecksumsOf(d).Kinds())
+}
+
+// takePath checks a change f that makes a replica present, or moves it to another path. was is the replica before the
+// change. If an outdated copy may lie at the path, f needs a checksum of the present content, and that copy's entry is dropped.
+func (e *ReplicaEdits) takePath(r EditedReplica, was *did.Replica, f *command.ReplicaChange) error {
+	d := r.File()
+	if d.Replaced == 0 || was.IsPresent() && was.Path == r.Replica.Path {
+		return nil
+	}
+	old, err := findOverwritten(e.v, e.at, r.rse, storedPathOf(r.rse, f.Scope, f.Name, r.Replica.Path))
+	if err != nil || old == nil && (was.IsPresent() || was.Written != 0 || was.IsUpload()) {
+		return err
+	}
+	if old != nil && !d.HasChecksum() {
+		return command.Errorf(command.CodeFileMismatch, "an outdated copy of %s:%s lies at its path at %s, and the file has no checksum", f.Scope, f.Name, r.rse.Name)
+	}
+	given := &command.NewFile{Scope: f.Scope, Name: f.Name, Adler32: f.Adler32, Md5: f.Md5, Sha256: f.Sha256}
+	if err := cmp.Or(checkKnown(given, d, true), checkNotOutdated(given, d, true)); err != nil {
+		return err
+	}
+	e.overwritten = append(e.overwritten, old...)
+	return nil
+}
+
+// dropEntries deletes the trash entries with the ids, as far as they still exist.
+func dropEntries(tx kv.Writer, ids []uint64) error {
+	for _, id := range ids {
+		e, err := trash.Load(tx, id)
+		if e != nil {
+			err = trash.Delete(tx, e)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

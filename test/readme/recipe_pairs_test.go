@@ -30,6 +30,8 @@ type lab struct {
 	// content is "" once the user has deleted the file.
 	content string
 	onDisk  bool
+	// freesFolder is set if the user frees the file's whole folder, and not only the file.
+	freesFolder bool
 }
 
 // follow returns the commands of a section of the guide with the lab's names, and notes what the user means by them.
@@ -37,7 +39,11 @@ func (l *lab) follow(page, section string) (lines []line) {
 	_, text, _ := strings.Cut(page, "\n## "+section+"\n")
 	text, _, _ = strings.Cut(text, "\n## ")
 	path := "data/" + l.folder + "/raw.dat"
-	lines = parseSessions(strings.NewReplacer("data/notes.txt", path, "data/draft.txt", path, "data/day1", path, "lab:draft.txt", "lab:"+l.catalogued+"/raw.dat").Replace(text))
+	freed := path
+	if l.freesFolder {
+		freed = "data/" + l.folder
+	}
+	lines = parseSessions(strings.NewReplacer("data/notes.txt", path, "data/draft.txt", path, "data/day1", freed, "lab:draft.txt", "lab:"+l.catalogued+"/raw.dat").Replace(text))
 	switch {
 	case section == editing && l.onDisk:
 		l.content += "one more line\n"
@@ -53,12 +59,10 @@ func (l *lab) follow(page, section string) (lines []line) {
 	return lines
 }
 
-// TestRecipesInEveryOrderOfTwo lets the trash expire after two recipes. The other disks must then have all content that the
-// user has not deleted, and nothing of a deleted file.
+// TestRecipesInEveryOrderOfTwo lets the trash expire after two recipes, with each mishap. The disks must then have all
+// content that the user has not deleted. Only the full-size run combines the mishaps with all pairs.
 func TestRecipesInEveryOrderOfTwo(t *testing.T) {
-	if testing.Short() {
-		t.Skip("the test starts processes")
-	}
+	testrun.Slow(t)
 	program, err := testrun.Program(t.TempDir())
 	require.NoError(t, err)
 	page, err := os.ReadFile(filepath.Join("../..", monthGuide))
@@ -66,10 +70,15 @@ func TestRecipesInEveryOrderOfTwo(t *testing.T) {
 	recipes := []string{editing, renaming, deleting, dying, freeing}
 	for i, first := range recipes {
 		for _, second := range slices.Concat(recipes[:i], recipes[i+1:]) {
-			t.Run(first+", "+second, func(t *testing.T) {
-				t.Parallel()
-				playRecipes(t, program, string(page), first, second)
-			})
+			isSample := first == renaming && second == freeing || first == freeing && second == renaming
+			for _, m := range mishaps {
+				if m.begin == nil || isSample || testrun.Long() {
+					t.Run(m.name+"/"+first+", "+second, func(t *testing.T) {
+						t.Parallel()
+						playRecipes(t, program, string(page), m, first, second)
+					})
+				}
+			}
 		}
 	}
 }
@@ -120,20 +129,46 @@ func setUpLab(nas string) []line {
 	}
 }
 
-func playRecipes(t *testing.T, program, page string, sections ...string) {
+func playRecipes(t *testing.T, program, page string, m mishap, sections ...string) {
 	t.Helper()
-	l, nas := &lab{folder: "day2", catalogued: "day2", content: "raw\n", onDisk: true}, t.TempDir()
-	lines := setUpLab(nas)
+	b := newBench(t, program, m.nodes)
+	l := &lab{folder: "day2", catalogued: "day2", content: "raw\n", onDisk: true, freesFolder: m.hindersRecipes}
+	b.wanted = files{"a summary": "sum\n", "raw.dat": l.content}
+	b.run(setUpLab(b.top + "/nas")...)
+	if m.begin != nil {
+		m.begin(b)
+	}
 	for _, section := range sections {
-		lines = append(lines, l.follow(page, section)...)
+		if m.beforeEach != nil {
+			m.beforeEach(b, "data/"+l.folder)
+		}
+		_, noOriginal := os.Stat(b.top + "/data/" + l.folder + "/raw.dat")
+		switch {
+		case section == editing && noOriginal == nil:
+			b.wanted["raw.dat"] += "one more line\n"
+		case section == editing:
+			b.wanted["a new raw.dat"] = "one more line\n"
+		case section == deleting:
+			delete(b.wanted, "raw.dat")
+		}
+		b.run(l.follow(page, section)...)
 	}
-	lines = append(lines, line{command: "dapple mover --once --named-folders; dapple mover --once --named-folders"})
-	printed := strings.Join(play(t, program, testcluster.Start(t, 1).URLs(), lines), "")
-	stored, trashed := readFolder(t, nas)
-	require.Equal(t, "sum\n", stored[l.folder+"/a summary"], printed)
+	if m.end != nil {
+		m.end(b)
+	}
+	b.run(line{command: "dapple mover --once --named-folders; dapple mover --once --named-folders; dapple mover --once --named-folders --greedy"})
+	b.requireWantedContents()
+	if m.hindersRecipes {
+		return
+	}
+	// The recipes have also done their job.
+	stored, trashed := readFolder(t, b.top+"/nas")
+	require.Equal(t, "sum\n", stored[l.folder+"/a summary"], b.printed)
 	if l.content == "" {
-		require.NotContains(t, strings.Join(slices.Collect(maps.Values(stored.with(trashed))), ""), "raw", printed)
+		require.NotContains(t, strings.Join(slices.Collect(maps.Values(stored.with(trashed))), ""), "raw", b.printed)
 	} else {
-		require.Equal(t, files{l.folder + "/a summary": "sum\n", l.catalogued + "/raw.dat": l.content}, stored, printed)
+		require.Equal(t, files{l.folder + "/a summary": "sum\n", l.catalogued + "/raw.dat": l.content}, stored, b.printed)
 	}
+	originals, _ := readFolder(t, b.top+"/data")
+	require.Equal(t, l.onDisk, strings.Contains(strings.Join(slices.Collect(maps.Values(originals)), ""), "raw"), b.printed)
 }

@@ -22,6 +22,7 @@ type accountCmd struct {
 	AddApplication    addApplicationCmd    `cmd:"" help:"Add an account, login, scope and quota for a program that manages its own replicas and rules at the given RSEs."`
 	RemoveApplication removeApplicationCmd `cmd:"" help:"Take an application's rights and quota at the given RSEs away. Its login, replicas and rules stay."`
 	AddMover          addMoverCmd          `cmd:"" help:"Add an account and its login for a mover, with mover permissions at the given RSEs only."`
+	AddReader         addReaderCmd         `cmd:"" help:"Add an account and its login that can read and dump the whole catalogue, and change nothing."`
 	AddIdentity       addIdentityCmd       `cmd:"" help:"Let someone log in to an account: with a password, a certificate or an OpenID Connect token."`
 	DeleteIdentity    deleteIdentityCmd    `cmd:"" help:"Stop someone from logging in to an account."`
 	Limit             accountLimitCmd      `cmd:"" help:"Limit how much space the rules of an account may use at an RSE."`

@@ -198,8 +198,7 @@ func (a *application) planLogin(ctx context.Context, s *Streams) error {
 	if a.existing && !a.wantsLogin {
 		return nil
 	}
-	var accounts []string
-	err := a.api.Call(ctx, http.MethodGet, []string{"identities", a.login.Identity, a.login.Type, "accounts"}, nil, &accounts)
+	accounts, err := a.accountsOfLogin(ctx, a.api)
 	if err != nil || len(accounts) == 0 {
 		return err
 	}

@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 
@@ -20,7 +21,7 @@ type serviceLogin struct {
 	Existing        bool   `env:"-" help:"Add RSEs to an existing account. A login is added only if the account has none, or with --identity or --new-password-file."`
 }
 
-// serviceAccount is the account of a mover or an application.
+// serviceAccount is the account of a mover, an application or a reader.
 type serviceAccount struct {
 	name     string
 	login    client.Identity
@@ -71,11 +72,19 @@ func (a *serviceAccount) ensureAccount(ctx context.Context, api *client.Client) 
 		}
 		return true, err
 	}
-	if _, err := api.GetAccount(ctx, a.name); err != nil || a.wantsLogin {
+	if found, err := api.GetAccount(ctx, a.name); err == nil && found.Type == typeReader {
+		return false, &exitError{ExitConflict, fmt.Errorf("the account %s is a reader, and can change nothing: choose another name", a.name)}
+	} else if err != nil || a.wantsLogin {
 		return true, err
 	}
 	logins, err := client.Collect(api.Identities(ctx, a.name))
 	return len(logins) == 0, err
+}
+
+// accountsOfLogin returns the accounts to which the login has access already.
+func (a *serviceAccount) accountsOfLogin(ctx context.Context, api *client.Client) (accounts []string, err error) {
+	err = api.Call(ctx, http.MethodGet, []string{"identities", a.login.Identity, a.login.Type, "accounts"}, nil, &accounts)
+	return accounts, err
 }
 
 // result returns the fields of the command's JSON output. If asText is set, it prints a generated password.

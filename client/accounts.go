@@ -36,7 +36,7 @@ func (c *Client) ListAccounts(ctx context.Context) iter.Seq2[ListedAccount, erro
 	return streamLines[ListedAccount](ctx, c, request{method: http.MethodGet, path: escapePath("accounts")})
 }
 
-// AddAccount adds an account of type USER, GROUP or SERVICE.
+// AddAccount adds an account of type USER, GROUP, SERVICE or, from feature level 13, READER.
 func (c *Client) AddAccount(ctx context.Context, account, kind, email string) error {
 	return c.sendWrite(ctx, http.MethodPost, escapePath("accounts", account), map[string]string{"type": kind, "email": email})
 }

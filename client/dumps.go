@@ -16,16 +16,24 @@ type Dump struct {
 	Index uint64
 	// Next is the cursor of the next page. It is empty after the last page.
 	Next string
+	// Partial is set if the dump has only the scopes of an application.
+	Partial bool
 }
 
 // DumpFiles returns every file with its replicas and datasets, as one JSON value per line. It
-// requires root or an admin.
+// requires root, an admin or a reader.
 func (c *Client) DumpFiles(ctx context.Context) (*Dump, error) {
 	return c.openDump(ctx, request{path: "/dumps/files"}, false)
 }
 
+// DumpVisibleFiles is like DumpFiles, but also serves an application, which gets only the files of
+// its own scopes.
+func (c *Client) DumpVisibleFiles(ctx context.Context) (*Dump, error) {
+	return c.openDump(ctx, request{path: "/dumps/files"}, true)
+}
+
 // DumpReplicas returns the replicas at the RSEs of an expression, in the format of Rucio's replica
-// dumps. An empty expression selects all RSEs. It requires root or an admin.
+// dumps. An empty expression selects all RSEs. It requires root, an admin or a reader.
 func (c *Client) DumpReplicas(ctx context.Context, expression string) (*Dump, error) {
 	return c.openDump(ctx, replicaDumpRequest(expression), false)
 }
@@ -63,11 +71,12 @@ func (c *Client) openDump(ctx context.Context, r request, acceptsPartial bool) (
 	if err != nil {
 		return nil, err
 	}
-	if response.Header.Get("X-Dapple-Partial") != "" && !acceptsPartial {
+	partial := response.Header.Get("X-Dapple-Partial") != ""
+	if partial && !acceptsPartial {
 		_ = response.Body.Close()
-		return nil, &Error{Status: http.StatusUnauthorized, Class: classDenied, Message: "this needs all replicas of the RSE, and so an admin " +
-			"or its mover; an application lists its own with dapple dump --rse RSE FILE, or DumpVisibleReplicas"}
+		return nil, &Error{Status: http.StatusUnauthorized, Class: classDenied, Message: "this needs a complete dump, and so an admin, a reader " +
+			"or the RSE's mover; an application lists its own files with dapple dump, DumpVisibleFiles or DumpVisibleReplicas"}
 	}
 	index, _ := strconv.ParseUint(response.Header.Get("X-Dapple-Index"), 10, 64) // 0 if the server is not Dapple
-	return &Dump{response.Body, index, response.Header.Get("X-Dapple-Next")}, nil
+	return &Dump{response.Body, index, response.Header.Get("X-Dapple-Next"), partial}, nil
 }

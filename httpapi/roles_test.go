@@ -268,9 +268,9 @@ func (row roleRow) check(r role, got apitest.Answer) error {
 	switch {
 	case row.may != everybody && r.rank == everybody:
 		class, want = "CannotAuthenticate", 401
-	case r.account == "app" && row.path == "/dumps/replicas":
+	case r.account == "app" && strings.HasPrefix(row.path, "/dumps/"):
 		if got.Body.Len() > 0 {
-			return errors.New("an application's dump has only its own replicas")
+			return errors.New("an application's dump has only its own files")
 		}
 	case r.rank < row.may:
 		class, want = "AccessDenied", 401

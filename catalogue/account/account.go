@@ -14,8 +14,8 @@ import (
 // Root is the account that may do everything. It cannot be deleted or suspended.
 const Root = "root"
 
-// Type is the type of an account: a person, a group or a service. Account records store the numeric values, so they
-// must not change.
+// Type is the type of an account: a person, a group, a service or a reader. Account records store the numeric
+// values, so they must not change.
 type Type byte
 
 // The types of accounts.
@@ -23,6 +23,9 @@ const (
 	TypeUser    Type = 1
 	TypeGroup   Type = 2
 	TypeService Type = 3
+	// TypeReader can read and dump the catalogue, and change nothing. It exists since feature level 13, and only a new
+	// account can get it.
+	TypeReader Type = 4
 )
 
 // Status says whether an account is active, suspended or deleted. Account records store the numeric values, so they
@@ -37,7 +40,7 @@ const (
 )
 
 var (
-	accountTypes    = [...]string{TypeUser: "USER", TypeGroup: "GROUP", TypeService: "SERVICE"}
+	accountTypes    = [...]string{TypeUser: "USER", TypeGroup: "GROUP", TypeService: "SERVICE", TypeReader: "READER"}
 	accountStatuses = [...]string{StatusActive: "ACTIVE", StatusSuspended: "SUSPENDED", StatusDeleted: "DELETED"}
 )
 
@@ -177,7 +180,7 @@ func accountAttributeKey(account, key string) []byte {
 // ParseType parses an account type (USER, GROUP or SERVICE) in upper or lower case. For any other text, it returns
 // CodeInvalidAccountType.
 func ParseType(text string) (Type, error) {
-	if i := indexOf(accountTypes[:], asciiUpper(text)); i != 0 {
+	if i := indexOf(accountTypes[:TypeReader], asciiUpper(text)); i != 0 {
 		return Type(i), nil
 	}
 	return 0, command.Errorf(command.CodeInvalidAccountType, "%s is an invalid account type. Choose from ['USER', 'GROUP', 'SERVICE']", text)

@@ -16,7 +16,7 @@ func Add(tx changes.Tx, at kv.Stamp, c *command.AddAccount) ([]byte, error) {
 	if err := schema.CheckAccount(c.Name); err != nil {
 		return nil, err
 	}
-	kind, err := ParseType(c.Type)
+	kind, err := parseNewType(tx, c.Type)
 	if err != nil {
 		return nil, err
 	}
@@ -63,7 +63,7 @@ func Update(tx changes.Tx, at kv.Stamp, c *command.UpdateAccount) ([]byte, error
 			return nil, err
 		}
 	}
-	if c.Type != nil {
+	if c.Type != nil && *c.Type != a.Type.String() {
 		if a.Type, err = ParseType(*c.Type); err != nil {
 			return nil, err
 		}

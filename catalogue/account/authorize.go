@@ -87,8 +87,10 @@ func requirePermission(v kv.View, issuer string, action Action, object Object, o
 // alternative that allows the request, or nil. For an action that movers need, it also tries the general permission
 // to act as a mover (ActionMove).
 func findAllowing(q *accessRequest, action Action) (*alternative, error) {
-	if inactive, err := isInactive(q.v, q.account); err != nil || inactive {
+	if s, err := standingOf(q.v, q.account); err != nil || s.inactive {
 		return nil, err
+	} else if s.reader {
+		return findAllowingReader(q, action)
 	}
 	p, err := permissionFor(q.v, action)
 	if err != nil {
@@ -107,11 +109,13 @@ func findAllowing(q *accessRequest, action Action) (*alternative, error) {
 	return allowedBy, err
 }
 
-// isInactive reports whether an account is suspended or deleted.
-func isInactive(v kv.View, name string) (bool, error) {
-	return kv.Cached(kv.CacheOf(v), kv.CacheInactiveAccounts, name, func() (bool, error) {
+// standing holds the facts about an account that override its permissions. inactive means suspended or deleted.
+type standing struct{ inactive, reader bool }
+
+func standingOf(v kv.View, name string) (standing, error) {
+	return kv.Cached(kv.CacheOf(v), kv.CacheInactiveAccounts, name, func() (standing, error) {
 		a, found, err := Find(v, name)
-		return found && a.Status != StatusActive, err
+		return standing{inactive: found && a.Status != StatusActive, reader: found && a.Type == TypeReader}, err
 	})
 }
 

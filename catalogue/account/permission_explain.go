@@ -45,6 +45,8 @@ func Explain(v kv.View, account string, action Action, object Object, objects ..
 		decision.Allowed, decision.Because = true, "root may do everything"
 	case a.Status != StatusActive:
 		decision.Because = "the account is " + a.Status.String()
+	case allowedBy == nil && a.Type == TypeReader:
+		decision.Because = "the account is a reader"
 	case allowedBy == nil:
 		decision.Because = "none of the conditions holds"
 	default:

@@ -46,8 +46,10 @@ func (q *accessRequest) refuse(action Action, opening string) error {
 }
 
 func (q *accessRequest) describeMissing(action Action) (string, error) {
-	if inactive, err := isInactive(q.v, q.account); err != nil || inactive {
+	if s, err := standingOf(q.v, q.account); err != nil || s.inactive {
 		return "The account is suspended or deleted. ", err
+	} else if s.reader {
+		return "The account is a reader. ", nil
 	}
 	p, err := permissionFor(q.v, action)
 	if err != nil {

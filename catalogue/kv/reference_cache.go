@@ -21,7 +21,7 @@ const (
 	CacheNameSchema                         // a single entry: the cluster's name schema
 	CacheSelections                         // a single entry, which maps RSE expressions to the RSEs that they select
 	CachePermissions                        // the permission that applies to an action, by action
-	CacheInactiveAccounts                   // whether an account is suspended or deleted, by name
+	CacheInactiveAccounts                   // whether an account is suspended, deleted or a reader, by name
 	CacheCopyLimits                         // a single entry: all limits on the number of concurrent file transfers
 	CacheCopyBounds                         // the limits on concurrent file transfers at an RSE, by RSE number
 	CacheScopeIDs                           // caches the lookup of a scope's numeric id, by scope name

@@ -4,6 +4,7 @@ import (
 	"iter"
 	"slices"
 
+	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
@@ -58,14 +59,37 @@ type FileInDatasets struct {
 
 // AllFilesInDatasets returns the same files as AllFiles, with their datasets.
 func AllFilesInDatasets(v kv.View) iter.Seq2[*FileInDatasets, error] {
+	return filesInDatasets(v, []byte{kv.TableDID}, []byte{kv.TableParent})
+}
+
+// FilesInDatasetsOf is like AllFilesInDatasets, but reads only the files of some scopes.
+func FilesInDatasetsOf(v kv.View, scopes []string) iter.Seq2[*FileInDatasets, error] {
 	return kv.Rows(func(yield func(*FileInDatasets) bool) error {
-		parents, err := newParentCursor(v)
+		for _, name := range scopes {
+			scope, err := account.GetScope(v, name)
+			if err != nil {
+				return err
+			}
+			for f, err := range filesInDatasets(v, kv.IDKey(kv.TableDID, scope.ID), kv.IDKey(kv.TableParent, scope.ID)) {
+				if err != nil || !yield(f) {
+					return err
+				}
+			}
+		}
+		return nil
+	})
+}
+
+// filesInDatasets returns the files whose keys have a prefix. parentPrefix selects the same files in the index of parents.
+func filesInDatasets(v kv.View, prefix, parentPrefix []byte) iter.Seq2[*FileInDatasets, error] {
+	return kv.Rows(func(yield func(*FileInDatasets) bool) error {
+		parents, err := newParentCursor(v, parentPrefix)
 		if err != nil {
 			return err
 		}
 		defer parents.stop()
 		row := &FileInDatasets{}
-		return eachFile(v, recordsFrom(v, kv.View.Scan), func(f did.Named, ref kv.Ref) (bool, error) {
+		return eachFile(v, recordsIn(v, kv.View.Scan, prefix, kv.PrefixEnd(prefix)), func(f did.Named, ref kv.Ref) (bool, error) {
 			row.Named = f
 			row.Datasets, err = parents.appendParents(ref, f.DID, row.Datasets[:0])
 			return err == nil && yield(row), err
@@ -119,13 +143,12 @@ func parseChildParent(key, _ []byte) (p childParent, err error) {
 	return childParent{child, parent}, err
 }
 
-func newParentCursor(v kv.View) (*parentCursor, error) {
+func newParentCursor(v kv.View, low []byte) (*parentCursor, error) {
 	hiding, err := did.FindHidden(v)
 	if err != nil {
 		return nil, err
 	}
 	c := &parentCursor{v: v, names: kv.ScopeNames{}, hiding: hiding}
-	low := []byte{kv.TableParent}
 	c.next, c.stop = iter.Pull2(kv.Records(v, low, kv.PrefixEnd(low), parseChildParent))
 	if err := c.advance(); err != nil {
 		c.stop()

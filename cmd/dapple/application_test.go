@@ -104,6 +104,35 @@ func TestApplicationChangesOnlyItsOwnReplicas(t *testing.T) {
 	s.fails(cli.ExitNotFound, "no application", "account remove-application app *")
 }
 
+func TestApplicationDumpsItsOwnScopes(t *testing.T) {
+	s := newApplicationSite(t)
+	s.store("NORTH", "foreign")
+	s.prints("scope add second --owner app")
+	s.prints("scope add third")
+	for _, scope := range []string{"app", "second", "third"} {
+		s.prints("replica add SOUTH " + scope + ":f 1")
+		for _, name := range []string{"one", "two"} {
+			dataset := client.DIDName{Scope: scope, Name: name}
+			require.NoError(t, s.root.AddDID(t.Context(), dataset, "DATASET"))
+			attachment := client.Attachment{Scope: scope, Name: name, Children: []client.DIDName{{Scope: scope, Name: "f"}}}
+			require.NoError(t, s.root.AttachMany(t.Context(), []client.Attachment{attachment}, false))
+		}
+	}
+	_, err := s.app.DumpFiles(t.Context())
+	require.ErrorIs(t, err, client.ErrDenied, "a caller must not take a part for the whole")
+	dump, err := s.app.DumpVisibleFiles(t.Context())
+	require.NoError(t, err)
+	defer dump.Close()
+	text, err := io.ReadAll(dump)
+	require.NoError(t, err)
+	require.True(t, dump.Partial)
+	require.Regexp(t, `\A{"scope":"app".*"one".*"two".*\n{"scope":"second".*"one".*"two".*\n\z`, string(text))
+
+	s.prints("account remove-application app *")
+	_, err = s.app.DumpVisibleFiles(t.Context())
+	require.ErrorIs(t, err, client.ErrDenied)
+}
+
 func TestApplicationStaysInItsFolder(t *testing.T) {
 	s := newApplicationSite(t)
 	const (

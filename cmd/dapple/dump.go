@@ -67,6 +67,9 @@ func (d *dumpCmd) Run(ctx context.Context, s *cli.Streams) error {
 		if err != nil {
 			return fmt.Errorf("the dump is incomplete: %w", err)
 		}
+		if from.Partial {
+			fmt.Fprintln(s.Err, "the account is an application, so the dump has only its own scopes")
+		}
 		if d.JSON {
 			return json.NewEncoder(s.Out).Encode(map[string]any{"file": d.To, "index": from.Index})
 		}
@@ -94,7 +97,7 @@ func (d *dumpCmd) listRSEs(ctx context.Context, c *client.Client, perRSE bool) (
 
 func (d *dumpCmd) openDump(ctx context.Context, c *client.Client) (*client.Dump, error) {
 	if d.RSE == "" {
-		return c.DumpFiles(ctx)
+		return c.DumpVisibleFiles(ctx)
 	}
 	return c.DumpVisibleReplicas(ctx, d.RSE)
 }

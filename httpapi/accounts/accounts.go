@@ -165,7 +165,7 @@ func addAccount(req *edge.Request) {
 	body.Require("email")
 	add.Email = body.OptionalString("email")
 	body.Check(names.Validate("account", add.Name))
-	_, err := account.ParseType(add.Type)
+	_, err := parseAccountType(add.Type)
 	body.Check(err)
 	req.ProposeCreated(command.TypeAddAccount, add)
 }
@@ -200,6 +200,9 @@ func deleteAccount(req *edge.Request) {
 
 // parseAccountType returns the canonical name of an account type. The error lists the valid types.
 func parseAccountType(text string) (string, error) {
+	if account.NamesReader(text) {
+		return account.TypeReader.String(), nil
+	}
 	kind, err := account.ParseType(text)
 	return kind.String(), err
 }

@@ -7,7 +7,7 @@ paths:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
         - {$ref: '#/components/parameters/Limit'}
-        - {name: account_type, in: query, schema: {type: string}, description: 'USER, GROUP or SERVICE.'}
+        - {name: account_type, in: query, schema: {type: string}, description: 'USER, GROUP, SERVICE or READER.'}
         - {name: account_status, in: query, schema: {type: string}, description: 'With SUSPENDED, lists the suspended accounts instead of the active ones.'}
         - {name: identity, in: query, schema: {type: string}}
         - {name: status, in: query, schema: {type: string}}
@@ -147,7 +147,9 @@ components:
     NewAccount:
       type: object
       required: [type, email]
-      properties: {type: {type: string, enum: [USER, GROUP, SERVICE]}, email: {type: [string, 'null']}}
+      properties:
+        type: {type: string, enum: [USER, GROUP, SERVICE, READER], description: A READER can read and dump the catalogue and change nothing. It needs feature level 13.}
+        email: {type: [string, 'null']}
     AccountChange:
       type: object
       properties:

@@ -29,8 +29,8 @@ func (s *Service) Routes() []edge.Route {
 		edge.Get("/auth/oidc_refresh", s.refreshToken),
 		edge.Options("/auth/oidc_refresh", respondToPreflight),
 		edge.Get("/auth/renew", s.renewToken),
-		edge.Post("/auth/revoke", s.revokeToken),
-		edge.Put("/auth/password", s.setPassword),
+		edge.Post("/auth/revoke", s.revokeToken).OwnLogin(),
+		edge.Put("/auth/password", s.setPassword).OwnLogin(),
 		edge.Options("/auth/revoke", respondToPreflight),
 	}
 }

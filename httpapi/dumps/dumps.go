@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
@@ -12,6 +13,9 @@ import (
 
 // typeReplicas is the content type of a dump of replicas.
 const typeReplicas = "text/tab-separated-values"
+
+// headerPartial marks the dump of an application, so that no client concludes that the catalogue holds nothing else.
+const headerPartial = "X-Dapple-Partial"
 
 // flushFiles is the maximum number of files that a dump reads between two flushes. The client and proxies then
 // see that the response is alive, even if the RSE has few of the files.
@@ -26,11 +30,46 @@ func Routes() []edge.Route {
 }
 
 func dumpFiles(req *edge.Request) {
-	if err := req.May(account.ActionOperate, dumpActionText); err != nil {
+	onlyScopes, err := mayDumpFiles(req)
+	if err != nil {
 		req.Fail(err)
 		return
 	}
-	streamDump(req, edge.TypeLines, false, sendFiles)
+	if onlyScopes != nil {
+		req.Header(headerPartial, "true")
+	}
+	streamDump(req, edge.TypeLines, false, func(v state.View, st *edge.Stream) error { return sendFiles(v, st, onlyScopes) })
+}
+
+// mayDumpAll refuses the request unless the account is an admin or a reader.
+func mayDumpAll(req *edge.Request) error {
+	if reader, err := req.IsReader(); err != nil || reader {
+		return err
+	}
+	return req.May(account.ActionOperate, dumpActionText)
+}
+
+// mayDumpFiles is like mayDumpAll, but also lets an application at any RSE dump its own scopes, which are then in
+// onlyScopes. Otherwise that is nil.
+func mayDumpFiles(req *edge.Request) (onlyScopes []string, err error) {
+	refused := mayDumpAll(req)
+	if command.CodeOf(refused) != command.CodeAccessDenied {
+		return nil, refused
+	}
+	return edge.ReadLocal(req, func(v kv.View) ([]string, error) {
+		for element, err := range rse.AllShared(v) {
+			if err != nil {
+				return nil, err
+			}
+			if application, err := element.HasApplication(v, req.Issuer()); err != nil {
+				return nil, err
+			} else if application {
+				owned, err := account.Scopes(v, req.Issuer())
+				return append([]string{}, owned...), err
+			}
+		}
+		return nil, refused
+	})
 }
 
 func dumpReplicas(req *edge.Request) {
@@ -40,7 +79,7 @@ func dumpReplicas(req *edge.Request) {
 		return
 	}
 	if onlyScopes != nil {
-		req.Header("X-Dapple-Partial", "true") // so that no client concludes that the RSE holds nothing else
+		req.Header(headerPartial, "true")
 	}
 	// End each page well within the query timeout, which is about how long clients wait for a response to start.
 	pageTime := req.Limits().Query / 4
@@ -53,11 +92,11 @@ func dumpReplicas(req *edge.Request) {
 // the whole catalogue.
 const dumpActionText = "dump the catalogue"
 
-// mayDumpReplicas refuses the request unless the account is an admin, or a mover for every RSE that the expression
-// selects. Movers need the dump of replicas to verify stored files and to compare a storage with the catalogue.
+// mayDumpReplicas refuses the request unless the account is an admin, a reader, or a mover for every RSE that the
+// expression selects. Movers need the dump of replicas to verify stored files and to compare a storage with the catalogue.
 // An application at all those RSEs may dump its own scopes, which are then in onlyScopes. Otherwise that is nil.
 func mayDumpReplicas(req *edge.Request, expression string) (onlyScopes map[string]bool, ok bool) {
-	refused := req.May(account.ActionOperate, dumpActionText)
+	refused := mayDumpAll(req)
 	if refused == nil {
 		return nil, true
 	}

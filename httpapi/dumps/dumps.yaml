@@ -2,8 +2,9 @@ paths:
   /dumps/files:
     get:
       tags: [system]
-      summary: Dump every file with its replicas and datasets, in the format of `dapple import`. Requires root or an admin.
+      summary: Dump every file with its replicas and datasets, in the format of `dapple import`. Requires root, an admin, a reader or an application.
       description: All lines show the catalogue at the log index in `X-Dapple-Index`. A list that ends cleanly is complete.
+        An application gets the files of its own scopes, and the response header `X-Dapple-Partial`.
       parameters: [{$ref: '#/components/parameters/Consistency'}, {$ref: '#/components/parameters/ConsistencyHeader'},
         {$ref: '#/components/parameters/MaxStale'}, {$ref: '#/components/parameters/MaxStaleHeader'}, {$ref: '#/components/parameters/MinIndex'}]
       responses:
@@ -18,7 +19,7 @@ paths:
   /dumps/replicas:
     get:
       tags: [system]
-      summary: Dump the replicas at some RSEs, in the format of Rucio's replica dumps. Requires root, an admin or a mover of these RSEs.
+      summary: Dump the replicas at some RSEs, in the format of Rucio's replica dumps. Requires root, an admin, a reader or a mover of these RSEs.
       description: All lines show the catalogue at the log index in `X-Dapple-Index`. A list that ends cleanly is complete. A page can be short or empty
         even if more pages follow. Tabs separate the columns, which are RSE, scope, name, Adler-32, size, creation date, path, update date and
         state letter. An application gets the replicas of its own scopes, and the response header `X-Dapple-Partial`.

@@ -12,8 +12,9 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 )
 
-// sendFiles sends every file with its replicas and datasets, as package importer reads them.
-func sendFiles(v state.View, st *edge.Stream) error {
+// sendFiles sends every file with its replicas and datasets, as package importer reads them. If onlyScopes is not
+// nil, it sends only the files of those scopes.
+func sendFiles(v state.View, st *edge.Stream, onlyScopes []string) error {
 	rses, err := findDumpRSEs(v, "")
 	if err != nil {
 		return err
@@ -27,7 +28,11 @@ func sendFiles(v state.View, st *edge.Stream) error {
 			lines.pathScopes[scope.Name] = true
 		}
 	}
-	for f, err := range query.AllFilesInDatasets(v) {
+	files := query.AllFilesInDatasets(v)
+	if onlyScopes != nil {
+		files = query.FilesInDatasetsOf(v, onlyScopes)
+	}
+	for f, err := range files {
 		if err != nil {
 			return err
 		}

@@ -18,6 +18,8 @@ type Route struct {
 	MayBeLong bool
 	// ownLimit is set if Rucio's API gives the parameter limit another meaning than the size of a page.
 	ownLimit bool
+	// ownLogin is set if the route changes the password or the tokens of a login.
+	ownLogin bool
 }
 
 // Access says who may use a route.

@@ -168,8 +168,10 @@ func (s *Server) admitRequest(req *edge.Request) (err error) {
 	if err != nil {
 		return err
 	}
-	req.Principal, err = s.Authenticator.Authenticate(req)
-	return err
+	if req.Principal, err = s.Authenticator.Authenticate(req); err != nil {
+		return err
+	}
+	return req.RefuseWriteOfReader()
 }
 
 // awaitLogin waits until a login sees the identities and passwords that were written before it. It is never refused,

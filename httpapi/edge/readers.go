@@ -1,0 +1,32 @@
+package edge
+
+import (
+	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/command"
+)
+
+// OwnLogin marks a route with which an account changes its password or revokes its tokens. These are the only writes
+// that a reader may send.
+func (r Route) OwnLogin() Route { r.ownLogin = true; return r }
+
+// RefuseWriteOfReader returns CodeAccessDenied if the authenticated account is a reader, and the route writes. It runs
+// before every handler, so a new route needs no check of its own.
+func (req *Request) RefuseWriteOfReader() error {
+	if req.Route.Reads() || req.Route.ownLogin {
+		return nil
+	}
+	if reader, err := req.IsReader(); err != nil || !reader {
+		return err
+	}
+	return command.Errorf(command.CodeAccessDenied, "Account %s can not change anything. The account is a reader. ", req.Issuer())
+}
+
+// IsReader reports whether the request's account is a reader, as this node knows it.
+func (req *Request) IsReader() (bool, error) {
+	v, err := req.Node.reader.View()
+	if err != nil {
+		return false, err
+	}
+	defer v.Close()
+	return account.IsReader(v, req.Issuer())
+}

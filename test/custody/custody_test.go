@@ -31,11 +31,14 @@ var (
 // Every seventh seed has disks that ignore case, and every fifth one has the movers of earlier releases.
 const exFATSeeds, oldMoverSeeds = 7, 5
 
+// longRuns is the number of seeds with DAPPLE_LONG.
+const longRuns = 21
+
 // countRuns returns the number of seeds. A plain go test ends before the first seed with earlier releases, because
 // building them takes minutes, and needs the repository's history.
 func countRuns() int {
 	if testrun.Long() {
-		return cmp.Or(*runsFlag, 21)
+		return cmp.Or(*runsFlag, longRuns)
 	}
 	return cmp.Or(*runsFlag, oldMoverSeeds-1)
 }
@@ -64,6 +67,11 @@ func TestCustody(t *testing.T) {
 				seed, r.failure.check, r.failure.text, seed, strings.Join(r.history, "\n"))
 		case runs == 1:
 			t.Log("\n" + strings.Join(r.history, "\n"))
+		}
+	}
+	if runs >= longRuns && *runsFlag == 0 && *withoutFlag == "" { // the excuses of the oracle must leave it something to check
+		for what, least := range map[string]int{"oracle: purged, trash_days": 20, "oracle: files that have left the disks": 20, "oracle: files restored": 5} {
+			require.GreaterOrEqual(t, total[what], least, what)
 		}
 	}
 	var table strings.Builder

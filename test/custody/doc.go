@@ -1,7 +1,7 @@
 // Package custody tests that movers destroy no file by mistake. Each seed is one run with a real node, real movers and real
 // folders. Two owners, a stranger and root act at random. Servers fail, movers die or see only their own site, and root restores
 // older backups. Disks are unmounted, lost, swapped, mounted twice or return errors. The catalogue learns of that only from
-// movers and commands, most of which run as real processes (commands_test.go). Every fifth seed has the movers of 0.2.0 to 0.4.0, and
+// movers and commands, most of which run as real processes (commands_test.go). Every fifth seed has the movers of 0.2.0 to 0.5.0, and
 // every seventh one has exFAT disks, which ignore case. Mounts need root; without it, the runs leave them out.
 //
 // The oracle (ledger_test.go, purge_test.go, damage_test.go) reads the disks and keeps its own record of who wants which content.
@@ -15,6 +15,7 @@
 //	drain      rse drain has given its all-clear, and has silently relied on a disk that is dead or not mounted
 //	copies     a rule lacks copies although all storages work again
 //	deletion   a file that everybody has given up stays on a disk, or in the trash after its time
+//	content    an available replica lacks the present content of a file that an application replaces (TestReplacements)
 //	harness    a request that must succeed has failed, or a mover does not end
 //
 // The check removal has no excuse. The check loss has the limits that the manual states: a purge can rely on a damaged copy that

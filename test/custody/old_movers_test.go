@@ -20,7 +20,7 @@ import (
 )
 
 // releases has the commits of the releases whose movers take part, by version.
-var releases = map[string]string{"0.2.0": "cda8fd51", "0.3.0": "d985b5e1", "0.4.0": "4fd6846e"}
+var releases = map[string]string{"0.2.0": "cda8fd51", "0.3.0": "d985b5e1", "0.4.0": "4fd6846e", "0.5.0": "8e82ae73"}
 
 // bridge runs today's commands and the movers of earlier releases, and hands their requests to a run. It lives outside of the simulated
 // time, which stands still while a run waits for the bridge.
@@ -89,7 +89,7 @@ func (b *bridge) ServeHTTP(w http.ResponseWriter, request *http.Request) {
 // runOldMover runs the real mover of an earlier release to its end. Today's movers wait meanwhile, in the middle of their jobs.
 // Only the old mover's own deletions are exempt from the checks: it may take nothing from the trash without a reason.
 func (r *run) runOldMover() {
-	version := pick(r, "0.2.0", "0.3.0", "0.4.0")
+	version := pick(r, "0.2.0", "0.3.0", "0.4.0", "0.5.0")
 	args := []string{"mover", "--once", "--parallel", "1", "--no-third-party", "--delete-quarantined", "1s", "--url", r.bridge.server.URL, "--user", root}
 	args = append(args, pick(r, nil, []string{"--greedy"}, []string{"--greedy", "--no-copy"}, []string{"--no-delete"})...)
 	args = append(args, "--folder", pick(r, r.base, r.base, r.onDisk(pick(r, r.disks...).name)))

@@ -22,6 +22,8 @@ type purges struct {
 	evicted map[string]bool
 	// crowded has the RSEs that root has made short of space, and greedy those of them that keep no cache at all.
 	crowded, greedy map[*rse]bool
+	// outdated has the time from which a place has held the earlier content of a file that was replaced.
+	outdated map[string]time.Time
 	// paused is set from the restore of a backup until root resumes deletions.
 	paused bool
 }
@@ -95,6 +97,8 @@ func (r *run) purgeReason(place string) string {
 	case r.emptied[entry]:
 		return "trash empty"
 	case keep == 0, entry != "" && age >= keep:
+		return "trash_days"
+	case !r.outdated[place].IsZero() && time.Since(r.outdated[place]) >= keep:
 		return "trash_days"
 	case !r.isCrowded(mounted(place)):
 	case entry != "" && (age >= day || r.evicted[entry]):

@@ -68,7 +68,7 @@ func newRun(t *testing.T, seed uint64, dir string, omit map[int]bool) *run {
 		server: &server{dir: filepath.Join(dir, "node")},
 		site:   site{base: filepath.Join(dir, "disks"), spellings: map[string]string{}, binds: map[string]bool{}},
 		purges: purges{
-			trashed: map[string]time.Time{}, emptied: map[string]bool{}, evicted: map[string]bool{},
+			trashed: map[string]time.Time{}, emptied: map[string]bool{}, evicted: map[string]bool{}, outdated: map[string]time.Time{},
 			crowded: map[*rse]bool{}, greedy: map[*rse]bool{},
 		},
 	}

@@ -64,7 +64,10 @@ func (s *Server) awaitFreshness(req *edge.Request) error {
 		return err
 	}
 	if err = s.waitForDemand(req, d); err == nil && d.preferFresh {
-		if err = s.fresh.await(req); !req.FellBack {
+		if err = s.fresh.await(req); err != nil && edge.CodeOf(err) == command.CodeCannotAuthenticate {
+			return err
+		}
+		if !req.FellBack {
 			d.level = levelLinearizable
 		}
 	}

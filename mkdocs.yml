@@ -95,6 +95,7 @@ nav:
       - Freeing a folder: reference/freeing.md
       - Renames: reference/renames.md
       - New content under the same name: reference/replacing.md
+      - Checksums: reference/checksums.md
       - Which copies count: reference/good-copies.md
       - Copy and deletion jobs: reference/jobs.md
       - Deletions and repairs: reference/deletions.md

@@ -54,6 +54,9 @@ func (c *didShowCmd) Run(ctx context.Context, s *Streams) error {
 		fields := []field{{"name", c.DID.String()}, {"type", d.Type}, {"owner", d.Account}}
 		if d.Type == "FILE" {
 			fields = append(fields, field{"size", formatExactSize(d.Bytes)}, field{"adler32", textOrEmpty(d.Adler32)}, field{"md5", textOrEmpty(d.MD5)})
+			if d.SHA256 != "" {
+				fields = append(fields, field{"sha256", d.SHA256})
+			}
 		} else {
 			fields = append(fields,
 				field{"files", formatCount(d.Length)}, field{"size", formatExactSize(d.Bytes)}, field{"open", yesNo(d.Open)},

@@ -121,6 +121,7 @@ type didPage struct {
 	Length      *int64
 	Adler32     *string
 	MD5         *string
+	SHA256      string
 	Open        bool
 	ExpiredAt   *string `json:"expired_at"`
 

@@ -136,7 +136,8 @@ func (p *Plan) writeOriginal(ctx context.Context, stored *storage.Replicas, f *c
 		return err
 	}
 	defer body.Close()
-	checked := checksum.NewReader(body, checksum.Sums{Bytes: f.Bytes, Adler32: f.Adler32, MD5: f.MD5}, func(*checksum.Mismatch) error { return storage.ErrDamaged })
+	sums := checksum.Sums{Bytes: f.Bytes, Adler32: f.Adler32, MD5: f.MD5, SHA256: f.SHA256}
+	checked := checksum.NewReader(body, sums, func(*checksum.Mismatch) error { return storage.ErrDamaged })
 	var displaced os.FileInfo // a server keeps no mode, so a private file stays private only by that of the file it replaces
 	if info, err := os.Stat(marker.LocalPath(pfn)); err == nil {
 		displaced = modeOnly{info}
@@ -150,7 +151,9 @@ func (p *Plan) writeOriginal(ctx context.Context, stored *storage.Replicas, f *c
 	if err != nil {
 		return err
 	}
-	added, err := p.API.AddExistingReplicas(ctx, rse, []client.NewFile{{Scope: f.Scope, Name: f.Name, Bytes: f.Bytes, Adler32: f.Adler32, MD5: f.MD5, PFN: pfn}})
+	added, err := p.API.AddExistingReplicas(ctx, rse, []client.NewFile{{
+		Scope: f.Scope, Name: f.Name, Bytes: f.Bytes, Adler32: f.Adler32, MD5: f.MD5, SHA256: f.SHA256, PFN: pfn,
+	}})
 	if len(added) > 0 && added[0].Status != http.StatusCreated {
 		return errors.New(added[0].Message)
 	}

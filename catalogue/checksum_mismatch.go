@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
@@ -17,8 +18,10 @@ func checkAttachedFile(child *command.Child, d *did.DID) error {
 		return command.Errorf(command.CodeFileMismatch, "adler32 mismatch for '%s:%s': %s!=%s", f.Scope, f.Name, f.Adler32, d.Adler32)
 	case f.Md5 != "" && !strings.EqualFold(f.Md5, d.MD5):
 		return command.Errorf(command.CodeFileMismatch, "md5 mismatch for '%s:%s': %s!=%s", f.Scope, f.Name, f.Md5, d.MD5)
-	// Releases ignored a sha256 in most attachments, so a file that has none is still accepted.
-	case f.Sha256 != "" && d.SHA256 != "" && !strings.EqualFold(f.Sha256, d.SHA256):
+	case f.Sha256 != "" && d.SHA256 == "":
+		// Releases ignored a sha256 in some attachments, so a file that has none is still accepted.
+		return names.CheckChecksums(f)
+	case f.Sha256 != "" && !strings.EqualFold(f.Sha256, d.SHA256):
 		return command.Errorf(command.CodeFileMismatch, "sha256 mismatch for '%s:%s': %s!=%s", f.Scope, f.Name, f.Sha256, d.SHA256)
 	}
 	return nil

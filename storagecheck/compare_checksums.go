@@ -1,6 +1,7 @@
 package storagecheck
 
 import (
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"strconv"
@@ -11,10 +12,10 @@ import (
 )
 
 // measure holds the size and checksums of a file according to a listing or the catalogue. An unknown part is "".
-type measure struct{ bytes, adler32, md5 string }
+type measure struct{ bytes, adler32, md5, sha256 string }
 
 func measureOf(e *listing.Entry) measure {
-	m := measure{adler32: e.Adler32, md5: e.MD5}
+	m := measure{adler32: e.Adler32, md5: e.MD5, sha256: e.SHA256}
 	if e.Sized {
 		m.bytes = strconv.FormatUint(e.Bytes, 10)
 	}
@@ -30,6 +31,8 @@ func knownMeasure(bytes uint64, checksums ...string) measure {
 		case listing.IsUnknown(sum):
 		case len(sum) <= 8:
 			m.adler32 = strings.Repeat("0", 8-len(sum)) + sum
+		case len(sum) == 2*sha256.Size:
+			m.sha256 = sum
 		default:
 			m.md5 = sum
 		}
@@ -38,19 +41,22 @@ func knownMeasure(bytes uint64, checksums ...string) measure {
 }
 
 func (m measure) toRecord(path string, from source) record {
-	return record(path + "\x00" + string(rune(from)) + m.bytes + "\t" + m.adler32 + "\t" + m.md5)
+	return record(path + "\x00" + string(rune(from)) + m.bytes + "\t" + m.adler32 + "\t" + m.md5 + "\t" + m.sha256)
 }
 
 func parseMeasure(text string) (m measure) {
 	m.bytes, text, _ = strings.Cut(text, "\t")
-	m.adler32, m.md5, _ = strings.Cut(text, "\t")
+	m.adler32, text, _ = strings.Cut(text, "\t")
+	m.md5, m.sha256, _ = strings.Cut(text, "\t")
 	return m
 }
 
 // describeDifference says how a file's size or checksum in a storage listing (m) differs from that in the catalogue
 // (known), or returns "".
 func (m measure) describeDifference(known measure) string {
-	for _, part := range [...][3]string{{"size", m.bytes, known.bytes}, {"Adler-32", m.adler32, known.adler32}, {"MD5", m.md5, known.md5}} {
+	for _, part := range [...][3]string{
+		{"size", m.bytes, known.bytes}, {"Adler-32", m.adler32, known.adler32}, {"MD5", m.md5, known.md5}, {"SHA-256", m.sha256, known.sha256},
+	} {
 		if part[1] != "" && part[2] != "" && part[1] != part[2] {
 			return fmt.Sprintf("its %s is %s in the listing and %s in the catalogue", part[0], part[1], part[2])
 		}
@@ -60,7 +66,8 @@ func (m measure) describeDifference(known measure) string {
 
 // lacksChecksum reports whether m has a checksum, but known has none of the same algorithm.
 func (m measure) lacksChecksum(known measure) bool {
-	return m.adler32+m.md5 != "" && (m.adler32 == "" || known.adler32 == "") && (m.md5 == "" || known.md5 == "")
+	shared := m.adler32 != "" && known.adler32 != "" || m.md5 != "" && known.md5 != "" || m.sha256 != "" && known.sha256 != ""
+	return m.adler32+m.md5+m.sha256 != "" && !shared
 }
 
 // compareMeasures compares the size and checksums of a file in a storage listing with those in a dump of the
@@ -110,7 +117,7 @@ func (c *check) compareQueued() error {
 		if err != nil {
 			return fmt.Errorf("read the checksums of listed files: %w", err)
 		}
-		known[client.DIDName{Scope: file.Scope, Name: file.Name}] = knownMeasure(file.Bytes, file.Adler32, file.MD5)
+		known[client.DIDName{Scope: file.Scope, Name: file.Name}] = knownMeasure(file.Bytes, file.Adler32, file.MD5, file.SHA256)
 	}
 	for i, e := range unsure {
 		if e.known = known[query.DIDs[i]]; !c.reportDifference(e) && e.listed.lacksChecksum(e.known) {

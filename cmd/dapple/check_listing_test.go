@@ -31,7 +31,9 @@ func TestCheckReadsListingsOfSites(t *testing.T) {
 	const md5 = "d41d8cd98f00b204e9800998ecf8427e"
 	do, output := asRoot(t), filepath.Join(t.TempDir(), "out")
 	do(0, "rse", "add", "R", "--non-deterministic", "--protocol", "root://se.example:1094//disk/rucio")
-	do(0, "import", "--create", writeFile(t, "did,size,adler32,md5,rse,path\nmc:f1,1000,0cc737eb,"+md5+",R,mc/aa/f1\nmc:lost,1000,,,R,mc/aa/lost\n"))
+	sha256 := strings.Repeat("ab", 32)
+	do(0, "import", "--create", writeFile(t,
+		"did,size,adler32,md5,sha256,rse,path\nmc:f1,1000,0cc737eb,"+md5+","+sha256+",R,mc/aa/f1\nmc:lost,1000,,,,R,mc/aa/lost\n"))
 	var result checkResult
 	dumped := filepath.Join(t.TempDir(), "dump")
 	stdout, _ := do(0, "dump", "--rse", "R", "-")
@@ -77,6 +79,10 @@ func TestCheckReadsListingsOfSites(t *testing.T) {
 	check(0, strings.Repeat("0", 32)+"  mc/aa/f1\n"+md5+"  mc/aa/lost\n")
 	require.Equal(t, [2]int64{1, 1}, [2]int64{result.Differing, result.Uncompared})
 	require.Contains(t, result.Warnings[1], "of 1 listed files were not used")
+	check(0, sha256+"  mc/aa/f1\n"+sha256+"  mc/aa/lost\n")
+	require.Equal(t, [2]int64{0, 1}, [2]int64{result.Differing, result.Uncompared})
+	check(exitFindings, strings.Repeat("cd", 32)+"  mc/aa/f1\n", "--fail-on-findings")
+	require.Contains(t, result.Warnings[0], "differs: mc:f1: its SHA-256 is cdcd")
 
 	for listing, line := range map[string]string{"7 bytes in mc/aa/f1\n": `"7 bytes in mc/aa/f1"`, "/elsewhere/mc/aa/f1\n": `"/elsewhere/mc/aa/f1"`} {
 		said := check(exitFailure, listing, "--storage", "file://"+t.TempDir(), "--quarantine-dark", "--max-dark", "100")

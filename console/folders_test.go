@@ -50,7 +50,7 @@ func TestFoldersLeadToEveryFile(t *testing.T) {
 	require.ElementsMatch(t, names, reached)
 
 	for path, texts := range map[string][]string{
-		"scope=s":             {"Folder of 205 files", "Folder of 1 file<", "205 kB", "1 at DISK"},
+		"scope=s":             {"Folder of 205 files", "Folder of 1 file<", "205 kB", "1 copy at DISK"},
 		"scope=s&prefix=a/b/": {`<a href="/ui/dids?scope=s">s</a> / <a href="/ui/dids?prefix=a%2F&amp;scope=s">a</a></p>`, "dapple ls s:a/b/"},
 		"scope=s&prefix=x/":   {"There is no file in this folder"},
 		"scope=empty":         {"empty has no files yet"},

@@ -70,6 +70,7 @@ func TestEveryPage(t *testing.T) {
 		{"search", "/ui/search?q=ttbar"},
 		{"scope", "/ui/dids?scope=mc23_13p6TeV&type=all"},
 		{"scopes", "/ui/dids"},
+		{"folder", "/ui/dids?scope=mc23_13p6TeV"},
 		{"container", first("/ui/dids?scope=mc23_13p6TeV&type=container")},
 		{"dataset", dataset},
 		{"file", "/ui/dids/data26/run2.01.root"},

@@ -16,8 +16,8 @@ import (
 
 // options are the command line.
 type options struct {
-	Workloads []string `arg:"" optional:"" name:"workload" help:"Workloads to run; by default all but lookup-large. rse-dumps must be the only one."`
-	Files     int      `default:"5000000" help:"Files of lookup-large and rse-dumps, with two replicas each."`
+	Workloads []string `arg:"" optional:"" name:"workload" help:"Workloads to run; by default all but lookup-large. rse-dumps or folders must be the only one."`
+	Files     int      `default:"5000000" help:"Files of lookup-large, rse-dumps and folders, with two replicas each."`
 	Rounds    int      `short:"r" default:"5" help:"How often each is measured."`
 	Seconds   int      `short:"d" default:"10" help:"Seconds of each measurement."`
 	Systems   []string `short:"s" help:"Systems to measure, with commas between them; all where none is named."`
@@ -33,6 +33,9 @@ func (c *options) Run(ctx context.Context) error {
 	}
 	if slices.Equal(c.Workloads, []string{rseDumps}) {
 		return c.measureRSEDumps(ctx)
+	}
+	if slices.Equal(c.Workloads, []string{folders}) {
+		return c.measureFolders(ctx)
 	}
 	chosen, err := chosenWorkloads(c.Workloads)
 	if err != nil {

@@ -21,9 +21,6 @@ import (
 // rseDumps names the measurement of dumps of one RSE. It prints its own table, because it compares sizes as well as systems.
 const rseDumps = "rse-dumps"
 
-// smallFiles is the size of the small catalogue, which has 100,000 replicas.
-const smallFiles = 50_000
-
 // dumpedRSE has the first length of every period files of lookupLarge.
 type dumpedRSE struct {
 	name           string
@@ -63,35 +60,10 @@ func (c *options) measureRSEDumps(ctx context.Context) error {
 	if c.Files < smallFiles || c.Rounds < 1 {
 		return fmt.Errorf("%s needs at least %d files and one round", rseDumps, smallFiles)
 	}
-	if len(c.Systems) == 0 {
-		c.Systems = []string{"dapple", "postgres"}
-	}
-	systems, left, err := c.systems(ctx)
-	if err != nil || len(left) > 0 {
-		return errors.Join(err, fmt.Errorf("%s cannot run: %s", rseDumps, strings.Join(left, "; ")))
-	}
-	fmt.Println("| replicas | system | RSE | lines | first dump, ms | median of the next dumps, ms |\n|---|---|---|---|---|---|")
-	var failed []error
-	for _, files := range slices.Compact([]int{smallFiles, c.Files}) {
+	return c.compareSizes(ctx, rseDumps, "| replicas | system | RSE | lines | first dump, ms | median of the next dumps, ms |", func(files int) measurements {
 		t := dumpTimer{files: files, rounds: c.Rounds, idle: 15 * time.Second, out: os.Stdout}
-		for _, s := range systems {
-			measure := map[string]func(context.Context, *nodes) error{"dapple": t.measureDapple, "postgres": t.measurePostgres}[s.name]
-			if measure == nil {
-				return fmt.Errorf("%s does not run on %s: pass -s dapple,postgres", rseDumps, s.name)
-			}
-			failed = append(failed, (&comparison{folder: os.Getenv("BENCH_DIR")}).inFolder(func(folder string) error {
-				n, err := s.start(ctx, folder)
-				if n != nil {
-					defer n.stop()
-				}
-				if err != nil {
-					return fmt.Errorf("start %s: %w", s.name, err)
-				}
-				return measure(ctx, n)
-			}))
-		}
-	}
-	return errors.Join(failed...)
+		return measurements{"dapple": t.measureDapple, "postgres": t.measurePostgres}
+	})
 }
 
 func (t dumpTimer) measureDapple(ctx context.Context, n *nodes) error {

@@ -9,15 +9,16 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/query"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/internal/testkit/apitest"
 )
 
-// listedNames returns the names that an ordinary account gets from GET /files/s with a query.
-func listedNames(t *testing.T, ts *testServer, query string) (names []string) {
+// listedNames returns the names that an ordinary account gets from GET /files/s with these parameters.
+func listedNames(t *testing.T, ts *testServer, parameters string) (names []string) {
 	t.Helper()
-	for _, line := range ts.Do("GET", "/files/s?"+query, "", apitest.As("bob")).Want(t, 200, "").Lines(t) {
+	for _, line := range ts.Do("GET", "/files/s?"+parameters, "", apitest.As("bob")).Want(t, 200, "").Lines(t) {
 		names = append(names, line.(map[string]any)["name"].(string))
 	}
 	return names
@@ -47,7 +48,7 @@ func TestFileListLines(t *testing.T) {
 
 func TestFileListRefusesWhatItWouldIgnore(t *testing.T) {
 	ts := didServer(t)
-	for query, cause := range map[string]string{
+	for parameters, cause := range map[string]string{
 		"name=f*": "unknown parameter 'name'", "prefix=a&prefix=b": "'prefix' occurs more than once", "delimiter=.": "'delimiter' must be /",
 		"delimiter=": "'delimiter'", "totals=true": "needs delimiter=/", "delimiter=/&totals=yes": "'totals'",
 		"fewer_copies_than=0": "at least 1", "fewer_copies_than=two": "at least 1", "fewer_copies_than=": "at least 1",
@@ -55,9 +56,9 @@ func TestFileListRefusesWhatItWouldIgnore(t *testing.T) {
 		"md5=abcd": "32 hexadecimal digits", "md5=": "32 hexadecimal digits", "sha256=" + strings.Repeat("x", 64): "64 hexadecimal digits",
 		"page_size=0": "'page_size'", "after=x": "no cursor",
 	} {
-		got := ts.Do("GET", "/files/s?"+query, "")
-		require.Equal(t, 400, got.Code, query)
-		require.Contains(t, got.Body.String(), cause, query)
+		got := ts.Do("GET", "/files/s?"+parameters, "")
+		require.Equal(t, 400, got.Code, parameters)
+		require.Contains(t, got.Body.String(), cause, parameters)
 	}
 	require.Len(t, listedNames(t, ts, "prefix=&totals=false&consistency=local&limit=2"), 2)
 }
@@ -69,8 +70,8 @@ func TestFileListByChecksumAndTime(t *testing.T) {
 		{Scope: "s", Name: "lower", Md5: md5, Sha256: sha}, {Scope: "s", Name: "upper", Adler32: "0CC737EB", Md5: strings.ToUpper(md5), Sha256: strings.ToUpper(sha)},
 		{Scope: "s", Name: "other", Md5: sha[:32], Sha256: md5 + md5},
 	}})
-	for _, query := range []string{"md5=" + md5, "md5=" + strings.ToUpper(md5), "sha256=" + sha, "rse=ONE&sha256=" + sha + "&md5=" + md5} {
-		require.Equal(t, []string{"lower", "upper"}, listedNames(t, ts, query), query)
+	for _, parameters := range []string{"md5=" + md5, "md5=" + strings.ToUpper(md5), "sha256=" + sha, "rse=ONE&sha256=" + sha + "&md5=" + md5} {
+		require.Equal(t, []string{"lower", "upper"}, listedNames(t, ts, parameters), parameters)
 	}
 	ts.Do("POST", "/dids/s/f1/meta/created_at", `{"value": "1971-01-02T00:00:00"}`).Want(t, 201, "")
 	require.Equal(t, []string{"f1"}, listedNames(t, ts, "created_after=1971-01-02&created_before=1971-01-03"))
@@ -116,15 +117,15 @@ func TestFileListEndsPagesInTime(t *testing.T) {
 	ts.Command(command.TypeAddReplicas, &command.AddReplicas{Rse: "ONE", Files: []*command.NewFile{
 		{Scope: "s", Name: "big/1200x", Bytes: 1, Md5: md5}, {Scope: "s", Name: "big/2400x", Bytes: 2, Md5: md5}, {Scope: "s", Name: "z/z", Bytes: 4, Md5: md5},
 	}})
-	for _, query := range []string{"", "&delimiter=/", "&delimiter=/&totals=true"} {
-		target := "/files/s?md5=" + md5 + query
+	for _, parameters := range []string{"", "&delimiter=/", "&delimiter=/&totals=true"} {
+		target := "/files/s?md5=" + md5 + parameters
 		var pages []string
 		for after := ""; after != "&after="; {
 			got := ts.Do("GET", target+"&page_size=100&page_time=1ns"+after, "").Want(t, 200, "")
 			pages, after = append(pages, got.Body.String()), "&after="+got.Raw(edge.HeaderNext)
 		}
-		require.Empty(t, pages[0], query)
-		require.Equal(t, ts.Do("GET", target, "").Body.String(), strings.Join(pages, ""), query)
+		require.Empty(t, pages[0], parameters)
+		require.Equal(t, ts.Do("GET", target, "").Body.String(), strings.Join(pages, ""), parameters)
 	}
 }
 
@@ -145,4 +146,29 @@ func TestFileListTotalsDoNotOverflow(t *testing.T) {
 		ts.Command(command.TypeAddReplicas, &command.AddReplicas{Rse: name, Files: []*command.NewFile{{Scope: "s", Name: "huge/" + name, Bytes: math.MaxInt64}}})
 	}
 	require.Contains(t, ts.Do("GET", "/files/s?prefix=huge&delimiter=/&totals=true", "").Body.String(), `"files": 3, "bytes": 9223372036854775807}`)
+}
+
+// keyCounter counts the keys that scans visit.
+type keyCounter struct {
+	kv.View
+	keys int
+}
+
+func (c *keyCounter) Scan(low, high []byte, visit func(key, value []byte) (bool, error)) error {
+	return c.View.Scan(low, high, func(key, value []byte) (bool, error) {
+		c.keys++
+		return visit(key, value)
+	})
+}
+
+func TestFileListReadsOneFilePerFolder(t *testing.T) {
+	ts := didServer(t)
+	registerNumbered(ts, "d/a/%d", 100, 1)
+	registerNumbered(ts, "d/b/%d/f", 100, 1)
+	counter, folders := &keyCounter{View: ts.Store.Tx}, 0
+	require.NoError(t, (&query.FolderQuery{Scope: "s", Prefix: "d/", Folders: true}).List(counter, func(*query.FolderEntry) error {
+		folders++
+		return nil
+	}))
+	require.Equal(t, []int{2, 2}, []int{folders, counter.keys})
 }

@@ -187,22 +187,13 @@ func (c *planCheck) freedBy(p *plannedFile) uint64 {
 }
 
 // writeNewContent removes the file's former replicas, and stores the trash entries of its outdated copies.
-func (p *plannedFile) writeNewContent(tx changes.Tx, at kv.Stamp) error {
+func (p *plannedFile) writeNewContent(tx changes.Tx, at kv.Stamp, issuer uint32) error {
 	rest := *p.former
 	rest.Replicas = slices.Clone(rest.Replicas)
-	var dropped droppedReplicas
-	for _, old := range p.outdated {
-		if err := dropped.drop(tx, at, old.element, p.ref, &rest); err != nil {
+	for _, element := range p.outdated {
+		if err := p.trashOutdated(tx, at, issuer, element, &rest); err != nil {
 			return err
 		}
-		old.entry.ID = rest.Revision // that of the replica's deletion, which no other entry can have
-		tx.Put(trash.SnapshotKey(old.entry.ID), trash.AppendSnapshot(nil, old.snapshot))
-		if err := trash.Put(tx, old.entry); err != nil {
-			return err
-		}
-	}
-	if err := dropped.write(tx, at); err != nil {
-		return err
 	}
 	return ReplaceContent(tx, at, p.ref, &rest, p.d)
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/internal/custody"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
@@ -17,13 +18,6 @@ import (
 // When a file gets new content, its other copies are outdated. Each becomes a trash entry whose file stays at its path,
 // until a mover puts a new copy there or purges it. This file makes these entries, and keeps an outdated copy from
 // becoming a replica again.
-
-// outdatedCopy is the trash entry for a replica that lacks the new content of its file.
-type outdatedCopy struct {
-	element  *rse.RSE
-	entry    *trash.Entry
-	snapshot *trash.Snapshot
-}
 
 // storedPathOf returns the path of a replica's file as a trash entry has it. path is the path in the replica's record.
 func storedPathOf(element *rse.RSE, scope, name, path string) string {
@@ -57,9 +51,14 @@ func (c *planCheck) planOutdatedCopies(p *plannedFile, f *command.NewFile, path 
 		} else if !arrived {
 			continue
 		}
-		if err := c.planOutdatedCopy(p, element, i); err != nil {
+		earlier, err := findOverwritten(c.v, c.at, element, storedPathOf(element, f.Scope, f.Name, r.Path))
+		if err != nil {
 			return err
 		}
+		if r.IsPresent() {
+			p.overwritten = append(p.overwritten, earlier...)
+		}
+		p.outdated = append(p.outdated, element)
 	}
 	return nil
 }
@@ -88,32 +87,37 @@ func mayHaveArrived(v kv.View, ref kv.Ref, r *did.Replica) (bool, error) {
 	return did.IsDeclaredBad(v, r.RSE, ref)
 }
 
-func (c *planCheck) planOutdatedCopy(p *plannedFile, element *rse.RSE, i int) error {
-	r := &p.d.Replicas[i]
+// trashOutdated removes the replica at an RSE from former, the record of the file p with its earlier content, and adds its trash entry.
+func (p *plannedFile) trashOutdated(tx changes.Tx, at kv.Stamp, issuer uint32, element *rse.RSE, former *did.DID) error {
+	i, _ := former.Replica(element.ID)
+	r := former.Replicas[i]
 	path := storedPathOf(element, p.scope, p.ref.Name, r.Path)
 	e := &trash.Entry{
-		RSE: element.ID, File: p.ref, Owner: p.d.Account, Path: path, TrashPath: path, Bytes: p.d.Bytes,
-		Release: did.Release{Cause: command.DeletedAsOutdated, Account: c.plan.account},
-		Deleted: c.at.Time, MoverTime: c.at.Time, Keep: int64(element.TrashDays() * float64((24 * time.Hour).Microseconds())),
+		RSE: element.ID, File: p.ref, Owner: former.Account, Path: path, TrashPath: path, Bytes: former.Bytes,
+		Release: did.Release{Cause: command.DeletedAsOutdated, Account: issuer},
+		Deleted: at.Time, MoverTime: at.Time, Keep: int64(element.TrashDays() * float64((24 * time.Hour).Microseconds())),
 	}
-	snapshot, err := trash.TakeSnapshot(c.v, p.ref, p.d, i)
+	if r.IsPresent() {
+		e.Adler32, e.MD5, e.SHA256 = former.Adler32, former.MD5, former.SHA256
+	} else { // a restore must not make a copy available that may be damaged
+		r.State, r.Unproven = command.StateBeingDeleted, true
+	}
+	snapshot, err := trash.TakeSnapshot(tx, p.ref, former, i)
 	if err != nil {
 		return err
 	}
-	kept := *r
-	if r.IsPresent() {
-		e.Adler32, e.MD5, e.SHA256 = p.d.Adler32, p.d.MD5, p.d.SHA256
-	} else { // a restore must not make a copy available that may be damaged
-		kept.State, kept.Unproven = command.StateBeingDeleted, true
+	snapshot.DID.Replicas = []did.Replica{r}
+	kv.CountObjects(tx, 1+len(snapshot.Datasets))
+	var dropped droppedReplicas
+	if err := dropped.drop(tx, at, element, p.ref, former); err != nil {
+		return err
 	}
-	snapshot.DID.Replicas = []did.Replica{kept}
-	p.outdated = append(p.outdated, outdatedCopy{element, e, snapshot})
-
-	earlier, err := findOverwritten(c.v, c.at, element, path)
-	if r.IsPresent() {
-		p.overwritten = append(p.overwritten, earlier...)
+	e.ID = former.Revision // that of the replica's deletion, which no other entry can have
+	tx.Put(trash.SnapshotKey(e.ID), trash.AppendSnapshot(nil, snapshot))
+	if err := trash.Put(tx, e); err != nil {
+		return err
 	}
-	return err
+	return dropped.write(tx, at)
 }
 
 // mayHaveOutdated reports whether the trash of an RSE may have outdated copies. Most registrations read no more than this.

@@ -62,8 +62,8 @@ type plannedFile struct {
 	// former is the file's record from before this command, if the registration gives an existing file a new size
 	// and new checksums. Otherwise it is nil.
 	former *did.DID
-	// outdated are the trash entries for the copies that lack the new content of a file, without their IDs.
-	outdated []outdatedCopy
+	// outdated are the RSEs whose copies lack the new content of the file, and become trash entries.
+	outdated []*rse.RSE
 	// overwritten has the ids of the trash entries whose outdated copies the registered file has overwritten.
 	overwritten []uint64
 }
@@ -428,7 +428,7 @@ func (p *replicaPlan) write(tx changes.Tx, at kv.Stamp) error {
 		if f.isNew {
 			tx.Note(at, did.Added(f.ref, f.d))
 		} else if f.former != nil {
-			if err := f.writeNewContent(tx, at); err != nil {
+			if err := f.writeNewContent(tx, at, p.account); err != nil {
 				return err
 			}
 		}

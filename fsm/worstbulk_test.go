@@ -48,6 +48,20 @@ func worstOfMany() map[string]worstCase {
 			}
 			return command.TypeAddReplicas, c, manyItems
 		},
+		"files replaced": func(s *worstStore) (command.Type, proto.Message, int) {
+			names := numbered("f", 0, manyItems)
+			s.files("ONE", names...)
+			s.files("TWO", names...)
+			s.collections(command.TypeDataset, "d")
+			s.fill("d", names...)
+			c := registration("ONE", names...)
+			for _, f := range c.Files {
+				d, err := did.Get(s.m.overlay, "s", f.Name)
+				require.NoError(s.t, err)
+				f.Replace, f.IfVersion, f.Bytes, f.Adler32, f.Md5 = true, d.Replicas[0].Revision, d.Bytes+1, d.Adler32, d.MD5
+			}
+			return command.TypeAddReplicas, c, 2 * manyItems // each file has two replicas
+		},
 		"collections with metadata": func(s *worstStore) (command.Type, proto.Message, int) {
 			add := &command.AddDIDs{Bulk: true}
 			for _, name := range numbered("d", 0, manyItems) {

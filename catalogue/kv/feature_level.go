@@ -59,7 +59,15 @@ const (
 	//   - a restore fills a replica that lacks its data, and an unmoved entry follows its file when a copy displaces it;
 	//   - a PFN can have an IPv6 address as its host.
 	Level12 = 12
-	// Level13 is the level of release 0.6.0.
+	// Level13 is the level of release 0.6.0. From this level on:
+	//   - files, trash entries and events can have a SHA-256, and a mover's record says whether the mover compares it;
+	//   - a correction of a checksum drops the SHA-256, and an event reports each checksum that a file loses;
+	//   - a registration can replace the content of a file, whose other copies become trash entries at their paths;
+	//   - an application's own rule only borrows the replicas that the application has registered;
+	//   - a change to AVAILABLE compares the checksums, and a path must not be a URL;
+	//   - reports of registrations name kept states and metadata, and a deletion can report per item;
+	//   - a registration or a rule may fill a local quota exactly;
+	//   - an account can have the type READER.
 	Level13 = 13
 )
 

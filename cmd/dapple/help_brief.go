@@ -9,7 +9,8 @@ import (
 )
 
 // firstScreen is the introduction at the top of dapple help.
-const firstScreen = `Dapple catalogues your files, keeps copies of them, and checks the copies.
+const firstScreen = `Dapple is a replica catalogue: it records which copies of which files exist on
+which storage. It can also make those copies, and check them.
 
 Example, with a running server (dapple help serve):
   dapple login --url http://127.0.0.1:8080 --user admin

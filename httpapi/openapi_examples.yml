@@ -42,6 +42,10 @@
 - operation: detachDIDs
   parameters: *draft
   request: {dids: [{scope: example, name: run4.root}]}
+- operation: listFilesOfScope
+  parameters: {scope: example, prefix: run1, delimiter: /}
+  response: {type: FILE, scope: example, name: run1.root, bytes: 1000, adler32: 0cc737eb, md5: null, sha256: null,
+      created_at: 'Sun, 01 Mar 2026 12:00:00 UTC', rses: [EXAMPLE_A, EXAMPLE_B]}
 - operation: getDID
   parameters: *dataset
   response: {account: root, bytes: null, expired_at: null, length: null, monotonic: false, name: run, open: true, scope: example, type: DATASET}

@@ -27,8 +27,8 @@ type Pace struct {
 	alone   string // the account that issued the last command, or "" once another account has tried to write
 	until   map[string]time.Time
 	debts   map[string]debt
-	// exempt is the account that need not wait for its debt: it was within its limit at one of its commands, and no
-	// other account has tried to write since.
+	// exempt is the account that need not wait for its debt: it issued the last command, and no other account has
+	// tried to write since.
 	exempt string
 }
 

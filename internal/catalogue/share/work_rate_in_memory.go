@@ -34,9 +34,9 @@ func (p *Pace) Charge(c Applied) {
 	if p.exempt == c.Account && c.Single {
 		d.paid, d.throttled = begun, earlier(d.throttled, begun)
 	}
-	if !d.throttled.After(c.Started) {
-		p.exempt = c.Account
-	}
+	// Some node has admitted this command. If the exemption also depended on this node's debt, a node that has counted
+	// one command more could hold the account back for as long as it writes through the others.
+	p.exempt = c.Account
 	if c.Records > freeWork {
 		owed := min(max(d.paid.Sub(begun), 0)+time.Duration(c.Records)*time.Second/time.Duration(c.Rate), longest)
 		d.paid = begun.Add(owed)

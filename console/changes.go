@@ -155,8 +155,9 @@ func showNextChanges(p *page) error {
 	}
 	query.Set("since", strconv.FormatUint(since, 10))
 	next, err := p.readChanges(query)
-	if statusOf(err) == http.StatusGone {
-		next, err = now, nil
+	if statusOf(err) == http.StatusGone { // the feed begins later, as after a restore
+		query.Set("since", "0")
+		next, err = p.readChanges(query)
 	}
 	next.Skipped += int(skipped)
 	next.First, next.Filter = p.Query("since") == "", filter
@@ -182,8 +183,8 @@ func (p *page) readChanges(query url.Values) (part changePage, err error) {
 	if more := len(part.Events) - shownChanges; more > 0 {
 		part.Events = part.Events[more:]
 		// Derive the number of omitted events from the gap in revisions. That works only without a filter, that is,
-		// if the query has just the two parameters "since" and "follow".
-		if len(query) == 2 {
+		// if the query has just the two parameters "since" and "follow". With since=0, the start is unknown.
+		if len(query) == 2 && since > 0 {
 			part.Skipped = int(part.Events[0].Revision - since - 1)
 		}
 	}

@@ -40,6 +40,9 @@ func TestHistoryOfATrimmedFeed(t *testing.T) {
 	status, page, _ := v.get("/ui/timelines/s/fresh")
 	require.Equal(t, 200, status, page)
 	require.Contains(t, page, "added as available")
+	status, page, _ = v.get("/ui/changes/next")
+	require.Equal(t, 200, status, page)
+	require.Contains(t, page, "s:fresh", "the live changes also begin with what is kept")
 }
 
 // A page of live changes that fell far behind shows the latest.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
@@ -20,6 +21,7 @@ func (m *Machine) ClusterID() ([16]byte, bool) {
 // Refound gives the state a new cluster id, without a log entry, and returns when that is on disk. Call it only on
 // a machine without Raft. With replace, the state records the old id as that of a cluster that it has replaced.
 // Refound pauses the deletion of files, because the state may lack the latest writes of the old cluster.
+// For the same reason, it empties the change feed, and raises the revision above all that the old cluster has used.
 func (m *Machine) Refound(ctx context.Context, id [16]byte, replace bool) error {
 	m.mu.Lock()
 	err := m.setClusterID(id, replace)
@@ -44,6 +46,7 @@ func (m *Machine) setClusterID(id [16]byte, replace bool) error {
 	}
 	kv.PutClusterID(m.overlay, id)
 	kv.PutSetting(m.overlay, kv.SettingPauseDeletions, "true")
+	m.restartFeed()
 	if err := m.commitBatch(); err != nil {
 		m.latchFailure(fmt.Errorf("give the state a new cluster id: %w", err))
 		return m.Err()
@@ -51,6 +54,14 @@ func (m *Machine) setClusterID(id [16]byte, replace bool) error {
 	m.state.clusterID = &id
 	m.clusterID.Store(&id)
 	return nil
+}
+
+// restartFeed raises the revision to the present time in microseconds, and trims the feed up to there. No cluster uses
+// a revision per microsecond, so each position of a reader in the old cluster is then older than the feed.
+func (m *Machine) restartFeed() {
+	now := max(time.Now().UnixMicro(), 0) //nolint:forbidigo // no other node computes this state: they receive it as a snapshot
+	m.state.revision = max(m.state.revision+1, uint64(now))
+	m.state.feed.Through, m.state.feedChanged, m.trimDue = m.state.revision, true, true
 }
 
 // Replaced reports whether this cluster was founded from the data of the cluster with the given id, as its

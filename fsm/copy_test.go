@@ -3,12 +3,14 @@ package fsm
 import (
 	"bytes"
 	"io"
+	"maps"
 	"slices"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/stretchr/testify/require"
 
+	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/fsm/archive"
 )
@@ -68,7 +70,7 @@ func TestInstallRefusesDamage(t *testing.T) {
 }
 
 // The state of a cluster that was founded again differs in the cluster's id, and in what it has
-// replaced, in the pause of deletions, and in nothing else; all survive a restart.
+// replaced, in the pause of deletions, in its revision and feed, and in nothing else; all survive a restart.
 func TestRefound(t *testing.T) {
 	fs := vfs.NewMem()
 	m := mustOpen(t, testConfig(fs))
@@ -88,6 +90,11 @@ func TestRefound(t *testing.T) {
 	pause := string(kv.SystemKey("setting/" + kv.SettingPauseDeletions))
 	require.Contains(t, after[pause], "true")
 	delete(after, pause)
+	for _, keys := range []map[string]string{before, after} {
+		maps.DeleteFunc(keys, func(key, _ string) bool {
+			return key[0] == kv.TableChange || key == string(kv.SystemKey("clock")) || key == string(kv.SystemKey(changes.SystemFeed))
+		})
+	}
 	require.Equal(t, before, after)
 
 	require.NoError(t, m.Refound(t.Context(), [16]byte{3}, true))

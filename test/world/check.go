@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/invariants"
 	"github.com/dapple-catalogue/dapple/catalogue/replaytest"
 	"github.com/dapple-catalogue/dapple/command"
@@ -118,8 +119,12 @@ func (w *world) inspect(name string, cfg fsm.Config) (state *replaytest.State, f
 	if err := invariants.Check(v); err != nil {
 		w.fail("invariants", "%s: %v", name, err)
 	}
+	kept, err := changes.GetFeed(v)
+	w.must(err)
 	if text := attempt(func(t *testResult) {
-		replaytest.Require(t, v)
+		if kept.Through == 0 { // a restore or a recovery empties the feed, and nothing else trims it here
+			replaytest.Require(t, v)
+		}
 		state = replaytest.Scan(t, v)
 	}); text != "" {
 		w.abort("feed", "%s: the replay of the feed is not the catalogue: %s", name, text) // a scan is still open

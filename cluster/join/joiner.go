@@ -78,5 +78,6 @@ func (j *Joiner) JoinAddresses(ctx context.Context) []string { return j.book.All
 func (j *Joiner) Stay() {
 	j.Tasks.Go(j.announceToLeaders)
 	j.Tasks.Go(j.watchOwnMembership)
+	j.Tasks.Go(j.watchRemoval)
 	j.Tasks.Go(j.keepMemory)
 }

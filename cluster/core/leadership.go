@@ -153,6 +153,9 @@ func (c *Core) WatchRaft(lead func(epoch context.Context)) {
 			c.Addresses.Told(v.LeaderID, c.AddressOf(v.LeaderID), v.LeaderAddr)
 		}
 		if changed && v.Leading {
+			if !r.trans.WasOffered(v.Term) {
+				c.Takeovers.Add(1)
+			}
 			c.Tasks.Go(func() { lead(v.Epoch) })
 		}
 		if v.Term > 0 {

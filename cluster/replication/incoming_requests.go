@@ -25,6 +25,8 @@ type requests struct {
 	skip  func(*raft.AppendEntriesRequest)
 	done  chan struct{}
 	once  sync.Once
+	// offered is the term of the election that the latest leadership transfer to this server has started.
+	offered atomic.Uint64
 }
 
 func newRequests(skip func(*raft.AppendEntriesRequest)) *requests {

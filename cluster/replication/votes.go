@@ -81,8 +81,12 @@ func (q *requests) prepareTransfer(rpc raft.RPC) bool {
 	if r.State() == raft.Candidate {
 		q.standDown(r)
 	}
+	q.offered.Store(r.CurrentTerm() + 1)
 	return true
 }
+
+// WasOffered reports whether a leadership transfer to this server started the election of a term.
+func (t *Transport) WasOffered(term uint64) bool { return t.requests.offered.Load() == term }
 
 // staleConnections is the maximum number of retries of a vote request. It equals the number of pooled connections
 // that Raft's transport keeps to a peer, all of which are stale after that peer restarts.

@@ -53,7 +53,7 @@ groups:
         expr: sum by (job, instance) (rate(dapple_read_fallbacks_total[5m])) > 0
         for: 10m
         labels: {severity: warning}
-        # The node cannot catch up with a leader. See docs/use/consistency.md#when-reads-fall-back.
+        # The node knows no leader, or it lags and clients log in there. See docs/use/consistency.md#when-reads-fall-back.
         annotations:
           summary: "{{ $labels.instance }} keeps serving reads that may miss recent writes."
           runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/use/consistency.md#when-reads-fall-back
@@ -157,11 +157,11 @@ groups:
           runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
 
       - alert: DappleLeaderChanges
-        expr: max by (job) (changes(dapple_raft_term[15m])) > 3
+        expr: round(sum by (job) (increase(dapple_raft_takeovers_total[15m]))) > 3
         labels: {severity: warning}
         # Look for a slow disk, a busy CPU or packet loss.
         annotations:
-          summary: The leader of {{ $labels.job }} has changed {{ $value }} times within 15 minutes.
+          summary: The leader of {{ $labels.job }} has changed {{ $value }} times without a handover within 15 minutes.
           runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
 
       - alert: DappleDiskFillsUp

@@ -21,7 +21,8 @@ tests:
       - {series: 'dapple_cluster_accepts_writes{job="dapple",instance="b"}', values: "0x60"}
       - {series: 'dapple_raft_commit_index{job="dapple",instance="a"}', values: "0+9000x60"}
       - {series: 'dapple_fsm_applied_index{job="dapple",instance="b"}', values: "0+9000x60"}
-      - {series: 'dapple_raft_term{job="dapple",instance="a"}', values: "7x60"}
+      - {series: 'dapple_raft_term{job="dapple",instance="a"}', values: "7+1x60"} # planned handovers
+      - {series: 'dapple_raft_takeovers_total{job="dapple",instance="a"}', values: "1x60"}
       - {series: 'dapple_cluster_alarms{job="dapple",instance="a",reason="disk_low"}', values: "0x60"}
       - {series: 'dapple_fsm_failed{job="dapple",instance="a"}', values: "0x60"}
       - {series: 'dapple_http_requests_total{job="dapple",instance="a",code="200",route="/replicas"}', values: "0+60x60"}
@@ -146,7 +147,8 @@ tests:
       - {series: 'dapple_raft_commit_index{job="dapple",instance="a"}', values: "50000x10"}
       - {series: 'dapple_fsm_applied_index{job="dapple",instance="a"}', values: "50000x10"}
       - {series: 'dapple_fsm_applied_index{job="dapple",instance="b"}', values: "20000x10"}
-      - {series: 'dapple_raft_term{job="dapple",instance="a"}', values: "1+1x10"}
+      - {series: 'dapple_raft_takeovers_total{job="dapple",instance="a"}', values: "0 1 1 2 2 3x5"}
+      - {series: 'dapple_raft_takeovers_total{job="dapple",instance="b"}', values: "0 0 1 1 2x6"}
     alert_rule_test:
       - alertname: DappleAlarm
         eval_time: 5m
@@ -174,7 +176,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: dapple}
             exp_annotations:
-              summary: The leader of dapple has changed 5 times within 15 minutes.
+              summary: The leader of dapple has changed 5 times without a handover within 15 minutes.
               runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
 
   - name: disks

@@ -41,9 +41,11 @@ func plainCaller(t *testing.T, balancer string, nodes []*node, token string) cal
 	return caller{startBalancer(t, balancer, nodes, files, nil), token, &http.Client{Transport: transport, Timeout: 3 * time.Minute}}
 }
 
-// sendAtOnce sends enough requests at the same time to reach every node, and expects a status of each.
+// sendAtOnce sends enough requests at the same time to reach every node, and expects a status of each. HAProxy may close
+// the connection instead of returning 503, but not for all requests.
 func sendAtOnce(t *testing.T, callers []caller, status int, request func(i int) (method, path, body string)) {
 	var all sync.WaitGroup
+	answered := make([]atomic.Bool, len(callers))
 	for i := range 6 * len(callers) {
 		all.Go(func() {
 			got, answer, err := callers[i%len(callers)].try(request(i))
@@ -52,9 +54,13 @@ func sendAtOnce(t *testing.T, callers []caller, status int, request func(i int) 
 			}
 			assert.NoError(t, err)
 			assert.Equal(t, status, got, "request %d: %.300s", i, answer)
+			answered[i%len(callers)].Store(true)
 		})
 	}
 	all.Wait()
+	for i := range answered {
+		assert.True(t, answered[i].Load(), "%s has closed all connections instead of returning %d", balancers[i], status)
+	}
 }
 
 // Real nodes: the leader freezes, and then a second node dies.
@@ -208,6 +214,20 @@ func TestCutOffNode(t *testing.T) {
 		nodes[2].cutOff.Store(true)
 		readUntil(true)
 	})
+}
+
+// A dead node's name may have left DNS by the time that HAProxy restarts.
+func TestHAProxyStartsWithoutOneName(t *testing.T) {
+	needBalancers(t)
+	t.Parallel()
+	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	t.Cleanup(server.Close)
+	alive := &node{address: server.Listener.Addr().String()}
+	unknown := &node{address: "gone..invalid:8080"} // the resolver refuses this name without a query
+	c := plainCaller(t, "haproxy", []*node{unknown, alive, alive}, "")
+	for range 6 {
+		c.want(t, 200, "GET /rses", "")
+	}
 }
 
 // By default, a search may wait 5 s for fresh data, and then find nothing for 30 s.

@@ -40,6 +40,7 @@ spec:
   serviceName: dapple-nodes
   replicas: 3
   # A new cluster forms once all three nodes have found each other, so none can wait for another one to be ready.
+  # A rolling update then stops a healthy pod even while another one is down: change this object only while all are ready.
   podManagementPolicy: Parallel
   selector:
     matchLabels: {app: dapple}
@@ -66,7 +67,7 @@ spec:
                   matchLabels: {app: dapple}
       containers:
         - name: dapple
-          image: registry.example.org/dapple:0.4.0
+          image: registry.example.org/dapple:VERSION
           ports:
             - {name: http, containerPort: 8080}
             - {name: cluster, containerPort: 7080}

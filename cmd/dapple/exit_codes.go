@@ -19,9 +19,9 @@ import (
 const (
 	// exitFailure means that the command failed. A node exits with 1 if a write to its Raft log fails, or
 	// if `raft.journal` is deleted while it runs. So does a node whose cluster key or certificates are
-	// unreadable or do not match.
+	// unreadable or do not match. Unless it is the only voter, a node also exits with 1 if its disk hangs for 10 s.
 	//
-	// Read the message. Under systemd, a node keeps restarting until its files are usable.
+	// Read the message. Under systemd, a node keeps restarting until its files are usable. Docker Compose does not restart it.
 	exitFailure = 1
 	// exitUsage means that a flag, an environment variable or the configuration file is wrong, or names an
 	// unusable file.

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"time"
+	"unicode/utf8"
 
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
@@ -123,7 +124,7 @@ func (req *Request) ReadBodyUpTo(limit int64) ([]byte, error) {
 	req.bodyEnded = !refused
 	if errors.Is(err, io.EOF) {
 		req.hashBody(body)
-		if err := req.awaitTurn(len(body)); err != nil {
+		if err := req.admitDecoding(body); err != nil {
 			return nil, err
 		}
 		return body, req.checkBody(body)
@@ -142,6 +143,9 @@ const spareValues, valuesPerItem = 5000, 12
 
 // checkBody refuses a body that is no valid text, or that would take too much memory to decode.
 func (req *Request) checkBody(body []byte) error {
+	if coding := req.GetHeader("Content-Encoding"); coding != "" && coding != "identity" && !utf8.Valid(body) {
+		return command.Errorf(command.CodeInvalidJSON, "the body has the Content-Encoding '%.64s', which this server does not decode: send it uncompressed", coding)
+	}
 	if err := rucio.CheckBody(body, cmp.Or(req.maxKeys, rucio.MaxKeys)); err != nil {
 		return err
 	}

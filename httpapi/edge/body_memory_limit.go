@@ -63,6 +63,8 @@ type heldBody struct {
 	shared  int64    // bytes counted against the client's limits on memory for request bodies
 	shares  []string // the account and source address whose memory limits the body counts against
 
+	freeDecoding func() // releases the request's part of Node.decoding, or is nil
+
 	turns    int    // units held of the semaphore that limits the account's concurrent writes
 	freeTurn func() // releases this request's share of the account's limit on concurrent writes
 	// deadline is the time at which a write that waits for its account's rate limit is refused. It is zero until
@@ -190,5 +192,6 @@ func (req *Request) ReleaseBody() {
 		req.Node.bodyShares.Release(client, held.shared)
 	}
 	held.shared = 0
+	req.endDecoding()
 	req.endTurn()
 }

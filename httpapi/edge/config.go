@@ -78,8 +78,8 @@ type Limits struct {
 	IdempotencyWindow time.Duration `name:"idempotency-window" shared:"" default:"1h" help:"How long a repeated write with the same Idempotency-Key gets the original response."`
 	Body              int64         `name:"max-body" default:"67108864" help:"Maximum size of a request body in bytes."`
 	// BodiesInFlight is the maximum total size of all request bodies in memory. One account or one client address can
-	// use at most half of it.
-	BodiesInFlight int64         `name:"max-bodies-in-flight" default:"268435456" help:"Maximum total size of request bodies in memory, in bytes; requests beyond it get 503."`
+	// use at most half of it. The same limit applies again to the memory that the bodies take once they are decoded.
+	BodiesInFlight int64         `name:"max-bodies-in-flight" default:"268435456" help:"Maximum total size of request bodies in memory, in bytes, and also of their decoded form; requests beyond it get 503."`
 	BodyTime       time.Duration `name:"body-timeout" default:"2m" help:"Refuse a request if its body takes longer than this to arrive."`
 	Items          int           `name:"max-items" default:"10000" help:"Maximum number of items in a bulk request."`
 	// Connections is the maximum number of connections of all clients together. At the limit, new ones wait unless an

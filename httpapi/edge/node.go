@@ -45,6 +45,7 @@ type Node struct {
 
 	bodies          bodyBudget
 	bodyShares      *Shares // limits the memory of request bodies per account and per source address
+	decoding        *decodingBudget
 	pending         pendingWrites
 	delayedRefusals atomic.Int64 // requests whose overload error is being held back to slow client retries
 	// waits counts, per account, the requests that wait for this node to catch up, or for the account's earlier
@@ -84,6 +85,7 @@ func NewNode(cfg Config) (*Node, error) {
 		bodies: bodyBudget{limit: cfg.Limits.BodiesInFlight}, bodyShares: NewShares(max(cfg.Limits.BodiesInFlight/2, cfg.Limits.Body+1)),
 		waits: NewShares(int64(max(1, cfg.Limits.Connections/2))), anonymousWaits: NewShares(anonymousWaits), writeTurns: slots.New(heavyTurns, 0),
 	}
+	n.decoding = newDecodingBudget(cfg.Limits.BodiesInFlight)
 	n.requestIDs, n.longReads = newRequestIDs(), newLongReads(&n.limits)
 	if measured, ok := cfg.Reader.(interface{ Pace() *share.Pace }); ok {
 		n.pace, n.longReads.pace = measured.Pace(), measured.Pace()

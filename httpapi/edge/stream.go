@@ -79,8 +79,9 @@ func (st *Stream) Uncompressed() *Stream {
 
 // StreamQuery begins a streamed response for the lines of a query. v is the catalogue view that the query reads,
 // from Request.View. gather selects the lines of the requested page, and comes from Request.Paged. The caller must
-// end the stream with Finish.
+// end the stream with Finish, and must have read the body's fields before.
 func (req *Request) StreamQuery(contentType string, v *QueryView, gather *PageFilter) *Stream {
+	req.endDecoding()
 	st := &Stream{node: req.Node, req: req, contentType: contentType, query: v, gather: gather}
 	if gather != nil {
 		req.useQuery(queryAfter) // the rest of a list may be sent before finishPage runs

@@ -132,24 +132,25 @@ func (req *Request) shareExceededError() error {
 	return TooOften(limitWork, max(0, time.Until(req.Node.nextWriteAt(req.Issuer()))), "%s", share.TooMuchWork(req.Issuer(), rate).Message)
 }
 
-// awaitTurn limits the large writes of an account that a node decodes and commits at once. Otherwise many of them
-// would fill the processors and the log before the first had counted against the account's rate limit. Accounts
-// without such a limit do not wait.
-func (req *Request) awaitTurn(size int) error {
-	if size < heavyBody || !req.body.pending {
-		return nil
+// isLimitedWrite reports whether the request is a pending write of an account that has a rate limit.
+func (req *Request) isLimitedWrite() (bool, error) {
+	if !req.body.pending {
+		return false, nil
 	}
 	v, err := req.Node.reader.View()
 	if err != nil {
-		return err
+		return false, err
 	}
-	limited, err := share.Applies(v, req.Issuer())
-	if v.Close(); err != nil || !limited {
-		return err
+	defer v.Close()
+	return share.Applies(v, req.Issuer())
+}
+
+// awaitTurn limits the large writes of an account with a rate limit that a node decodes and commits at once. Otherwise
+// many of them would fill the processors and the log before the first had counted against that limit.
+func (req *Request) awaitTurn(size int) error {
+	if size < heavyBody {
+		return nil
 	}
-	// Stop counting this write towards the node's load while it waits for its account's earlier writes. Otherwise
-	// the node would seem overloaded, and refuse other requests.
-	req.endPending()
 	return req.takeTurns(min((size+turnBytes-1)/turnBytes, heavyTurns))
 }
 

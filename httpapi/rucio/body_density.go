@@ -12,15 +12,27 @@ const (
 	bytesPerValue = 16
 	// maxMetadataKeys bounds the number of keys of a DID's metadata. No more fit into its 64 KiB.
 	maxMetadataKeys = 20_000
+	// valueMemory is the most memory, in bytes, that a decoded value takes beside its text.
+	valueMemory = 160
 )
+
+// DecodedSize estimates the memory, in bytes, that a JSON body needs beside itself while it is decoded and becomes a
+// command. Its texts are copied twice for that.
+func DecodedSize(body []byte) int64 {
+	return 2*int64(len(body)) + valueMemory*int64(maxValues(body))
+}
+
+// maxValues returns an upper bound of the number of values inside a JSON text. Each follows a comma or a bracket, and
+// counting characters is much faster than scanning.
+func maxValues(body []byte) int {
+	return bytes.Count(body, []byte{','}) + bytes.Count(body, []byte{'['}) + bytes.Count(body, []byte{'{'})
+}
 
 // CheckDensity refuses a JSON body that has so many small values, such as [{},{},...], that decoding would multiply
 // its size. A body may have spare values, and one more per 16 bytes. CheckDensity does not report malformed JSON.
 func CheckDensity(body []byte, spare int) error {
 	most := spare + len(body)/bytesPerValue
-	// Each value but the first follows a comma or a bracket, and counting characters is much faster than scanning.
-	count := func(ch byte) int { return bytes.Count(body, []byte{ch}) }
-	if len(body) < most || count(',')+count('[')+count('{') < most {
+	if len(body) < most || maxValues(body) < most {
 		return nil
 	}
 	if values := countValues(body).values; values > most {

@@ -1,0 +1,84 @@
+package edge
+
+import (
+	"github.com/dapple-catalogue/dapple/httpapi/rucio"
+	"github.com/dapple-catalogue/dapple/internal/limits/slots"
+)
+
+// decodingUnit is the number of bytes for which a body takes one unit of decodingBudget.turns.
+const decodingUnit = 1 << 10
+
+// decodingBudget bounds the memory of decoded bodies. It is apart from the budget of the bytes received, because the
+// bodies that wait to be decoded could otherwise leave no room to decode any of them.
+type decodingBudget struct {
+	bodyBudget
+	// turns lets each account use a quarter of the budget, or decode one body that needs more. units is its capacity.
+	turns *slots.Slots
+	units int
+}
+
+func newDecodingBudget(limit int64) *decodingBudget {
+	units := int(max(1, limit/4/decodingUnit))
+	return &decodingBudget{bodyBudget: bodyBudget{limit: limit}, turns: slots.New(units, 0), units: units}
+}
+
+// admitDecoding waits until a body that has been read may be decoded. It waits only for requests of its own account.
+//
+// The turn to decode comes before the turns of a write. A throttled write waits for all of those while it keeps its
+// decoded body, so the other order could deadlock.
+func (req *Request) admitDecoding(body []byte) error {
+	size := rucio.DecodedSize(body)
+	if size <= firstBuffer && len(body) < heavyBody {
+		return nil
+	}
+	limited, err := req.isLimitedWrite()
+	if err != nil {
+		return err
+	}
+	if limited {
+		// Stop counting this write towards the node's load while it waits for its account's earlier writes. Otherwise
+		// the node would seem overloaded, and refuse other requests.
+		req.endPending()
+		req.shareDeadline() // counts from the first wait
+	}
+	if err := req.reserveDecoding(size); err != nil || !limited {
+		return err
+	}
+	return req.awaitTurn(len(body))
+}
+
+// reserveDecoding waits for the account's turn, and then reserves size bytes for the decoded body. It returns a
+// LimitError if other accounts leave too little.
+func (req *Request) reserveDecoding(size int64) error {
+	n, account, budget := req.Node, req.Issuer(), req.Node.decoding
+	if !n.waits.Take(account, 1) {
+		return OverLimit(limitBodyShare, 0,
+			"too many requests of account %s wait at this node; try again later (the limit is %d, half of --max-connections)", account, n.waits.Most)
+	}
+	freeTurn, err := budget.turns.TakeMany(req.Context(), account, min(int(size/decodingUnit), budget.units))
+	n.waits.Release(account, 1)
+	if err != nil {
+		return err
+	}
+	// The largest body must fit, and leave room for small ones of other accounts.
+	size = min(size, budget.limit/8*7)
+	if !budget.reserveBytes(size) {
+		freeTurn()
+		return OverLimit(limitBodies, 0, "too many request bodies are being decoded (limit %d bytes); try again later (--max-bodies-in-flight)", budget.limit)
+	}
+	req.body.freeDecoding = func() {
+		budget.releaseBytes(size)
+		freeTurn()
+	}
+	return nil
+}
+
+// endDecoding drops the decoded body, and lets the account's next body be decoded. Call it before a long response,
+// because the client may read slowly, or send another request before it reads on.
+func (req *Request) endDecoding() {
+	req.fields.Object = nil
+	if held := &req.body; held.freeDecoding != nil {
+		held.freeDecoding()
+		held.freeDecoding = nil
+	}
+}

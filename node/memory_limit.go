@@ -35,13 +35,15 @@ func (c *Config) fitMemory() {
 	if !c.hasLittleMemory() {
 		return
 	}
-	limits := edge.Limits{Body: c.Limits.Body}
-	settings.SetDefaults(&limits)
+	var usual edge.Limits
+	settings.SetDefaults(&usual)
+	// One body can take several times its size, however few others are admitted beside it.
+	c.Limits.Body = cmp.Or(c.Limits.Body, min(c.MemoryLimit/bodiesShare, usual.Body))
 	queue := max(c.MemoryLimit/queueShare, leastQueueBytes)
 	c.CacheBytes = cmp.Or(c.CacheBytes, c.MemoryLimit/cacheShare)
 	c.ClusterLimits.QueueBytes = cmp.Or(c.ClusterLimits.QueueBytes, int(queue))
 	// One largest body fits beside the bodies of a full queue.
-	c.Limits.BodiesInFlight = cmp.Or(c.Limits.BodiesInFlight, max(c.MemoryLimit/bodiesShare, limits.Body+queue))
+	c.Limits.BodiesInFlight = cmp.Or(c.Limits.BodiesInFlight, max(c.MemoryLimit/bodiesShare, c.Limits.Body+queue))
 	c.Logins.Hashes = cmp.Or(c.Logins.Hashes, max(1, int(c.MemoryLimit/memoryPerHash)))
 }
 
@@ -70,7 +72,7 @@ func (c Config) HeapLimit() int64 {
 
 // logMemory logs the sizes under a small memory limit, and warns if the node is likely to exceed that limit.
 func (c *Config) logMemory() {
-	log := c.Logger.With("memory_limit", c.MemoryLimit, "cache_bytes", c.CacheBytes, "max_bodies_in_flight", c.Limits.BodiesInFlight)
+	log := c.Logger.With("memory_limit", c.MemoryLimit, "cache_bytes", c.CacheBytes, "max_body", c.Limits.Body, "max_bodies_in_flight", c.Limits.BodiesInFlight)
 	switch {
 	case !c.hasLittleMemory():
 	case c.MemoryLimit < leastMemory:

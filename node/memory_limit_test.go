@@ -30,7 +30,8 @@ func TestSizesFitTheMemoryLimit(t *testing.T) {
 		c := sized(limit, Tuning{})
 		require.Equal(t, limit < 256<<20, strings.Contains(log.String(), "WARN"), log.String())
 		require.Less(t, c.CacheBytes+2*c.memTableBytes()+c.HeapLimit(), limit)
-		require.Equal(t, usual.Limits.Body, c.Limits.Body)
+		require.Equal(t, limit >= 512<<20, c.Limits.Body == usual.Limits.Body)
+		require.LessOrEqual(t, c.Limits.Body, limit/8)
 		require.Greater(t, c.Limits.BodiesInFlight, c.Limits.Body)
 		require.Less(t, c.Limits.BodiesInFlight, usual.Limits.BodiesInFlight)
 		require.Positive(t, c.Logins.Hashes)
@@ -40,6 +41,7 @@ func TestSizesFitTheMemoryLimit(t *testing.T) {
 	given.Limits.Body = 100 << 20
 	c := sized(256<<20, given)
 	require.Equal(t, given.CacheBytes, c.CacheBytes)
+	require.Equal(t, given.Limits.Body, c.Limits.Body)
 	require.Greater(t, c.Limits.BodiesInFlight, given.Limits.Body)
 	require.Contains(t, log.String(), "--cache-bytes takes over half")
 }

@@ -18,6 +18,7 @@ func TestGivenSizesWinOverMemoryLimit(t *testing.T) {
 		parsed, err := parser.Parse(args)
 		require.NoError(t, err)
 		c.Serve.setMemoryLimit(parsed, 512<<20)
+		require.Zero(t, c.Serve.Limits.Body)
 		require.Zero(t, c.Serve.Limits.BodiesInFlight)
 		return c.Serve.CacheBytes
 	}

@@ -49,7 +49,7 @@ func dapple(binary string) system {
 func baseline(context.Context) (system, error) {
 	binary, err := variable("BASELINE", "other binary of Dapple")
 	s := dapple(binary)
-	s.name, s.runs = "baseline", []string{"register", "register-bulk", "lookup-local", "lookup-single", "mixed"}
+	s.name, s.runs = "baseline", []string{"register", "register-bulk", "lookup", "lookup-local", "lookup-single", writeRead, "mixed"}
 	return s, err
 }
 

@@ -116,7 +116,7 @@ func TestWhereOwnersMayNotUpload(t *testing.T) {
 		limit  int64
 		add    *command.AddReplicas
 	}{
-		"no room left for a byte more": {"alice", 20, addTo("ONE", uploads("f", "g")...)},
+		"no room left for a byte more": {"alice", 19, addTo("ONE", uploads("f", "g")...)},
 		"no limit, so no room":         {"alice", -1, addTo("TWO", uploads("f")...)},
 		"another's scope":              {"bob", -1, addTo("ONE", uploads("f")...)},
 		"a file of another's scope":    {"alice", -1, addTo("ONE", mixed...)},

@@ -156,24 +156,33 @@ func (a *Allowance) applyChanges(rse uint32, locked, unlocked int64) {
 }
 
 // Allows reports whether the account may lock size more bytes at an RSE. As in Rucio, the free local quota
-// must exceed size, and each free global quota must be positive and at least size.
+// must exceed size, and each free global quota must be positive and at least size. Since feature level 13, an account
+// that has unlocked replicas there may fill its local quota, so that a rule can keep all that it has registered.
 func (a *Allowance) Allows(r *rse.RSE, size uint64) (bool, error) {
-	return a.allowsBytes(r, size, (*budget).bytesLeft)
+	return a.allowsBytes(r, size, (*budget).bytesLeft, func(b *budget) bool { return b.held.used > b.used })
 }
 
 // AllowsNew is like Allows, for a replica that the account has not registered at the RSE yet. It also counts the
-// account's registered but unlocked replicas against the quota.
+// account's registered but unlocked replicas against the quota. Since feature level 13, the replica may fill the quota.
 func (a *Allowance) AllowsNew(r *rse.RSE, size uint64) (bool, error) {
-	return a.allowsBytes(r, size, func(r *budget) int64 { return r.held.bytesLeft() })
+	return a.allowsBytes(r, size, func(b *budget) int64 { return b.held.bytesLeft() }, func(*budget) bool { return true })
 }
 
-func (a *Allowance) allowsBytes(r *rse.RSE, size uint64, leftOf func(*budget) int64) (bool, error) {
+func (a *Allowance) allowsBytes(r *rse.RSE, size uint64, leftOf func(*budget) int64, mayFill func(*budget) bool) (bool, error) {
 	if _, mock := r.Attribute(attributeMock); mock {
 		return true, nil
 	}
 	p, err := a.quotaAt(r.ID)
-	if err != nil || leftOf(&p.budget) <= clampToInt64(size) {
+	if err != nil {
 		return false, err
+	}
+	if left := leftOf(&p.budget); left <= clampToInt64(size) {
+		if fills := left > 0 && uint64(left) == size; !fills || !mayFill(&p.budget) {
+			return false, nil
+		}
+		if level13, err := kv.Reached(a.v, kv.Level13); err != nil || !level13 {
+			return false, err
+		}
 	}
 	for _, g := range a.globals {
 		if left := leftOf(&g.budget); g.rses[r.ID] && (left <= 0 || left < clampToInt64(size)) {

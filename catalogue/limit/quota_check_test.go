@@ -109,6 +109,27 @@ func TestAllowance(t *testing.T) {
 	}
 }
 
+func TestRegisteredReplicasMayFillAQuotaFromLevel13(t *testing.T) {
+	for level, want := range map[uint64]bool{kv.Level12: false, kv.Level13: true} {
+		tx := newStore(t)
+		setLocal(t, tx, "ONE", 100)
+		kv.PutFeatureLevel(tx, level)
+		one := elementOf(t, tx, "ONE")
+		for size, fits := range map[uint64]bool{99: true, 100: want, 101: false} {
+			a, err := new(limit.UsageChanges).Allowance(tx, 1)
+			require.NoError(t, err)
+			allowed, err := a.AllowsNew(one, size)
+			require.NoError(t, err)
+			require.Equal(t, fits, allowed, "%d bytes at level %d", size, level)
+		}
+		var c rse.CounterChanges
+		c.AddClaims(1, one.ID, rse.Claims{Unlocked: 100}, 1)
+		require.NoError(t, rse.AdjustCounters(tx, txtest.Root, &c))
+		require.Equal(t, want, allows(t, tx, &limit.UsageChanges{}, "ONE", 100), "a rule at level %d", level)
+		require.False(t, allows(t, tx, &limit.UsageChanges{}, "ONE", 101))
+	}
+}
+
 // The running command's locks and releases count at once, whether the allowance was requested before or after
 // them.
 func TestAllowanceCountsTheRunningCommand(t *testing.T) {

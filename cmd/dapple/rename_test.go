@@ -3,6 +3,8 @@
 package main
 
 import (
+	"crypto/md5"
+	"crypto/sha256"
 	"fmt"
 	"maps"
 	"net/http"
@@ -131,6 +133,22 @@ func TestRenameKeepsWhatIsNotSafeUnderItsNewName(t *testing.T) {
 	l.prints("did rename lab:old/damaged lab:new/damaged --yes")
 	require.Equal(t, same, l.stored("backup/lab")["new/damaged"])
 	require.NotContains(t, l.stored("backup/lab"), "old/damaged")
+}
+
+// The two names have no checksum in common, so only a read shows whether the content is the same.
+func TestRenameComparesWithTheChecksumOfTheOldName(t *testing.T) {
+	l := newLaboratory(t, map[string]string{"first": "0"})
+	l.prints("add data lab:all")
+	l.write("data", map[string]string{"new/same": "1", "new/other": "2"})
+	register := func(name, flags string) {
+		l.prints(fmt.Sprintf("replica add DATA lab:%s 1 --pfn file://localhost%s/data/%[1]s %[3]s", name, l.top, flags))
+	}
+	for name, content := range map[string]string{"same": "1", "other": "2"} {
+		register("old/"+name, fmt.Sprintf("--sha256 %x", sha256.Sum256([]byte("1"))))
+		register("new/"+name, fmt.Sprintf("--md5 %x", md5.Sum([]byte(content))))
+	}
+	l.fails(exitFailure, "keep lab:old/other: lab:new/other does not have its content", followRename)
+	require.Equal(t, "old/other\n", l.prints("did list lab:old/* --type file -o {{.name}}"))
 }
 
 func TestRenameRefusesWhatDeleteRefuses(t *testing.T) {

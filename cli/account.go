@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"iter"
-	"slices"
 
 	"github.com/dustin/go-humanize"
 
@@ -14,7 +13,7 @@ import (
 // accountCmd groups the commands for accounts and their logins.
 type accountCmd struct {
 	List              accountListCmd       `cmd:"" help:"List the accounts."`
-	Show              accountShowCmd       `cmd:"" help:"Show an account with its quotas and the space that its rules use."`
+	Show              accountShowCmd       `cmd:"" help:"Show an account with its quotas and the space that it uses."`
 	Add               accountAddCmd        `cmd:"" help:"Add an account."`
 	Delete            accountDeleteCmd     `cmd:"" help:"Delete an account. It can no longer log in; its data and rules stay."`
 	Identity          accountIdentityCmd   `cmd:"" help:"Show or change who can log in to an account."`
@@ -80,15 +79,9 @@ func (c *accountShowCmd) Run(ctx context.Context, s *Streams) error {
 			return err
 		}
 		for _, usage := range a.Usage {
-			fields = append(fields, field{"usage", usage.RSE + ": " + formatUsed(&usage) + " of " + formatLimit(usage.Limit)})
-		}
-		if a.Unlocked, err = collectIfPermitted(api.UnlockedUsage(ctx, c.Name)); err != nil {
-			return err
-		}
-		a.Unlocked = slices.DeleteFunc(a.Unlocked, func(u client.UnlockedUsage) bool { return u.Bytes == 0 })
-		if isTerminal(s.Out) {
-			for _, u := range a.Unlocked {
-				fields = append(fields, field{"unlocked", u.RSE + ": " + humanize.Bytes(uint64(max(u.Bytes, 0))) + " without a rule, which count against the quota too"})
+			fields = append(fields, usageFields(s, &usage)...)
+			if usage.Unlocked > 0 {
+				a.Unlocked = append(a.Unlocked, client.UnlockedUsage{RSE: usage.RSE, Bytes: usage.Unlocked})
 			}
 		}
 		return printItem(s, &c.Format, a, fields...)
@@ -110,8 +103,6 @@ func collectIfPermitted[T any](list iter.Seq2[T, error]) ([]T, error) {
 	}
 	return items, nil
 }
-
-func formatUsed(u *client.AccountUsage) string { return humanize.Bytes(uint64(max(u.Bytes, 0))) }
 
 func formatLimit(limit client.ByteLimit) string {
 	if limit < 0 {

@@ -2,8 +2,6 @@ package cli
 
 import (
 	"context"
-	"iter"
-	"strconv"
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
@@ -87,7 +85,7 @@ func setQuota(ctx context.Context, s *Streams, api *client.Client, account, rse,
 	return s.confirmSuccess(api.SetAccountLimit(ctx, account, rse, limit), "%s may use %s at %s", account, stored, rse)
 }
 
-// usageCmd shows the space that an account's rules use at each RSE.
+// usageCmd shows the space that an account uses at each RSE.
 type usageCmd struct {
 	Session `embed:""`
 	Format  `embed:""`
@@ -102,16 +100,11 @@ func (u *usageCmd) Run(ctx context.Context, s *Streams) error {
 		if err != nil {
 			return err
 		}
-		return PrintList(s, &u.Format, usage,
-			Col("RSE", func(u *client.AccountUsage) string { return u.RSE }),
-			Col("FILES", func(u *client.AccountUsage) string { return strconv.FormatInt(u.Files, 10) }),
-			Col("USED", formatUsed),
-			Col("LIMIT", func(u *client.AccountUsage) string { return formatLimit(u.Limit) }),
-		)
+		return PrintList(s, &u.Format, Each(usage), usageColumns(s, usage, useOfAccount, Col("RSE", func(u *client.AccountUsage) string { return u.RSE }))...)
 	})
 }
 
-func (u *usageCmd) listUsage(ctx context.Context, api *client.Client) (iter.Seq2[client.AccountUsage, error], error) {
+func (u *usageCmd) listUsage(ctx context.Context, api *client.Client) ([]client.AccountUsage, error) {
 	name := u.Name
 	if name == "" {
 		me, err := api.Whoami(ctx)
@@ -120,5 +113,9 @@ func (u *usageCmd) listUsage(ctx context.Context, api *client.Client) (iter.Seq2
 		}
 		name = me.Account
 	}
-	return api.AccountUsage(ctx, name, u.RSE), nil
+	return client.Collect(api.AccountUsage(ctx, name, u.RSE))
+}
+
+func useOfAccount(u *client.AccountUsage) quotaUse {
+	return newQuotaUse(u.Files, u.Bytes, u.Unlocked, formatLimit(u.Limit))
 }

@@ -14,7 +14,7 @@ type Commands struct {
 	RSE          rseCmd          `cmd:"" name:"rse" help:"Show and change storage elements (RSEs)."`
 	Scope        scopeCmd        `cmd:"" help:"List and add scopes."`
 	Account      accountCmd      `cmd:"" help:"Manage accounts, their logins and their quotas."`
-	Usage        usageCmd        `cmd:"" help:"Show the space that the rules of an account use."`
+	Usage        usageCmd        `cmd:"" help:"Show the space that an account uses, and its quotas."`
 	Report       reportCmd       `cmd:"" help:"Print reports on usage, growth, transfers and large datasets."`
 	Changes      changesCmd      `cmd:"" help:"Print the changes to the catalogue, or follow them live."`
 }

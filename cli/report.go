@@ -17,7 +17,7 @@ import (
 
 // reportCmd groups the commands that print totals of the catalogue.
 type reportCmd struct {
-	Usage     reportUsageCmd     `cmd:"" help:"Show the space that the rules of each account use at each RSE."`
+	Usage     reportUsageCmd     `cmd:"" help:"Show the space that each account uses at each RSE."`
 	Growth    reportGrowthCmd    `cmd:"" help:"Show how much was stored at the end of each week."`
 	Moved     reportMovedCmd     `cmd:"" help:"Show how much movers copied, and between which sites."`
 	Transfers reportTransfersCmd `cmd:"" help:"Show the waiting, running and failed copies to each RSE."`
@@ -65,20 +65,24 @@ type reportUsageCmd struct {
 // Run shows the usage per account and RSE, largest first.
 func (r *reportUsageCmd) Run(ctx context.Context, s *Streams) error {
 	return r.Do(s, func(api *client.Client) error {
-		rows := api.ReportUsage(ctx, client.ReportFilter{Account: r.Owner, RSEExpression: r.RSE})
-		return printLargest(s, &r.reportFormat, r.Limit, func(u client.ReportedUsage) uint64 { return u.Bytes }, rows,
+		rows, err := client.Collect(api.ReportUsage(ctx, client.ReportFilter{Account: r.Owner, RSEExpression: r.RSE}))
+		if err != nil {
+			return err
+		}
+		columns := usageColumns(s, rows, useInReport,
 			Col("ACCOUNT", func(u *client.ReportedUsage) string { return u.Account }),
 			Col("RSE", func(u *client.ReportedUsage) string { return u.RSE }),
-			Col("FILES", func(u *client.ReportedUsage) string { return formatUint(u.Files) }),
-			Col("USED", func(u *client.ReportedUsage) string { return humanize.Bytes(u.Bytes) }),
-			Col("LIMIT", func(u *client.ReportedUsage) string {
-				if u.Limit == nil {
-					return "none"
-				}
-				return formatLimit(client.ByteLimit(*u.Limit))
-			}),
 		)
+		return printLargest(s, &r.reportFormat, r.Limit, func(u client.ReportedUsage) uint64 { return u.Bytes + u.Unlocked }, Each(rows), columns...)
 	})
+}
+
+func useInReport(u *client.ReportedUsage) quotaUse {
+	use := quotaUse{files: int64(u.Files), locked: u.Bytes, unlocked: u.Unlocked, limit: "none"}
+	if u.Limit != nil {
+		use.limit = formatLimit(client.ByteLimit(*u.Limit))
+	}
+	return use
 }
 
 type reportGrowthCmd struct {

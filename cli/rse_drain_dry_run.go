@@ -62,8 +62,8 @@ func (d *drain) lackOfQuota(ctx context.Context, r *client.Rule, expression stri
 	var left float64
 	usable, unlimited := 0, false
 	for _, u := range usages {
-		if slices.Contains(rses, u.RSE) && (u.Limit < 0 || int64(u.Limit) > u.Bytes) {
-			usable, unlimited, left = usable+1, unlimited || u.Limit < 0, left+float64(int64(u.Limit)-u.Bytes)
+		if free := int64(u.Limit) - u.Bytes - u.Unlocked; slices.Contains(rses, u.RSE) && (u.Limit < 0 || free > 0) {
+			usable, unlimited, left = usable+1, unlimited || u.Limit < 0, left+float64(free)
 		}
 	}
 	if usable < r.Copies {

@@ -7,7 +7,6 @@ import (
 	"io"
 	"iter"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
@@ -227,13 +226,11 @@ func (u *rseAccountsCmd) Run(ctx context.Context, s *Streams) error {
 		if err != nil {
 			return err
 		}
-		slices.SortStableFunc(accounts, func(a, b client.RSEAccount) int { return cmp.Compare(b.Bytes, a.Bytes) })
-		return PrintList(s, &u.Format, Each(accounts),
-			Col("ACCOUNT", func(u *client.RSEAccount) string { return u.Account }),
-			Col("FILES", func(u *client.RSEAccount) string { return strconv.FormatInt(u.Files, 10) }),
-			Col("USED", func(u *client.RSEAccount) string { return humanize.Bytes(uint64(max(u.Bytes, 0))) }),
-			Col("LIMIT", func(u *client.RSEAccount) string { return formatLimit(u.Limit) }),
-		)
+		slices.SortStableFunc(accounts, func(a, b client.RSEAccount) int { return cmp.Compare(b.Bytes+b.Unlocked, a.Bytes+a.Unlocked) })
+		use := func(u *client.RSEAccount) quotaUse {
+			return newQuotaUse(u.Files, u.Bytes, u.Unlocked, formatLimit(u.Limit))
+		}
+		return PrintList(s, &u.Format, Each(accounts), usageColumns(s, accounts, use, Col("ACCOUNT", func(u *client.RSEAccount) string { return u.Account }))...)
 	})
 }
 

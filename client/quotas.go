@@ -25,6 +25,9 @@ type AccountUsage struct {
 	Files int64     `json:"files"`
 	Bytes int64     `json:"bytes"`
 	Limit ByteLimit `json:"bytes_limit"`
+	// Unlocked is the size of the replicas that the account has registered, and that no rule locks. The quota check
+	// counts it in addition to Bytes.
+	Unlocked int64 `json:"bytes_unlocked,omitempty"`
 }
 
 // RSEAccount is the space that the rules of one account lock at an RSE.
@@ -33,9 +36,11 @@ type RSEAccount struct {
 	Files   int64     `json:"used_files"`
 	Bytes   int64     `json:"used_bytes"`
 	Limit   ByteLimit `json:"quota_bytes"`
+	// Unlocked is as in AccountUsage. Nodes before 0.6.0 do not send it.
+	Unlocked int64 `json:"bytes_unlocked,omitempty"`
 }
 
-// RSEAccounts lists the accounts that have a quota or rules at an RSE.
+// RSEAccounts lists the accounts that have a quota or use space at an RSE.
 func (c *Client) RSEAccounts(ctx context.Context, rse string) iter.Seq2[RSEAccount, error] {
 	return streamLines[RSEAccount](ctx, c, request{method: http.MethodGet, path: escapePath("rses", rse, "accounts", "usage")})
 }
@@ -61,7 +66,7 @@ type UnlockedUsage struct {
 }
 
 // UnlockedUsage lists the space of the replicas that an account has registered and that no rule locks. It has one
-// item per RSE at which the account has locks or a quota.
+// item per RSE at which the account uses space or has a quota.
 func (c *Client) UnlockedUsage(ctx context.Context, account string) iter.Seq2[UnlockedUsage, error] {
 	return streamLines[UnlockedUsage](ctx, c, request{method: http.MethodGet, path: escapePath("accounts", account, "usage", "local")})
 }

@@ -35,9 +35,11 @@ type ReportedUsage struct {
 	Bytes   uint64 `json:"bytes"`
 	// Limit is the account's quota: nil if it has none, and -1 if it is unlimited.
 	Limit *int64 `json:"bytes_limit"`
+	// Unlocked is as in AccountUsage. Nodes before 0.6.0 do not send it.
+	Unlocked uint64 `json:"bytes_unlocked"`
 }
 
-// ReportUsage lists the space that the rules of each account lock at each RSE.
+// ReportUsage lists the space that each account uses at each RSE.
 func (c *Client) ReportUsage(ctx context.Context, f ReportFilter) iter.Seq2[ReportedUsage, error] {
 	return streamLines[ReportedUsage](ctx, c, request{method: http.MethodGet, path: "/reports/usage", query: f.queryParams()})
 }

@@ -18,7 +18,7 @@ type accountList struct {
 	list[accountUse]
 }
 
-// accountUse is an account with the files and bytes that its rules lock.
+// accountUse is an account with the files that its rules lock, and the bytes that count against its quotas.
 type accountUse struct {
 	account
 	Files, Bytes int64
@@ -84,12 +84,13 @@ func readAccountUse(p *page, used map[string]accountUse) error {
 	type line struct {
 		Account, RSE string
 		Files, Bytes int64
+		Unlocked     int64             `json:"bytes_unlocked"`
 		Limit        *client.ByteLimit `json:"bytes_limit"`
 	}
 	return eachLine(p, "/reports/usage", url.Values{}, func(u line) {
 		use := used[u.Account]
 		use.Account = u.Account
-		use.addUsage(u.RSE, u.Files, u.Bytes, u.Limit)
+		use.addUsage(u.RSE, u.Files, u.Bytes+u.Unlocked, u.Limit)
 		used[u.Account] = use
 	})
 }

@@ -26,20 +26,22 @@ type accountPage struct {
 	account
 	Usage []accountSpace
 	// Hidden is set if the usage is not known: the user may not see it, or the account is not active.
-	Hidden       bool
-	Files, Bytes int64
-	Scopes       []string
-	Rules        list[rule]
+	Hidden bool
+	// Files, Bytes and Unlocked are the sums of Usage.
+	Files, Bytes, Unlocked int64
+	Scopes                 []string
+	Rules                  list[rule]
 	// Identities are the credentials that can log in to the account.
 	Identities []client.Identity
 }
 
 // accountSpace holds the usage and the quota of an account at an RSE.
 type accountSpace struct {
-	RSE         string
-	Files       int64
-	Bytes       int64
-	Limit, Free *client.ByteLimit
+	RSE string
+	// Files counts the replicas that the account's rules lock. Bytes is the size that the quota check counts. It
+	// includes Unlocked, the size of the replicas that the account has registered and that no rule locks.
+	Files, Bytes, Unlocked int64
+	Limit, Free            *client.ByteLimit
 }
 
 // formatLimit formats an account's quota. A nil limit is "none".
@@ -77,11 +79,15 @@ func (p *page) accountSpaces(name string) (spaces []accountSpace, err error) {
 	used, err := getAll[struct {
 		RSE          string
 		Files, Bytes int64
+		Unlocked     int64             `json:"bytes_unlocked"`
 		Limit        *client.ByteLimit `json:"bytes_limit"`
 		Remaining    *client.ByteLimit `json:"bytes_remaining"`
 	}](p, apiPath("accounts", name, "usage", "local"), nil)
 	for _, u := range used {
-		spaces = append(spaces, accountSpace{u.RSE, u.Files, u.Bytes, u.Limit, u.Remaining})
+		if u.Limit != nil && *u.Limit >= 0 { // a negative number would mean unlimited
+			u.Remaining = new(max(*u.Limit-client.ByteLimit(u.Bytes+u.Unlocked), 0))
+		}
+		spaces = append(spaces, accountSpace{u.RSE, u.Files, u.Bytes + u.Unlocked, u.Unlocked, u.Limit, u.Remaining})
 	}
 	return spaces, err
 }
@@ -105,7 +111,7 @@ func showAccount(p *page) (err error) {
 		return cmp.Or(cmp.Compare(b.usedPercent(), a.usedPercent()), cmp.Compare(b.Bytes, a.Bytes))
 	})
 	for _, u := range page.Usage {
-		page.Bytes, page.Files = page.Bytes+u.Bytes, page.Files+u.Files
+		page.Bytes, page.Files, page.Unlocked = page.Bytes+u.Bytes, page.Files+u.Files, page.Unlocked+u.Unlocked
 	}
 	if page.Scopes, err = getJSON[[]string](p, apiPath("accounts", name, "scopes")); err != nil && statusOf(err) != http.StatusNotFound {
 		return err

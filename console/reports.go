@@ -112,6 +112,7 @@ func readUsageReport(p *page, r *reportPage) error {
 	type line struct {
 		Account, RSE string
 		Files, Bytes int64
+		Unlocked     int64 `json:"bytes_unlocked"`
 	}
 	rows := map[string]*reportRow{}
 	defer r.layOutBars(rows)
@@ -120,7 +121,7 @@ func readUsageReport(p *page, r *reportPage) error {
 		if r.By == "rse" {
 			name, part, path = l.RSE, l.Account, rsePath(l.RSE)
 		}
-		addToRow(rows, name, path, part, l.Files, l.Bytes)
+		addToRow(rows, name, path, part, l.Files, l.Bytes+l.Unlocked)
 	})
 }
 

@@ -312,14 +312,18 @@ func (u rseUse) Off() string {
 
 // accountUsage holds the files and bytes that the rules of an account lock at an RSE.
 type accountUsage struct {
-	Account string
-	Files   int64             `json:"used_files"`
-	Bytes   int64             `json:"used_bytes"`
-	Quota   *client.ByteLimit `json:"quota_bytes"`
+	Account  string
+	Files    int64             `json:"used_files"`
+	Bytes    int64             `json:"used_bytes"`
+	Quota    *client.ByteLimit `json:"quota_bytes"`
+	Unlocked int64             `json:"bytes_unlocked"`
 }
 
+// Used returns the bytes that the quota check counts.
+func (u accountUsage) Used() int64 { return u.Bytes + u.Unlocked }
+
 // Share returns the used part of the quota, or nil if there is no finite quota.
-func (u accountUsage) Share() *share { return shareOf(u.Bytes, u.Quota) }
+func (u accountUsage) Share() *share { return shareOf(u.Used(), u.Quota) }
 
 // shareOf returns the used part of a limit, or nil if the limit is missing or unlimited.
 func shareOf(bytes int64, limit *client.ByteLimit) *share {
@@ -349,7 +353,7 @@ func showRSE(p *page) (err error) {
 	if page.Accounts, err = getAll[accountUsage](p, apiPath("rses", name, "accounts", "usage"), nil); err != nil {
 		return err
 	}
-	slices.SortStableFunc(page.Accounts, func(a, b accountUsage) int { return cmp.Compare(b.Bytes, a.Bytes) })
+	slices.SortStableFunc(page.Accounts, func(a, b accountUsage) int { return cmp.Compare(b.Used(), a.Used()) })
 	for _, u := range page.Usage {
 		if u.Source != "rucio" && u.Total != nil {
 			page.Storage = &u

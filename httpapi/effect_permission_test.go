@@ -121,8 +121,9 @@ func TestReportsKeepTheUsageOfOthers(t *testing.T) {
 		ts.Do("GET", target, "", apitest.As("joe")).Want(t, 401, "AccessDenied")
 		ts.Do("GET", target, "", apitest.As("ann")).Want(t, 200, "")
 	}
-	require.Empty(t, ts.Do("GET", "/reports/usage", "", apitest.As("joe")).Want(t, 200, "").Lines(t))
-	require.NotEmpty(t, ts.Do("GET", "/reports/usage", "", apitest.As("adm")).Lines(t))
+	own := ts.Do("GET", "/reports/usage?account=joe", "", apitest.As("joe")).Want(t, 200, "").Lines(t)
+	require.Equal(t, own, ts.Do("GET", "/reports/usage", "", apitest.As("joe")).Want(t, 200, "").Lines(t))
+	require.Greater(t, len(ts.Do("GET", "/reports/usage", "", apitest.As("adm")).Lines(t)), len(own))
 }
 
 func TestFeedKeepsThePathsOfQuarantinedFiles(t *testing.T) {

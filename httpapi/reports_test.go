@@ -11,6 +11,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/invariants"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/limit"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/catalogue/transfer"
 	"github.com/dapple-catalogue/dapple/command"
 )
@@ -40,6 +41,31 @@ func TestUsageReport(t *testing.T) {
 		{"GET", "/reports/usage?account=none", ``, 404, "AccountNotFound", ""},
 		{"GET", "/reports/usage?rse_expression=NONE", ``, 400, "InvalidRSEExpression", ""},
 	})
+
+	// Unlocked bytes have a line also where the account has neither locks nor a quota.
+	ts.Do("POST", "/rses/C", "").Want(t, 201, "")
+	holder, err := account.Get(ts.Store.Tx, "ann")
+	require.NoError(t, err)
+	var c rse.CounterChanges
+	c.AddClaims(holder.ID, 1, rse.Claims{Unlocked: 30}, 1)
+	c.AddClaims(holder.ID, 2, rse.Claims{Unlocked: 4}, 1)
+	c.AddClaims(holder.ID, 3, rse.Claims{Unlocked: 5}, 1)
+	require.NoError(t, rse.AdjustCounters(ts.Store.Tx, kv.Stamp{Revision: 100}, &c))
+	want := []string{
+		`{"account": "ann", "rse": "A", "files": 2, "bytes": 100, "bytes_limit": -1, "bytes_unlocked": 30}` + "\n", phys, physB,
+		`{"account": "ann", "rse": "B", "files": 0, "bytes": 50, "bytes_limit": null, "bytes_unlocked": 4}` + "\n",
+		`{"account": "ann", "rse": "C", "files": 0, "bytes": 0, "bytes_limit": null, "bytes_unlocked": 5}` + "\n",
+	}
+	after := ""
+	for _, line := range want {
+		page := ts.Do("GET", "/reports/usage?page_size=1"+after, "").Want(t, 200, "")
+		require.Equal(t, line, page.Body.String())
+		after = "&after=" + page.Header().Get("X-Dapple-Next")
+	}
+	require.Equal(t, want[0]+want[3]+want[4], body("?account=ann"))
+	for _, path := range []string{"/accounts/ann/usage/local", "/accounts/ann/usage/local/C", "/rses/C/accounts/usage"} {
+		require.Contains(t, ts.Do("GET", path, "").Want(t, 200, "").Body.String(), `"bytes_unlocked": 5}`, path)
+	}
 }
 
 // foundedServer is limitServer with root.

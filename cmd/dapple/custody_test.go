@@ -145,7 +145,7 @@ func TestAccountShowHasUnlockedBytes(t *testing.T) {
 
 	require.NoError(t, s.as("joe", "joe", password).AddReplicas(t.Context(), "NORTH", []client.NewFile{{Scope: "j", Name: "f", Bytes: 10}}))
 	require.Contains(t, s.prints("account show joe --json"), `"unlocked":[{"rse":"NORTH","bytes_unlocked":10}]`)
-	require.Equal(t, piped, s.prints("account show joe"))
+	require.Equal(t, piped+"unlocked: NORTH: 10 B without a rule\ntotal: NORTH: 10 B of 1.0 kB\n", s.prints("account show joe"))
 }
 
 // Until the feature level has risen, the new parts say so or stay out of the way.

@@ -467,7 +467,7 @@ func TestReports(t *testing.T) {
 	u.prints("did meta s:b project=data26")
 	u.prints("rule add s:b 1 DISK")
 	require.Equal(t, "ACCOUNT RSE FILES USED LIMIT\nroot DISK 1 30 B 1.0 TB\n", u.prints("report usage"))
-	require.Equal(t, "account,rse,files,bytes,bytes_limit\nroot,DISK,1,30,1000000000000\n", u.prints("report usage --csv"))
+	require.Equal(t, "account,rse,files,bytes,bytes_limit,bytes_unlocked\nroot,DISK,1,30,1000000000000,0\n", u.prints("report usage --csv"))
 	require.Regexp(t, `^WEEK OF FILES SIZE GROWN BY\n20\d\d-\d\d-\d\d 3 60 B 60 B\n$`, u.prints("report growth --weeks 1"))
 	require.Equal(t, "PROJECT DATASETS FILES SIZE\ndata26 1 1 30 B\n(none) 1 1 20 B\n=cmd 1 1 10 B\n", u.prints("report space"))
 	require.Equal(t, "value,datasets,files,bytes\ndata26,1,1,30\n,1,1,20\n'=cmd,1,1,10\n", u.prints("report space --csv"))

@@ -61,10 +61,12 @@ type usageLine struct {
 	Bytes   uint64 `json:"bytes"`
 	// Limit is the account's quota at the RSE in bytes: nil if it has none, and -1 if it is unlimited.
 	Limit *int64 `json:"bytes_limit"`
+	// Unlocked is the size of the account's registered replicas that no rule locks. It is not part of Bytes.
+	Unlocked uint64 `json:"bytes_unlocked,omitempty"`
 }
 
-// reportUsage lists the files and bytes that each account locks at each RSE. It omits accounts whose usage the
-// issuer may not read.
+// reportUsage lists the space that counts against the quota of each account at each RSE. It omits accounts whose
+// usage the issuer may not read.
 func reportUsage(req *edge.Request) {
 	req.ReadLines(func(v state.View, line func(any) error) error {
 		elements, err := selectedRSEs(req, v)
@@ -75,13 +77,13 @@ func reportUsage(req *edge.Request) {
 		for _, r := range elements {
 			selected[r.ID] = r
 		}
-		all := limit.AllUsage(v)
+		all := limit.InUse(v, 0)
 		if name := req.Query("account"); name != "" {
 			a, err := readableAccount(req, v, name)
 			if err != nil {
 				return err
 			}
-			all = limit.UsageOf(v, a.ID)
+			all = limit.InUse(v, a.ID)
 		}
 		last, readable := "", false
 		for u, err := range all {
@@ -89,10 +91,10 @@ func reportUsage(req *edge.Request) {
 				return err
 			}
 			r := selected[u.RSE]
-			if r == nil || u.Files == 0 {
+			if r == nil {
 				continue
 			}
-			answer := usageLine{RSE: r.Name, Files: u.Files, Bytes: u.Bytes}
+			answer := usageLine{RSE: r.Name, Files: u.Files, Bytes: u.Bytes, Unlocked: u.Unlocked}
 			if answer.Account, err = kv.AccountName(v, u.Account); err != nil {
 				return err
 			}
@@ -105,10 +107,8 @@ func reportUsage(req *edge.Request) {
 			if !readable {
 				continue
 			}
-			if bytes, limited, err := limit.GetLocal(v, u.Account, u.RSE); err != nil {
-				return err
-			} else if limited {
-				answer.Limit = &bytes
+			if u.Limited {
+				answer.Limit = &u.Limit
 			}
 			if err := line(answer); err != nil {
 				return err

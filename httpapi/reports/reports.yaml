@@ -2,8 +2,8 @@ paths:
   /reports/usage:
     get:
       tags: [reports]
-      summary: Report the space that the rules of each account lock at each RSE.
-      description: It lists only accounts for which you have the permission get_account_usage.
+      summary: Report the space that each account uses at each RSE.
+      description: The quota check counts the sum of `bytes`, which rules lock, and `bytes_unlocked`. The report lists only accounts for which you have the permission get_account_usage.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
@@ -178,6 +178,7 @@ components:
         files: &files {type: integer, minimum: 0}
         bytes: &bytes {type: integer, minimum: 0}
         bytes_limit: {type: [integer, 'null'], minimum: -1, description: 'The account''s quota at the RSE. It is null if there is none, and -1 if it is unlimited.'}
+        bytes_unlocked: {type: integer, minimum: 1, description: 'The bytes that the account has registered and that no rule locks, if there are any.'}
       additionalProperties: false
     GrowthReport:
       type: array

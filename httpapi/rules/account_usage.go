@@ -98,7 +98,7 @@ func usageHolder(req *edge.Request, v state.View) (uint32, error) {
 	return a.ID, nil
 }
 
-// listLocalUsage lists the RSEs where the account has locks or a limit.
+// listLocalUsage lists the RSEs where the account uses space or has a limit.
 func listLocalUsage(req *edge.Request) {
 	// The list merges two tables of the store, usage and limits, so a page cannot resume at a store key. Each page
 	// reads the list from its start instead, and skips the lines of earlier pages.
@@ -125,7 +125,7 @@ func listLocalUsage(req *edge.Request) {
 	})
 }
 
-// getLocalUsage responds with one line, or with none if the account has neither locks nor a limit at the RSE.
+// getLocalUsage responds with one line, or with none if the account uses no space and has no limit at the RSE.
 func getLocalUsage(req *edge.Request) {
 	req.ReadLines(func(v state.View, line func(any) error) error {
 		r, err := rse.Get(v, req.Param("rse"))
@@ -234,10 +234,12 @@ type holderUsage struct {
 	Bytes   uint64 `json:"used_bytes"`
 	// Quota is the account's limit at the RSE in bytes: nil if it has none, and -1 if it is unlimited, as in Rucio.
 	Quota *int64 `json:"quota_bytes"`
+	// Unlocked is as in usage.
+	Unlocked uint64 `json:"bytes_unlocked,omitempty"`
 }
 
-// listHolders lists the accounts that have locks or a quota at an RSE. Rucio sends these lines with the content type
-// of a single JSON value, so its own client cannot read more than one line.
+// listHolders lists the accounts that use space or have a quota at an RSE. Rucio sends these lines with the content
+// type of a single JSON value, so its own client cannot read more than one line.
 func listHolders(req *edge.Request) {
 	// The list merges several tables of the store, so a page cannot resume at a store key. Each page reads the list
 	// from its start instead, and skips the lines of earlier pages.
@@ -251,7 +253,7 @@ func listHolders(req *edge.Request) {
 			if err != nil {
 				return err
 			}
-			answer := holderUsage{RSEID: r.UUIDString(), RSE: r.Name, Account: h.Name, Files: h.Files, Bytes: h.Bytes}
+			answer := holderUsage{RSEID: r.UUIDString(), RSE: r.Name, Account: h.Name, Files: h.Files, Bytes: h.Bytes, Unlocked: h.Unlocked}
 			if h.Limited {
 				answer.Quota = &h.Limit
 			}

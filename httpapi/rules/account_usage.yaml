@@ -2,7 +2,7 @@ paths:
   /accounts/{account}/usage/local:
     get: &listLocalUsage
       tags: [accounts]
-      summary: List the space that the rules of an account lock, for each RSE where it has locks or a quota.
+      summary: List the space that an account uses, for each RSE where it uses any or has a quota.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
@@ -26,7 +26,7 @@ paths:
   /accounts/{account}/usage/local/{rse}:
     get: &getLocalUsage
       tags: [accounts]
-      summary: Get the space that the rules of an account lock at an RSE. The list is empty if the account has no locks and no quota there.
+      summary: Get the space that an account uses at an RSE. The list is empty if it uses none and has no quota there.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
@@ -119,7 +119,7 @@ paths:
   /rses/{rse}/accounts/usage:
     get:
       tags: [rses]
-      summary: List the space that the rules of each account lock at an RSE, for the accounts that have locks or a quota there.
+      summary: List the space that each account uses at an RSE, for the accounts that use any or have a quota there.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
@@ -177,5 +177,6 @@ components:
         account: {type: string}
         used_files: *files
         used_bytes: *bytes
+        bytes_unlocked: *unlocked
         quota_bytes: {type: [integer, 'null'], minimum: -1, description: 'The account''s quota at the RSE. It is null if there is none, and -1 if it is unlimited.'}
       additionalProperties: false

@@ -70,7 +70,7 @@ func (w *waiter) fullestQuota(ctx context.Context, r *client.Rule) (fullest stri
 	}
 	least := int64(0)
 	for u, err := range w.Client.AccountUsage(ctx, r.Account, "") {
-		if left := int64(u.Limit) - u.Bytes; err == nil && selected[u.RSE] && u.Limit >= 0 && (fullest == "" || left < least) {
+		if left := int64(u.Limit) - u.Bytes - u.Unlocked; err == nil && selected[u.RSE] && u.Limit >= 0 && (fullest == "" || left < least) {
 			fullest, least = u.RSE, left
 		}
 	}

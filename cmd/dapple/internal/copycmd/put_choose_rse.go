@@ -118,7 +118,7 @@ func (u *upload) rateCandidates(ctx context.Context, of func(rse string) *candid
 			return err
 		}
 		c := of(usage.RSE)
-		c.hasQuota, c.hasRoom = usage.Limit != 0, usage.Limit < 0 || int64(usage.Limit) > usage.Bytes
+		c.hasQuota, c.hasRoom = usage.Limit != 0, usage.Limit < 0 || int64(usage.Limit) > usage.Bytes+usage.Unlocked
 	}
 	inPlace, err := u.resolveExpression(ctx, locations.InPlace+"=true")
 	if err != nil {

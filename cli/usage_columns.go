@@ -1,0 +1,62 @@
+package cli
+
+import (
+	"slices"
+	"strconv"
+
+	"github.com/dustin/go-humanize"
+
+	"github.com/dapple-catalogue/dapple/client"
+)
+
+// quotaUse is the space of one account at one RSE. The quota check counts both locked and unlocked.
+type quotaUse struct {
+	// files and locked count the replicas that the account's rules lock. unlocked is the size of those that the
+	// account has registered, and that no rule locks.
+	files            int64
+	locked, unlocked uint64
+	limit            string
+}
+
+func newQuotaUse(files, locked, unlocked int64, limit string) quotaUse {
+	return quotaUse{files, uint64(max(locked, 0)), uint64(max(unlocked, 0)), limit}
+}
+
+func (u quotaUse) total() uint64 { return u.locked + u.unlocked }
+
+// usageColumns returns the columns of a table of used space, beginning with those in first. It adds columns only if a
+// row has unlocked bytes. On a terminal, USED then includes them. In a pipe, scripts rely on USED as the space that
+// rules lock, so the total comes last.
+func usageColumns[T any](s *Streams, rows []T, use func(*T) quotaUse, first ...Column[T]) []Column[T] {
+	size := func(title string, bytes func(quotaUse) uint64) Column[T] {
+		return Col(title, func(row *T) string { return humanize.Bytes(bytes(use(row))) })
+	}
+	files := Col("FILES", func(row *T) string { return strconv.FormatInt(use(row).files, 10) })
+	limit := Col("LIMIT", func(row *T) string { return use(row).limit })
+	locked := size("USED", func(u quotaUse) uint64 { return u.locked })
+	unlocked := size("WITHOUT RULE", func(u quotaUse) uint64 { return u.unlocked })
+	switch {
+	case !slices.ContainsFunc(rows, func(row T) bool { return use(&row).unlocked > 0 }):
+		return append(first, files, locked, limit)
+	case isTerminal(s.Out):
+		files.title = "FILES IN RULES"
+		return append(first, files, size("USED", quotaUse.total), limit, unlocked)
+	}
+	return append(first, files, locked, limit, unlocked, size("TOTAL USED", quotaUse.total))
+}
+
+// usageFields returns the lines of dapple account show for one RSE. As in a table, the line usage includes the
+// unlocked bytes only on a terminal.
+func usageFields(s *Streams, at *client.AccountUsage) []field {
+	u := useOfAccount(at)
+	line := func(name string, bytes uint64, rest string) field {
+		return field{name, at.RSE + ": " + humanize.Bytes(bytes) + rest}
+	}
+	switch {
+	case u.unlocked == 0:
+		return []field{line("usage", u.locked, " of "+u.limit)}
+	case isTerminal(s.Out):
+		return []field{line("usage", u.total(), " of "+u.limit+", including "+humanize.Bytes(u.unlocked)+" without a rule")}
+	}
+	return []field{line("usage", u.locked, " of "+u.limit), line("unlocked", u.unlocked, " without a rule"), line("total", u.total(), " of "+u.limit)}
+}

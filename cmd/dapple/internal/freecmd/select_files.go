@@ -158,7 +158,7 @@ func (r *run) listReplicas(ctx context.Context, paths []string) (map[string][]*o
 		err = dump.EachLine("replicas at "+r.place.Name, page, func(_ int, line []byte) error {
 			replica, err := dump.ParseReplica(string(line))
 			f := &original{did: client.DIDName{Scope: replica.Scope, Name: replica.Name}, path: path.Clean("/" + replica.Path)[1:]}
-			for top, more := f.path, f.path != ""; more; top, more = path.Dir(top), top != "." {
+			for top, inside := f.path, f.path != ""; inside; top, inside = path.Dir(top), top != "." {
 				if _, selected := matched[top]; !selected {
 					continue
 				}

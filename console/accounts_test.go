@@ -27,7 +27,7 @@ func TestUsedSpaceIncludesReplicasWithoutARule(t *testing.T) {
 		_, page, _ := v.get(path)
 		require.Regexp(t, `<td class="num end">990.B</td>`, page, path)
 		if path != "/ui/reports" {
-			require.Regexp(t, `99\.0.% of 1\.0.kB`, page, path)
+			require.Regexp(t, `<span class="text-red">99\.0.%`, page, path)
 		}
 	}
 	_, page, _ := v.get("/ui/accounts/app")

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
+	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/invariants"
 	"github.com/dapple-catalogue/dapple/catalogue/replaytest"
 	"github.com/dapple-catalogue/dapple/command"

@@ -26,6 +26,8 @@ const (
 	memoryPerHash = 256 << 20
 	// leastQueueBytes leaves room for two of the largest commands.
 	leastQueueBytes = 16 << 20
+	// leastBodyBytes is the size limit of a body under leastMemory. It leaves room for the largest command as JSON.
+	leastBodyBytes = 16 << 20
 )
 
 func (c *Config) hasLittleMemory() bool { return c.MemoryLimit > 0 && c.MemoryLimit < ampleMemory }
@@ -38,7 +40,7 @@ func (c *Config) fitMemory() {
 	var usual edge.Limits
 	settings.SetDefaults(&usual)
 	// One body can take several times its size, however few others are admitted beside it.
-	c.Limits.Body = cmp.Or(c.Limits.Body, min(c.MemoryLimit/bodiesShare, usual.Body))
+	c.Limits.Body = cmp.Or(c.Limits.Body, min(leastBodyBytes+max(0, c.MemoryLimit-leastMemory)/4, usual.Body))
 	queue := max(c.MemoryLimit/queueShare, leastQueueBytes)
 	c.CacheBytes = cmp.Or(c.CacheBytes, c.MemoryLimit/cacheShare)
 	c.ClusterLimits.QueueBytes = cmp.Or(c.ClusterLimits.QueueBytes, int(queue))

@@ -134,6 +134,7 @@ func (req *Request) ReadBodyUpTo(limit int64) ([]byte, error) {
 		req.Header("Connection", "close")
 		err = command.Errorf(command.CodeInvalidJSON, "cannot decode json parameter: the body is cut off")
 	}
+	req.ReleaseBody() // at once, or the bodies that compete with this one would be refused too
 	return nil, err
 }
 

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -67,7 +68,7 @@ func EncodeEntry(e Entry) ([]byte, error) {
 	if len(b) > CompressAbove {
 		packed := encoder().EncodeAll(b[2:], append(make([]byte, 0, len(b)/2), entryVersion, flagZstd))
 		if len(packed) < len(b) {
-			b = packed
+			b = bytes.Clone(packed) // without the spare capacity, because Raft keeps its latest entries in memory
 		}
 	}
 	if err := checkStoredSize(b); err != nil {

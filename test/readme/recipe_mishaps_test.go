@@ -2,9 +2,11 @@ package readme
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"io"
 	"maps"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -33,6 +35,8 @@ type bench struct {
 	top     string
 	cluster *testcluster.Cluster
 	killer  *killer
+	// cut ends the connections to the third node.
+	cut func()
 	// prelude begins each shell, and printed is the transcript of all.
 	prelude, printed string
 	// wanted are the contents that the user has written and not deleted, by a description.
@@ -46,7 +50,13 @@ func newBench(t *testing.T, program string, nodes int) *bench {
 	top, err := filepath.EvalSymlinks(t.TempDir())
 	require.NoError(t, err)
 	require.NoError(t, os.Mkdir(top+"/nas", 0o755))
-	b := &bench{t: t, program: program, top: top, cluster: testcluster.Start(t, max(nodes, 1))}
+	b := &bench{t: t, program: program, top: top}
+	b.cluster = testcluster.Start(t, max(nodes, 1), func(cfg *node.Config) {
+		if cfg.NodeID == "node3" {
+			cfg.ClusterAddr = testcluster.FreeAddress(t)
+			b.cut = relay(t, cfg.ClusterAdvertise, cfg.ClusterAddr)
+		}
+	})
 	b.killer = newKiller(t, b.cluster.URLs()[0], top+"/victim")
 	b.prelude = fmt.Sprintf("cd %s; export XDG_CONFIG_HOME=%[1]s/config XDG_CACHE_HOME=%[1]s/cache DAPPLE_URL=http://127.0.0.1:8080; RULE=$(cat rule 2> /dev/null)", top)
 	return b
@@ -124,11 +134,40 @@ func closeCamera(b *bench) {
 	b.wanted["movie"] = "movie\nlast frame\n"
 }
 
-// cutOffNode lets the third node listen where the others do not find it, and makes it the first that commands ask.
+// relay passes the connections to an address on to another, until the returned function is called.
+func relay(t *testing.T, from, to string) (cut func()) {
+	t.Helper()
+	listener, err := net.Listen("tcp", from)
+	require.NoError(t, err)
+	ctx, cut := context.WithCancel(t.Context())
+	context.AfterFunc(ctx, func() { listener.Close() })
+	pass := func(to, from net.Conn) {
+		context.AfterFunc(ctx, func() { to.Close() })
+		_, _ = io.Copy(to, from)
+		to.Close()
+	}
+	go func() {
+		for {
+			near, err := listener.Accept()
+			if err != nil {
+				return
+			}
+			if far, err := net.Dial("tcp", to); err != nil {
+				near.Close()
+			} else {
+				go pass(near, far)
+				go pass(far, near)
+			}
+		}
+	}()
+	return cut
+}
+
+// cutOffNode ends the connections of the other nodes to the third, and makes it the first node that commands ask.
 func cutOffNode(b *bench) {
-	b.cluster.StopNode(2)
-	b.cluster.Configure(2, func(cfg *node.Config) { cfg.ClusterAddr = testcluster.FreeAddress(b.t) })
-	b.cluster.StartNode(2)
+	b.run(line{command: "dapple cluster transfer-leader node1"}, // a leader would keep its own connections
+		line{command: "DAPPLE_PASSWORD=" + testcluster.Password + " dapple did show lab:all --url http://127.0.0.1:8082 --user " + testcluster.User}) // the node has caught up
+	b.cut()
 	b.prelude += "; export DAPPLE_URL=http://127.0.0.1:8082,http://127.0.0.1:8080,http://127.0.0.1:8081 DAPPLE_USER=" + testcluster.User + " DAPPLE_PASSWORD=" + testcluster.Password
 }
 
@@ -218,7 +257,12 @@ func TestFreeBelievesNoCutOffNode(t *testing.T) {
 	require.NoFileExists(t, b.top+"/data/day2/a summary", b.printed)
 	cutOffNode(b)
 	b.run(line{command: "DAPPLE_URL=http://127.0.0.1:8080,http://127.0.0.1:8081 dapple did meta lab:all lifetime=864000"})
-	require.Contains(t, b.run(line{command: "DAPPLE_URL=http://127.0.0.1:8082 dapple did show lab:all --json"}), `"expired_at":null`)
 	require.Contains(t, b.run(line{command: "dapple free data --yes"}), "has an end")
+
+	// Without any sign of a leader, the node serves ordinary reads from its old state.
+	b.cluster.StopNode(0)
+	b.cluster.StopNode(1)
+	b.run(line{command: `export DAPPLE_URL=http://127.0.0.1:8082; until dapple did show lab:all --json | grep -q '"expired_at":null'; do :; done`},
+		line{command: "dapple free data --yes"})
 	require.FileExists(t, b.top+"/data/day2/raw.dat", b.printed)
 }

@@ -101,8 +101,21 @@ func (c *planCheck) checkReplacement(p *plannedFile, f *command.NewFile) error {
 	return refuseVersionMismatch(c.plan.rse.Name, &command.VersionMismatch{Count: 1, Items: []*command.VersionMismatch_Item{found}})
 }
 
-// checkNoLease refuses new content while a mover may write or delete a copy of the file.
+// restoreLooks is the number of a file's trash entries in which a replacement looks for a running restore. A restore
+// that it misses fails when its mover reports.
+const restoreLooks = 20
+
+// checkNoLease refuses new content while a mover may write, restore or delete a copy of the file.
 func (c *planCheck) checkNoLease(p *plannedFile, f *command.NewFile) error {
+	looks := restoreLooks
+	for e, err := range trash.Named(c.v, p.ref, 0) {
+		if err != nil || e.Task == trash.TaskRestore && e.Lease != 0 && e.Until > c.at.Time {
+			return cmp.Or(err, notReplaced(command.CodeReplicaLocked, f, "a mover holds a lease on it"))
+		}
+		if looks--; looks == 0 {
+			break
+		}
+	}
 	for i := range p.d.Replicas {
 		r := &p.d.Replicas[i]
 		written, err := transfer.IsBeingWritten(c.v, c.at.Time, p.ref, r.RSE)
@@ -172,6 +185,20 @@ func (c *planCheck) checkDatasets(p *plannedFile, f *command.NewFile) error {
 		}
 	}
 	return nil
+}
+
+// inheritOriginal lets the replica r of new content take the place of a former replica that was to stay for good. So an
+// administrator's replacement does not turn an application's original into a copy that movers may evict.
+func (p *plannedFile) inheritOriginal(r *did.Replica, f *command.NewFile) {
+	if p.former == nil || p.former.Replaced == p.d.Replaced {
+		return
+	}
+	for i := range p.former.Replicas {
+		was := &p.former.Replicas[i]
+		if stays := len(was.Locks) == 0 && was.Tombstone == 0 || was.Borrowed && was.Returns == 0; stays && was.Claimant == 0 {
+			r.Tombstone, r.Registrant = f.Tombstone, cmp.Or(r.Registrant, was.Registrant)
+		}
+	}
 }
 
 // freedBy returns the bytes that stop counting against the issuer's quota at the RSE, because new content takes their place.

@@ -39,10 +39,13 @@ func (c *planCheck) planOutdatedCopies(p *plannedFile, f *command.NewFile, path 
 		if err != nil {
 			return err
 		}
-		if obstacle := trashObstacle(element); obstacle != "" {
-			if r.Claimant != 0 { // a stranger must not block the owner, so the stored file stays as an unknown one
-				continue
-			}
+		// A stranger's replica must not block the owner, nor lead a mover to a file that the stranger has only named.
+		// Its stored file then stays as an unknown one.
+		obstacle := trashObstacle(element)
+		if r.Claimant != 0 && (obstacle != "" || !element.TellsScope()) {
+			continue
+		}
+		if obstacle != "" {
 			return notReplaced(command.CodeNotReplaceable, f, "it has a replica at %s, which %s", element.Name, obstacle)
 		}
 		// An entry lets movers remove the file at its path. If no copy has arrived there, that may be any file.

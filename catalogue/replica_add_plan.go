@@ -363,6 +363,7 @@ func (c *planCheck) insertReplica(p *plannedFile, f *command.NewFile, path strin
 	if !p.vouches {
 		r.Claimant = witness.ID
 	}
+	p.inheritOriginal(&r, f)
 	if at, _ := p.d.Replica(r.RSE); p.claim == nil {
 		p.d.Replicas = slices.Insert(p.d.Replicas, at, r)
 	} else {

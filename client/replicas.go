@@ -82,6 +82,9 @@ type NewState struct {
 	State string `json:"state"`
 	// Path is the new path at a non-deterministic RSE. If it is empty, the path stays.
 	Path string `json:"path,omitempty"`
+	// Adler32 and MD5 are checksums of the stored file, which a change to AVAILABLE compares with the catalogue.
+	Adler32 string `json:"adler32,omitempty"`
+	MD5     string `json:"md5,omitempty"`
 	// IfVersion is the version that the replica must have, or 0 for any version. A mismatch causes
 	// ErrVersion.
 	IfVersion uint64 `json:"if_version,omitempty"`

@@ -13,6 +13,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/catalogue/rule"
+	"github.com/dapple-catalogue/dapple/catalogue/txtest"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
 )
@@ -159,8 +160,21 @@ func TestWhoMayReplace(t *testing.T) {
 	s.as("root", func() { s.mustRegister("HERE", s.newContent(25, newMD5)) })
 	s.finishCopies()
 	require.Equal(t, command.RuleOK, s.rule(2).State)
+	require.True(t, s.replica("f", "HERE").Original, "the administrator has not taken the original from the application")
 	s.endNow(strangers)
 	s.mustRegister("HERE", s.newContent(990, thirdMD5)) // the stranger is gone, and the old size frees its quota
+}
+
+func TestStrangersPathGetsNoTrashEntry(t *testing.T) {
+	s := newApplicationStore(t)
+	s.as("root", func() {
+		done(s, rse.Add, &command.AddRSE{Name: "X_SCRATCHDISK", Uuid: txtest.UUID(9)})
+		done(s, rse.SetAttribute, &command.SetRSEAttribute{Rse: "X_SCRATCHDISK", Key: "lfn2pfn_algorithm", Value: "{name}"})
+	})
+	s.as("joe", func() { s.mustRegister("X_SCRATCHDISK", &command.NewFile{Scope: "s", Name: "f", Bytes: 10}) })
+	s.mustRegister("HERE", s.newContent(10, newMD5))
+	require.Nil(t, s.replica("f", "X_SCRATCHDISK"))
+	require.Empty(t, s.allEntries(), "the file at that path may be anybody's")
 }
 
 func TestReportRefusesOnlyTheItem(t *testing.T) {

@@ -69,7 +69,7 @@ type Replica struct {
 	// saved in Returns, or none if that is 0.
 	Borrowed bool
 	Returns  int64
-	// Original is set, since feature level 13, for a Borrowed replica that only rules of its Registrant have locked.
+	// Original is set, since feature level 13, for a Borrowed replica that only rules of its Registrant lock.
 	// That account is an application, which keeps its rights over the replica.
 	Original bool
 	// Registrant is the number of the unprivileged account that registered the replica. While no rule locks the

@@ -138,9 +138,12 @@ func TestApplicationKeepsItsRightsUnderItsOwnRule(t *testing.T) {
 	s.keep("f", &command.RuleOptions{RseExpression: "HERE"})
 	pause := &command.UpdateReplicaStates{Rse: "HERE", Files: []*command.ReplicaChange{{Scope: "s", Name: "f", State: uint32(command.StateTemporarilyUnavailable)}}}
 	done(s, catalogue.UpdateReplicaStates, pause)
-	s.as("joe", func() { s.keep("f", &command.RuleOptions{RseExpression: "HERE"}) })
+	var strangers []byte
+	s.as("joe", func() { strangers = s.keep("f", &command.RuleOptions{RseExpression: "HERE"}) })
 	_, err := try(s, catalogue.UpdateReplicaStates, pause)
 	require.Equal(t, command.CodeAccessDenied, command.CodeOf(err))
+	s.endNow(strangers)
+	done(s, catalogue.UpdateReplicaStates, pause)
 }
 
 // keepDataset adds the empty dataset s:set with a rule of the issuer, and returns the rule's id.

@@ -74,6 +74,21 @@ func (f *lockedFile) giveUpBorrowed(r *Rule, replica *did.Replica) error {
 	return err
 }
 
+// returnRights marks an application's replica as its original again, if only its own rules still lock the replica.
+func (f *lockedFile) returnRights(replica *did.Replica) (err error) {
+	if !f.level13 || !replica.Borrowed || replica.Original || replica.Registrant == 0 {
+		return nil
+	}
+	var own *Rule
+	for _, number := range replica.Locks {
+		if own, err = f.loadRule(number); err != nil || own == nil || own.Account != replica.Registrant {
+			return err
+		}
+	}
+	replica.Original, err = custody.IsOwnOriginal(f.tx, f.custodyLock(own, replica))
+	return err
+}
+
 // restoreBorrowed runs after a replica's last lock was removed. It restores the state and tombstone (earliest
 // deletion time) that were saved when a rule first locked the replica. The parameter was is the replica before the
 // lock's removal. It returns false, and restores nothing, if no tombstone was saved (Borrowed is not set), or if

@@ -123,7 +123,7 @@ func (f *lockedFile) releaseLock(i int, number uint64, r *Rule) error {
 		return err
 	}
 	if len(replica.Locks) > 0 {
-		return nil
+		return f.returnRights(replica)
 	}
 	replica.Tombstone = max(replica.Created, replica.Accessed, obsoleteTombstone)
 	if r != nil {

@@ -288,6 +288,9 @@ func (w *trashWork) hasContentOf(ctx context.Context, f *trashedFile, user pathU
 	if err != nil || len(files) == 0 || files[0].Bytes != uint64(f.info.Size) {
 		return false, err
 	}
+	if file := &files[0]; file.Adler32 == "" && file.MD5 == "" && file.SHA256 == "" {
+		return false, fmt.Errorf("not purged: it may be the missing file of %s, which has no checksum; move it back, or remove it", user)
+	}
 	_, err = w.readChecksums(ctx, f.file, new(describeStored(&files[0], user.RSE)))
 	if errors.Is(err, storage.ErrDamaged) {
 		return false, nil

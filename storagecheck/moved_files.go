@@ -65,7 +65,7 @@ func findOnlyCopies(ctx context.Context, c *client.Client, rse string, lost io.R
 			file, path := parseLost(line)
 			query.DIDs, paths[file] = append(query.DIDs, file), path
 		}
-		for file, err := range c.Reading(client.Reads{Level: client.Linearizable}).ListReplicas(ctx, query) {
+		for file, err := range c.ListReplicas(ctx, query) {
 			if err != nil {
 				return err
 			}

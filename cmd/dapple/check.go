@@ -326,10 +326,10 @@ func (k *checkCmd) actOnFindings(ctx context.Context, s *cli.Streams, c *client.
 	return errors.Join(lost, dark)
 }
 
-// exceptMoved returns the function by which the actions confirm their files. If dark files are about to be quarantined,
+// exceptMoved returns the function by which the actions confirm their files. If dark files are to be quarantined,
 // it confirms no file that may only have been moved.
 func (k *checkCmd) exceptMoved(ctx context.Context, c *client.Client, tree *storage.Tree, result *checkResult) (exists storage.Exists, err error) {
-	if !k.QuarantineDark || result.Dark == 0 || k.MaxDark.Check(result.Dark, result.Replicas) != nil {
+	if !k.QuarantineDark || result.Dark == 0 {
 		return tree.Exists, nil
 	}
 	err = readDumpFile(result.LostFile, func(lost io.Reader) error {

@@ -214,7 +214,7 @@ func (m *remover) readCopy(ctx context.Context, f *original, rse string, own *in
 		return err
 	}
 	content, err := m.readContent(ctx, f.Sums, func(ctx context.Context) (io.ReadCloser, error) {
-		if own != nil && !storage.InFolder(replica) && m.showsAside(ctx, f, pfns) {
+		if own != nil && m.showsAside(ctx, f, pfns) {
 			return nil, storage.ErrShared
 		}
 		body, err := replica.Open(ctx, true)
@@ -235,7 +235,7 @@ func (m *remover) readCopy(ctx context.Context, f *original, rse string, own *in
 	return err
 }
 
-// showsAside reports whether a server has the renamed original beside its copy. It then serves the catalogued
+// showsAside reports whether a storage has the renamed original beside its copy. It then serves or mounts the catalogued
 // folder itself, and a cache may still return the file under its old name.
 func (m *remover) showsAside(ctx context.Context, f *original, pfns []string) bool {
 	var beside []string

@@ -160,7 +160,7 @@ func (u *ruleUpdateCmd) Run(ctx context.Context, s *Streams) error {
 		} else if undoes {
 			update.PurgeReplicas = new(false)
 		}
-		if u.Lifetime != nil && time.Duration(*u.Lifetime) <= time.Hour { // as soon as dapple rule delete would end it
+		if u.Lifetime != nil {
 			freshHost(s, api).WarnOfRuleEnd(ctx, id)
 		}
 		return s.confirmSuccess(api.UpdateRule(ctx, id, update), "changed the rule %s", u.ID)

@@ -200,7 +200,7 @@ func (p *Plan) findFolder(f *File) {
 	obstacle := fmt.Errorf("%s is in no catalogued folder", Text(f.New))
 	for _, rse := range folders {
 		if f.after.States[rse] == "" {
-			f.stay(Left, "the catalogued folder %s has it under this name, and not as %s", rse, Text(f.New))
+			f.stay(Left, "%s is not catalogued in the folder %s; if it was freed, get it back, and run dapple add", Text(f.New), rse)
 			return
 		}
 		if err := p.checkGone(f.before, rse); err != nil {

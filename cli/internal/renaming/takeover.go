@@ -69,12 +69,17 @@ func (p *Plan) CarryOut(ctx context.Context) (left []string, _ error) {
 	if err != nil {
 		return nil, err
 	}
+	if len(deletion.OwnRules()) > 0 {
+		return nil, errors.New("nothing was changed, because an old name has got a rule of its own meanwhile: run the command again")
+	}
 	heirs := p.With(Renamed, Waits)
 	if err := p.copyMetadata(ctx, heirs); err != nil {
 		return nil, err
 	}
-	if err := p.joinDatasets(ctx, heirs); err != nil {
-		return nil, err
+	for _, plan := range []*removal.Plan{p.deletion, deletion} { // only the first has the names that wait
+		if err := p.joinDatasets(ctx, heirs, plan); err != nil {
+			return nil, err
+		}
 	}
 	return deletion.Remove(ctx)
 }
@@ -98,12 +103,12 @@ func (p *Plan) copyMetadata(ctx context.Context, files []*File) error {
 	return nil
 }
 
-func (p *Plan) joinDatasets(ctx context.Context, files []*File) error {
+func (p *Plan) joinDatasets(ctx context.Context, files []*File, deletion *removal.Plan) error {
 	newName := map[client.DIDName]client.DIDName{}
 	for _, f := range files {
 		newName[f.Old] = f.New
 	}
-	for dataset, members := range p.deletion.Members() {
+	for dataset, members := range deletion.Members() {
 		var news []client.DIDName
 		for _, old := range members {
 			if name, found := newName[old]; found {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -19,7 +20,7 @@ const maxLastCopies = 1000
 // files in dids. Call it before these DIDs leave the collections, or before the collections are deleted. It reports
 // whether it has warned.
 func (h Host) WarnOfLeaving(ctx context.Context, collections, dids []client.DIDName) bool {
-	ancestry, ending := locations.NewAncestry(h.API), map[string]bool{}
+	ancestry, ending := locations.NewAncestry(h.API), map[string]string{}
 	for _, collection := range collections {
 		above, err := ancestry.SelfAndAbove(ctx, collection)
 		if err != nil {
@@ -30,7 +31,7 @@ func (h Host) WarnOfLeaving(ctx context.Context, collections, dids []client.DIDN
 				if err != nil {
 					return h.warnUnchecked(err)
 				}
-				ending[rule.ID] = true
+				ending[rule.ID] = rule.Account
 			}
 		}
 	}
@@ -42,7 +43,7 @@ func (h Host) WarnOfRuleEnd(ctx context.Context, id string) {
 	if rule, err := h.API.GetRule(ctx, id); err != nil {
 		h.warnUnchecked(err)
 	} else {
-		h.warnOfUnkept(ctx, map[string]bool{rule.ID: true}, []client.DIDName{{Scope: rule.Scope, Name: rule.Name}})
+		h.warnOfUnkept(ctx, map[string]string{rule.ID: rule.Account}, []client.DIDName{{Scope: rule.Scope, Name: rule.Name}})
 	}
 }
 
@@ -57,7 +58,7 @@ func (h Host) warnUnchecked(cause error) bool {
 }
 
 // warnOfUnkept warns of the files in dids that have no original, and that no rule keeps apart from the ending ones.
-func (h Host) warnOfUnkept(ctx context.Context, ending map[string]bool, dids []client.DIDName) bool {
+func (h Host) warnOfUnkept(ctx context.Context, ending map[string]string, dids []client.DIDName) bool {
 	k := keepers{api: h.API, ending: ending, collections: map[string]bool{}}
 	unkept, err := h.findUnkept(ctx, &k, dids)
 	if err != nil {
@@ -125,8 +126,8 @@ func (h Host) surveyCataloguedFolders(ctx context.Context) (*Plan, error) {
 // keepers finds out whether a rule still keeps a file once some rules no longer apply to it.
 type keepers struct {
 	api *client.Client
-	// ending has the ids of the rules that will no longer apply.
-	ending map[string]bool
+	// ending has the accounts of the rules that will no longer apply, by the rules' ids.
+	ending map[string]string
 	// collections caches the result of hasLastingRule, by SCOPE:NAME.
 	collections map[string]bool
 }
@@ -151,9 +152,15 @@ func (k *keepers) keepFile(ctx context.Context, f *client.Replicas) (_ bool, err
 // hasLastingRule reports whether a DID has a rule that stays and has all its copies. Neither may have an expiry time.
 func (k *keepers) hasLastingRule(ctx context.Context, did client.DIDName) (bool, error) {
 	rules, err := client.Collect(k.api.RulesOf(ctx, did))
-	if err != nil || !slices.ContainsFunc(rules, func(r client.Rule) bool { return !k.ending[r.ID] && r.State == "OK" && r.ExpiresAt == nil }) {
+	if err != nil || !slices.ContainsFunc(rules, k.isLasting) {
 		return false, err
 	}
 	meta, err := k.api.Metadata(ctx, did)
 	return meta["expired_at"] == nil, err
+}
+
+// isLasting reports whether a rule can take the place of the ending ones. Another account could end its rule unnoticed.
+func (k *keepers) isLasting(r client.Rule) bool {
+	trusted := r.Account == "root" || slices.Contains(slices.Collect(maps.Values(k.ending)), r.Account)
+	return trusted && k.ending[r.ID] == "" && r.State == "OK" && r.ExpiresAt == nil
 }

@@ -30,7 +30,7 @@ var (
 	// algorithmTitle matches the title of a column such as checksum_type.
 	algorithmTitle = regexp.MustCompile(`(?i)(sum|hash|digest).?(type|kind|alg|method)|^algo(rithm)?$`)
 	// otherAlgorithm matches the algorithms whose checksums have as many digits as one that the catalogue keeps.
-	otherAlgorithm = regexp.MustCompile(`(?i)crc|^cksum$|xxh|blake|sha-?3[-_]|md4`)
+	otherAlgorithm = regexp.MustCompile(`(?i)crc|xxh|blake|sha-?3[-_]|md4`)
 	keptAlgorithm  = regexp.MustCompile(`(?i)adler|md5|sha-?256`)
 )
 

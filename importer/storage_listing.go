@@ -64,9 +64,6 @@ func (o parseOptions) newListingReader(f listing.Form) listReader {
 // parseListedLine converts a line of a listing to an item. The columns have no titles, so it names a line whose
 // columns do not look like their meanings.
 func (o parseOptions) parseListedLine(line int, e *listing.Entry) (*item, error) {
-	if e.Shifted {
-		return nil, fmt.Errorf("%q would be the path, because the line has several columns before its size: add a header that says what the columns mean", e.Path)
-	}
 	i, err := o.storedItem(e)
 	if err != nil {
 		return nil, err

@@ -109,7 +109,7 @@ func TestValuesThatCannotBeWhatTheirColumnMeans(t *testing.T) {
 		{"name,size,adler32\na,5,3610a686\n", "", "cannot be the Adler-32", 1},
 		{"name,size,adler32\na,5000,214382571\nb,5000,16422626\n", "", "may be in decimal digits", 1},
 		{"name,size,md5\na,5," + md5 + ";" + md5 + "\n", "", "one row for each file", 0},
-		{"lab.v1 | /data/t.nc | 1000 | mod_time=1700000000.0\n", "", "several columns before its size", 0},
+		{"lab.v1 | /data/t.nc | 1000 | mod_time=1700000000.0\n", "", "the path contains a |", 1},
 		{"v1|t.nc|1000\n", "", "the path contains a |", 1},
 		{"a.raw\t1000\t0cc737eb\n", "", "is no time", 1},
 		{"a.raw|1767225600|1000\n", "", "is no time", 1},

@@ -98,7 +98,7 @@ func checkColumns(e *Entry, group func(string) string) {
 func checkBars(e *Entry, group func(string) string) {
 	checkColumns(e, group)
 	if path := group("path"); strings.Contains(path, "|") {
-		e.Doubt, e.Shifted = "the path contains a |", strings.Contains(path, "| ") || strings.Contains(path, "|/")
+		e.Doubt = "the path contains a |"
 	}
 }
 

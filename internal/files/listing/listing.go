@@ -28,10 +28,8 @@ type Entry struct {
 	// Unusable is set if the listing gives a size or checksum that cannot be used: only a rounded size, or only a
 	// checksum of another algorithm.
 	Unusable bool
-	// Doubt names a column that does not look like the meaning that its position gives it, or is "". Shifted is
-	// set if the path is several columns.
-	Doubt   string
-	Shifted bool
+	// Doubt names a column that does not look like the meaning that its position gives it, or is "".
+	Doubt string
 }
 
 // HeadLength is the number of leading bytes from which the format of a listing is detected.

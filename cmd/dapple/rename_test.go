@@ -250,3 +250,22 @@ func TestRenameLosesNothingAtAnyRequest(t *testing.T) {
 	require.Greater(t, halfway, 3)
 	l.checkInvariants()
 }
+
+func TestLinksAreNoCopies(t *testing.T) {
+	l := newLaboratory(t, map[string]string{"old/hard": "1", "old/soft": "2"})
+	l.prints("add data lab:all")
+	l.prints("rse add DISK2 backup")
+	l.prints("rule add lab:all 1 DISK2 --wait")
+	l.renameOnDisk("old", "new")
+	l.moveOnce()
+	require.NoError(t, os.RemoveAll("backup/lab/new"))
+	require.NoError(t, os.Mkdir("backup/lab/new", 0o755))
+	require.NoError(t, os.Link("data/new/hard", "backup/lab/new/hard"))
+	require.NoError(t, os.Symlink("../old/soft", "backup/lab/new/soft"))
+
+	code, out, said := l.run(followRename)
+	require.Equal(t, exitFailure, code, said)
+	require.Equal(t, "renamed 0 of 2 files\n", out, said)
+	l.expect("free data/new/soft --yes", exitFindings, "only a link")
+	require.Equal(t, map[string]string{"new/hard": "1", "new/soft": "2"}, l.disk("data"))
+}

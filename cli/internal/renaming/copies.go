@@ -105,6 +105,8 @@ func (f *File) judgeCopies(rses []string, results map[copyAt]error) {
 		cause, wasRead := results[copyAt{f.New, rse}]
 		if !wasRead {
 			cause = errors.New("it is no longer available")
+		} else if cause == nil && rse != f.folder {
+			cause = removal.CheckNoLink(f.after.RSEs[rse], f.after.RSEs[f.folder])
 		}
 		switch {
 		case cause != nil && rse == f.folder:

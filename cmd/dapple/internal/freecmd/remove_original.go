@@ -15,6 +15,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/originals"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/removal"
 	"github.com/dapple-catalogue/dapple/internal/files/checksum"
 	"github.com/dapple-catalogue/dapple/internal/files/filetree"
 	"github.com/dapple-catalogue/dapple/internal/files/watchdog"
@@ -191,6 +192,8 @@ func explainFault(f *original, rse string, err error) string {
 	switch {
 	case errors.Is(err, storage.ErrShared):
 		return "its copy at " + rse + " is the same file under another address; keep a copy at another RSE with dapple rule add"
+	case errors.Is(err, removal.ErrLink):
+		return "its copy at " + rse + " does not count: " + err.Error()
 	case errors.Is(err, storage.ErrDamaged):
 		return "its copy at " + rse + " differs; first run: dapple verify " + f.quotedDID()
 	case errors.Is(err, storage.ErrMissing):
@@ -214,6 +217,9 @@ func (m *remover) readCopy(ctx context.Context, f *original, rse string, own *in
 		return err
 	}
 	content, err := m.readContent(ctx, f.Sums, func(ctx context.Context) (io.ReadCloser, error) {
+		if err := removal.CheckNoLink(pfns, nil); err != nil {
+			return nil, err
+		}
 		if own != nil && m.showsAside(ctx, f, pfns) {
 			return nil, storage.ErrShared
 		}

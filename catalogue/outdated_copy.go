@@ -179,7 +179,8 @@ func checkNotOutdated(f *command.NewFile, d *did.DID, adds bool) error {
 // change. If an outdated copy may lie at the path, f needs a checksum of the present content, and that copy's entry is dropped.
 func (e *ReplicaEdits) takePath(r EditedReplica, was *did.Replica, f *command.ReplicaChange) error {
 	d := r.File()
-	if d.Replaced == 0 || was.IsPresent() && was.Path == r.Replica.Path {
+	staysAbsent := !was.IsPresent() && command.ReplicaState(f.State) != command.StateAvailable
+	if d.Replaced == 0 || staysAbsent || was.IsPresent() && was.Path == r.Replica.Path {
 		return nil
 	}
 	old, err := findOverwritten(e.v, e.at, r.rse, storedPathOf(r.rse, f.Scope, f.Name, r.Replica.Path))

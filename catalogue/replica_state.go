@@ -74,10 +74,8 @@ func changeState(edits *ReplicaEdits, paths *pathCheck, witness *custody.Witness
 			return err
 		}
 	}
-	if state == command.StateAvailable || r.Replica.IsPresent() {
-		if err := edits.takePath(r, &was, f); err != nil {
-			return err
-		}
+	if err := edits.takePath(r, &was, f); err != nil {
+		return err
 	}
 	if state == command.StateAvailable {
 		if err := clearTombstone(edits.v, r.Replica); err != nil {

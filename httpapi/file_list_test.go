@@ -67,7 +67,8 @@ func TestFileListByChecksumAndTime(t *testing.T) {
 	ts := didServer(t)
 	md5, sha := strings.Repeat("ab", 16), strings.Repeat("cd", 32)
 	ts.Command(command.TypeAddReplicas, &command.AddReplicas{Rse: "ONE", Files: []*command.NewFile{
-		{Scope: "s", Name: "lower", Md5: md5, Sha256: sha}, {Scope: "s", Name: "upper", Adler32: "0CC737EB", Md5: strings.ToUpper(md5), Sha256: strings.ToUpper(sha)},
+		{Scope: "s", Name: "lower", Md5: md5, Sha256: sha},
+		{Scope: "s", Name: "upper", Adler32: "0CC737EB", Md5: strings.ToUpper(md5), Sha256: strings.ToUpper(sha)},
 		{Scope: "s", Name: "other", Md5: sha[:32], Sha256: md5 + md5},
 	}})
 	for _, parameters := range []string{"md5=" + md5, "md5=" + strings.ToUpper(md5), "sha256=" + sha, "rse=ONE&sha256=" + sha + "&md5=" + md5} {

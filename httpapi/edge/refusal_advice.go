@@ -48,7 +48,7 @@ func adviceFor(refused proto.Message, code command.Code, text string) string {
 	switch refused.(type) {
 	case *command.AddReplicas, *command.AddReplicasReporting:
 		if code == command.CodeFileMismatch && strings.Contains(text, "is known with") && !strings.Contains(text, "It is lost") {
-			return `If you have overwritten the file, send the item with "replace": true and the replica's if_version.`
+			return `A program that has overwritten the file can send "replace": true with the replica's if_version`
 		}
 	}
 	return ""

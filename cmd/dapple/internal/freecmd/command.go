@@ -101,7 +101,7 @@ func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 		if err != nil {
 			return err
 		}
-		defer r.root.Close()
+		defer func() { _ = r.root.Close() }()
 		return c.planAndFree(ctx, s, r, paths)
 	})
 }

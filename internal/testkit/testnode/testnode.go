@@ -1,5 +1,5 @@
-// Package testnode starts, awaits and stops real processes of dapple serve, and the programs that
-// tests and measurements run beside them.
+// Package testnode starts, awaits and stops clusters of real processes of dapple serve, and the programs that
+// tests and measurements run beside them. It also logs in at them, and finds their leader.
 package testnode
 
 import (
@@ -95,11 +95,14 @@ func (p *Process) Gone() error {
 	}
 }
 
+// pollPause is the time between two questions to a node that a test waits for.
+const pollPause = 20 * time.Millisecond
+
 // AwaitReady waits until the node at a URL is ready. It fails if the process exits or ctx ends first.
 func (p *Process) AwaitReady(ctx context.Context, url string) error {
 	for !Ready(ctx, p.Client, url) {
 		select {
-		case <-time.After(20 * time.Millisecond):
+		case <-time.After(pollPause):
 		case <-p.Exited:
 			return p.Gone()
 		case <-ctx.Done():

@@ -20,7 +20,7 @@ func AtOnce(n int) {
 	}
 }
 
-// DefaultCollector undoes the garbage collector's settings of make test for the processes that the tests start, so that
+// DefaultCollector undoes the garbage collector's settings of .ci/run for the processes that the tests start, so that
 // these use as much memory as in production. Call it in TestMain.
 func DefaultCollector() {
 	_ = os.Unsetenv("GOGC")

@@ -10,7 +10,8 @@ import (
 // Program builds the program under test into a folder and returns its path. The working folder is that of a package
 // two below the root. go run keeps what it has linked, so the packages of a test run share one build.
 func Program(dir string, buildFlags ...string) (string, error) {
-	args := slices.Concat([]string{"run"}, buildFlags, []string{"-exec", "cp -t '" + dir + "'", "../../cmd/dapple"})
+	copyTo := `sh -c 'cp "$1" "$0"' '` + dir + `'`
+	args := slices.Concat([]string{"run"}, buildFlags, []string{"-exec", copyTo, "../../cmd/dapple"})
 	out, err := exec.Command("go", args...).CombinedOutput()
 	if err != nil {
 		return "", fmt.Errorf("go run: %w: %s", err, out)

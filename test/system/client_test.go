@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
+	"github.com/dapple-catalogue/dapple/internal/testkit/testnode"
 	"github.com/stretchr/testify/require"
 )
 
@@ -45,16 +45,9 @@ func loginAt(t *testing.T, base string) *client {
 // logIn gets root's token.
 func (c *client) logIn(t *testing.T) {
 	t.Helper()
-	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, c.base+"/auth/userpass", nil)
+	var err error
+	c.token, err = testnode.LogIn(t.Context(), c.http, c.base, "root", rootUser)
 	require.NoError(t, err)
-	request.Header = http.Header{
-		"X-Rucio-Account": {"root"}, "X-Rucio-Username": {rootUser}, "X-Rucio-Password": {rootPassword},
-	}
-	response, err := c.http.Do(request)
-	require.NoError(t, err)
-	defer response.Body.Close()
-	require.Equal(t, http.StatusOK, response.StatusCode)
-	c.token = response.Header.Get("X-Rucio-Auth-Token")
 }
 
 // at returns a client of another node with the same token.
@@ -243,20 +236,15 @@ func (c *client) status(ctx context.Context) (status, error) {
 // leader waits until a node says that it leads, and returns it.
 func (c *cluster) leader(root *client, among ...*process) *process {
 	c.t.Helper()
-	var leader *process
-	require.Eventually(c.t, func() bool {
-		for _, p := range among {
-			ctx, cancel := context.WithTimeout(c.t.Context(), time.Second)
-			s, err := root.at(p).status(ctx)
-			cancel()
-			if err == nil && s.Role == "leader" {
-				leader = p
-				return true
-			}
-		}
-		return false
-	}, patience, 20*time.Millisecond, "no leader")
-	return leader
+	var urls []string
+	for _, p := range among {
+		urls = append(urls, p.url())
+	}
+	ctx, cancel := context.WithTimeout(c.t.Context(), patience)
+	defer cancel()
+	leader, err := testnode.AwaitLeader(ctx, root.token, urls)
+	require.NoError(c.t, err)
+	return among[leader]
 }
 
 // requireEqualDigests makes all nodes digest their state at one index and compares.

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/dapple-catalogue/dapple/internal/testkit/testnode"
 	"github.com/stretchr/testify/require"
 )
 
@@ -110,14 +111,9 @@ func (c *client) plainAccount(t *testing.T, name string) *client {
 	c.must(t, http.MethodPost, "/accounts/"+name, map[string]any{"type": "USER", "email": ""}, 201)
 	c.must(t, http.MethodPost, "/accounts/"+name+"/identities", map[string]any{"identity": name, "authtype": "USERPASS", "email": "", "password": rootPassword}, 201)
 	c.must(t, http.MethodPost, "/accounts/"+name+"/scopes/user."+name, nil, 201)
-	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, c.base+"/auth/userpass", nil)
+	token, err := testnode.LogIn(t.Context(), c.http, c.base, name, name)
 	require.NoError(t, err)
-	request.Header = http.Header{"X-Rucio-Account": {name}, "X-Rucio-Username": {name}, "X-Rucio-Password": {rootPassword}}
-	response, err := c.http.Do(request)
-	require.NoError(t, err)
-	defer response.Body.Close()
-	require.Equal(t, http.StatusOK, response.StatusCode)
-	return newClient(c.base, response.Header.Get("X-Rucio-Auth-Token"))
+	return newClient(c.base, token)
 }
 
 // probe writes one file after the other and notes how long each takes.

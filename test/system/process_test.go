@@ -5,8 +5,6 @@ import (
 	"context"
 	"net/http"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,15 +15,13 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/environ"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testnode"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 const (
-	rootUser     = "ddmlab"
-	rootPassword = "long secret"
+	rootUser     = testnode.User
+	rootPassword = testnode.Password
 )
 
 // patience bounds the wait for what must happen. It is much longer than that takes, also on a busy machine.
@@ -96,19 +92,13 @@ func newCluster(t *testing.T, n int, extra ...string) *cluster {
 // newClusterEvenIfShort is newCluster for the failover that make test includes.
 func newClusterEvenIfShort(t *testing.T, n int, extra ...string) *cluster {
 	t.Helper()
+	nodes, err := testnode.NewCluster("", t.TempDir(), n) // each process chooses its program and flags when it starts
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, nodes.Close()) })
 	c := &cluster{t: t}
-	dir := t.TempDir()
-	var join []string
-	for i := range n {
-		p := &process{
-			t: t, name: "n" + strconv.Itoa(i+1), http: testcluster.FreeAddress(t), cluster: testcluster.FreeAddress(t), extra: extra,
-		}
-		p.dir = filepath.Join(dir, p.name)
-		join = append(join, p.cluster)
+	for _, m := range nodes.Members {
+		p := &process{t: t, name: m.Name, dir: m.Dir, http: m.HTTP, cluster: m.Cluster, join: m.Join, extra: extra}
 		c.nodes = append(c.nodes, p)
-	}
-	for _, p := range c.nodes {
-		p.join = join
 		t.Cleanup(p.kill)
 	}
 	return c
@@ -118,33 +108,31 @@ func (p *process) url() string { return "http://" + p.http }
 
 func (p *process) start() {
 	p.t.Helper()
-	binary, err := p.program, error(nil)
-	if binary == "" {
-		binary, err = buildBinary()
+	m := testnode.Member{
+		Node:    testnode.Node{Name: p.name, Dir: p.dir, HTTP: p.http, Cluster: p.cluster, Listen: p.listen, Join: p.join},
+		Program: p.program, Flags: append([]string{"--bootstrap-expect", strconv.Itoa(len(p.join))}, p.extra...),
 	}
-	require.NoError(p.t, err)
-	node := testnode.Node{Name: p.name, Dir: p.dir, HTTP: p.http, Cluster: p.cluster, Listen: p.listen, Join: p.join}
-	args := append(node.Args("--bootstrap-expect", strconv.Itoa(len(p.join)), "--root-user", rootUser), p.extra...)
-	if p.program == "" && !slices.Contains(args, "--stop-delay") { // earlier programs do not know it
-		args = append(args, "--stop-delay", "0")
+	if p.program == "" {
+		var err error
+		m.Program, err = buildBinary()
+		require.NoError(p.t, err)
+		// The nodes stop at once, and hold no space on the machine's disk. Earlier programs do not know these flags.
+		for _, flag := range []string{"--stop-delay", "--min-free-disk"} {
+			if !slices.Contains(m.Flags, flag) {
+				m.Flags = append(m.Flags, flag, "0")
+			}
+		}
 	}
-	if p.program == "" && !slices.Contains(args, "--min-free-disk") { // the nodes hold no space on the machine's disk
-		args = append(args, "--min-free-disk", "0")
+	switch {
+	case p.host != "":
+		m.Wrapper = []string{"ip", "netns", "exec", p.host}
+	case p.hosts != "":
+		m.Wrapper = []string{"unshare", "-m", "sh", "-c", `mount --bind "$0" /etc/hosts && exec "$@"`, p.hosts}
+	case p.umask != "":
+		m.Wrapper = []string{"sh", "-c", `umask "$0"; exec "$@"`, p.umask}
 	}
-	cmd := exec.Command(binary, args...)
-	if p.umask != "" {
-		cmd = exec.Command("sh", append([]string{"-c", `umask "$0"; exec "$@"`, p.umask, binary}, args...)...)
-	}
-	if p.hosts != "" {
-		cmd = exec.Command("unshare", append([]string{"-m", "sh", "-c", `mount --bind "$0" /etc/hosts && exec "$@"`, p.hosts, binary}, args...)...)
-	}
-	if p.host != "" {
-		cmd = exec.Command("ip", append([]string{"netns", "exec", p.host, binary}, args...)...)
-	}
-	cmd.Env = environ.Dapple(environ.SmallReserve, "DAPPLE_ROOT_PASSWORD="+rootPassword)
-	p.cmd, err = testnode.Start(cmd, p.dir+".log")
-	require.NoError(p.t, err)
-	p.exited = p.cmd.Exited
+	require.NoError(p.t, m.Start())
+	p.cmd, p.exited = m.Running, m.Running.Exited
 }
 
 // kill ends the process as kill -9 does and waits until it is gone.

@@ -31,10 +31,11 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcert"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testnode"
 )
 
 // configuration returns the block of the page in a language, with the test's own addresses and files.
-func configuration(t *testing.T, language string, nodes []*node, port string, files testcert.Files) string {
+func configuration(t *testing.T, language string, nodes []string, port string, files testcert.Files) string {
 	t.Helper()
 	page, err := os.ReadFile("../../docs/operate/load-balancers.md")
 	require.NoError(t, err)
@@ -50,8 +51,8 @@ func configuration(t *testing.T, language string, nodes []*node, port string, fi
 		"bind :443", "bind 127.0.0.1:" + port, "listen 443", "listen 127.0.0.1:" + port,
 		"/etc/haproxy/catalogue.pem", both, "/etc/nginx/catalogue.crt", files.Cert, "/etc/nginx/catalogue.key", files.Key,
 	}
-	for i, n := range nodes {
-		replaced = append(replaced, "n"+strconv.Itoa(i+1)+".example.org:8080", n.address)
+	for i, address := range nodes {
+		replaced = append(replaced, "n"+strconv.Itoa(i+1)+".example.org:8080", address)
 	}
 	text := strings.NewReplacer(replaced...).Replace(string(found[1]))
 	require.NotContains(t, text, "example.org")
@@ -71,7 +72,7 @@ http {
 `
 
 // startBalancer starts a program of the page and returns its URL.
-func startBalancer(t *testing.T, name string, nodes []*node, files testcert.Files, change func(string) string) string {
+func startBalancer(t *testing.T, name string, nodes []string, files testcert.Files, change func(string) string) string {
 	t.Helper()
 	address, dir := testcluster.FreeAddress(t), t.TempDir()
 	_, port, err := net.SplitHostPort(address)
@@ -97,9 +98,9 @@ func startBalancer(t *testing.T, name string, nodes []*node, files testcert.File
 // startListening starts a program and waits until it listens at an address.
 func startListening(t *testing.T, dir, address string, args ...string) {
 	t.Helper()
-	p := &program{t: t, args: args, env: os.Environ(), log: filepath.Join(dir, "log")}
-	p.start()
-	t.Cleanup(func() { p.end(syscall.SIGTERM) })
+	p, err := testnode.Start(exec.Command(args[0], args[1:]...), filepath.Join(dir, "log"))
+	require.NoError(t, err)
+	t.Cleanup(func() { _ = p.Stop(syscall.SIGTERM) })
 	require.Eventually(t, func() bool {
 		conn, err := net.Dial("tcp", address)
 		return err == nil && conn.Close() == nil
@@ -196,22 +197,19 @@ func countEvents(t *testing.T, root *client.Client, kind string) map[string]int 
 func TestRucioThroughLoadBalancers(t *testing.T) {
 	needPrograms(t)
 	nodes := startNodes(t, 3)
-	root, err := client.New(client.Config{URLs: []string{"http://" + nodes[0].address}, User: "ddmlab", Password: "secret", Account: "root"})
-	require.NoError(t, err)
-	t.Cleanup(root.Close)
+	root := rootOf(t, nodes)
 	require.NoError(t, root.AddScope(t.Context(), "root", "test"))
 	require.NoError(t, root.AddRSE(t.Context(), "DISK", client.RSESettings{}))
 
 	files := testcert.Loopback(t)
 	var clients []*rucioClient
 	for _, name := range []string{"haproxy", "nginx"} {
-		clients = append(clients, startClient(t, name, startBalancer(t, name, nodes, files, nil), files))
+		clients = append(clients, startClient(t, name, startBalancer(t, name, addressesOf(nodes), files, nil), files))
 	}
 	for _, signal := range []syscall.Signal{syscall.SIGKILL, syscall.SIGTERM} {
-		for _, n := range nodes {
-			n.end(signal)
-			n.start()
-			n.waitReady()
+		for _, n := range nodes.Members {
+			_ = n.Stop(signal) // how it ends is not the question
+			require.NoError(t, nodes.Start(patient(t)))
 		}
 	}
 	added, attached := map[string]int{}, map[string]int{}
@@ -227,7 +225,7 @@ func TestRucioThroughLoadBalancers(t *testing.T) {
 }
 
 // A node that dies while it sends a list leaves half of one, and the client must notice.
-func testListOfDeadNode(t *testing.T, nodes []*node, root *client.Client, files testcert.Files) {
+func testListOfDeadNode(t *testing.T, nodes *testnode.Cluster, root *client.Client, files testcert.Files) {
 	big := client.DIDName{Scope: "test", Name: "big"}
 	require.NoError(t, root.AddDID(t.Context(), big, "DATASET"))
 	const parts, partSize = 10, 10_000
@@ -239,7 +237,7 @@ func testListOfDeadNode(t *testing.T, nodes []*node, root *client.Client, files 
 		}
 		require.NoError(t, root.AttachAt(t.Context(), big, "DISK", all))
 	}
-	url := startBalancer(t, "nginx", nodes, files, func(text string) string {
+	url := startBalancer(t, "nginx", addressesOf(nodes), files, func(text string) string {
 		return strings.Replace(text, "proxy_pass", "proxy_buffering off; proxy_pass", 1)
 	})
 	authority, err := os.ReadFile(files.CA)
@@ -259,9 +257,9 @@ func testListOfDeadNode(t *testing.T, nodes []*node, root *client.Client, files 
 	require.Equal(t, http.StatusOK, answer.StatusCode)
 	_, err = io.CopyN(io.Discard, answer.Body, 1<<20)
 	require.NoError(t, err)
-	for i, n := range nodes {
-		if answer.Header.Get("X-Dapple-Node") == "n"+strconv.Itoa(i+1) {
-			n.end(syscall.SIGKILL)
+	for _, n := range nodes.Members {
+		if answer.Header.Get("X-Dapple-Node") == n.Name {
+			_ = n.Stop(os.Kill)
 		}
 	}
 	rest, err := io.Copy(io.Discard, answer.Body)

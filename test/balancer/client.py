@@ -15,7 +15,7 @@ THREADS = 4
 def work(number, ended, done, errors):
     url, authority, label = sys.argv[1:]
     client = Client(rucio_host=url, auth_host=url, ca_cert=authority, account="root", auth_type="userpass",
-                    creds={"username": "ddmlab", "password": "secret"})
+                    creds={"username": "ddmlab", "password": "long secret"})
     count = 0
     while not ended.is_set():
         count += 1

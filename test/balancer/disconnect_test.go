@@ -41,8 +41,8 @@ func TestClientThatLeaves(t *testing.T) {
 				}
 			}))
 			defer server.Close()
-			stub := &node{address: server.Listener.Addr().String()}
-			request, err := http.NewRequestWithContext(asking, http.MethodGet, startBalancer(t, name, []*node{stub, stub, stub}, files, nil)+"/search", nil)
+			stub := server.Listener.Addr().String()
+			request, err := http.NewRequestWithContext(asking, http.MethodGet, startBalancer(t, name, []string{stub, stub, stub}, files, nil)+"/search", nil)
 			require.NoError(t, err)
 			answer, err := (&http.Transport{TLSClientConfig: &tls.Config{RootCAs: trusted}}).RoundTrip(request)
 			if err == nil {

@@ -3,7 +3,6 @@ package balancer
 import (
 	"bufio"
 	"crypto/tls"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -22,6 +21,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcert"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testnode"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
@@ -33,7 +33,7 @@ func TestMain(m *testing.M) {
 }
 
 // plainCaller starts a balancer with the manual's configuration, and returns a client without cookies or retries.
-func plainCaller(t *testing.T, balancer string, nodes []*node, token string) caller {
+func plainCaller(t *testing.T, balancer string, nodes []string, token string) caller {
 	t.Helper()
 	files := testcert.Loopback(t)
 	transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: files.Pool(t)}}
@@ -69,19 +69,18 @@ func TestFrozenLeaderAndLostMajority(t *testing.T) {
 	needBalancers(t)
 	t.Parallel()
 	nodes := startNodes(t, 3)
-	root, err := client.New(client.Config{URLs: []string{"http://" + nodes[0].address}, User: "ddmlab", Password: "secret", Account: "root"})
-	require.NoError(t, err)
-	t.Cleanup(root.Close)
+	root := rootOf(t, nodes)
 	require.NoError(t, root.AddScope(t.Context(), "root", "test"))
 	require.NoError(t, root.AddRSE(t.Context(), "DISK", client.RSESettings{}))
 	login, err := root.LogIn(t.Context())
 	require.NoError(t, err)
 	var callers []caller
 	for _, name := range balancers {
-		callers = append(callers, plainCaller(t, name, nodes, login.Token))
+		callers = append(callers, plainCaller(t, name, addressesOf(nodes), login.Token))
 	}
-	leader := leaderOf(t, nodes, login.Token)
-	require.NoError(t, nodes[leader].cmd.Process.Signal(syscall.SIGSTOP))
+	leader, err := testnode.AwaitLeader(patient(t), login.Token, nodes.URLs())
+	require.NoError(t, err)
+	require.NoError(t, nodes.Members[leader].Running.Process.Signal(syscall.SIGSTOP))
 	sendAtOnce(t, callers, 201, func(i int) (string, string, string) {
 		return "POST", "/replicas", registration(fmt.Sprintf("f%d-", i), 500, "test")
 	})
@@ -91,22 +90,11 @@ func TestFrozenLeaderAndLostMajority(t *testing.T) {
 		followFeed(t, c, "through-"+balancers[i])
 	}
 
-	nodes[(leader+1)%3].end(syscall.SIGKILL)
-	survivor := caller{"http://" + nodes[(leader+2)%3].address, "", http.DefaultClient}
+	_ = nodes.Members[(leader+1)%3].Stop(syscall.SIGKILL)
+	survivor := caller{nodes.URLs()[(leader+2)%3], "", http.DefaultClient}
 	require.Eventually(t, func() bool { status, _, _ := survivor.try("GET", "/readyz", ""); return status == 503 }, patience, 100*time.Millisecond)
 	sendAtOnce(t, callers, 503, func(int) (string, string, string) { return "POST", "/rses/OTHER", "{}" })
 	sendAtOnce(t, callers, 200, func(int) (string, string, string) { return "GET", "/replicas/test/f0-0", "" })
-}
-
-func leaderOf(t *testing.T, nodes []*node, token string) (leader int) {
-	t.Helper()
-	require.Eventually(t, func() bool {
-		leader = (leader + 1) % len(nodes)
-		_, answer, _ := caller{"http://" + nodes[leader].address, token, http.DefaultClient}.try("GET", "/cluster/status", "")
-		var status struct{ Role string }
-		return json.Unmarshal([]byte(answer), &status) == nil && strings.EqualFold(status.Role, "leader")
-	}, patience, 20*time.Millisecond)
-	return leader
 }
 
 // followFeed checks that an open change feed delivers a later write.
@@ -133,7 +121,7 @@ type scriptedNode struct {
 // startScripted starts three such nodes behind a balancer. before runs for each request that is no probe.
 func startScripted(t *testing.T, balancer string, before func(*scriptedNode, *http.Request)) (caller, *[3]scriptedNode) {
 	t.Helper()
-	scripted, nodes := new([3]scriptedNode), []*node{}
+	scripted, nodes := new([3]scriptedNode), []string{}
 	for i := range scripted {
 		n := &scripted[i]
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -152,7 +140,7 @@ func startScripted(t *testing.T, balancer string, before func(*scriptedNode, *ht
 			}
 		}))
 		t.Cleanup(server.Close)
-		nodes = append(nodes, &node{address: server.Listener.Addr().String()})
+		nodes = append(nodes, server.Listener.Addr().String())
 	}
 	return plainCaller(t, balancer, nodes, ""), scripted
 }
@@ -222,9 +210,9 @@ func TestHAProxyStartsWithoutOneName(t *testing.T) {
 	t.Parallel()
 	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	t.Cleanup(server.Close)
-	alive := &node{address: server.Listener.Addr().String()}
-	unknown := &node{address: "gone..invalid:8080"} // the resolver refuses this name without a query
-	c := plainCaller(t, "haproxy", []*node{unknown, alive, alive}, "")
+	alive := server.Listener.Addr().String()
+	unknown := strings.Repeat("x", 64) + ".invalid:8080" // too long for DNS, so the resolver sends no query
+	c := plainCaller(t, "haproxy", []string{unknown, alive, alive}, "")
 	for range 6 {
 		c.want(t, 200, "GET /rses", "")
 	}

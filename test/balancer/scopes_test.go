@@ -14,7 +14,6 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
-	"syscall"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -23,7 +22,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcert"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testissuer"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testnode"
 )
 
 // njsModule is where Debian has nginx's module for JavaScript.
@@ -102,18 +101,15 @@ func (c caller) want(t *testing.T, status int, request, body string) string {
 }
 
 // prepareCluster lets the issuer's user act as root, adds an RSE with quota, and returns a caller with a token of the cluster's own.
-func prepareCluster(t *testing.T, n *node, issuer *testissuer.Issuer) caller {
+func prepareCluster(t *testing.T, n *testnode.Cluster, issuer *testissuer.Issuer) caller {
 	t.Helper()
-	n.waitReady()
-	root, err := client.New(client.Config{URLs: []string{"http://" + n.address}, User: "ddmlab", Password: "secret", Account: "root"})
-	require.NoError(t, err)
-	defer root.Close()
+	root := rootOf(t, n)
 	identity := client.Identity{Identity: "SUB=u1, ISS=" + issuer.URL, Type: "OIDC", Email: "u1@example.org"}
 	require.NoError(t, root.AddIdentity(t.Context(), "root", identity, ""))
 	require.NoError(t, root.AddRSE(t.Context(), "DISK", client.RSESettings{}))
 	login, err := root.LogIn(t.Context())
 	require.NoError(t, err)
-	own := caller{"http://" + n.address, login.Token, http.DefaultClient}
+	own := caller{n.URLs()[0], login.Token, http.DefaultClient}
 	own.want(t, 201, "POST /accountlimits/local/root/DISK", `{"bytes": 1000}`)
 	return own
 }
@@ -134,13 +130,11 @@ func TestTwoClustersByScope(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it starts real processes")
 	}
-	binary, err := testrun.Program(t.TempDir())
-	require.NoError(t, err)
 	issuer := testissuer.Start(t)
 	trust := "--oidc-issuer=" + issuer.URL + "=rucio"
-	dataNode, mcNode := launchNodes(t, binary, 1, trust)[0], launchNodes(t, binary, 1, trust)[0]
+	dataNode, mcNode := startNodes(t, 1, trust), startNodes(t, 1, trust)
 	data, mc := prepareCluster(t, dataNode, issuer), prepareCluster(t, mcNode, issuer)
-	both := startRouter(t, dataNode.address, mcNode.address, issuer.Sign(nil, issuer.Key))
+	both := startRouter(t, dataNode.Members[0].HTTP, mcNode.Members[0].HTTP, issuer.Sign(nil, issuer.Key))
 	for _, scope := range []string{"data26", "user.joe", "mc26"} {
 		both.want(t, 201, "POST /accounts/root/scopes/"+scope, "")
 		both.want(t, 201, "POST /replicas", registration("dir/f", 500, scope))
@@ -150,7 +144,7 @@ func TestTwoClustersByScope(t *testing.T) {
 	t.Run("lists", func(t *testing.T) { testJoinedLists(t, both) })
 	t.Run("rules", func(t *testing.T) { testRulesByID(t, both, mc) })
 	t.Run("one cluster is down", func(t *testing.T) {
-		mcNode.end(syscall.SIGKILL)
+		mcNode.Kill()
 		both.want(t, 200, "GET /replicas/data26/dir/f0", "")
 		both.want(t, 502, "GET /replicas/mc26/dir/f0", "")
 		both.want(t, 502, "GET /replicas/rse/DISK", "")

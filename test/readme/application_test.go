@@ -12,7 +12,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -83,9 +82,9 @@ func TestFirstApplication(t *testing.T) {
 	runBoth()
 	require.NoError(t, joe.AddReplicas(t.Context(), "DISK", []client.NewFile{{Scope: "joe", Name: "f", Bytes: 1}}))
 
-	c.killAll()
+	c.Kill()
 	c.ahead = 48 * time.Hour
-	c.start(0, 1, 2)
+	c.start()
 	require.Eventually(t, func() bool {
 		for _, err := range joe.ListRules(t.Context(), map[string]string{"account": "joe"}) {
 			return err == nil
@@ -99,11 +98,10 @@ func TestFirstApplication(t *testing.T) {
 
 // processCluster is three real nodes with short-lived tokens.
 type processCluster struct {
-	t         *testing.T
-	program   string
-	nodes     [3]testnode.Node
-	processes [3]*testnode.Process
-	urls      []string
+	*testnode.Cluster
+	t       *testing.T
+	program string
+	urls    []string
 	// ahead is added to the clock of a node that starts.
 	ahead time.Duration
 }
@@ -112,38 +110,22 @@ func startProcesses(t *testing.T) *processCluster {
 	t.Helper()
 	program, err := testrun.ProgramWithClock(t.TempDir())
 	require.NoError(t, err)
-	c := &processCluster{t: t, program: program}
-	join := []string{testcluster.FreeAddress(t), testcluster.FreeAddress(t), testcluster.FreeAddress(t)}
-	for i := range c.nodes {
-		c.nodes[i] = testnode.Node{Name: fmt.Sprint("n", i), Dir: t.TempDir() + "/data", HTTP: testcluster.FreeAddress(t), Cluster: join[i], Join: join}
-		c.urls = append(c.urls, "http://"+c.nodes[i].HTTP)
-	}
-	t.Cleanup(c.killAll)
-	c.start(0, 1, 2)
+	nodes, err := testnode.NewCluster(program, t.TempDir(), 3, "--token-lifetime", "5s")
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, nodes.Close()) })
+	c := &processCluster{Cluster: nodes, t: t, program: program, urls: nodes.URLs()}
+	c.start()
 	return c
 }
 
-func (c *processCluster) start(indexes ...int) {
-	for _, i := range indexes {
-		cmd := exec.Command(c.program, c.nodes[i].Args("--root-user", testcluster.User, "--token-lifetime", "5s")...)
-		cmd.Env = environ.Dapple(environ.SmallReserve, "DAPPLE_ROOT_PASSWORD="+testcluster.Password, testrun.ClockAhead(c.ahead))
-		var err error
-		c.processes[i], err = testnode.Start(cmd, c.nodes[i].Dir+".log")
-		require.NoError(c.t, err)
+// start starts the nodes that do not run. They have the guide's password.
+func (c *processCluster) start() {
+	for _, m := range c.Members {
+		m.Env = []string{"DAPPLE_ROOT_PASSWORD=" + testcluster.Password, testrun.ClockAhead(c.ahead)}
 	}
 	ctx, cancel := context.WithTimeout(c.t.Context(), clusterPatience)
 	defer cancel()
-	for i, p := range c.processes {
-		require.NoError(c.t, p.AwaitReady(ctx, c.urls[i]))
-	}
-}
-
-func (c *processCluster) killAll() {
-	for _, p := range c.processes {
-		if p != nil {
-			_ = p.Stop(os.Kill)
-		}
-	}
+	require.NoError(c.t, c.Start(ctx))
 }
 
 func (c *processCluster) clientOf(user, password string) *client.Client {
@@ -154,16 +136,18 @@ func (c *processCluster) clientOf(user, password string) *client.Client {
 }
 
 // awaitLeader returns the index of the leader, once all three nodes vote.
-func (c *processCluster) awaitLeader() (leader int) {
+func (c *processCluster) awaitLeader() int {
 	root := c.clientOf(testcluster.User, testcluster.Password)
 	require.Eventually(c.t, func() bool {
 		status, err := root.ClusterStatus(c.t.Context())
-		if err != nil || status.Leader == nil {
-			return false
-		}
-		leader = slices.Index(c.urls, status.Leader.HTTP)
-		return status.Voters.Total == len(c.nodes)
+		return err == nil && status.Voters.Total == len(c.Members)
 	}, clusterPatience, 200*time.Millisecond)
+	login, err := root.LogIn(c.t.Context())
+	require.NoError(c.t, err)
+	ctx, cancel := context.WithTimeout(c.t.Context(), clusterPatience)
+	defer cancel()
+	leader, err := testnode.AwaitLeader(ctx, login.Token, c.urls)
+	require.NoError(c.t, err)
 	return leader
 }
 
@@ -174,8 +158,8 @@ func (c *processCluster) runWithFaults(dir string, program []string) string {
 	leader := c.awaitLeader()
 	var killed, expired, lost atomic.Bool
 	var hosts []string
-	for i := range c.nodes {
-		node := &url.URL{Scheme: "http", Host: c.nodes[(leader+i)%len(c.nodes)].HTTP}
+	for i := range c.Members {
+		node := &url.URL{Scheme: "http", Host: c.Members[(leader+i)%len(c.Members)].HTTP}
 		proxy := &httputil.ReverseProxy{
 			Rewrite: func(r *httputil.ProxyRequest) {
 				r.SetURL(node)
@@ -185,7 +169,7 @@ func (c *processCluster) runWithFaults(dir string, program []string) string {
 			},
 			ModifyResponse: func(r *http.Response) error {
 				if r.StatusCode == http.StatusCreated && !killed.Swap(true) {
-					_ = c.processes[leader].Stop(os.Kill)
+					_ = c.Members[leader].Stop(os.Kill)
 					return net.ErrClosed
 				}
 				if r.StatusCode == http.StatusOK && r.Request.Method == http.MethodDelete && !lost.Swap(true) {
@@ -209,7 +193,7 @@ func (c *processCluster) runWithFaults(dir string, program []string) string {
 	out, err := cmd.CombinedOutput()
 	require.NoError(c.t, err, "%s: %s", program, out)
 	require.True(c.t, killed.Load() && expired.Load() && lost.Load(), "%s has met all faults", program)
-	c.start(leader)
+	c.start()
 	return string(out)
 }
 

@@ -31,7 +31,6 @@ import (
 
 const (
 	scope    = "test"
-	password = "password of root"
 	patience = 5 * time.Minute
 )
 
@@ -68,19 +67,14 @@ type catalogue struct {
 
 func startCatalogue(t *testing.T) *catalogue {
 	t.Helper()
-	node := testnode.Node{Name: "node", Dir: t.TempDir(), HTTP: fmt.Sprint("127.0.0.1:", site.Port()), Cluster: fmt.Sprint("127.0.0.1:", site.Port())}
-	node.Join = []string{node.Cluster}
-	command := exec.Command(os.Getenv(programVariable),
-		node.Args("--bootstrap-expect", "1", "--root-user", "root", "--name-schema", "icecube", "--min-free-disk", "0", "--stop-delay", "0")...)
-	command.Env = environ.Dapple("DAPPLE_ROOT_PASSWORD=" + password)
-	process, err := testnode.Start(command, node.Dir+".log")
+	nodes, err := testnode.NewCluster(os.Getenv(programVariable), t.TempDir(), 1, "--name-schema", "icecube", "--min-free-disk", "0", "--stop-delay", "0")
 	require.NoError(t, err)
-	t.Cleanup(func() { _ = process.Stop(syscall.SIGKILL) })
+	t.Cleanup(func() { require.NoError(t, nodes.Close()) })
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
-	c := &catalogue{url: "http://" + node.HTTP, home: t.TempDir(), passwords: t.TempDir()}
-	require.NoError(t, process.AwaitReady(ctx, c.url))
-	c.Client, err = client.New(client.Config{URLs: []string{c.url}, User: "root", Password: password, Account: "root"})
+	require.NoError(t, nodes.Start(ctx))
+	c := &catalogue{url: nodes.URLs()[0], home: t.TempDir(), passwords: t.TempDir()}
+	c.Client, err = client.New(client.Config{URLs: []string{c.url}, User: testnode.User, Password: testnode.Password, Account: "root"})
 	require.NoError(t, err)
 	t.Cleanup(c.Close)
 	require.NoError(t, c.AddScope(ctx, "root", scope))
@@ -163,9 +157,9 @@ func (c *catalogue) dapple(t *testing.T, args ...string) (string, error) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
-	command := exec.CommandContext(ctx, os.Getenv(programVariable), append(args, "--url", c.url, "--user", "root",
+	command := exec.CommandContext(ctx, os.Getenv(programVariable), append(args, "--url", c.url, "--user", testnode.User,
 		"--storage-ca", site.Authorities, "--storage-cert", site.Cert, "--storage-key", site.Key, "--storage-password-folder", c.passwords)...)
-	command.Dir, command.Env = t.TempDir(), environ.Dapple("DAPPLE_PASSWORD="+password, "XDG_CONFIG_HOME="+t.TempDir(), "XDG_CACHE_HOME="+t.TempDir())
+	command.Dir, command.Env = t.TempDir(), environ.Dapple("DAPPLE_PASSWORD="+testnode.Password, "XDG_CONFIG_HOME="+t.TempDir(), "XDG_CACHE_HOME="+t.TempDir())
 	command.Cancel = func() error { return command.Process.Signal(syscall.SIGQUIT) } // the output then says what hung
 	out, err := command.CombinedOutput()
 	return string(out), err

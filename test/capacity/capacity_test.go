@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/dapple-catalogue/dapple/internal/testkit/testnode"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
@@ -41,8 +42,8 @@ func TestNames(t *testing.T) {
 
 // The durations of snapshots come from a node's log.
 func TestSnapshots(t *testing.T) {
-	p := &process{name: "n1", dir: filepath.Join(t.TempDir(), "n1")}
-	require.NoError(t, os.WriteFile(p.logFile(), []byte(`{"time":"2026-01-01T10:00:00.5Z","level":"INFO","msg":"starting snapshot up to","component":"raft","index":100}
+	p := &process{Member: &testnode.Member{Node: testnode.Node{Name: "n1", Dir: filepath.Join(t.TempDir(), "n1")}}}
+	require.NoError(t, os.WriteFile(p.Log(), []byte(`{"time":"2026-01-01T10:00:00.5Z","level":"INFO","msg":"starting snapshot up to","component":"raft","index":100}
 not JSON
 {"time":"2026-01-01T10:00:00.6Z","level":"INFO","msg":"compacting logs","from":1,"to":50}
 {"time":"2026-01-01T10:00:01.75Z","level":"INFO","msg":"snapshot complete up to","component":"raft","index":100}
@@ -53,6 +54,11 @@ not JSON
 	begun := time.Date(2026, 1, 1, 10, 0, 0, 500_000_000, time.UTC)
 	require.Equal(t, []snapshot{{"n1", 100, begun, 1.25}}, all)
 	require.InDelta(t, 1.25, longest(all), 1e-9)
+}
+
+// processAt returns a node n1 for which a test's server responds.
+func processAt(server *httptest.Server, f *fleet) *process {
+	return &process{Member: &testnode.Member{Node: testnode.Node{Name: "n1", HTTP: server.Listener.Addr().String()}}, fleet: f}
 }
 
 // Metrics are summed over the series that have the labels.
@@ -69,7 +75,7 @@ go_goroutines 12
 `)
 	}))
 	t.Cleanup(server.Close)
-	p := &process{http: server.Listener.Addr().String(), fleet: &fleet{web: server.Client()}}
+	p := processAt(server, &fleet{web: server.Client()})
 	m, err := p.metrics(t.Context())
 	require.NoError(t, err)
 	require.InDelta(t, 12, m.value("go_goroutines"), 0)
@@ -156,6 +162,16 @@ func TestCommands(t *testing.T) {
 	t.Run("soak", func(t *testing.T) {
 		t.Parallel()
 		requireSoaked(t, of(t))
+	})
+	t.Run("share", func(t *testing.T) {
+		t.Parallel()
+		c := of(t)
+		share := &shareCmd{common: c, Duration: 2 * time.Second, Clients: []int{1}, Files: 100, Every: 200 * time.Millisecond, Wait: time.Minute}
+		require.NoError(t, share.Run(t.Context()))
+		var runs []shareRun
+		report(t, c, &runs)
+		require.Positive(t, runs[0].Loader[2].Count)
+		require.Zero(t, runs[0].Refused)
 	})
 	t.Run("overload", func(t *testing.T) {
 		t.Parallel()
@@ -248,7 +264,7 @@ dapple_pebble_memtables %v
 	}))
 	defer server.Close()
 	f := &fleet{web: server.Client()}
-	f.nodes = []*process{{name: "n1", http: server.Listener.Addr().String(), fleet: f}}
+	f.nodes = []*process{processAt(server, f)}
 	w := &metricWatch{fleet: f, readings: make([][]watchedMetrics, 1)}
 	for i := range 6 {
 		w.read(t.Context(), 0)

@@ -68,13 +68,13 @@ func (c *crowdCmd) measureConnections(ctx context.Context, p *process, r *connec
 	if err != nil {
 		return err
 	}
-	if r.Cost.IdleRSS, _, err = residentMemory(p.cmd.Process.Pid); err != nil {
+	if r.Cost.IdleRSS, _, err = residentMemory(p.Running.Process.Pid); err != nil {
 		return err
 	}
 	ctx, hangUp := context.WithCancel(ctx)
 	defer hangUp()
 	start := time.Now()
-	conns, err := openConnections(ctx, dialer, p.http, token, c.Connections)
+	conns, err := openConnections(ctx, dialer, p.HTTP, token, c.Connections)
 	if err != nil {
 		return err
 	}
@@ -98,7 +98,7 @@ func (p *process) restartWithTLS(ctx context.Context) (*tls.Dialer, error) {
 	if err := authority.Create(dir, lifetime); err != nil {
 		return nil, err
 	}
-	cert, key, err := authority.Issue(dir, p.name, []string{"127.0.0.1"}, lifetime)
+	cert, key, err := authority.Issue(dir, p.Name, []string{"127.0.0.1"}, lifetime)
 	if err != nil {
 		return nil, err
 	}

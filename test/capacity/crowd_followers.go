@@ -63,12 +63,12 @@ func (c *crowdCmd) measureFollowers(ctx context.Context, p *process, r *follower
 	if err != nil {
 		return err
 	}
-	if r.Cost.IdleRSS, _, err = residentMemory(p.cmd.Process.Pid); err != nil {
+	if r.Cost.IdleRSS, _, err = residentMemory(p.Running.Process.Pid); err != nil {
 		return err
 	}
 	following, hangUp := context.WithCancel(ctx)
 	defer hangUp()
-	feeds, err := c.openFeeds(following, p.url(), token)
+	feeds, err := c.openFeeds(following, p.URL(), token)
 	if err != nil {
 		return err
 	}
@@ -81,7 +81,7 @@ func (c *crowdCmd) measureFollowers(ctx context.Context, p *process, r *follower
 	}
 	var broken error
 	err = r.Cost.measure(ctx, p, func() error {
-		if err := c.register(ctx, p.url(), token, files, r); err != nil {
+		if err := c.register(ctx, p.URL(), token, files, r); err != nil {
 			return err
 		}
 		defer time.AfterFunc(crowdTimeout, hangUp).Stop()

@@ -13,6 +13,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/dapple-catalogue/dapple/internal/testkit/testnode"
 )
 
 // hostileCmd lets one ordinary account send its costliest requests while another one writes.
@@ -164,9 +166,9 @@ func (c *hostileCmd) runPart(ctx context.Context, ann, eve *caller, number int, 
 	part.LongestWrite, part.LongestAt = to.Sub(from).Seconds(), from.Sub(start).Seconds()
 	part.Nodes, part.Pause = watch.during(from, to), watch.pause.Seconds()
 	for _, p := range ann.fleet.nodes {
-		_, peak, err := residentMemory(p.cmd.Process.Pid)
+		_, peak, err := residentMemory(p.Running.Process.Pid)
 		if err != nil {
-			return part, fmt.Errorf("%s has stopped: %w", p.name, err)
+			return part, fmt.Errorf("%s has stopped: %w", p.Name, err)
 		}
 		part.PeakRSS = max(part.PeakRSS, peak)
 	}
@@ -181,21 +183,12 @@ type caller struct {
 }
 
 func (f *fleet) logIn(ctx context.Context, account string) (*caller, error) {
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, f.nodes[0].url()+"/auth/userpass", nil)
+	token, err := testnode.LogIn(ctx, f.web, f.nodes[0].URL(), account, user)
 	if err != nil {
 		return nil, err
-	}
-	r.Header = http.Header{"X-Rucio-Account": {account}, "X-Rucio-Username": {user}, "X-Rucio-Password": {password}}
-	response, err := f.web.Do(r)
-	if err != nil {
-		return nil, err
-	}
-	defer response.Body.Close()
-	if response.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("log in as %s: %s", account, response.Status)
 	}
 	web := &http.Client{Timeout: time.Minute, Transport: &http.Transport{MaxIdleConnsPerHost: 1024}}
-	return &caller{f, web, response.Header.Get("X-Rucio-Auth-Token")}, nil
+	return &caller{f, web, token}, nil
 }
 
 // post returns an error for any response but a success.
@@ -217,7 +210,7 @@ func encodeBody(ctx context.Context, body any) (text []byte, err error) {
 
 // send returns the status of the response from a node, and an error for any but a success.
 func (c *caller) send(ctx context.Context, node int, method, path string, text []byte) (status int, err error) {
-	r, err := http.NewRequestWithContext(ctx, method, c.fleet.nodes[node%len(c.fleet.nodes)].url()+path, bytes.NewReader(text))
+	r, err := http.NewRequestWithContext(ctx, method, c.fleet.nodes[node%len(c.fleet.nodes)].URL()+path, bytes.NewReader(text))
 	if err != nil {
 		return 0, err
 	}

@@ -122,7 +122,7 @@ func (w *metricWatch) during(from, to time.Time) (all []nodeWork) {
 			readings = readings[:len(readings)-1]
 		}
 		if len(readings) > 1 {
-			all = append(all, workBetween(w.fleet.nodes[i].name, readings))
+			all = append(all, workBetween(w.fleet.nodes[i].Name, readings))
 		}
 	}
 	return all

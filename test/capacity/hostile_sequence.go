@@ -157,8 +157,9 @@ func rulesOf(account string, on []object, variant string, waiting bool) object {
 	return object{"dids": on, "account": account, "copies": 1, "rse_expression": hostileRSE + `\k=` + variant, "ask_approval": waiting}
 }
 
-// prepareHostile makes the ordinary accounts ann and eve with quota, files of ann, 1,000 scopes and 20 subscriptions.
-func prepareHostile(ctx context.Context, f *fleet) (ann, eve *caller, err error) {
+// addAccounts makes an RSE, and ordinary accounts with quota there. They and root each get a scope of their name, and
+// are logged in.
+func (f *fleet) addAccounts(ctx context.Context, names ...string) (map[string]*caller, error) {
 	root, err := f.logIn(ctx, "root")
 	post := func(path string, body any) {
 		if err == nil {
@@ -166,11 +167,27 @@ func prepareHostile(ctx context.Context, f *fleet) (ann, eve *caller, err error)
 		}
 	}
 	post("/rses/"+hostileRSE, object{})
-	for _, name := range []string{"ann", "eve"} {
+	post("/accounts/root/scopes/root", nil)
+	callers := map[string]*caller{"root": root}
+	for _, name := range names {
 		post("/accounts/"+name, object{"type": "USER", "email": ""})
 		post("/accounts/"+name+"/identities", object{"identity": user, "authtype": "USERPASS", "email": ""})
 		post("/accounts/"+name+"/scopes/"+name, nil)
 		post("/accounts/"+name+"/limits/local/"+hostileRSE, object{"bytes": 1 << 40})
+		if err == nil {
+			callers[name], err = f.logIn(ctx, name)
+		}
+	}
+	return callers, err
+}
+
+// prepareHostile makes the ordinary accounts ann and eve with quota, files of ann, 1,000 scopes and 20 subscriptions.
+func prepareHostile(ctx context.Context, f *fleet) (ann, eve *caller, err error) {
+	callers, err := f.addAccounts(ctx, "ann", "eve")
+	post := func(path string, body any) {
+		if err == nil {
+			err = callers["root"].post(ctx, 0, path, body)
+		}
 	}
 	post("/replicas", object{"rse": hostileRSE, "files": named("ann", "f", victimFiles, object{"bytes": 1})})
 	for i := range 1000 {
@@ -182,11 +199,5 @@ func prepareHostile(ctx context.Context, f *fleet) (ann, eve *caller, err error)
 			"replication_rules": []object{{"copies": 1, "rse_expression": hostileRSE, "activity": "Debug"}},
 		}})
 	}
-	if err == nil {
-		ann, err = f.logIn(ctx, "ann")
-	}
-	if err == nil {
-		eve, err = f.logIn(ctx, "eve")
-	}
-	return ann, eve, err
+	return callers["ann"], callers["eve"], err
 }

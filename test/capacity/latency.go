@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
+
+	"github.com/dapple-catalogue/dapple/internal/testkit/testnode"
 )
 
 const readClients = 4
@@ -30,20 +32,9 @@ type reader struct {
 func (f *fleet) newReader(ctx context.Context) (*reader, error) {
 	transport := &http.Transport{MaxIdleConnsPerHost: readClients, DisableCompression: true}
 	r := &reader{web: &http.Client{Transport: transport, Timeout: time.Minute}, urls: f.urls(), least: 1}
-	q, err := http.NewRequestWithContext(ctx, http.MethodGet, r.urls[0]+"/auth/userpass", nil)
-	if err != nil {
-		return nil, err
-	}
-	q.Header = http.Header{"X-Rucio-Account": {"root"}, "X-Rucio-Username": {user}, "X-Rucio-Password": {password}}
-	answer, err := r.web.Do(q)
-	if err != nil {
-		return nil, err
-	}
-	defer answer.Body.Close()
-	if r.token = answer.Header.Get("X-Rucio-Auth-Token"); r.token == "" {
-		return nil, fmt.Errorf("log in: %s", answer.Status)
-	}
-	return r, nil
+	var err error
+	r.token, err = testnode.LogIn(ctx, r.web, r.urls[0], "root", user)
+	return r, err
 }
 
 func (r *reader) close() { r.web.CloseIdleConnections() }

@@ -20,6 +20,8 @@ type cli struct {
 	Overload overloadCmd `cmd:"" help:"Offer twice the requests that the cluster can take, and watch what it accepts, refuses and holds in memory."`
 	Crowd    crowdCmd    `cmd:"" help:"Measure one node with many TLS connections, and with many followers of the change feed."`
 	Hostile  hostileCmd  `cmd:"" help:"Let an ordinary account send its costliest requests, and measure the writes of another account."`
+	Bodies   bodiesCmd   `cmd:"" help:"Send many bodies of the costliest shapes at once to a node under a memory limit. It may not be killed."`
+	Share    shareCmd    `cmd:"" help:"Let an ordinary account load files, and measure the small writes of it and of another account at every node."`
 	Bench    benchCmd    `cmd:"" help:"Run workloads of dapple bench against a new cluster."`
 	Soak     soakCmd     `cmd:"" help:"Keep a cluster and a mover at work while faults come and go. Nothing may be lost, and latency, memory and disk must stay level."`
 }

@@ -74,13 +74,13 @@ func (c *memoryCmd) Run(ctx context.Context) (err error) {
 		})
 	})
 	measure("backup", func(ctx context.Context) error {
-		return f.command(ctx, "cluster", "backup", "--url", f.nodes[0].url(), "--user", user, filepath.Join(f.Dir, "catalogue.backup"))
+		return f.command(ctx, "cluster", "backup", "--url", f.nodes[0].URL(), "--user", user, filepath.Join(f.Dir, "catalogue.backup"))
 	})
 	if err != nil {
 		return err
 	}
 	last := f.nodes[2]
-	err = errors.Join(last.end(syscall.SIGTERM), os.RemoveAll(last.dir), last.start())
+	err = errors.Join(last.end(syscall.SIGTERM), os.RemoveAll(last.Dir), last.start())
 	measure("rejoin", func(ctx context.Context) error {
 		_, failure := last.awaitReady(ctx)
 		return failure
@@ -96,10 +96,10 @@ func (f *fleet) watchMemory(ctx context.Context, name string, work func(context.
 	go func() { done <- work(ctx) }()
 	for {
 		for _, p := range f.nodes {
-			if err := p.cmd.Gone(); err != nil {
-				return phase, fmt.Errorf("%s: %s: %w", name, p.name, err)
+			if err := p.Running.Gone(); err != nil {
+				return phase, fmt.Errorf("%s: %s: %w", name, p.Name, err)
 			}
-			if proc, err := procfs.NewProc(p.cmd.Process.Pid); err == nil {
+			if proc, err := procfs.NewProc(p.Running.Process.Pid); err == nil {
 				status, _ := proc.NewStatus() // the next round reports a node that has just ended
 				phase.Peak = max(phase.Peak, status.RssAnon>>20)
 			}

@@ -36,7 +36,7 @@ func (m *milestone) restart(ctx context.Context, f *fleet, datasets int, read ti
 		return err
 	}
 	defer r.close()
-	r.urls, r.least = []string{p.url()}, coldReads
+	r.urls, r.least = []string{p.URL()}, coldReads
 	for _, into := range []*readReport{&m.Cold, &m.Warm} {
 		if *into, err = r.lookups(ctx, datasets); err != nil {
 			return err
@@ -63,7 +63,7 @@ func (f *fleet) follower(ctx context.Context) (*process, error) {
 
 // restart ends a node and starts it without a page cache. It returns the seconds from the start until it is ready.
 func (p *process) restart(ctx context.Context, how syscall.Signal) (float64, error) {
-	if err := errors.Join(p.end(how), evict(p.dir)); err != nil {
+	if err := errors.Join(p.end(how), evict(p.Dir)); err != nil {
 		return 0, err
 	}
 	if err := p.start(); err != nil {
@@ -109,11 +109,11 @@ func (f *fleet) joinAndLeave(ctx context.Context, c *client.Client) (seconds flo
 	if err != nil {
 		return 0, err
 	}
-	if err := c.RemoveMember(ctx, p.name, client.MemberChange{Force: true}); err != nil {
+	if err := c.RemoveMember(ctx, p.Name, client.MemberChange{Force: true}); err != nil {
 		return 0, err
 	}
 	f.nodes = f.nodes[:len(f.nodes)-1]
-	return took.Seconds(), errors.Join(p.end(syscall.SIGKILL), os.RemoveAll(p.dir))
+	return took.Seconds(), errors.Join(p.end(syscall.SIGKILL), os.RemoveAll(p.Dir))
 }
 
 // backUpAndRestore returns the seconds that a backup takes, and a data folder made from it.
@@ -125,7 +125,7 @@ func (f *fleet) backUpAndRestore(ctx context.Context) (backup, restore float64, 
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	file := filepath.Join(dir, "catalogue.backup")
 	err = timed(&backup, func() error {
-		return f.command(ctx, "cluster", "backup", "--url", f.nodes[0].url(), "--user", user, file)
+		return f.command(ctx, "cluster", "backup", "--url", f.nodes[0].URL(), "--user", user, file)
 	})()
 	if err != nil {
 		return 0, 0, err
@@ -139,10 +139,11 @@ func (f *fleet) backUpAndRestore(ctx context.Context) (backup, restore float64, 
 // command runs a command of dapple, with as much memory as a node has.
 func (f *fleet) command(ctx context.Context, args ...string) error {
 	var said strings.Builder
-	cmd := exec.CommandContext(ctx, f.Binary, args...)
-	cmd.Env, cmd.Stdout, cmd.Stderr = environ.Dapple("DAPPLE_PASSWORD="+password), &said, &said
-	release, err := limitMemory(cmd, f.Memory)
+	wrapper, release, err := limitMemory(f.Memory)
 	if err == nil {
+		line := slices.Concat(wrapper, []string{f.Binary}, args)
+		cmd := exec.CommandContext(ctx, line[0], line[1:]...)
+		cmd.Env, cmd.Stdout, cmd.Stderr = environ.Dapple("DAPPLE_PASSWORD="+password), &said, &said
 		err = cmd.Run()
 	}
 	if err = errors.Join(err, release()); err != nil {

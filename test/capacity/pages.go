@@ -245,7 +245,7 @@ func milliseconds(d time.Duration) float64 { return float64(d) / float64(time.Mi
 func (p *process) cpu() time.Duration {
 	var t unix.Timespec
 	const scheduled = 2 // CPUCLOCK_SCHED, in the number of the clock of a process
-	if unix.ClockGettime(int32(^p.cmd.Process.Pid<<3|scheduled), &t) != nil {
+	if unix.ClockGettime(int32(^p.Running.Process.Pid<<3|scheduled), &t) != nil {
 		return 0
 	}
 	return time.Duration(t.Nano())

@@ -61,24 +61,24 @@ func (f families) posts() posts {
 func (p *process) sample(ctx context.Context) (nodeSample, error) {
 	m, err := p.metrics(ctx)
 	if err != nil {
-		return nodeSample{}, fmt.Errorf("%s: %w", p.name, err)
+		return nodeSample{}, fmt.Errorf("%s: %w", p.Name, err)
 	}
 	whole := func(name string) int64 { return int64(m.value(name)) }
 	s := nodeSample{
-		Node: p.name, Leader: whole("dapple_raft_is_leader") == 1, Heap: whole("go_memstats_heap_inuse_bytes"), CPU: m.value("process_cpu_seconds_total"),
+		Node: p.Name, Leader: whole("dapple_raft_is_leader") == 1, Heap: whole("go_memstats_heap_inuse_bytes"), CPU: m.value("process_cpu_seconds_total"),
 		Goroutines: whole("go_goroutines"), QueuedCommands: whole("dapple_cluster_queued_commands"), QueuedBytes: whole("dapple_cluster_queued_bytes"),
 		BodyBytes: whole("dapple_http_body_bytes_in_flight"), Memtables: whole("dapple_pebble_memtable_bytes"), BlockCache: whole("dapple_pebble_block_cache_bytes"),
 		Compactions: whole("dapple_pebble_compactions_running"), Debt: whole("dapple_pebble_compaction_debt_bytes"), ReadAmp: whole("dapple_pebble_read_amplification"),
 		Posts: m.posts(),
 	}
-	if s.RSS, s.RSSPeak, err = residentMemory(p.cmd.Process.Pid); err != nil {
-		return s, fmt.Errorf("%s: %w", p.name, err)
+	if s.RSS, s.RSSPeak, err = residentMemory(p.Running.Process.Pid); err != nil {
+		return s, fmt.Errorf("%s: %w", p.Name, err)
 	}
-	all, err := diskUsage(p.dir)
+	all, err := diskUsage(p.Dir)
 	if err != nil {
 		return s, err
 	}
-	s.State, err = diskUsage(filepath.Join(p.dir, "state"))
+	s.State, err = diskUsage(filepath.Join(p.Dir, "state"))
 	s.Log = all - s.State
 	return s, err
 }

@@ -17,7 +17,7 @@ type snapshot struct {
 
 // snapshots reads from a node's log which snapshots it has taken. Lines that are no JSON, a panic for one, are passed over.
 func (p *process) snapshots() ([]snapshot, error) {
-	f, err := os.Open(p.logFile())
+	f, err := os.Open(p.Log())
 	if err != nil {
 		return nil, err
 	}
@@ -39,7 +39,7 @@ func (p *process) snapshots() ([]snapshot, error) {
 		case "starting snapshot up to":
 			started = l.Time
 		case "snapshot complete up to":
-			all = append(all, snapshot{p.name, l.Index, started, l.Time.Sub(started).Seconds()})
+			all = append(all, snapshot{p.Name, l.Index, started, l.Time.Sub(started).Seconds()})
 		}
 	}
 	return all, lines.Err()

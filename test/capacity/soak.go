@@ -152,7 +152,7 @@ func (r *soakRun) work(ctx context.Context) error {
 // checkFolders recounts the state of each node, which must be stopped.
 func (r *soakRun) checkFolders(ctx context.Context) error {
 	for _, p := range r.fleet.nodes {
-		if err := r.fleet.command(ctx, "cluster", "verify", "--invariants", p.dir); err != nil {
+		if err := r.fleet.command(ctx, "cluster", "verify", "--invariants", p.Dir); err != nil {
 			return err
 		}
 	}

@@ -45,7 +45,7 @@ func (r *soakRun) disturb(ctx context.Context) error {
 		fault, p := r.nextFault()
 		what := fault.name
 		if fault.hits == 1 {
-			what += " at " + p.name
+			what += " at " + p.Name
 		}
 		if err := r.undergo(ctx, fault, p); err != nil {
 			return during(what, err)
@@ -115,7 +115,7 @@ func (r *soakRun) wipe(ctx context.Context, p *process) error {
 	if err := r.fleet.compareDigests(ctx); err != nil { // while there is a state to compare
 		return err
 	}
-	return errors.Join(p.end(syscall.SIGKILL), os.RemoveAll(p.dir), pause(ctx, r.while()), p.start())
+	return errors.Join(p.end(syscall.SIGKILL), os.RemoveAll(p.Dir), pause(ctx, r.while()), p.start())
 }
 
 func (r *soakRun) killAll(context.Context, *process) (err error) {
@@ -129,7 +129,7 @@ func (r *soakRun) killAll(context.Context, *process) (err error) {
 }
 
 func (r *soakRun) freeze(ctx context.Context, p *process) error {
-	return errors.Join(p.cmd.Process.Signal(syscall.SIGSTOP), pause(ctx, r.while()), p.cmd.Process.Signal(syscall.SIGCONT))
+	return errors.Join(p.Running.Process.Signal(syscall.SIGSTOP), pause(ctx, r.while()), p.Running.Process.Signal(syscall.SIGCONT))
 }
 
 func (r *soakRun) handOver(ctx context.Context, _ *process) error {
@@ -139,7 +139,7 @@ func (r *soakRun) handOver(ctx context.Context, _ *process) error {
 // backUp makes a backup at a node. Its state must have the digest that the node has told, and pass a recount.
 func (r *soakRun) backUp(ctx context.Context, p *process) error {
 	file := filepath.Join(r.cmd.Dir, "soak.backup")
-	if err := r.fleet.command(ctx, "cluster", "backup", "--url", p.url(), "--user", user, file); err != nil {
+	if err := r.fleet.command(ctx, "cluster", "backup", "--url", p.URL(), "--user", user, file); err != nil {
 		return err
 	}
 	if err := r.fleet.command(ctx, "cluster", "verify", file, "--state", r.cmd.Dir); err != nil {

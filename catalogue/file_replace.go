@@ -50,10 +50,10 @@ func (c *planCheck) planNewContent(p *plannedFile, f *command.NewFile, path stri
 	if err := names.CheckChecksums(f); err != nil {
 		return err
 	}
-	switch compares := given.Compares(p.d); {
-	case compares && f.Bytes == p.d.Bytes && !given.Contradict(p.d):
+	switch {
+	case given.Strongest().Identifies(p.d) && f.Bytes == p.d.Bytes && !given.Contradict(p.d):
 		return nil
-	case !compares && p.d.HasChecksum():
+	case !given.Compares(p.d) && p.d.HasChecksum():
 		return notReplaced(command.CodeInvalidValue, f, "the item has no checksum of a kind that the file has (%s)", custody.ChecksumsOf(p.d).Kinds())
 	case c.rules == nil:
 		return notReplaced(command.CodeInvalidValue, f, "only a registration of replicas can replace content")

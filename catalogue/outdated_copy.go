@@ -151,13 +151,16 @@ func (c *planCheck) planOverwritten(p *plannedFile, f *command.NewFile, path str
 		return nil
 	}
 	if p.isKept {
-		if !p.vouches || p.pathKept || c.attached != nil || p.d.HasChecksum() && !custody.ChecksumsIn(f).Compares(p.d) {
+		if !p.vouches || p.pathKept || c.attached != nil || p.d.HasChecksum() && !custody.ChecksumsIn(f).Identifies(p.d) {
 			return nil // the request says nothing about the stored file
 		}
 		i, _ := p.d.Replica(c.plan.rse.ID)
 		path = p.d.Replicas[i].Path
 	}
 	ids, err := findOverwritten(c.v, c.at, c.plan.rse, storedPathOf(c.plan.rse, f.Scope, f.Name, path))
+	if len(ids) > 0 {
+		err = checkIdentifies(f, p.d)
+	}
 	p.overwritten = append(p.overwritten, ids...)
 	return err
 }
@@ -165,14 +168,19 @@ func (c *planCheck) planOverwritten(p *plannedFile, f *command.NewFile, path str
 // checkNotOutdated refuses a statement about a file that was replaced, unless one of its checksums shows that it means
 // the present content. If adds is not set, the statement adds no replica, and may also have no checksum at all.
 func checkNotOutdated(f *command.NewFile, d *did.DID, adds bool) error {
-	if d.Replaced == 0 || !d.HasChecksum() {
+	if d.Replaced == 0 || !adds && custody.ChecksumsIn(f) == (custody.Checksums{}) {
 		return nil
 	}
-	if given := custody.ChecksumsIn(f); given.Compares(d) || !adds && given == (custody.Checksums{}) {
+	return checkIdentifies(f, d)
+}
+
+// checkIdentifies refuses f unless it has one of the strongest checksums of the file, or the file has none.
+func checkIdentifies(f *command.NewFile, d *did.DID) error {
+	if !d.HasChecksum() || custody.ChecksumsIn(f).Identifies(d) {
 		return nil
 	}
-	return command.Errorf(command.CodeFileMismatch, "%s:%s has had other content, and the item has no checksum of a kind that the file has (%s)",
-		f.Scope, f.Name, custody.ChecksumsOf(d).Kinds())
+	return command.Errorf(command.CodeFileMismatch, "%s:%s has had other content, and the item lacks its %s",
+		f.Scope, f.Name, custody.ChecksumsOf(d).Strongest().Kinds())
 }
 
 // takePath checks a change f that makes a replica present, or moves it to another path. was is the replica before the
@@ -191,7 +199,7 @@ func (e *ReplicaEdits) takePath(r EditedReplica, was *did.Replica, f *command.Re
 		return command.Errorf(command.CodeFileMismatch, "an outdated copy of %s:%s lies at its path at %s, and the file has no checksum", f.Scope, f.Name, r.rse.Name)
 	}
 	given := &command.NewFile{Scope: f.Scope, Name: f.Name, Adler32: f.Adler32, Md5: f.Md5, Sha256: f.Sha256}
-	if err := cmp.Or(checkKnown(given, d, true), checkNotOutdated(given, d, true)); err != nil {
+	if err := cmp.Or(checkKnown(given, d, true), checkIdentifies(given, d)); err != nil {
 		return err
 	}
 	e.overwritten = append(e.overwritten, old...)

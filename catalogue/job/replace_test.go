@@ -244,3 +244,34 @@ func TestApplicationWritesItsOtherCopyItself(t *testing.T) {
 	s.mustRegister("THERE", &command.NewFile{Scope: "s", Name: "f", Bytes: 10, Md5: newMD5})
 	require.Empty(t, s.allEntries())
 }
+
+// The contents "121" and "202" have one size and one Adler-32.
+func TestEqualAdler32ProvesNoEqualContent(t *testing.T) {
+	const adler32 = "012b0095"
+	for name, c := range map[string]struct{ before, after string }{"gains an MD5": {"", newMD5}, "loses its MD5": {oldMD5, ""}, "keeps one": {oldMD5, newMD5}} {
+		t.Run(name, func(t *testing.T) {
+			s := newApplicationStore(t)
+			for _, element := range []string{"HERE", "THERE"} {
+				s.mustRegister(element, &command.NewFile{Scope: "s", Name: "g", Bytes: 3, Adler32: adler32, Md5: c.before})
+			}
+			item := &command.NewFile{Scope: "s", Name: "g", Bytes: 3, Adler32: adler32, Md5: c.after, Replace: true, IfVersion: s.replica("g", "HERE").Revision}
+			s.mustRegister("HERE", item)
+			require.Nil(t, s.replica("g", "THERE"))
+			s.mustRegister("HERE", item)
+			if c.after != "" {
+				code, _ := s.register("THERE", &command.NewFile{Scope: "s", Name: "g", Bytes: 3, Adler32: adler32})
+				require.Equal(t, command.CodeFileMismatch, code)
+			}
+		})
+	}
+}
+
+func TestOutdatedCopyDoesNotPassForALaterFileOfItsName(t *testing.T) {
+	s := newApplicationStore(t)
+	s.mustRegister("THERE", &command.NewFile{Scope: "s", Name: "f", Bytes: 10, Md5: oldMD5})
+	s.mustRegister("HERE", s.newContent(10, newMD5))
+	done(s, catalogue.DeleteReplicas, &command.DeleteReplicas{Rse: "HERE", Files: []*command.ReplicaName{{Scope: "s", Name: "f"}}})
+	s.mustRegister("HERE", &command.NewFile{Scope: "s", Name: "f", Bytes: 10, Md5: newMD5})
+	code, _ := s.register("THERE", &command.NewFile{Scope: "s", Name: "f", Bytes: 10})
+	require.Equal(t, command.CodeFileMismatch, code)
+}

@@ -24,6 +24,7 @@ var adviceRows = [...]struct {
 	{command.CodeFileMismatch, "an outdated copy", "Write the present content there, register it with POST /replicas, and then set the state."},
 	{command.CodeReplicaLocked, "a mover holds a lease", "The mover may still change the stored file. Wait until it has finished, read the version again, write again, and repeat the request."},
 	{command.CodeAccessDenied, "of another account keeps it", "Ask that account to end its rule, or an administrator to replace the file."},
+	{command.CodeDIDExists, "is not restored: the name", "The name has other content now. To get the old content, copy it from its `trash_pfns` in `dapple trash list --json`."},
 	{command.CodeNotReplaceable, "which is a catalogued folder", "Change the file in that folder, and run `dapple add --accept`."},
 	{command.CodeNotReplaceable, "it has a replica at", "Its outdated copy could not go to the trash. Delete that replica first, or change the RSE's settings."},
 	{command.CodeNotReplaceable, "the locked rule", "Unlock the rule first, or give the new content another name."},

@@ -40,6 +40,21 @@ func (c Checksums) Contradict(d *did.DID) bool {
 // Compares reports whether c has a checksum of a kind that the catalogue has for the file.
 func (c Checksums) Compares(d *did.DID) bool { return c.Missing(d) != c }
 
+// Strongest returns c without its Adler-32, unless that is its only checksum. Small files of one size often have
+// the same Adler-32, so it cannot tell two contents of a file apart.
+func (c Checksums) Strongest() Checksums {
+	if c.MD5 != "" || c.SHA256 != "" {
+		c.Adler32 = ""
+	}
+	return c
+}
+
+// Identifies reports whether c has one of the strongest checksums that the catalogue has for the file.
+func (c Checksums) Identifies(d *did.DID) bool {
+	known := ChecksumsOf(d).Strongest()
+	return c.Adler32 != "" && known.Adler32 != "" || c.MD5 != "" && known.MD5 != "" || c.SHA256 != "" && known.SHA256 != ""
+}
+
 // Kinds names the kinds of the checksums in c as requests name them, as in "adler32 or md5".
 func (c Checksums) Kinds() string {
 	var kinds []string

@@ -21,6 +21,7 @@ type shareCmd struct {
 	Files    int           `default:"5000" help:"Files per request of the load, with 10 metadata keys each."`
 	Every    time.Duration `default:"3s" help:"Time between the writes of the other account."`
 	Wait     time.Duration `default:"2s" help:"Fail if a small write beside one client takes longer."`
+	Work     int           `help:"Value of the cluster setting share/work, for a machine on which one client stays below the default." placeholder:"RECORDS"`
 	Beside   []string      `sep:"none" type:"existingfile" help:"Also measure this program of an earlier release, which cannot fail the run." placeholder:"FILE"`
 }
 
@@ -80,6 +81,9 @@ func (c *shareCmd) measure(ctx context.Context, program string, clients int, dir
 	}
 	defer func() { err = errors.Join(err, f.stop()) }()
 	callers, err := f.addAccounts(ctx, "ann", "eve")
+	if err == nil && c.Work > 0 {
+		err = f.command(ctx, "cluster", "setting", "--url", f.nodes[0].URL(), "--user", user, fmt.Sprint("share/work=", c.Work))
+	}
 	if err != nil {
 		return run, err
 	}

@@ -29,6 +29,7 @@ func TestRecoverOneOfThree(t *testing.T) {
 	c := &client{t: t, base: c3.URLs()[2]}
 	c.login()
 	c.must(http.MethodPost, "/accounts/root/scopes/before", nil)
+	c.must(http.MethodGet, "/accounts/root/scopes", nil) // the other two are a majority, so only a read waits for this node
 	dirs := make([]string, 3)
 	for i := range dirs {
 		c3.Configure(i, func(cfg *node.Config) { dirs[i] = cfg.DataDir })

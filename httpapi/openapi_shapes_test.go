@@ -91,6 +91,7 @@ var sampleTexts = map[string]string{
 	".*_at|tombstone|updated_after": "2025-01-01T00:00:00", ".*_id|id|guid|md5": "5d41402abc4b2a76b9719d911017c592", "adler32": "0cc737eb",
 	"pfns?|replicas": "root://a.example.org:1094/data/example/new1.root", "activity": "Debug", "lfn2pfn_algorithm": "identity",
 	"state": "STUCK", "email": "jdoe@example.org", "password|current": "a long password", "port|nbfiles|copies": "1", "folders": "/data",
+	"sha256": "2cf24dba5fb0a30e26e83b2ac5b9e29e1b161e5c1fa7425e73043362938b9824",
 }
 
 func (p bodyPlace) sampleText() any {
@@ -139,7 +140,8 @@ func (p bodyPlace) samples() (all []any) {
 }
 
 // refusedForMeaning matches the refusals that depend on the catalogue or on the content of a text, not on the shape.
-var refusedForMeaning = regexp.MustCompile(`does not match the expected PFNs|a new protocol needs 'impl'|needs a valid client certificate|belongs to no protocol`)
+var refusedForMeaning = regexp.MustCompile(`does not match the expected PFNs|a new protocol needs 'impl'|needs a valid client certificate|belongs to no protocol|` +
+	`accounts.root: READER`)
 
 // Each example is varied at each place of its schema. If the server calls a body malformed, the schema must refuse it too.
 func TestAllowedShapesAreAccepted(t *testing.T) {

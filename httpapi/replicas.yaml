@@ -253,6 +253,7 @@ components:
           minimum: 1
           description: With `replace`, the version that the replica at this RSE had before you overwrote its file. If it has another version now, the
             request gets 412.
+      dependentRequired: {if_version: [replace]}
       additionalProperties: false
     NewReplicas:
       type: object

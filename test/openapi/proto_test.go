@@ -58,7 +58,8 @@ func requireComplete(t *testing.T, m protoreflect.Message) {
 
 func TestTheServerFollowsTheProto(t *testing.T) {
 	file, s := newFile(t), newSite(t)
-	const f = `{"scope": "s", "name": "f", "bytes": 5, "adler32": "0cc737eb", "md5": "5d41402abc4b2a76b9719d911017c592"}`
+	const sha256 = `"sha256": "2cf24dba5fb0a30e26e83b2ac5b9e29e1b161e5c1fa7425e73043362938b9824"`
+	const f = `{"scope": "s", "name": "f", "bytes": 5, "adler32": "0cc737eb", "md5": "5d41402abc4b2a76b9719d911017c592", ` + sha256 + `}`
 	// A file in an archive has client_extract. Its own replica, which has the version, has no protocol.
 	s.call("POST", "/rses/BARE", "{}")
 	s.call("POST", "/replicas", `{"rse": "BARE", "files": [`+f+`]}`)
@@ -79,7 +80,7 @@ func TestTheServerFollowsTheProto(t *testing.T) {
 	updated := own.Descriptor().Fields().ByName("updated_at")
 	require.Equal(t, time.Now().Year()/100, time.UnixMicro(int64(own.Get(updated).Uint())).Year()/100, "microseconds")
 	own.Clear(updated)
-	require.JSONEq(t, `{"scope": "s", "name": "f", "bytes": "5", "adler32": "0cc737eb", "md5": "5d41402abc4b2a76b9719d911017c592",
+	require.JSONEq(t, `{"scope": "s", "name": "f", "bytes": "5", "adler32": "0cc737eb", "md5": "5d41402abc4b2a76b9719d911017c592", `+sha256+`,
 		"replicas": [{"rse": "BARE", "state": "AVAILABLE", "verdict": "good", "version": "`+line.Versions["BARE"].String()+`"},
 			{"rse": "DISK", "state": "AVAILABLE", "verdict": "good"}],
 		"pfns": [{"url": "davs://se.example:443/d/s/all.zip?xrdcl.unzip=f", "rse": "DISK", "domain": "zip", "priority": 1, "clientExtract": true}],
@@ -88,7 +89,7 @@ func TestTheServerFollowsTheProto(t *testing.T) {
 
 func TestTheClientFollowsTheProto(t *testing.T) {
 	file := newFile(t)
-	require.NoError(t, protojson.Unmarshal([]byte(`{"scope": "s", "name": "f", "bytes": 5, "adler32": "a", "md5": "m", "parents": ["s:ds"],
+	require.NoError(t, protojson.Unmarshal([]byte(`{"scope": "s", "name": "f", "bytes": 5, "adler32": "a", "md5": "m", "sha256": "h", "parents": ["s:ds"],
 		"replicas": [{"rse": "DISK", "state": "COPYING", "version": 7, "updated_at": 8, "verdict": "unvouched"}],
 		"pfns": [{"url": "u", "rse": "DISK", "domain": "wan", "priority": 3, "client_extract": true}]}`), file))
 	requireComplete(t, file)
@@ -110,7 +111,7 @@ func TestTheClientFollowsTheProto(t *testing.T) {
 		got = append(got, f)
 	}
 	want := client.Replicas{
-		Scope: "s", Name: "f", Bytes: 5, Adler32: "a", MD5: "m", Parents: []string{"s:ds"},
+		Scope: "s", Name: "f", Bytes: 5, Adler32: "a", MD5: "m", SHA256: "h", Parents: []string{"s:ds"},
 		States: map[string]string{"DISK": "COPYING"}, Versions: map[string]uint64{"DISK": 7}, RSEs: map[string][]string{"DISK": {"u"}},
 		PFNs: map[string]client.PFN{"u": {RSE: "DISK", Domain: "wan", Priority: 3}}, Verdicts: map[string]client.Verdict{"DISK": client.VerdictUnvouched},
 	}

@@ -12,7 +12,7 @@ const decodingUnit = 1 << 10
 // bodies that wait to be decoded could otherwise leave no room to decode any of them.
 type decodingBudget struct {
 	bodyBudget
-	// turns lets each account use a quarter of the budget, or decode one body that needs more. units is its capacity.
+	// turns lets each account's reads, and its writes, use a quarter of the budget, or decode one body that needs more. units is its capacity.
 	turns *slots.Slots
 	units int
 }
@@ -55,7 +55,11 @@ func (req *Request) reserveDecoding(size int64) error {
 		return OverLimit(limitBodyShare, 0,
 			"too many requests of account %s wait at this node; try again later (the limit is %d, half of --max-connections)", account, n.waits.Most)
 	}
-	freeTurn, err := budget.turns.TakeMany(req.Context(), account, min(int(size/decodingUnit), budget.units))
+	queue := account
+	if req.Route.Reads() { // a write keeps its turn while it is throttled, or waits for a leader
+		queue += " reads"
+	}
+	freeTurn, err := budget.turns.TakeMany(req.Context(), queue, min(int(size/decodingUnit), budget.units))
 	n.waits.Release(account, 1)
 	if err != nil {
 		return err

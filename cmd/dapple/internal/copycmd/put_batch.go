@@ -193,7 +193,7 @@ func (u *upload) registerReplicas(ctx context.Context, batch []*localFile) error
 	news := make([]client.NewFile, len(batch))
 	for i, f := range batch {
 		news[i] = client.NewFile{Scope: f.did.Scope, Name: f.did.Name, Bytes: f.Bytes, Adler32: f.Adler32, MD5: f.MD5, State: "C"}
-		if u.storesSHA256 && f.known == nil {
+		if u.storesSHA256 && (f.known == nil || f.known.SHA256 != "") {
 			news[i].SHA256 = f.SHA256
 		}
 		if !u.to.Deterministic {

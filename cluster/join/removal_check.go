@@ -27,10 +27,11 @@ func (j *Joiner) watchRemoval() {
 // askIfRemoved announces this node to all other members at once, so that a silent one delays nothing. It fails the node
 // if their leader refuses it as removed. The other announcements handle all other responses.
 func (j *Joiner) askIfRemoved(v core.View) {
+	addresses := j.peerAddresses(v) // a slow DNS lookup must not use up the time for the answers
 	ctx, cancel := context.WithTimeout(v.Epoch, j.TimeFor("", core.ProbeTime))
 	defer cancel()
 	var asking sync.WaitGroup
-	for _, address := range j.peerAddresses(v) {
+	for _, address := range addresses {
 		asking.Go(func() {
 			if a, err := j.askJoin(ctx, address, true); err == nil && a.Refused != "" && !a.Duplicate {
 				j.Fail(j.permanentRefusal(a))

@@ -156,6 +156,7 @@ func showNextChanges(p *page) error {
 	query.Set("since", strconv.FormatUint(since, 10))
 	next, err := p.readChanges(query)
 	if statusOf(err) == http.StatusGone { // the feed begins later, as after a restore
+		skipped = 0
 		query.Set("since", "0")
 		next, err = p.readChanges(query)
 	}

@@ -160,11 +160,20 @@ func (u *ruleUpdateCmd) Run(ctx context.Context, s *Streams) error {
 		} else if undoes {
 			update.PurgeReplicas = new(false)
 		}
-		if u.Lifetime != nil {
+		if u.bringsEnd(ctx, api, id) {
 			freshHost(s, api).WarnOfRuleEnd(ctx, id)
 		}
 		return s.confirmSuccess(api.UpdateRule(ctx, id, update), "changed the rule %s", u.ID)
 	})
+}
+
+// bringsEnd reports whether the update gives a rule its first end, or ends it as soon as `rule delete` would.
+func (u *ruleUpdateCmd) bringsEnd(ctx context.Context, api *client.Client, id string) bool {
+	if u.Lifetime == nil {
+		return false
+	}
+	r, err := api.GetRule(ctx, id)
+	return err != nil || r.ExpiresAt == nil || time.Duration(*u.Lifetime) <= time.Hour
 }
 
 // undoesPurge reports whether the update extends the life of a rule that `rule delete --purge` has set to expire

@@ -18,6 +18,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -103,7 +104,7 @@ var mishaps = []mishap{
 	{name: "new, edited, open and damaged files", hindersRecipes: true, begin: addTroubledFiles, beforeEach: doTodaysWork, end: closeCamera},
 	{name: "dead disk", hindersRecipes: true, begin: func(b *bench) { b.run(line{command: "rm -r backup; mkdir backup"}) }},
 	{name: "cut-off node", nodes: 3, begin: cutOffNode},
-	{name: "kills", begin: killAtEachStep, end: func(b *bench) { require.Positive(b.t, b.killer.countKills(), b.printed) }},
+	{name: "kills", begin: killAtEachStep, end: outlastLeases},
 }
 
 // addTroubledFiles adds and copies three files. It then damages both copies of one, and opens another.
@@ -181,6 +182,15 @@ dapple() {
 }`
 }
 
+// victimLease is how long a process that may be killed holds a job.
+const victimLease = 3 * time.Second
+
+// outlastLeases waits until the jobs of the last killed process are free again. No request tells when that is.
+func outlastLeases(b *bench) {
+	require.Positive(b.t, b.killer.countKills(), b.printed)
+	time.Sleep(victimLease + time.Second)
+}
+
 // killer is a proxy to a node. While a file holds the id of a process, it kills that process at each request that
 // has not been its end before. It leaves out GET requests, which are no steps.
 type killer struct {
@@ -214,7 +224,7 @@ func (k *killer) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 		// The next run would wait for the leases of this one.
-		body = bytes.ReplaceAll(body, []byte(`"seconds":600`), []byte(`"seconds":  3`))
+		body = bytes.ReplaceAll(body, []byte(`"seconds":600`), fmt.Appendf(nil, `"seconds":%3d`, victimLease/time.Second))
 	}
 	r.Body = io.NopCloser(bytes.NewReader(body))
 	k.proxy.ServeHTTP(w, r)

@@ -191,6 +191,7 @@ func (h *history) read(l *readLoad, id int, r *register) bool {
 		h.fellBack.Add(1)
 	case got.status == http.StatusOK:
 		h.add(id, registerInput{r.name, 0}, got.value, call, h.now())
+	case got.status == http.StatusServiceUnavailable && bytes.Contains(got.body, []byte("has not caught up")): // a refusal says nothing about the data
 	case !bytes.Contains(got.body, []byte("still starting")):
 		l.t.Errorf("read: %d %s", got.status, got.body)
 	}

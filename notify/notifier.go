@@ -131,7 +131,7 @@ func (n *Notifier) serveTarget(ctx context.Context, s *sender) error {
 	if errors.Is(err, client.ErrChangesGone) && errors.As(err, &gone) {
 		err = fmt.Errorf("%w: the catalogue no longer has the changes from revision %d to %d, "+
 			"because its feed was trimmed, or the cluster was restored or recovered. "+
-			"To resume after them, stop the command, run it with the flags of this target only and --once --since 0, and start it again as before",
+			"To resume after them, stop the command, run it without the other targets and with --once --since 0, and start it again as before",
 			ErrGone, f.read+1, gone.Oldest)
 	}
 	if err != nil {

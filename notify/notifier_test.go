@@ -114,7 +114,7 @@ func TestTrimmedFeed(t *testing.T) {
 	err = n.Run(t.Context())
 	require.ErrorIs(t, err, notify.ErrGone)
 	require.ErrorContains(t, err, "webhook: messages are missing: the catalogue no longer has the changes from revision 7 to 20")
-	require.ErrorContains(t, err, "stop the command, run it with the flags of this target only and --once --since 0")
+	require.ErrorContains(t, err, "stop the command, run it without the other targets and with --once --since 0")
 	require.Equal(t, []string{"a"}, hook.names())
 	require.True(t, n.Progress()[0].Stopped)
 }

@@ -85,12 +85,29 @@ func (g *purgeGuard) isMounted(id uint32) (bool, error) {
 // would not move it out of the way.
 func (g *purgeGuard) keepsEntry(e *trash.Entry) (bool, error) {
 	d, copies, err := g.findCopiesFor(e, 1)
-	if d != nil && e.IsOutdatedAtPath() {
-		if i, there := d.Replica(e.RSE); there && !d.Replicas[i].IsPresent() && len(d.Replicas[i].Locks) > 0 {
-			return true, err
+	return d != nil && (len(copies) == 0 || awaitsNewCopy(e, d)), err
+}
+
+// awaitsNewCopy reports whether a rule waits for a copy of the file d at the path of the outdated copy e.
+func awaitsNewCopy(e *trash.Entry, d *did.DID) bool {
+	i, there := d.Replica(e.RSE)
+	return e.IsOutdatedAtPath() && there && !d.Replicas[i].IsPresent() && len(d.Replicas[i].Locks) > 0
+}
+
+// endPurge deletes an entry whose purge a mover has reported. But if a rule has asked for a copy at the path of an
+// outdated copy during the lease, the mover has left the file there, and so the entry stays.
+func endPurge(tx kv.Writer, e *trash.Entry) error {
+	if e.IsOutdatedAtPath() {
+		d, found, err := did.Load(tx, e.File)
+		if err != nil {
+			return err
+		}
+		if found && awaitsNewCopy(e, d) {
+			e.Task, e.Lease, e.Until = trash.TaskNone, 0, 0
+			return trash.Put(tx, e)
 		}
 	}
-	return d != nil && len(copies) == 0, err
+	return trash.Delete(tx, e)
 }
 
 // findCopiesFor returns the file of a trash entry, and up to limit copies on which the entry's purge may rely. The

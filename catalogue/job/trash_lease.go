@@ -280,8 +280,10 @@ func endTrashLease(tx changes.Tx, at kv.Stamp, e *trash.Entry, report *command.T
 		return trash.Put(tx, e)
 	case e.Task == trash.TaskRestore:
 		return finishRestore(tx, at, e, work)
-	case e.IsPurging() || report.Missing:
+	case report.Missing:
 		return trash.Delete(tx, e)
+	case e.IsPurging():
+		return endPurge(tx, e)
 	case level12:
 		return confirmEntry(tx, e, report.Reason)
 	default:

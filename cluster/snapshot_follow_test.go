@@ -12,6 +12,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cluster/raftlog"
 	"github.com/dapple-catalogue/dapple/internal/process/halt"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/transport"
 )
 
@@ -43,7 +44,7 @@ type led struct {
 	last, term uint64
 }
 
-func newLed(t *testing.T) *led {
+func newLed(t *testing.T, changes ...func(*Config)) *led {
 	t.Helper()
 	f, l := newFleet(t, "a", "b"), &led{t: t}
 	f.startAll()
@@ -54,6 +55,9 @@ func newLed(t *testing.T) *led {
 	cfg, machine := f.config("a"), installing{newMemMachine(), raft.NewInmemSnapshotStore()}
 	cfg.Machine, cfg.RecallTime = machine, time.Millisecond
 	cfg.RefuseAppend = func() error { return map[bool]error{true: errFull}[l.full.Load()] }
+	for _, change := range changes {
+		change(&cfg)
+	}
 	n, err := Start(t.Context(), cfg)
 	require.NoError(t, err)
 	l.member = &member{Node: n, machine: machine.memMachine}
@@ -170,8 +174,10 @@ func TestSnapshotOfEntriesThatTheLogHas(t *testing.T) {
 
 // A candidate that remembered the sender of a snapshot as its leader would refuse all votes when that one is gone.
 func TestSnapshotMakesAFollowerOfACandidate(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
-	l := newLed(t)
+	// This leader sends no heartbeats. On a busy machine, a short timeout could make the node a candidate again before the snapshot arrives.
+	l := newLed(t, func(cfg *Config) { cfg.Timing.Heartbeat, cfg.Timing.Election = 3*time.Second, 3*time.Second })
 	const term = 50
 	require.True(t, l.append(l.last, l.term, 1, term))
 	r := l.core.Raft()

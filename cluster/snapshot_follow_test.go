@@ -177,7 +177,7 @@ func TestSnapshotMakesAFollowerOfACandidate(t *testing.T) {
 	testrun.Slow(t)
 	t.Parallel()
 	// This leader sends no heartbeats. On a busy machine, a short timeout could make the node a candidate again before the snapshot arrives.
-	l := newLed(t, func(cfg *Config) { cfg.Timing.Heartbeat, cfg.Timing.Election = 3*time.Second, 3*time.Second })
+	l := newLed(t, func(cfg *Config) { cfg.Heartbeat, cfg.Election = 3*time.Second, 3*time.Second })
 	const term = 50
 	require.True(t, l.append(l.last, l.term, 1, term))
 	r := l.core.Raft()

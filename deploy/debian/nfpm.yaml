@@ -4,8 +4,7 @@ arch: ${ARCH}
 version: ${VERSION}
 section: net
 priority: optional
-maintainer: Dapple's developers <maintainers@dapple-catalogue.invalid> # Debian asks for an address; reports go to the homepage
-homepage: https://github.com/dapple-catalogue/dapple
+maintainer: Dapple's developers <maintainers@dapple-catalogue.invalid> # Debian requires an address, and the project has none
 license: Apache-2.0
 description: |-
   replicated catalogue of file replicas

@@ -200,12 +200,17 @@ type commandReader struct {
 }
 
 func (r commandReader) Get(key []byte) ([]byte, bool, error) {
-	if kv.IsCounter(key) {
-		if value, known := r.counters[string(key)]; known {
-			return value, true, nil
-		}
+	if !isRSECounter(key) {
+		return readThrough(r.reference.current.Load(), r.dbReader, key)
 	}
-	return readThrough(r.reference.current.Load(), r.dbReader, key)
+	if value, known := r.counters[string(key)]; known {
+		return value, value != nil, nil
+	}
+	value, found, err := r.dbReader.Get(key)
+	if err == nil {
+		r.counters.remember(key, value, found)
+	}
+	return value, found, err
 }
 
 // ReferenceCache returns the cache of decoded, rarely changing records such as accounts, scopes and RSEs. It
@@ -214,17 +219,26 @@ func (r commandReader) ReferenceCache() *kv.ReferenceCache {
 	return r.reference.current.Load().memoOrNil()
 }
 
-// rseCounters caches the committed file and byte counters of the RSEs, by store key. Only the goroutine that
-// applies log entries uses it.
+// rseCounters caches the committed file and byte counters of the RSEs and of their trash, by store key. The value
+// is nil for a counter that does not exist. Only the goroutine that applies log entries uses it.
 type rseCounters map[string][]byte
+
+// isRSECounter reports whether rseCounters caches a key. Every registration reads both kinds of counters.
+func isRSECounter(key []byte) bool {
+	return kv.IsCounter(key) || len(key) > 0 && key[0] == kv.TableTrashSize
+}
+
+func (c rseCounters) remember(key, value []byte, exists bool) {
+	if exists {
+		c[string(key)] = append([]byte{}, value...)
+	} else {
+		c[string(key)] = nil
+	}
+}
 
 // recordChange updates the cached RSE counters with a write or deletion that is about to be committed.
 func (c rseCounters) recordChange(written *change) {
-	switch {
-	case !kv.IsCounter(written.key):
-	case written.kind == changePut:
-		c[string(written.key)] = bytes.Clone(written.value)
-	default:
-		delete(c, string(written.key))
+	if isRSECounter(written.key) {
+		c.remember(written.key, written.value, written.kind == changePut)
 	}
 }

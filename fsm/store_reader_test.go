@@ -14,12 +14,23 @@ import (
 // TestCountersAreThoseCommitted reads counters of RSEs as commands do after each commit, and what
 // is only written, undone or deleted.
 func TestCountersAreThoseCommitted(t *testing.T) {
+	t.Run("replicas", func(t *testing.T) { testCounter(t, kv.TableRSECounter) })
+	t.Run("trash", func(t *testing.T) { testCounter(t, kv.TableTrashSize) })
+}
+
+func testCounter(t *testing.T, table byte) {
+	t.Helper()
 	m := newMachine(t)
 	apply(t, m, configuration(1, "a"), entry(t, 2, genesis(t, 1)))
-	key := []byte{0x23, 0, 0, 0, 7}
-	require.True(t, kv.IsCounter(key))
+	key := kv.IDKey(table, 7)
 	want := func(value string) {
 		t.Helper()
+		defer func() {
+			before := m.reader.keys
+			_, _, err := m.overlay.Get(key)
+			require.NoError(t, err)
+			require.Equal(t, before, m.reader.keys, "a command reads a counter from the store only once")
+		}()
 		for name, v := range map[string]kv.View{"command": m.overlay, "store": m.reader} {
 			got, found, err := v.Get(key)
 			require.NoError(t, err)
@@ -37,7 +48,7 @@ func TestCountersAreThoseCommitted(t *testing.T) {
 		m.overlay.beginCommand()
 		m.overlay.Put(key, []byte(value))
 		commit()
-		m.overlay.Put([]byte{0x23, 0, 0, 0, 8}, []byte("other")) // where the value was written to is used again
+		m.overlay.Put(kv.IDKey(table, 8), []byte("other")) // where the value was written to is used again
 		commit()
 		want(value)
 	}

@@ -35,7 +35,7 @@ func ReportCopies(tx changes.Tx, at kv.Stamp, c *command.ReportTransfers) ([]byt
 		// The copy was canceled while a mover was making it, and this report shows that the mover has stopped
 		// writing. End the transfer request, which has kept the file from being deleted until now.
 		if r.IsUnwanted() {
-			if err := transfer.End(tx, r.File, r.RSE); err != nil {
+			if err := endUnwanted(tx, at, element, r, report); err != nil {
 				return nil, err
 			}
 			continue
@@ -79,6 +79,27 @@ func ReportCopies(tx changes.Tx, at kv.Stamp, c *command.ReportTransfers) ([]byt
 		return nil, err
 	}
 	return nil, copied.write(at)
+}
+
+// endUnwanted ends the request for a canceled copy. Since feature level 13, the replica keeps the time at which a
+// finished copy arrived, so that the copy gets a trash entry if the file's content is replaced.
+func endUnwanted(tx changes.Tx, at kv.Stamp, element *rse.RSE, request *transfer.Request, report *command.JobReport) error {
+	if err := transfer.End(tx, request.File, request.RSE); err != nil {
+		return err
+	}
+	if level13, err := kv.Reached(tx, kv.Level13); err != nil || !level13 {
+		return err
+	}
+	if outcome, err := copyOutcome(tx, element, request.Lease, report); err != nil || outcome != command.JobDone {
+		return err
+	}
+	edits := catalogue.NewReplicaEdits(tx, at)
+	r, found, err := edits.FindRef(element, request.File)
+	if err != nil || !found || r.Replica.State != command.StateUnavailable {
+		return err
+	}
+	edits.RecordArrival(r)
+	return edits.Write(tx)
 }
 
 // copyOutcome returns the outcome of a mover's report on a copy. If the RSE's address has changed since the job was

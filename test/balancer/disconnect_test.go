@@ -12,18 +12,19 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/dapple-catalogue/dapple/internal/testkit/testbalancer"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcert"
 )
 
 // A node stops a query when its connection closes. So a balancer must pass on that the client has left.
 func TestClientThatLeaves(t *testing.T) {
-	needBalancers(t)
+	testbalancer.Need(t)
 	files := testcert.Loopback(t)
 	authority, err := os.ReadFile(files.CA)
 	require.NoError(t, err)
 	trusted := x509.NewCertPool()
 	require.True(t, trusted.AppendCertsFromPEM(authority))
-	for _, name := range []string{"haproxy", "nginx"} {
+	for _, name := range testbalancer.Names {
 		t.Run(name, func(t *testing.T) {
 			asking, leave := context.WithCancel(t.Context())
 			defer leave()
@@ -42,7 +43,7 @@ func TestClientThatLeaves(t *testing.T) {
 			}))
 			defer server.Close()
 			stub := server.Listener.Addr().String()
-			request, err := http.NewRequestWithContext(asking, http.MethodGet, startBalancer(t, name, []string{stub, stub, stub}, files, nil)+"/search", nil)
+			request, err := http.NewRequestWithContext(asking, http.MethodGet, testbalancer.Start(t, name, []string{stub, stub, stub}, files, nil)+"/search", nil)
 			require.NoError(t, err)
 			answer, err := (&http.Transport{TLSClientConfig: &tls.Config{RootCAs: trusted}}).RoundTrip(request)
 			if err == nil {

@@ -20,12 +20,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testbalancer"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcert"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testnode"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
-
-var balancers = []string{"haproxy", "nginx"}
 
 func TestMain(m *testing.M) {
 	testrun.AtOnce(8) // these tests mostly wait for timeouts
@@ -38,7 +37,7 @@ func plainCaller(t *testing.T, balancer string, nodes []string, token string) ca
 	files := testcert.Loopback(t)
 	transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: files.Pool(t)}}
 	t.Cleanup(transport.CloseIdleConnections)
-	return caller{startBalancer(t, balancer, nodes, files, nil), token, &http.Client{Transport: transport, Timeout: 3 * time.Minute}}
+	return caller{testbalancer.Start(t, balancer, nodes, files, nil), token, &http.Client{Transport: transport, Timeout: 3 * time.Minute}}
 }
 
 // sendAtOnce sends enough requests at the same time to reach every node, and expects a status of each. HAProxy may close
@@ -49,7 +48,7 @@ func sendAtOnce(t *testing.T, callers []caller, status int, request func(i int) 
 	for i := range 6 * len(callers) {
 		all.Go(func() {
 			got, answer, err := callers[i%len(callers)].try(request(i))
-			if status == http.StatusServiceUnavailable && balancers[i%len(callers)] == "haproxy" && errors.Is(err, io.EOF) {
+			if status == http.StatusServiceUnavailable && testbalancer.Names[i%len(callers)] == "haproxy" && errors.Is(err, io.EOF) {
 				return // the manual states this other way in which HAProxy refuses
 			}
 			assert.NoError(t, err)
@@ -59,14 +58,14 @@ func sendAtOnce(t *testing.T, callers []caller, status int, request func(i int) 
 	}
 	all.Wait()
 	for i := range answered {
-		assert.True(t, answered[i].Load(), "%s has closed all connections instead of returning %d", balancers[i], status)
+		assert.True(t, answered[i].Load(), "%s has closed all connections instead of returning %d", testbalancer.Names[i], status)
 	}
 }
 
 // Real nodes: the leader freezes, and then a second node dies.
 func TestFrozenLeaderAndLostMajority(t *testing.T) {
 	testrun.OnlyLong(t)
-	needBalancers(t)
+	testbalancer.Need(t)
 	t.Parallel()
 	nodes := startNodes(t, 3)
 	root := rootOf(t, nodes)
@@ -75,7 +74,7 @@ func TestFrozenLeaderAndLostMajority(t *testing.T) {
 	login, err := root.LogIn(t.Context())
 	require.NoError(t, err)
 	var callers []caller
-	for _, name := range balancers {
+	for _, name := range testbalancer.Names {
 		callers = append(callers, plainCaller(t, name, addressesOf(nodes), login.Token))
 	}
 	leader, err := testnode.AwaitLeader(patient(t), login.Token, nodes.URLs())
@@ -87,7 +86,7 @@ func TestFrozenLeaderAndLostMajority(t *testing.T) {
 	for i, c := range callers {
 		require.Equal(t, 6000, strings.Count(c.want(t, 200, "GET /dids/test/dids/search?type=file&long=true", ""), "\n"))
 		require.NotEmpty(t, c.want(t, 200, "GET /cluster/backup", ""))
-		followFeed(t, c, "through-"+balancers[i])
+		followFeed(t, c, "through-"+testbalancer.Names[i])
 	}
 
 	_ = nodes.Members[(leader+1)%3].Stop(syscall.SIGKILL)
@@ -147,9 +146,9 @@ func startScripted(t *testing.T, balancer string, before func(*scriptedNode, *ht
 
 func withEachBalancer(t *testing.T, test func(t *testing.T, balancer string)) {
 	testrun.OnlyLong(t)
-	needBalancers(t)
+	testbalancer.Need(t)
 	t.Parallel()
-	for _, name := range balancers {
+	for _, name := range testbalancer.Names {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			test(t, name)
@@ -206,7 +205,7 @@ func TestCutOffNode(t *testing.T) {
 
 // A dead node's name may have left DNS by the time that HAProxy restarts.
 func TestHAProxyStartsWithoutOneName(t *testing.T) {
-	needBalancers(t)
+	testbalancer.Need(t)
 	t.Parallel()
 	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	t.Cleanup(server.Close)

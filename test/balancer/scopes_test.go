@@ -19,6 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testbalancer"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcert"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testissuer"
@@ -59,12 +60,12 @@ func startRouter(t *testing.T, data, mc, token string) caller {
 	).Replace(string(part))
 	require.NotContains(t, text, "example.org")
 	// Without a master, the worker stays our user, and can write to the folder.
-	text = "load_module " + njsModule + "; master_process off;" + strings.NewReplacer("DIR", dir, "PART", text).Replace(nginxFrame)
+	text = "load_module " + njsModule + "; master_process off;" + strings.NewReplacer("DIR", dir, "PART", text).Replace(testbalancer.NginxFrame)
 	file, log := filepath.Join(dir, "nginx.conf"), filepath.Join(dir, "nginx.log")
 	require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 	out, err := exec.Command("nginx", "-t", "-p", dir, "-c", file, "-e", log).CombinedOutput()
 	require.NoError(t, err, string(out))
-	startListening(t, dir, address, "nginx", "-p", dir, "-c", file, "-e", log)
+	testbalancer.StartListening(t, dir, address, "nginx", "-p", dir, "-c", file, "-e", log)
 	t.Cleanup(func() {
 		if logged, _ := os.ReadFile(log); t.Failed() {
 			t.Logf("nginx: %s", logged)

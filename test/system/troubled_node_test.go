@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto/tls"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -24,6 +25,8 @@ import (
 
 	api "github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/testkit/environ"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testbalancer"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testcert"
 )
 
 // witness writes at a healthy leader, and checks the answers of all kinds of clients against the acknowledged writes.
@@ -36,11 +39,14 @@ type witness struct {
 	rule  string
 	// refused and fellBack count the responses of the troubled node to plain requests.
 	refused, fellBack int
+	// balancers has a client for each of the manual's load balancers.
+	balancers map[string]*client
 }
 
 // newWitness starts the cluster.
 func newWitness(l *lan) *witness {
 	l.t.Helper()
+	testbalancer.Need(l.t)
 	l.begin()
 	w := &witness{lan: l, troubled: l.nodes[0], leading: l.nodes[1]}
 	l.root = l.root.at(w.leading)
@@ -48,9 +54,24 @@ func newWitness(l *lan) *witness {
 	l.root.prepare(l.t, "w", "SITE")
 	l.root.must(l.t, http.MethodPost, "/accountlimits/local/root/SITE", map[string]int{"bytes": -1}, 201)
 	l.root.must(l.t, http.MethodPost, "/dids/w/all", map[string]string{"type": "DATASET"}, 201)
+	w.startBalancers()
 	w.round()
 	require.Zero(l.t, w.refused+w.fellBack, "on a healthy cluster")
 	return w
+}
+
+func (w *witness) startBalancers() {
+	var addresses []string
+	for _, p := range w.nodes {
+		addresses = append(addresses, p.http)
+	}
+	files := testcert.Loopback(w.t)
+	w.balancers = map[string]*client{}
+	for _, name := range testbalancer.Names {
+		c := newClient(testbalancer.Start(w.t, name, addresses, files, nil), w.root.token)
+		c.http.Transport = &http.Transport{TLSClientConfig: &tls.Config{RootCAs: files.Pool(w.t)}}
+		w.balancers[name] = c
+	}
 }
 
 func (w *witness) newest() string { return "f" + strconv.Itoa(w.files) }
@@ -70,7 +91,7 @@ func (w *witness) write() {
 // round writes, and then reads with every kind of client, while a majority exists.
 func (w *witness) round() {
 	w.write()
-	w.checkPlain()
+	w.checkAtOnce()
 	w.checkGoClient(false)
 	for _, args := range [][]string{{"did", "files", "w:all"}, {"did", "show", "w:" + w.newest()}, {"dump", "--rse", "SITE", "-"}} {
 		out, warnings, code := w.run(args...)
@@ -89,44 +110,82 @@ func (w *witness) roundsUntil(count *int) {
 	w.round()
 }
 
-// checkPlain sends single requests to the troubled node. Each must get the right answer or a 503. Only a list may
-// instead be short, if it is marked as a fallback and the node has no leader.
-func (w *witness) checkPlain() {
+// plainRead is a request about the newest file, and a text that the right answer has.
+type plainRead struct{ path, body, want string }
+
+func (w *witness) plainReads() []plainRead {
 	named := `{"dids": [{"scope": "w", "name": "` + w.newest() + `"}]}`
-	for _, r := range []struct{ path, body, want string }{
+	return []plainRead{
 		{"/dids/w/all/files", "", w.newest()},
 		{"/dids/w/" + w.newest(), "", w.newest()},
 		{"/replicas/w/" + w.newest(), "", "SITE"},
 		{"/replicas/list", named, "SITE"},
 		{"/replicas/exists", named, `"exists":true`},
 		{"/rules/" + w.rule, "", w.rule},
-	} {
-		method := http.MethodGet
-		if r.body != "" {
-			method = http.MethodPost
-		}
-		request, err := http.NewRequestWithContext(w.t.Context(), method, w.troubled.url()+r.path, strings.NewReader(r.body))
-		require.NoError(w.t, err)
-		status, header, body, err := w.root.send(request)
-		fallback := header.Get("X-Dapple-Fallback") != ""
-		if fallback {
+	}
+}
+
+// checkRead sends a request once. A response that is no server error must be right. Only a list may instead be short,
+// if it is marked as a fallback and the node has no leader. The status is 0 if no response came.
+func (w *witness) checkRead(c *client, r plainRead) (status int, header http.Header, body []byte) {
+	method := http.MethodGet
+	if r.body != "" {
+		method = http.MethodPost
+	}
+	request, err := http.NewRequestWithContext(w.t.Context(), method, c.base+r.path, strings.NewReader(r.body))
+	assert.NoError(w.t, err)
+	status, header, body, err = c.send(request)
+	switch {
+	case err != nil:
+		return 0, nil, nil
+	case status >= http.StatusInternalServerError:
+	case status == http.StatusOK && header.Get("X-Dapple-Fallback") != "" && strings.HasSuffix(r.path, "/files"):
+		silence, err := strconv.ParseFloat(cmp.Or(header.Get("X-Dapple-Leader-Contact"), "inf"), 64)
+		assert.NoError(w.t, err)
+		assert.Greater(w.t, silence, 0.25, "a node that hears its leader fell back")
+	default:
+		assert.Equal(w.t, http.StatusOK, status, "%s: %s", request.URL, body)
+		assert.Contains(w.t, string(body), r.want, request.URL)
+	}
+	return status, header, body
+}
+
+// checkAtOnce begins the reads at the troubled node and through the balancers together, before a balancer has noticed the trouble.
+func (w *witness) checkAtOnce() {
+	var reading sync.WaitGroup
+	defer reading.Wait()
+	for name := range w.balancers {
+		reading.Go(func() { w.checkBalancer(name) })
+	}
+	w.checkPlain()
+}
+
+// checkPlain sends single requests to the troubled node, whose only server error is a 503.
+func (w *witness) checkPlain() {
+	for _, r := range w.plainReads() {
+		status, header, body := w.checkRead(w.root.at(w.troubled), r)
+		if header.Get("X-Dapple-Fallback") != "" {
 			w.fellBack++
 		}
-		switch {
-		case err != nil: // the node is not running
-		case status == http.StatusServiceUnavailable:
+		if status >= http.StatusInternalServerError {
+			require.Equal(w.t, http.StatusServiceUnavailable, status, "%s: %s", r.path, body)
 			require.NotEmpty(w.t, header.Get("Retry-After"), r.path)
 			if bytes.Contains(body, []byte("has not caught up with the leader")) {
 				w.refused++
 			}
-		case status == http.StatusOK && fallback && strings.HasSuffix(r.path, "/files"):
-			silence, err := strconv.ParseFloat(cmp.Or(header.Get("X-Dapple-Leader-Contact"), "inf"), 64)
-			require.NoError(w.t, err)
-			require.Greater(w.t, silence, 0.25, "a node that hears its leader fell back")
-		default:
-			require.Equal(w.t, http.StatusOK, status, "%s: %s", r.path, body)
-			require.Contains(w.t, string(body), r.want, r.path)
 		}
+	}
+}
+
+// checkBalancer sends each request through a balancer once per node. At least one of them must succeed.
+func (w *witness) checkBalancer(name string) {
+	for _, r := range w.plainReads() {
+		var statuses []int
+		for range w.nodes {
+			status, _, _ := w.checkRead(w.balancers[name], r)
+			statuses = append(statuses, status)
+		}
+		assert.Contains(w.t, statuses, http.StatusOK, "%s through %s", r.path, name)
 	}
 }
 
@@ -228,7 +287,7 @@ var troubles = map[string]func(*lan){
 		w.write()
 		w.troubled.extra = append(slices.Clone(w.troubled.extra), "--index-timeout", "100ms") // so that a small import is enough
 		w.troubled.start()
-		for end := time.Now().Add(patience); w.refused == 0; w.checkPlain() {
+		for end := time.Now().Add(patience); w.refused == 0; w.checkAtOnce() {
 			require.True(l.t, time.Now().Before(end), "the node refuses no read")
 		}
 		w.round()
@@ -284,8 +343,6 @@ var troubles = map[string]func(*lan){
 		w := newWitness(l)
 		_, warnings, code := w.run("cluster", "remove", "n1", "--force")
 		require.Zero(l.t, code, warnings)
-		w.write()
-		w.checkPlain()
 		w.round()
 		w.troubled.waitExit()
 	},
@@ -309,6 +366,9 @@ var troubles = map[string]func(*lan){
 // checkWithoutMajority checks that clients still find existing files, and that commands which need fresh data fail.
 func (w *witness) checkWithoutMajority() {
 	require.Len(w.t, w.root.at(w.troubled).existing(w.t, "w", []string{w.newest()}), 1)
+	for name := range w.balancers {
+		w.checkBalancer(name)
+	}
 	w.checkGoClient(true)
 	out, warnings, code := w.run("did", "show", "w:"+w.newest())
 	require.Zero(w.t, code, warnings)
@@ -361,8 +421,8 @@ func (f followedFeed) await(name string) {
 	require.Empty(f.t, string(complaints))
 }
 
-// Whatever keeps a follower from catching up, plain requests to it get no wrong 404, and clients with the URLs of all
-// nodes get neither a wrong answer nor an error.
+// Whatever keeps a follower from catching up, plain requests to it or through a balancer get no wrong 404, and
+// clients with the URLs of all nodes get neither a wrong answer nor an error.
 func TestTroubledNodeGivesNoWrongAnswer(t *testing.T) {
 	t.Parallel()
 	for name, stage := range troubles {

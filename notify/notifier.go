@@ -21,7 +21,7 @@ type Config struct {
 	// Since, if set, is the change feed revision at which delivery starts, instead of each target's saved position.
 	// 0 starts at the oldest event that the feed still has.
 	Since *uint64
-	// Once ends the run when everything that has happened so far is delivered.
+	// Once ends the run when everything that has happened so far is delivered. It fails if no node has fresh data.
 	Once bool
 	// Logger gets warnings and errors. The default is slog.Default().
 	Logger *slog.Logger
@@ -71,6 +71,9 @@ type Notifier struct {
 func New(cfg Config) (*Notifier, error) {
 	if cfg.Client == nil || len(cfg.Targets) == 0 || cfg.State == "" {
 		return nil, fmt.Errorf("%w: no client, target or state file", ErrConfig)
+	}
+	if cfg.Once { // a node that is cut off would end the feed before the latest changes
+		cfg.Client = cfg.Client.Reading(client.Reads{Level: client.Linearizable})
 	}
 	cfg.Logger = cmp.Or(cfg.Logger, slog.Default())
 	kept, err := openCursors(cfg.State)

@@ -119,6 +119,22 @@ func TestTrimmedFeed(t *testing.T) {
 	require.True(t, n.Progress()[0].Stopped)
 }
 
+// A node that is cut off lacks the latest changes, so it cannot show that all are delivered.
+func TestOnceFailsAtANodeWithoutALeader(t *testing.T) {
+	t.Parallel()
+	c := feed(t, func(w http.ResponseWriter, r *http.Request) {
+		if r.Header.Get("X-Dapple-Consistency") == "linearizable" {
+			w.WriteHeader(http.StatusServiceUnavailable)
+			return
+		}
+		w.Header().Set("X-Dapple-Fallback", "true")
+		fmt.Fprintln(w, `{"revision":30,"kind":"heartbeat"}`)
+	})
+	n, err := notify.New(notify.Config{Client: c, Targets: []notify.Target{newWebhook(t).target()}, State: filepath.Join(t.TempDir(), "state"), Once: true})
+	require.NoError(t, err)
+	require.ErrorIs(t, n.Run(t.Context()), client.ErrBusy)
+}
+
 // A request that fails while a message is made is repeated; one that is refused ends the run.
 func TestCatalogueThatFails(t *testing.T) {
 	t.Parallel()

@@ -49,6 +49,9 @@ func (c *changesCmd) Run(ctx context.Context, s *Streams) error {
 		}
 		return nil
 	})
+	if errors.Is(err, client.ErrChangesGone) {
+		return fmt.Errorf("%w. The feed was trimmed, or the cluster was restored or recovered. To start with the oldest retained change, use --since 0", err)
+	}
 	if c.Follow && errors.Is(err, context.Canceled) {
 		return nil // an interrupt is the normal way to stop
 	}

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 
@@ -87,16 +86,7 @@ func (c *didRenameCmd) confirm(ctx context.Context, s *Streams) error {
 	if c.Yes {
 		return nil
 	}
-	answer, err := Ask(ctx, s, "Carry out this plan? Type yes: ")
-	switch {
-	case ctx.Err() != nil:
-		return ctx.Err()
-	case err != nil:
-		return usageError("nothing was changed: to carry out this plan without a terminal, add --yes")
-	case answer != "yes":
-		return errors.New("nothing was changed")
-	}
-	return nil
+	return Confirm(ctx, s, "Carry out this plan?", "nothing was changed", "carry out this plan without a terminal")
 }
 
 // reportRename prints the outcome. trashing has the RSEs at which a mover has yet to trash old copies.

@@ -128,6 +128,21 @@ func Ask(ctx context.Context, s *Streams, question string) (string, error) {
 	return strings.TrimSpace(line), err
 }
 
+// Confirm asks a question, and returns nil only if the user types yes. Otherwise the error begins with outcome, such
+// as "nothing was changed". Without a terminal, it also says that --yes is needed to do action.
+func Confirm(ctx context.Context, s *Streams, question, outcome, action string) error {
+	answer, err := Ask(ctx, s, question+" Type yes: ")
+	switch {
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case err != nil:
+		return usageError("%s: to %s, add --yes", outcome, action)
+	case answer != "yes":
+		return errors.New(outcome)
+	}
+	return nil
+}
+
 // openTerminal opens the controlling terminal for input, or fails if w is not a terminal. Prompts
 // do not read standard input, which may carry data.
 func openTerminal(w io.Writer) (*os.File, error) {

@@ -2,7 +2,6 @@ package addcmd
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -79,16 +78,7 @@ func (c *Command) confirmPlan(ctx context.Context, s *cli.Streams) error {
 	if c.Yes || c.DryRun {
 		return nil
 	}
-	answer, err := cli.Ask(ctx, s, "Is the folder right, and wholly mounted? Type yes: ")
-	switch {
-	case ctx.Err() != nil:
-		return ctx.Err()
-	case err != nil:
-		return usageError("nothing was changed: to carry out this plan without a terminal, add --yes")
-	case answer != "yes":
-		return errors.New("nothing was changed")
-	}
-	return nil
+	return cli.Confirm(ctx, s, "Is the folder right, and wholly mounted?", "nothing was changed", "carry out this plan without a terminal")
 }
 
 // carryOut updates the catalogue to match the folder: it registers changed files again, and removes the records of

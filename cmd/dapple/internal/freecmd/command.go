@@ -203,16 +203,7 @@ func (c *Command) confirmPlan(ctx context.Context, s *cli.Streams) error {
 	if c.Yes {
 		return nil
 	}
-	answer, err := cli.Ask(ctx, s, "Remove each original that equals its copy? Type yes: ")
-	switch {
-	case ctx.Err() != nil:
-		return ctx.Err()
-	case err != nil:
-		return usageError("nothing was removed: to carry out this plan without a terminal, add --yes")
-	case answer != "yes":
-		return errors.New("nothing was removed")
-	}
-	return nil
+	return cli.Confirm(ctx, s, "Remove each original that equals its copy?", "nothing was removed", "carry out this plan without a terminal")
 }
 
 // keep reports a catalogued file that is not freed.

@@ -78,16 +78,7 @@ func (c *emptyCmd) askConfirmation(ctx context.Context, s *cli.Streams, what str
 	if c.Yes {
 		return nil
 	}
-	answer, err := cli.Ask(ctx, s, fmt.Sprintf("Destroy %s? They may be the last copies, and cannot be restored. Type yes: ", what))
-	switch {
-	case ctx.Err() != nil:
-		return ctx.Err()
-	case err != nil:
-		return usageError("nothing was destroyed: to destroy %s for good, add --yes", what)
-	case answer != "yes":
-		return errors.New("nothing was destroyed")
-	}
-	return nil
+	return cli.Confirm(ctx, s, "Destroy "+what+"? They may be the last copies, and cannot be restored.", "nothing was destroyed", "destroy "+what+" for good")
 }
 
 // shownRSEs is the maximum number of RSEs that a summary names.

@@ -73,8 +73,8 @@ func (c *addApplicationCmd) Run(ctx context.Context, s *Streams) (err error) {
 	if a.serviceAccount, err = c.Service.account(c.Name); err != nil {
 		return err
 	}
-	return c.Do(s, func(api *client.Client) error {
-		a.api = api.Reading(client.Reads{Level: client.Linearizable})
+	return c.DoFresh(s, func(api *client.Client) error {
+		a.api = api
 		if err := c.plan(ctx, s, a); err != nil {
 			return err
 		}

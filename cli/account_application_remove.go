@@ -18,8 +18,7 @@ type removeApplicationCmd struct {
 
 // Run takes the rights away at those RSEs that list the application.
 func (c *removeApplicationCmd) Run(ctx context.Context, s *Streams) error {
-	return c.Do(s, func(api *client.Client) error {
-		api = api.Reading(client.Reads{Level: client.Linearizable})
+	return c.DoFresh(s, func(api *client.Client) error {
 		rses, err := selectRSEs(ctx, api, c.RSEs)
 		if err != nil {
 			return err

@@ -31,8 +31,8 @@ func (c *addReaderCmd) Run(ctx context.Context, s *Streams) error {
 	if err != nil {
 		return err
 	}
-	return c.Do(s, func(api *client.Client) error {
-		err := addReader(ctx, api.Reading(client.Reads{Level: client.Linearizable}), reader)
+	return c.DoFresh(s, func(api *client.Client) error {
+		err := addReader(ctx, api, reader)
 		result := reader.result(s, nil, !c.JSON)
 		delete(result, "rses")
 		return c.Print(s.confirmSuccess(err, "%s may read and dump the catalogue, and can change nothing", c.Name), result)

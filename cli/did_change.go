@@ -138,7 +138,7 @@ func (d *didDeleteCmd) Run(ctx context.Context, s *Streams) error {
 // freshHost returns the access to the catalogue for a command that gives up copies. Its reads are linearizable: the
 // checks run in the client, and a node that lags may not know that a dataset was closed, or a rule locked.
 func freshHost(s *Streams, api *client.Client) removal.Host {
-	return removal.Host{API: api.Reading(client.Reads{Level: client.Linearizable}), Err: s.Err}
+	return removal.Host{API: Fresh(api), Err: s.Err}
 }
 
 // confirmLastCopies warns if the collections keep the last copies of files, and then asks on a terminal. A script

@@ -41,7 +41,7 @@ func (m *didMetaCmd) Run(ctx context.Context, s *Streams) error {
 				values[set.key] = where.Value(set.key, text)
 			}
 		}
-		if err := m.convertAndConfirmLifetime(ctx, s, Fresh(api), values); err != nil {
+		if err := m.convertAndConfirmLifetime(ctx, s, api, values); err != nil {
 			return err
 		}
 		for _, key := range m.Delete {

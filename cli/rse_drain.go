@@ -92,9 +92,8 @@ func (c *rseDrainCmd) Run(ctx context.Context, s *Streams) error {
 	if atEnd {
 		d.report = func(*drainedRule) error { return nil }
 	}
-	return c.Do(s, func(api *client.Client) error {
-		// Read linearizably, because operators switch sites off based on the result.
-		d.api = api.Reading(client.Reads{Level: client.Linearizable})
+	return c.DoFresh(s, func(api *client.Client) error { // operators switch sites off based on the result
+		d.api = api
 		err := d.run(ctx)
 		if atEnd {
 			for _, id := range slices.Sorted(maps.Keys(d.stays)) {

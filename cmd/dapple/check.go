@@ -121,8 +121,7 @@ func (k *checkCmd) Run(ctx context.Context, s *cli.Streams) error {
 	if err != nil {
 		return cli.WithCode(exitUsage, err)
 	}
-	return k.Session.Do(s, func(c *client.Client) error {
-		c = c.Reading(client.Reads{Level: client.Linearizable})
+	return k.Session.DoFresh(s, func(c *client.Client) error {
 		if tree.Exists == nil && (tree.List == nil || k.DeclareLost || k.QuarantineDark) {
 			own, err := k.openProtocols(ctx, c)
 			if err != nil {

@@ -80,7 +80,7 @@ func (m *moverCmd) Run(ctx context.Context, s *cli.Streams, v *serviceOutput) er
 
 // runMover copies and deletes files until ctx ends or, with --once, nothing is left.
 func (m *moverCmd) runMover(ctx context.Context, v *serviceOutput, log *slog.Logger, catalogue *client.Client, web storage.WebAccess) error {
-	catalogue = catalogue.Reading(client.Reads{Level: client.Linearizable}) // also for storage checks and the summary
+	catalogue = cli.Fresh(catalogue) // also for storage checks and the summary
 	if err := m.allowNamedFolders(ctx, catalogue); err != nil {
 		return err
 	}

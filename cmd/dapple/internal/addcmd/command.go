@@ -62,9 +62,9 @@ func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 	if err != nil {
 		return err
 	}
-	return c.Do(s, func(api *client.Client) error {
-		// Stale lists could hide a missing file, or let --accept rely on a copy that is gone.
-		r.api = api.Reading(client.Reads{Level: client.Linearizable})
+	// Stale lists could hide a missing file, or let --accept rely on a copy that is gone.
+	return c.DoFresh(s, func(api *client.Client) error {
+		r.api = api
 		level, _, err := r.api.FeatureLevel(ctx)
 		if err != nil {
 			return err

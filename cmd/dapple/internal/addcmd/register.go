@@ -183,22 +183,21 @@ func (r *run) protectFiles(ctx context.Context, batch []readFile, results []clie
 	if len(files) == 0 {
 		return nil, nil
 	}
-	api := r.api.Reading(client.Reads{Level: client.Linearizable})
-	me, err := api.Whoami(ctx)
+	me, err := r.api.Whoami(ctx)
 	if err != nil {
 		return nil, err
 	}
 	rule := client.NewRule{Copies: 1, RSEExpression: r.place.Name, Account: me.Account, Comment: "Keeps what dapple add has catalogued"}
-	unkept, err := keeping.Expiring(ctx, api, files)
+	unkept, err := keeping.Expiring(ctx, r.api, files)
 	if err != nil {
 		return nil, err
 	}
-	held, err := keeping.Replicas(ctx, api, files)
+	held, err := keeping.Replicas(ctx, r.api, files)
 	for file, byRSE := range held {
 		if here := byRSE[r.place.Name]; here.State == "BAD" {
 			unkept[file] = fmt.Errorf("its replica is %s, so movers may delete it; to keep your file, rename it", here.State)
 		} else if unkept[file] == nil && !here.Stays() {
-			unkept[file] = keeping.Keep(ctx, api, file, rule)
+			unkept[file] = keeping.Keep(ctx, r.api, file, rule)
 		}
 	}
 	return unkept, err

@@ -62,7 +62,7 @@ func (c *Get) Run(ctx context.Context, s *cli.Streams) error {
 	}
 	return c.Do(s, func(api *client.Client) (err error) {
 		if c.Overwrite { // stale checksums could replace a file with its earlier content
-			api = api.Reading(client.Reads{Level: client.Linearizable})
+			api = cli.Fresh(api)
 		}
 		d := &download{Get: c, api: api, storages: newStorages(c.Options.Stall)}
 		if d.named, err = c.Options.openReplicas(api, web); err != nil {

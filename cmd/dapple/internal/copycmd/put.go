@@ -78,10 +78,9 @@ func (c *Put) Run(ctx context.Context, s *cli.Streams) error {
 	if err != nil {
 		return err
 	}
-	return c.Do(s, func(api *client.Client) (err error) {
-		// Use linearizable reads, because a node that lags behind might not show a file that another run of put
-		// has already uploaded.
-		u.api = api.Reading(client.Reads{Level: client.Linearizable})
+	// A node that lags behind might not show a file that another run of put has already uploaded.
+	return c.DoFresh(s, func(api *client.Client) (err error) {
+		u.api = api
 		level, _, err := u.api.FeatureLevel(ctx)
 		if err != nil {
 			return err

@@ -85,8 +85,7 @@ func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 	if c.Stall <= 0 {
 		return usageError("--stall must be more than 0")
 	}
-	return c.Do(s, func(api *client.Client) error {
-		api = api.Reading(client.Reads{Level: client.Linearizable})
+	return c.DoFresh(s, func(api *client.Client) error {
 		r := &run{
 			Host:  removal.Host{API: api, Servers: locations.Servers{Web: web, Hosts: c.Storage.Hosts}, Err: s.Err},
 			stall: c.Stall, files: map[client.DIDName]*original{}, locks: map[string]map[client.DIDName][]string{},

@@ -52,8 +52,7 @@ func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 	if err != nil {
 		return cli.WithCode(cli.ExitUsage, err)
 	}
-	return c.Do(s, func(api *client.Client) error {
-		api = api.Reading(client.Reads{Level: client.Linearizable}) // a stale list could lack a file that has no copy
+	return c.DoFresh(s, func(api *client.Client) error { // a stale list could lack a file that has no copy
 		r := &run{api: api, did: client.DIDName{Scope: scope, Name: name}, expression: c.RSEs, rules: newRuleFacts()}
 		folders, err := r.surveyFolders(ctx, c.Folder)
 		if err != nil {

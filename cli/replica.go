@@ -76,9 +76,6 @@ func replicaRows(files iter.Seq2[client.Replicas, error]) iter.Seq2[replicaRow, 
 	}
 }
 
-// sha256Level is the feature level from which files can have a SHA-256.
-const sha256Level = 13
-
 type replicaAddCmd struct {
 	Session `embed:""`
 	Adler32 string   `name:"adler32" env:"-" help:"Checksum of the file, as 8 hexadecimal digits." placeholder:"SUM"`
@@ -94,7 +91,7 @@ type replicaAddCmd struct {
 func (a *replicaAddCmd) Run(ctx context.Context, s *Streams) error {
 	return a.Do(s, func(api *client.Client) error {
 		if a.SHA256 != "" {
-			if err := api.RequireFeatureLevel(ctx, sha256Level, "--sha256"); err != nil {
+			if err := api.RequireFeatureLevel(ctx, client.SHA256Level, "--sha256"); err != nil {
 				return err
 			}
 		}

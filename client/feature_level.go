@@ -7,6 +7,9 @@ import (
 	"net/http"
 )
 
+// SHA256Level is the feature level from which a file can have a SHA-256.
+const SHA256Level = 13
+
 // lastUntoldLevel is the highest feature level of the releases that tell the level only to admins.
 const lastUntoldLevel = 11
 

@@ -49,9 +49,6 @@ type Command struct {
 // mostParallel is the maximum of --parallel. It keeps the number of open files below the usual limit.
 const mostParallel = 256
 
-// sha256Level is the feature level from which a file can have a SHA-256.
-const sha256Level = 13
-
 func usageError(format string, args ...any) error {
 	return cli.WithCode(cli.ExitUsage, fmt.Errorf(format, args...))
 }
@@ -69,7 +66,7 @@ func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 		if err != nil {
 			return err
 		}
-		r.takesSHA256 = level >= sha256Level
+		r.takesSHA256 = level >= client.SHA256Level
 		if err := r.prepareTarget(ctx, c.RSE, protocol, func(text string) { fmt.Fprintln(s.Err, text) }); err != nil {
 			return err
 		}

@@ -8,9 +8,6 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// sha256Level is the feature level from which the catalogue stores a SHA-256.
-const sha256Level = 13
-
 // compareSums returns storage.ErrDamaged unless got has the size and every checksum of want.
 func compareSums(got, want checksum.Sums) error {
 	if mismatch := checksum.Compare(got, want); mismatch != nil {

@@ -85,7 +85,7 @@ func (c *Put) Run(ctx context.Context, s *cli.Streams) error {
 		if err != nil {
 			return err
 		}
-		u.storesSHA256 = level >= sha256Level
+		u.storesSHA256 = level >= client.SHA256Level
 		if u.replicas, err = c.Options.openReplicas(api, web); err != nil {
 			return err
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/progress"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/removal"
 	"github.com/dapple-catalogue/dapple/mover"
@@ -32,14 +33,18 @@ type copyAt struct {
 func (p *Plan) checkCopies(ctx context.Context) error {
 	files := p.With(Renamed)
 	_, news := bothNames(files)
-	locked, err := p.findLocked(ctx, news)
-	if err != nil {
-		return err
+	held := map[client.DIDName]map[string]locations.Replica{}
+	for some := range slices.Chunk(news, removal.Batch) {
+		found, err := locations.Replicas(ctx, p.host.API, some)
+		if err != nil {
+			return err
+		}
+		maps.Copy(held, found)
 	}
 	toRead := make([]client.Replicas, len(files))
 	for i, f := range files {
 		kept := slices.DeleteFunc(slices.Sorted(maps.Keys(f.after.Verdicts)), func(rse string) bool {
-			return rse == f.folder || f.after.Verdicts[rse] != client.VerdictGood || !locked[copyAt{f.New, rse}]
+			return rse == f.folder || f.after.Verdicts[rse] != client.VerdictGood || !held[f.New][rse].Locked
 		})
 		if len(kept) < f.neededCopies() {
 			f.waitFor(len(kept), f.adviseOnCopies())
@@ -121,29 +126,6 @@ func (f *File) judgeCopies(rses []string, results map[copyAt]error) {
 	if f.Fate == Renamed && intact < f.neededCopies() {
 		f.waitFor(intact, fault)
 	}
-}
-
-// findLocked returns the replicas of the files that a rule locks.
-func (p *Plan) findLocked(ctx context.Context, files []client.DIDName) (map[copyAt]bool, error) {
-	type line struct {
-		client.DIDName
-		Replicas []struct {
-			RSE    string
-			Locked bool
-		}
-	}
-	locked := map[copyAt]bool{}
-	for some := range slices.Chunk(files, removal.Batch) {
-		for file, err := range client.Lines[line](ctx, p.host.API, []string{"replicas", "exists"}, nil, map[string]any{"dids": some, "details": true}) {
-			if err != nil {
-				return nil, err
-			}
-			for _, replica := range file.Replicas {
-				locked[copyAt{file.DIDName, replica.RSE}] = replica.Locked
-			}
-		}
-	}
-	return locked, nil
 }
 
 // readCopies reads the copies in full, and returns nil for each intact one and the cause for each other. It records

@@ -168,17 +168,13 @@ func foldersOf(known *removal.Plan, f *client.Replicas) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(f.States)), func(rse string) bool { return !known.IsInPlace(rse) })
 }
 
-func sumsOf(f *client.Replicas) checksum.Sums {
-	return checksum.Sums{Bytes: f.Bytes, Adler32: f.Adler32, MD5: f.MD5, SHA256: f.SHA256}
-}
-
 // completeSums returns the checksums of f, and those of other that f lacks.
 func completeSums(f, other *client.Replicas) checksum.Sums {
 	return checksum.Sums{Bytes: f.Bytes, Adler32: cmp.Or(f.Adler32, other.Adler32), MD5: cmp.Or(f.MD5, other.MD5), SHA256: cmp.Or(f.SHA256, other.SHA256)}
 }
 
 func (p *Plan) compareContent(f *File) {
-	differs := f.after != nil && checksum.Compare(completeSums(f.after, f.before), sumsOf(f.before)) != nil
+	differs := f.after != nil && checksum.Compare(completeSums(f.after, f.before), locations.SumsOf(f.before)) != nil
 	switch {
 	case (f.after == nil || differs) && len(foldersOf(p.before, f.before)) == 0:
 		f.stay(Freed, "it is in no catalogued folder, so it keeps its name")
@@ -186,7 +182,7 @@ func (p *Plan) compareContent(f *File) {
 		f.stay(Left, "the catalogue has no file %s: first run dapple add on the folder", Text(f.New))
 	case differs:
 		f.stay(Left, "%s has other content; if you no longer need the old content: dapple did delete %s", Text(f.New), Text(f.Old))
-	case !sumsOf(f.before).HasChecksum():
+	case !locations.SumsOf(f.before).HasChecksum():
 		f.stay(Left, "it has no checksum to compare; to take one from its copies: dapple verify %s", Text(f.Old))
 	}
 }

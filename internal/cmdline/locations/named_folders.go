@@ -1,5 +1,5 @@
 // Package locations sets up and finds the RSEs of folders and servers for the commands add, put, get and verify,
-// and remembers which local folders a user has named.
+// reads their replicas from the catalogue, and remembers which local folders a user has named.
 package locations
 
 import (

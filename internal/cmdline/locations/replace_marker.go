@@ -172,33 +172,23 @@ func findMissing(ctx context.Context, api *client.Client, s *marker.Storage) (mi
 	if err != nil {
 		return nil, nil, 0, err
 	}
-	for after := ""; ; {
-		page, err := api.Reading(client.Reads{Level: client.Linearizable}).DumpReplicaPage(ctx, s.RSE, after, replicasAtOnce)
+	err = EachReplica(ctx, api, s.RSE, replicasAtOnce, func(r dump.Replica) error {
+		if r.State != "A" {
+			return nil
+		}
+		all++
+		file, err := s.Files.Find([]string{s.Root + strings.TrimLeft(r.Path, "/")})
 		if err != nil {
-			return nil, nil, 0, err
-		}
-		err = dump.EachLine("replicas at "+s.RSE, page, func(_ int, line []byte) error {
-			r, err := dump.ParseReplica(string(line))
-			if err != nil || r.State != "A" {
-				return err
-			}
-			all++
-			file, err := s.Files.Find([]string{s.Root + strings.TrimLeft(r.Path, "/")})
-			if err != nil {
-				return err
-			}
-			info, err := filetree.Ask(s.Location(), func() (storage.Info, error) { return file.(storage.Stored).Stat(ctx) })
-			switch differs := err == nil && uint64(info.Size) != r.Bytes; {
-			case differs && attributes[InPlace] == true:
-				edited = append(edited, client.DIDName{Scope: r.Scope, Name: r.Name})
-			case differs || errors.Is(err, storage.ErrMissing):
-				missing, err = append(missing, client.DIDName{Scope: r.Scope, Name: r.Name}), nil
-			}
 			return err
-		})
-		if err = errors.Join(err, page.Close()); err != nil || page.Next == "" {
-			return missing, edited, all, err
 		}
-		after = page.Next
-	}
+		info, err := filetree.Ask(s.Location(), func() (storage.Info, error) { return file.(storage.Stored).Stat(ctx) })
+		switch differs := err == nil && uint64(info.Size) != r.Bytes; {
+		case differs && attributes[InPlace] == true:
+			edited = append(edited, client.DIDName{Scope: r.Scope, Name: r.Name})
+		case differs || errors.Is(err, storage.ErrMissing):
+			missing, err = append(missing, client.DIDName{Scope: r.Scope, Name: r.Name}), nil
+		}
+		return err
+	})
+	return missing, edited, all, err
 }

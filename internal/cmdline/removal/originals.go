@@ -136,8 +136,7 @@ func (p *Plan) writeOriginal(ctx context.Context, stored *storage.Replicas, f *c
 		return err
 	}
 	defer body.Close()
-	sums := checksum.Sums{Bytes: f.Bytes, Adler32: f.Adler32, MD5: f.MD5, SHA256: f.SHA256}
-	checked := checksum.NewReader(body, sums, func(*checksum.Mismatch) error { return storage.ErrDamaged })
+	checked := checksum.NewReader(body, locations.SumsOf(f), func(*checksum.Mismatch) error { return storage.ErrDamaged })
 	var displaced os.FileInfo // a server keeps no mode, so a private file stays private only by that of the file it replaces
 	if info, err := os.Stat(marker.LocalPath(pfn)); err == nil {
 		displaced = modeOnly{info}

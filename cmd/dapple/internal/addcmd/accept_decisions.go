@@ -15,7 +15,6 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/keeping"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/removal"
 	"github.com/dapple-catalogue/dapple/internal/files/filetree"
@@ -82,7 +81,7 @@ func (a *acceptance) judgeAll(ctx context.Context, all map[client.DIDName]*diffe
 		return err
 	}
 	for some := range slices.Chunk(names, removal.Batch) {
-		held, err := keeping.Replicas(ctx, a.api, some)
+		held, err := locations.Replicas(ctx, a.api, some)
 		for i := 0; i < len(some) && err == nil; i++ {
 			if f := all[some[i]]; f.isMissing {
 				err = a.judgeMissing(ctx, f, held[f.DID])
@@ -187,7 +186,7 @@ func (a *acceptance) judgeChanged(ctx context.Context, f *difference, known *rem
 	return nil
 }
 
-func (a *acceptance) judgeMissing(ctx context.Context, f *difference, held map[string]keeping.Replica) (err error) {
+func (a *acceptance) judgeMissing(ctx context.Context, f *difference, held map[string]locations.Replica) (err error) {
 	locked := held[a.place.Name].Locked
 	if locked && len(f.rightAt) > 0 {
 		if locked, err = a.rules.CopiesBack(ctx, f.DID); err != nil {

@@ -192,7 +192,7 @@ func (r *run) protectFiles(ctx context.Context, batch []readFile, results []clie
 	if err != nil {
 		return nil, err
 	}
-	held, err := keeping.Replicas(ctx, r.api, files)
+	held, err := locations.Replicas(ctx, r.api, files)
 	for file, byRSE := range held {
 		if here := byRSE[r.place.Name]; here.State == "BAD" {
 			unkept[file] = fmt.Errorf("its replica is %s, so movers may delete it; to keep your file, rename it", here.State)

@@ -18,7 +18,6 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/findings"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/keeping"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/originals"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/spool"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
@@ -244,7 +243,7 @@ func (r *run) findKnownFiles(ctx context.Context, paths []string) (map[string]fi
 	if len(dids) == 0 {
 		return known, nil
 	}
-	held, err := keeping.Replicas(ctx, r.api, dids)
+	held, err := locations.Replicas(ctx, r.api, dids)
 	if err != nil {
 		return nil, err
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
 	"github.com/dapple-catalogue/dapple/internal/files/checksum"
 	"github.com/dapple-catalogue/dapple/storage"
 )
@@ -26,8 +27,4 @@ func hasherFor(want checksum.Sums) *checksum.Hasher {
 	return checksum.NewHasherFor(want)
 }
 
-func sumsOf(f *client.Replicas) checksum.Sums {
-	return checksum.Sums{Bytes: f.Bytes, Adler32: f.Adler32, MD5: f.MD5, SHA256: f.SHA256}
-}
-
-func hasChecksum(f *client.Replicas) bool { return sumsOf(f).HasChecksum() }
+func hasChecksum(f *client.Replicas) bool { return locations.SumsOf(f).HasChecksum() }

@@ -14,6 +14,7 @@ import (
 	"syscall"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
 	"github.com/dapple-catalogue/dapple/internal/files/checksum"
 	"github.com/dapple-catalogue/dapple/internal/files/filetree"
 	"github.com/dapple-catalogue/dapple/internal/files/watchdog"
@@ -146,7 +147,7 @@ func (d *download) openFolder(name string) (*storage.Root, error) {
 
 // isNeeded reports whether a file has to be downloaded. It returns an error if another file is in the way.
 func (d *download) isNeeded(ctx context.Context, folder *storage.Root, name string, f *client.Replicas) (bool, error) {
-	same, exists, err := d.hasContent(ctx, folder, name, sumsOf(f))
+	same, exists, err := d.hasContent(ctx, folder, name, locations.SumsOf(f))
 	switch {
 	case err != nil:
 		return false, err
@@ -267,7 +268,7 @@ func (d *download) readFrom(ctx context.Context, f *client.Replicas, from source
 // for small files, for resumed downloads and on request. They are also included if the catalogue does not rate the
 // replica as a good copy, because an untrusted account may have registered that replica, and forged its Adler-32.
 func (d *download) sumsToCheck(f *client.Replicas, rse string, p *part) checksum.Sums {
-	want := sumsOf(f)
+	want := locations.SumsOf(f)
 	return want.ToCheck(want.Bytes <= md5UpTo || d.MD5 || p.resumed || f.Verdicts[rse] != client.VerdictGood)
 }
 

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/keeping"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
 	"github.com/dapple-catalogue/dapple/internal/files/watchdog"
 	"github.com/dapple-catalogue/dapple/storage"
 )
@@ -84,7 +85,7 @@ func (u *upload) recheckReplicas(ctx context.Context, batch []*localFile) error 
 	if len(batch) == 0 {
 		return nil
 	}
-	now, err := keeping.Replicas(ctx, u.api, didsOf(batch))
+	now, err := locations.Replicas(ctx, u.api, didsOf(batch))
 	if err != nil {
 		return err
 	}
@@ -94,7 +95,7 @@ func (u *upload) recheckReplicas(ctx context.Context, batch []*localFile) error 
 			if err := u.keepKnown(ctx, f); err != nil {
 				return err
 			}
-			again, err := keeping.Replicas(ctx, u.api, didsOf([]*localFile{f}))
+			again, err := locations.Replicas(ctx, u.api, didsOf([]*localFile{f}))
 			if err != nil {
 				return err
 			}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/internal/keeping"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
 	"github.com/dapple-catalogue/dapple/internal/files/filetree"
 	"github.com/dapple-catalogue/dapple/internal/files/watchdog"
 	"github.com/dapple-catalogue/dapple/storage"
@@ -28,7 +29,7 @@ type localFile struct {
 	// known is the catalogue's file of this name, or nil.
 	known *client.Replicas
 	// held has, by RSE, the replicas that the catalogue listed for this file's name before the upload began.
-	held map[string]keeping.Replica
+	held map[string]locations.Replica
 	// foundAt is an RSE that already has an available replica of this file, so that no upload is needed, or "".
 	foundAt string
 	// vanished is set if the catalogue lists an available replica at the destination RSE, but that RSE's storage
@@ -159,7 +160,7 @@ func (u *upload) lookUpFiles(ctx context.Context, batch []*localFile) error {
 	if err != nil {
 		return err
 	}
-	held, err := keeping.Replicas(ctx, u.api, names)
+	held, err := locations.Replicas(ctx, u.api, names)
 	if err != nil {
 		return err
 	}
@@ -172,7 +173,7 @@ func (u *upload) lookUpFiles(ctx context.Context, batch []*localFile) error {
 }
 
 func (u *upload) adoptKnownFile(f *localFile, known *client.Replicas) error {
-	if compareSums(f.Sums, sumsOf(known)) != nil {
+	if compareSums(f.Sums, locations.SumsOf(known)) != nil {
 		return conflictError("the catalogue has this name with other content: choose other names with --prefix, " +
 			"or free the name of an interrupted upload with dapple replica delete")
 	}

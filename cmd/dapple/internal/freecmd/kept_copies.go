@@ -59,7 +59,7 @@ func (r *run) checkNotCopiedBack(ctx context.Context, files []*original) error {
 
 func (r *run) findLockedHere(ctx context.Context, files []client.DIDName) (locked []client.DIDName, _ error) {
 	for some := range slices.Chunk(files, removal.Batch) {
-		held, err := keeping.Replicas(ctx, r.API, some)
+		held, err := locations.Replicas(ctx, r.API, some)
 		if err != nil {
 			return nil, err
 		}
@@ -86,7 +86,7 @@ func (r *run) findKeptCopies(ctx context.Context, files []*original) (map[client
 	if err != nil {
 		return nil, err
 	}
-	held, err := keeping.Replicas(ctx, r.API, names)
+	held, err := locations.Replicas(ctx, r.API, names)
 	if err != nil {
 		return nil, err
 	}
@@ -103,7 +103,7 @@ func (r *run) findKeptCopies(ctx context.Context, files []*original) (map[client
 		f, found := r.files[did], keptCopies{whyNone: expiring[did]}
 		switch {
 		case found.whyNone != nil:
-		case sumsOf(now) != f.Sums, !slices.Equal(now.RSEs[r.place.Name], f.pfns[r.place.Name]):
+		case locations.SumsOf(now) != f.Sums, !slices.Equal(now.RSEs[r.place.Name], f.pfns[r.place.Name]):
 			found.whyNone = errors.New("its record has just changed; run the command again")
 		case now.States[r.place.Name] != "AVAILABLE":
 			found.whyNone = errors.New("its replica here is not available; to see why, run: dapple verify " + f.quotedDID())
@@ -129,7 +129,7 @@ type keepers struct {
 	ends  map[client.DIDName]bool
 }
 
-func (k *keepers) chooseCopies(ctx context.Context, f *original, now *client.Replicas, held map[string]keeping.Replica) (found keptCopies, _ error) {
+func (k *keepers) chooseCopies(ctx context.Context, f *original, now *client.Replicas, held map[string]locations.Replica) (found keptCopies, _ error) {
 	rules, err := client.Collect(k.API.RulesKeeping(ctx, f.did))
 	if err != nil {
 		return found, err

@@ -36,10 +36,6 @@ type original struct {
 	keptAt []string
 }
 
-func sumsOf(f *client.Replicas) checksum.Sums {
-	return checksum.Sums{Bytes: f.Bytes, Adler32: f.Adler32, MD5: f.MD5, SHA256: f.SHA256}
-}
-
 func (f *original) quotedDID() string { return locations.Quote(f.did.Scope + ":" + f.did.Name) }
 
 // localPath returns the absolute name of a path in the catalogued folder.
@@ -115,7 +111,7 @@ func (r *run) selectFiles(ctx context.Context, paths []string) (files []*origina
 	r.folders, r.unreached = known.Folders, known.Unreached
 	for _, listed := range known.Files {
 		if f := r.files[client.DIDName{Scope: listed.Scope, Name: listed.Name}]; f != nil {
-			f.Sums, f.pfns = sumsOf(&listed), listed.RSEs
+			f.Sums, f.pfns = locations.SumsOf(&listed), listed.RSEs
 		}
 	}
 	open, seen := originals.OpenForWriting(r.place.RealFolder()), map[string]bool{}
@@ -150,28 +146,20 @@ func (r *run) listReplicas(ctx context.Context, paths []string) (map[string][]*o
 	for _, top := range paths {
 		matched[top] = false
 	}
-	for after, more := "", true; more; more = after != "" {
-		page, err := r.API.DumpReplicaPage(ctx, r.place.Name, after, replicasAtOnce)
-		if err != nil {
-			return nil, err
-		}
-		err = dump.EachLine("replicas at "+r.place.Name, page, func(_ int, line []byte) error {
-			replica, err := dump.ParseReplica(string(line))
-			f := &original{did: client.DIDName{Scope: replica.Scope, Name: replica.Name}, path: path.Clean("/" + replica.Path)[1:]}
-			for top, inside := f.path, f.path != ""; inside; top, inside = path.Dir(top), top != "." {
-				if _, selected := matched[top]; !selected {
-					continue
-				}
-				if matched[top] = true; r.files[f.did] == nil {
-					r.files[f.did], byPath[f.path] = f, append(byPath[f.path], f)
-				}
+	err := locations.EachReplica(ctx, r.API, r.place.Name, replicasAtOnce, func(replica dump.Replica) error {
+		f := &original{did: client.DIDName{Scope: replica.Scope, Name: replica.Name}, path: path.Clean("/" + replica.Path)[1:]}
+		for top, inside := f.path, f.path != ""; inside; top, inside = path.Dir(top), top != "." {
+			if _, selected := matched[top]; !selected {
+				continue
 			}
-			return err
-		})
-		if err = errors.Join(err, page.Close()); err != nil {
-			return nil, err
+			if matched[top] = true; r.files[f.did] == nil {
+				r.files[f.did], byPath[f.path] = f, append(byPath[f.path], f)
+			}
 		}
-		after = page.Next
+		return nil
+	})
+	if err != nil {
+		return nil, err
 	}
 	for _, top := range paths {
 		if _, err := r.root.Lstat(top); errors.Is(err, fs.ErrNotExist) && !matched[top] {

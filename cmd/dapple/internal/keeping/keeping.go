@@ -14,45 +14,6 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
 )
 
-// Replica holds the fields of a replica that decide whether it is safe from deletion.
-type Replica struct {
-	RSE, State string
-	// Tombstone is the time from which the replica may be deleted, or "" for never. If Borrowed is set, removing the
-	// replica's last rule restores the tombstone that it had before it was locked. Returns is that earlier tombstone,
-	// or "" for none.
-	Tombstone, Returns     string
-	Locked, Borrowed, Good bool
-	// Copied is set if a transfer or an upload has added the replica to a file that already existed.
-	Copied bool
-}
-
-// Stays reports whether the replica is safe from deletion without a new rule: it has no tombstone, and gets none
-// when its current rules are removed.
-func (r Replica) Stays() bool {
-	return r.State != "" && r.Tombstone == "" && (!r.Locked || r.Borrowed && r.Returns == "")
-}
-
-// Replicas returns the replicas of files, by file and RSE. If the node runs an older release that cannot report
-// these details, the files appear to have no replicas.
-func Replicas(ctx context.Context, api *client.Client, files []client.DIDName) (map[client.DIDName]map[string]Replica, error) {
-	type line struct {
-		Scope, Name string
-		Replicas    []Replica
-	}
-	all := map[client.DIDName]map[string]Replica{}
-	for file, err := range client.Lines[line](ctx, api, []string{"replicas", "exists"}, nil, map[string]any{"dids": files, "details": true}) {
-		if err != nil {
-			return nil, err
-		}
-		byRSE := map[string]Replica{}
-		for _, r := range file.Replicas {
-			byRSE[r.RSE] = r
-		}
-		all[client.DIDName{Scope: file.Scope, Name: file.Name}] = byRSE
-	}
-	return all, nil
-}
-
 // Expiring returns an error for each of the files that has a lifetime. When a file expires, it leaves its
 // datasets, so their rules no longer protect it.
 func Expiring(ctx context.Context, api *client.Client, files []client.DIDName) (map[client.DIDName]error, error) {

@@ -1,6 +1,8 @@
 package edge
 
 import (
+	"strings"
+
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/command"
 )
@@ -23,10 +25,21 @@ func (req *Request) RefuseWriteOfReader() error {
 
 // IsReader reports whether the request's account is a reader, as this node knows it.
 func (req *Request) IsReader() (bool, error) {
+	name := req.Issuer()
+	if _, known := req.Node.writers.Load(name); known {
+		return false, nil
+	}
 	v, err := req.Node.reader.View()
 	if err != nil {
 		return false, err
 	}
 	defer v.Close()
-	return account.IsReader(v, req.Issuer())
+	a, found, err := account.Find(v, name)
+	if err != nil || !found {
+		return false, err
+	}
+	if a.Type != account.TypeReader {
+		req.Node.writers.Store(strings.Clone(name), true)
+	}
+	return account.IsReader(v, name)
 }

@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"path"
@@ -85,7 +86,8 @@ func (c *addApplicationCmd) Run(ctx context.Context, s *Streams) (err error) {
 		if err != nil {
 			err = fmt.Errorf("the account %s exists, but lacks some rights; repeat the command with --existing: %w", a.name, err)
 		}
-		result := a.result(s, a.rses, !c.JSON || err != nil)
+		result, unprinted := a.result(s, a.rses, !c.JSON || err != nil)
+		err = errors.Join(err, unprinted)
 		result["scope"] = a.scope
 		return c.Print(s.confirmSuccess(err, "%s may manage the files of the scope %s at %s", a.name, a.scope, strings.Join(a.rses, ", ")), result)
 	})

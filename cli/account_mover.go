@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -43,8 +44,8 @@ func (c *addMoverCmd) Run(ctx context.Context, s *Streams) error {
 			return err
 		}
 		err = addMover(ctx, api, mover, rses)
-		result := mover.result(s, rses, !c.JSON || err != nil)
-		err = s.confirmSuccess(err, "%s may run a mover at %s: dapple mover --account %[1]s --rses %[3]s", c.Name, strings.Join(rses, ", "), locations.Quote(c.RSEs))
+		result, unprinted := mover.result(s, rses, !c.JSON || err != nil)
+		err = s.confirmSuccess(errors.Join(err, unprinted), "%s may run a mover at %s: dapple mover --account %[1]s --rses %[3]s", c.Name, strings.Join(rses, ", "), locations.Quote(c.RSEs))
 		return c.Print(err, result)
 	})
 }

@@ -33,9 +33,9 @@ func (c *addReaderCmd) Run(ctx context.Context, s *Streams) error {
 	}
 	return c.DoFresh(s, func(api *client.Client) error {
 		err := addReader(ctx, api, reader)
-		result := reader.result(s, nil, !c.JSON)
+		result, unprinted := reader.result(s, nil, !c.JSON)
 		delete(result, "rses")
-		return c.Print(s.confirmSuccess(err, "%s may read and dump the catalogue, and can change nothing", c.Name), result)
+		return c.Print(s.confirmSuccess(errors.Join(err, unprinted), "%s may read and dump the catalogue, and can change nothing", c.Name), result)
 	})
 }
 

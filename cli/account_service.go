@@ -88,15 +88,17 @@ func (a *serviceAccount) accountsOfLogin(ctx context.Context, api *client.Client
 }
 
 // result returns the fields of the command's JSON output. If asText is set, it prints a generated password.
-func (a *serviceAccount) result(s *Streams, rses []string, asText bool) map[string]any {
+func (a *serviceAccount) result(s *Streams, rses []string, asText bool) (map[string]any, error) {
 	result := map[string]any{"account": a.name, "rses": rses}
 	if a.hasNewLogin && a.generated {
 		result["password"] = a.password
 		if asText {
-			fmt.Fprintln(s.Out, a.password)
+			if _, err := fmt.Fprintln(s.Out, a.password); err != nil {
+				return result, fmt.Errorf("the login exists, but its password was not printed; set another with dapple account set-password: %w", err)
+			}
 		}
 	}
-	return result
+	return result, nil
 }
 
 // selectRSEs returns the names of the RSEs of an expression, which must not be empty.

@@ -31,4 +31,10 @@ func TestAddReader(t *testing.T) {
 	s.fails(cli.ExitConflict, "belongs to portal", "account add-reader portal")
 	s.fails(cli.ExitConflict, "belongs to portal", "account add-reader second --identity portal")
 	s.fails(cli.ExitConflict, "is a reader", "account add-mover portal NORTH --existing")
+
+	_, closed := io.Pipe()
+	require.NoError(t, closed.Close())
+	var complaints strings.Builder
+	require.NotZero(t, run(t.Context(), strings.Fields("account add-reader unseen"), closed, &complaints))
+	require.Contains(t, complaints.String(), "its password was not printed")
 }

@@ -76,7 +76,7 @@ func (c *planCheck) planNewContent(p *plannedFile, f *command.NewFile, path stri
 
 // checkReplacement returns an error unless the issuer may give the file p the content f now.
 func (c *planCheck) checkReplacement(p *plannedFile, f *command.NewFile) error {
-	d, name := p.d, did.FullName{Scope: f.Scope, Name: f.Name}
+	d := p.d
 	if err := c.authorizeReplacement(p, f); err != nil {
 		return err
 	}
@@ -88,7 +88,7 @@ func (c *planCheck) checkReplacement(p *plannedFile, f *command.NewFile) error {
 	case d.Archive || d.Constituent:
 		return notReplaced(command.CodeNotReplaceable, f, "it is an archive, or a member of one")
 	}
-	if err := cmp.Or(c.rules.CheckReplacement(c.v, c.at, d, name), c.checkDatasets(p, f), c.checkNoLease(p, f)); err != nil {
+	if err := cmp.Or(c.checkDatasets(p, f), c.checkNoLease(p, f)); err != nil {
 		return err
 	}
 	found := &command.VersionMismatch_Item{Scope: f.Scope, Name: f.Name, Wanted: f.IfVersion}
@@ -126,10 +126,14 @@ func (c *planCheck) checkNoLease(p *plannedFile, f *command.NewFile) error {
 	return nil
 }
 
-// authorizeReplacement refuses an issuer that may not set the file's checksums, or may not delete one of its vouched replicas.
+// authorizeReplacement refuses an issuer that may not set the file's checksums, overrule its rules, or delete one of its vouched replicas.
 func (c *planCheck) authorizeReplacement(p *plannedFile, f *command.NewFile) error {
 	if owns, err := c.plan.witness.MayAddChecksum(p.ref, p.d); err != nil || !owns {
 		return cmp.Or(err, notReplaced(command.CodeAccessDenied, f, "the account %s owns neither the file nor its scope", c.at.Issuer))
+	}
+	// Rules come first, because another account's rule may be the reason for a replica that the issuer cannot delete.
+	if err := c.rules.CheckReplacement(c.v, c.at, p.d, did.FullName{Scope: f.Scope, Name: f.Name}); err != nil {
+		return err
 	}
 	for i := range p.d.Replicas {
 		if p.d.Replicas[i].Claimant != 0 {

@@ -171,7 +171,7 @@ func (held *claims) refusalReason(v kv.View) (string, error) {
 	}
 	identity, err := account.GetIdentity(v, t, held.Identity)
 	if err != nil || identity.Created > held.LogTime {
-		return "the identity was deleted and added again since", err
+		return "the identity has a new password, or was deleted and added again", err
 	}
 	granted, err := account.IdentityHasAccount(v, t, held.Identity, held.Subject)
 	if err != nil || granted {

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"slices"
 	"strings"
 
@@ -19,7 +20,8 @@ type Config struct {
 	// Targets are the base URLs of the nodes, such as http://host:port. Requests are spread over
 	// them.
 	Targets []string
-	// User and Password are the credentials for Account. The default account is root.
+	// User and Password are the credentials for Account. The default account is root, or, if User cannot
+	// act as root, the user's default or only account.
 	User, Password, Account string
 	// Token authenticates instead of User and Password. The import fails when the token expires.
 	Token string
@@ -96,7 +98,6 @@ const (
 )
 
 func (c Config) withDefaults() (Config, error) {
-	c.Account = cmp.Or(c.Account, "root")
 	c.Clients, c.Batch = cmp.Or(c.Clients, 8), cmp.Or(c.Batch, 1000)
 	switch {
 	case c.Clients < 1 || c.Clients > maxClients:
@@ -126,6 +127,31 @@ func (c Config) formatOptions() string {
 		flags = append(flags, "--column", text)
 	}
 	return strings.Join(flags, " ")
+}
+
+// chooseAccount returns the default for c.Account. It asks for the user's accounts instead of trying root, because a
+// refused login counts towards the limit on wrong passwords.
+func (c Config) chooseAccount(ctx context.Context, attempts int) (string, error) {
+	const root = "root"
+	if c.Token != "" {
+		return root, nil
+	}
+	clients, err := c.newClients(attempts)
+	if err != nil {
+		return "", err
+	}
+	defer clients[0].Close()
+	var accounts []string
+	login, err := clients[0].LogIn(ctx)
+	if refusal, ok := errors.AsType[*client.Error](err); ok {
+		accounts = refusal.Accounts // set if the user has several accounts and no default
+	} else if err == nil && login.Account != root {
+		err = clients[0].Call(ctx, http.MethodGet, []string{"identities", c.User, "userpass", "accounts"}, nil, &accounts)
+	}
+	if slices.Contains(accounts, root) {
+		return root, nil
+	}
+	return login.Account, err
 }
 
 // newClients returns one client per target. Each tries its own target first and then keeps using

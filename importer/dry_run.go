@@ -47,12 +47,12 @@ func Rehearse(ctx context.Context, cfg Config, visit func(File), sources ...Sour
 	if err != nil {
 		return Summary{}, err
 	}
-	if r.clients, err = r.cfg.newClients(len(r.cfg.Targets)); err != nil {
+	reaching, stop := context.WithTimeout(ctx, reachTimeout)
+	defer stop()
+	if err := r.connect(reaching, len(r.cfg.Targets)); err != nil {
 		return Summary{}, fmt.Errorf("%w: %w", ErrUnreached, err)
 	}
 	defer r.close()
-	reaching, stop := context.WithTimeout(ctx, reachTimeout)
-	defer stop()
 	if err = r.readCluster(reaching); err == nil {
 		err = r.destinations.readSettings(reaching)
 	}

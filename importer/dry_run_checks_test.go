@@ -65,6 +65,29 @@ func TestRehearsalAgreesWithTheImport(t *testing.T) {
 	require.ElementsMatch(t, []int{2, 3}, lines)
 }
 
+func TestImportActsAsRootOrAsTheUsersAccount(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	require.NoError(t, s.AddAccount(t.Context(), "joe", "USER", ""))
+	importsAs := func(account, scope string) {
+		t.Helper()
+		lines, _ := s.both(t, Config{User: "joe", Password: "long enough", Create: true}, "did,size,rse\n"+scope+":a,1,ONE\n")
+		owners, err := s.ScopeOwners(t.Context())
+		require.NoError(t, err)
+		require.Contains(t, owners, client.OwnedScope{Scope: scope, Account: account}, lines)
+	}
+	joe := client.Identity{Identity: "joe", Type: "USERPASS"}
+	require.NoError(t, s.AddIdentity(t.Context(), "joe", joe, "long enough"))
+	require.NoError(t, s.Call(t.Context(), "POST", []string{"accounts", "joe", "attr", "admin"}, map[string]any{"key": "admin", "value": "true"}, nil))
+	importsAs("joe", "only")
+	require.NoError(t, s.AddIdentity(t.Context(), "root", joe, "long enough"))
+	importsAs("root", "several")
+	require.NoError(t, s.DeleteIdentity(t.Context(), "joe", joe))
+	asDefault := map[string]any{"identity": "joe", "authtype": "USERPASS", "email": "", "password": "long enough", "default": true}
+	require.NoError(t, s.Call(t.Context(), "POST", []string{"accounts", "joe", "identities"}, asDefault, nil))
+	importsAs("root", "otherdefault")
+}
+
 func TestMetaValues(t *testing.T) {
 	t.Parallel()
 	for cell, want := range map[string]any{

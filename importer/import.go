@@ -81,7 +81,7 @@ func Run(ctx context.Context, cfg Config, sources ...Source) (Summary, error) {
 	if r.checkpoint.resumed && cfg.Resuming != nil {
 		cfg.Resuming(sources[r.resume.Source].Name, r.resume.Line+1)
 	}
-	if r.clients, err = r.cfg.newClients(maxAttempts); err != nil {
+	if err := r.connect(ctx, maxAttempts); err != nil {
 		return Summary{}, err
 	}
 	defer r.close()
@@ -110,6 +110,17 @@ func newRun(cfg Config, sources []Source) (*importRun, error) {
 	r.tally.refused.Store(r.checkpoint.saved.Refused)
 	r.datasets, err = lru.New[client.DIDName, struct{}](knownDatasets)
 	return r, err
+}
+
+// connect creates the clients, and chooses the account if the configuration names none.
+func (r *importRun) connect(ctx context.Context, attempts int) (err error) {
+	if r.cfg.Account == "" {
+		if r.cfg.Account, err = r.cfg.chooseAccount(ctx, attempts); err != nil {
+			return err
+		}
+	}
+	r.clients, err = r.cfg.newClients(attempts)
+	return err
 }
 
 // readCluster fetches the cluster's scopes and RSEs, and checks whether creation times and SHA-256

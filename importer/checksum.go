@@ -2,7 +2,6 @@ package importer
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"regexp"
 	"strconv"
@@ -30,11 +29,10 @@ var (
 	// algorithmTitle matches the title of a column such as checksum_type.
 	algorithmTitle = regexp.MustCompile(`(?i)(sum|hash|digest).?(type|kind|alg|method)|^algo(rithm)?$`)
 	// otherAlgorithm matches the algorithms whose checksums have as many digits as one that the catalogue keeps.
-	otherAlgorithm = regexp.MustCompile(`(?i)crc|xxh|blake|sha-?3[-_]|md4`)
+	// A title "crc" does not match, because tape systems call an Adler-32 that.
+	otherAlgorithm = regexp.MustCompile(`(?i)(crc.?(32|64)|crc$|xxh|blake.?[23]|sha-?3[-_]|md4)\w*`)
 	keptAlgorithm  = regexp.MustCompile(`(?i)adler|md5|sha-?256`)
 )
-
-var errDecimal = errors.New("looks like an Adler-32 in decimal digits: write it in hexadecimal ones")
 
 // fullAdler32 returns a checksum with its leading zeros, which some sources leave out.
 func fullAdler32(text string) string {
@@ -52,26 +50,20 @@ func canBeAdler32(text string, bytes uint64) bool {
 }
 
 // warnOfAdler32 warns if a checksum must be of another algorithm with 8 digits.
-func (o parseOptions) warnOfAdler32(line int, i *item) {
-	if i.file.Adler32 != "" && i.unsized == nil && !canBeAdler32(i.file.Adler32, i.file.Bytes) {
-		o.warn(line, "checksums cannot be the Adler-32 of a file of that size: if they are CRC-32s, leave them out, or the files will count as damaged")
+func (r *importRun) warnOfAdler32(i *item) {
+	if i.file.Adler32 != "" && i.unsized == nil && !i.dumped && !canBeAdler32(i.file.Adler32, i.file.Bytes) {
+		r.warnOfLine(i.source, i.itemPosition, "checksums cannot be the Adler-32 of a file of that size: if they are CRC-32s, leave them out, or the files will count as damaged")
 	}
 }
 
-// checkAlgorithm refuses a checksum if its title, or the row's cell in a column such as checksum_type, names an
-// algorithm that the catalogue does not keep.
-func (t *table) checkAlgorithm(cells []string) error {
-	for n, c := range t.columns {
-		if c.kind != columnChecksum && c.kind != columnSHA256 || t.dumped || listing.IsUnknown(cellAt(cells, n)) {
-			continue
-		}
-		for _, algorithm := range []string{t.titles[n], cellAt(cells, t.algorithmColumn)} {
-			if algorithm != "" && otherAlgorithm.MatchString(algorithm) && !keptAlgorithm.MatchString(t.titles[n]) {
-				return fmt.Errorf("column %s: the checksum is a %s, which the catalogue does not keep: leave the column out with %s", t.titles[n], algorithm, columnFlag(t.titles[n], ""))
-			}
-		}
+// checkAlgorithm refuses a checksum that is said to be only of an algorithm that the catalogue does not keep.
+// algorithm is the entry's value under a title such as checksum_type, or "".
+func checkAlgorithm(title, checksum, algorithm string) error {
+	said := title + ":" + checksum + ":" + algorithm
+	if listing.IsUnknown(checksum) || keptAlgorithm.MatchString(said) || !otherAlgorithm.MatchString(said) {
+		return nil
 	}
-	return nil
+	return fmt.Errorf("the checksum is a %s, which the catalogue does not keep: leave it out with %s", otherAlgorithm.FindString(said), columnFlag(title, ""))
 }
 
 // checkShortAdler32 checks an Adler-32 with fewer than 8 digits, which may really be a decimal
@@ -105,7 +97,7 @@ func parseChecksum(kind, text string) (adler32, md5 string, err error) {
 	}
 	switch {
 	case kind != kindMD5 && decimalAdler32.MatchString(digits):
-		return "", "", fmt.Errorf("%q %w", text, errDecimal)
+		return "", "", fmt.Errorf("%q looks like an Adler-32 in decimal digits: write all checksums of the list in hexadecimal ones", text)
 	case !hexadecimal.MatchString(digits) && severalChecksums.MatchString(digits):
 		return "", "", fmt.Errorf("%q has several checksums: write one row for each file", text)
 	case !hexadecimal.MatchString(digits):

@@ -147,8 +147,8 @@ var numberedHeader = regexp.MustCompile(`^(\s*#.*\n)*\s*[\pL _]+[\t|] *[0-9]+ *[
 // rootedPath matches the beginning of a line that can only be a path or a URL.
 var rootedPath = regexp.MustCompile(`^"?(\.?/|[a-z0-9]+://)`)
 
-// numberBetweenSeparators matches a line that has a cell with only a number, such as a size.
-var numberBetweenSeparators = regexp.MustCompile(`(^|[,;|]) *"?[0-9][0-9.]*"? *([,;|]|$)`)
+// numberBetweenSeparators matches a line that has a cell with only a number, such as a size or a checksum.
+var numberBetweenSeparators = regexp.MustCompile(`(^|[,;|]) *"?([0-9][0-9.]*|[0-9a-fA-F]{32,})"? *([,;|]|$)`)
 
 // arePaths reports whether the first lines of a list are bare paths. A path may have a separator too, so they are
 // rows of a table only if one has a number as a cell, one is unlike a path, and most lines from there on have a separator.

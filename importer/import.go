@@ -263,7 +263,7 @@ func (r *importRun) eachEntry(ctx context.Context, n int, visit func(entry) erro
 	source := r.sources[n]
 	o := parseOptions{
 		scope: r.cfg.Scope, rse: r.cfg.RSE, meta: r.cfg.Meta, ignored: r.cfg.Ignored, renamings: r.renamings, onlySource: len(r.sources) == 1,
-		strict: r.cfg.Strict, warn: func(line int, text string) { r.warnOfLine(n, line, text) },
+		strict: r.cfg.Strict, warn: func(line int, text string) { r.warnOfLine(n, itemPosition{number: line}, text) },
 	}
 	if sheet, isSheet := source.Reader.(sheetContent); isSheet {
 		return o.readSheet(ctx, source.Name, sheet.Sheet, visit)

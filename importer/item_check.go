@@ -35,6 +35,7 @@ func (r *importRun) prepareItem(ctx context.Context, i *item) error {
 	if err := cmp.Or(r.checkValues(i), r.checkSHA256(i), r.checkPathsAreFiles(i)); err != nil {
 		return itemError{err}
 	}
+	r.warnOfAdler32(i)
 	if r.destinations == nil { // the import only previews its input, and has no cluster to check against
 		if r.cfg.PathNames {
 			r.keepSpaces(i)
@@ -103,8 +104,10 @@ func (r *importRun) checkPathsAreFiles(i *item) error {
 			return fmt.Errorf("the path %q is a whole URL: import its column with --column 'TITLE=pfn'", one.path)
 		case strings.HasSuffix(one.path+one.pfn, "/") && !one.listed:
 			return fmt.Errorf("%q is a folder: add the name of the file to it", one.path+one.pfn)
-		case one.path != "" && classOf(i.file.Name) == fileCell && classOf(base) != fileCell && base != path.Base(i.file.Name) && !objectID.MatchString(base):
-			r.warnOfLine(i.source, i.number, "paths lack the extension of their file's name, so they may be folders: a path must end in the name of the stored file")
+		case one.path != "" && classOf(i.file.Name) == fileCell && classOf(base) != fileCell && !strings.Contains(base, path.Base(i.file.Name)) && !objectID.MatchString(base):
+			r.warnOfLine(i.source, i.itemPosition, "paths lack the extension of their file's name, so they may be folders: a path must end in the name of the stored file")
+		case one.path+one.pfn == "" && strings.HasSuffix(i.file.Name, "/"):
+			r.warnOfLine(i.source, i.itemPosition, "names end in /, so they may be folders: list only files")
 		}
 	}
 	return nil

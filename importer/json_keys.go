@@ -70,6 +70,7 @@ func (o parseOptions) splitObject(text []byte) (rest []byte, meta map[string]any
 	}
 	titles, others := slices.Sorted(maps.Keys(all)), map[string]json.RawMessage{}
 	meta = map[string]any{}
+	algorithm := all[cellAt(titles, slices.IndexFunc(titles, algorithmTitle.MatchString))]
 	for n, title := range titles {
 		value := all[title]
 		if r := o.findRenaming(titles, n); r != nil {
@@ -77,6 +78,9 @@ func (o parseOptions) splitObject(text []byte) (rest []byte, meta map[string]any
 			if title == "" {
 				continue
 			}
+		}
+		if c, _ := columnOf(title); c.kind == columnChecksum {
+			err = cmp.Or(err, checkAlgorithm(titles[n], strings.Trim(string(value), `"`), strings.Trim(string(algorithm), `"`)))
 		}
 		known := isLineKey(title)
 		key := o.metaKey(title, known && !sha256Title.MatchString(title))

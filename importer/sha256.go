@@ -42,7 +42,7 @@ func (i *item) setSHA256(text string, isMeta bool) error {
 // checkSHA256 removes an item's SHA-256 if the cluster cannot store it yet.
 func (r *importRun) checkSHA256(i *item) error {
 	if i.badSHA256 {
-		r.warnOfLine(i.source, i.number, "values of sha256 are not imported, because they are not 64 hexadecimal digits")
+		r.warnOfLine(i.source, i.itemPosition, "values of sha256 are not imported, because they are not 64 hexadecimal digits")
 	}
 	if i.file.SHA256 == "" || r.storesSHA256 {
 		return nil

@@ -55,24 +55,13 @@ func (o parseOptions) newListingReader(f listing.Form) listReader {
 				if err != nil {
 					return nil, err
 				}
-				return o.parseListedLine(number, &e)
+				if e.Doubt != "" {
+					o.warn(number, "the list has no header, so its columns are read as path, size, time and checksum, but "+e.Doubt+": if they mean something else, add a header")
+				}
+				return o.storedItem(&e)
 			}})
 		})
 	}
-}
-
-// parseListedLine converts a line of a listing to an item. The columns have no titles, so it names a line whose
-// columns do not look like their meanings.
-func (o parseOptions) parseListedLine(line int, e *listing.Entry) (*item, error) {
-	i, err := o.storedItem(e)
-	if err != nil {
-		return nil, err
-	}
-	if e.Doubt != "" {
-		o.warn(line, "the list has no header, so its columns are read as path, size, time and checksum, but "+e.Doubt+": if they mean something else, add a header")
-	}
-	o.warnOfAdler32(line, i)
-	return i, nil
 }
 
 // isStoredObject reports whether a JSON object comes from rclone lsjson.

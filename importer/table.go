@@ -2,7 +2,6 @@ package importer
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"regexp"
 	"slices"
@@ -50,9 +49,8 @@ type table struct {
 	// noSize is the error for new files if the table has no column for the size.
 	noSize error
 	parseOptions
-	// dumped is set if the table is one of Rucio's replica dumps. decimal is set once a row had an Adler-32
-	// checksum in decimal instead of hexadecimal, so that later checksums made only of digits get a warning.
-	dumped, decimal bool
+	// dumped is set if the table is one of Rucio's replica dumps.
+	dumped bool
 	// padded is set if the header has spaces around its titles. Spaces around cells are then
 	// padding too.
 	padded bool
@@ -90,13 +88,13 @@ func hasText(cell string) bool {
 	return strings.ContainsFunc(cell, func(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) })
 }
 
-var tableFooter = regexp.MustCompile(`^Total |^\([0-9]+ rows?\)$`)
+var rowCount = regexp.MustCompile(`^\([0-9]+ rows?\)$`)
 
 // isEmpty reports whether a row holds no data: it is blank, a border line of the table, or a copy
 // of the header.
 func (t *table) isEmpty(cells []string) bool {
 	// Rucio's commands and psql print a line with the total below a table.
-	isTotal := t.separator == '|' && len(cells) == 1 && tableFooter.MatchString(cells[0])
+	isTotal := len(cells) == 1 && (t.separator == '|' && strings.HasPrefix(cells[0], "Total ") || rowCount.MatchString(cells[0]))
 	return !slices.ContainsFunc(cells, hasText) || isTotal || t.repeatsHeader(cells)
 }
 
@@ -105,8 +103,12 @@ func (t *table) parseRow(line int, cells []string, text []byte) (*item, error) {
 	if t.losesCell(cells) {
 		return nil, t.keysError
 	}
-	if err := t.checkAlgorithm(cells); err != nil {
-		return nil, err
+	for n, c := range t.columns {
+		if c.kind == columnChecksum || c.kind == columnSHA256 {
+			if err := checkAlgorithm(t.titles[n], cellAt(cells, n), cellAt(cells, t.algorithmColumn)); err != nil {
+				return nil, err
+			}
+		}
 	}
 	i, err := t.parseCells(cells, false)
 	if err != nil {
@@ -119,10 +121,6 @@ func (t *table) parseRow(line int, cells []string, text []byte) (*item, error) {
 	}
 	if !t.dumped {
 		t.warnOfCells(line, cells)
-		t.warnOfAdler32(line, i)
-	}
-	if sum := i.file.Adler32; t.decimal && sum != "" && sum[0] != '0' && strings.Trim(sum, "0123456789") == "" {
-		t.warn(line, "checksums may be in decimal digits, as that of an earlier row is: write all in hexadecimal ones")
 	}
 	i.unsized = cmp.Or(t.noSize, i.unsized)
 	if spaced := t.spacedCells(cells, text); spaced != nil {
@@ -194,7 +192,5 @@ func (t *table) setCell(l *line, column int, cell string) error {
 	if t.columns[column].set == nil {
 		return nil
 	}
-	err := t.columns[column].set(l, cell)
-	t.decimal = t.decimal || errors.Is(err, errDecimal)
-	return err
+	return t.columns[column].set(l, cell)
 }

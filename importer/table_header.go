@@ -141,8 +141,8 @@ func (t *table) checkHeader(name string) error {
 	return nil
 }
 
-// applyRenamings marks the header's renamings as used. A column that the user has chosen for the name, size, path,
-// PFN or RSE replaces a column with such a title.
+// applyRenamings marks the header's renamings as used. A column that the user has chosen for the name, size, path
+// or RSE replaces a column with such a title.
 func (t *table) applyRenamings() {
 	chosen := map[string]bool{}
 	for n, r := range t.renamed {
@@ -151,7 +151,7 @@ func (t *table) applyRenamings() {
 		}
 	}
 	for n, c := range t.columns {
-		if t.renamed[n] == nil && chosen[c.kind] && c.kind != "" && c.kind != columnChecksum {
+		if t.renamed[n] == nil && chosen[c.kind] && !slices.Contains([]string{"", columnChecksum, columnPFN}, c.kind) {
 			t.columns[n] = column{}
 		}
 	}

@@ -37,6 +37,8 @@ func TestValidRowsThatResembleDamage(t *testing.T) {
 	for _, text := range []string{
 		"name,size,temp,note\na,1,5,dry\nb,2,6", "name,size,md5,note\na,1,,x\nb,2,9e107d9d372bb6826bd81d3542a419d6",
 		"name,size,temp,note\na,1,5,dry\nb,2,", "name,size,note\na,1,dry\nb,\"2\"",
+		"name,size,\na,1\nb,2", "name,size,adler32,note\na,1,620062,x\nb,5,62c0215",
+		"name,size,checksum,algorithm\na,5,062c0215,CRC screening\nb,5,adler32:062c0215,crc32\n",
 		`{"name":"a","size":1,"size":1,"Size": 1}` + "\n" + `{"name":"b","size":2,"u":null,"u":3}`,
 	} {
 		require.Len(t, importFile(t, text, withAllColumns()).files, 2, text)
@@ -80,6 +82,8 @@ func TestOrdinaryExportsGiveNoWarning(t *testing.T) {
 		"name,size,note\na,1,x\nb,2,y", ",name,size\n0,a,1\n1,b,2\n", `"","name","size"` + "\n" + `"x","a",1` + "\n" + `"y","b",2` + "\n",
 		"name,size,temp,note\na,1,5,\nb,2,warm,\n", "name,size,adler32\na,0,00000001\nb,5,062c0215",
 		"name,size,path\na.raw,1,x/a.raw\nb.raw,2,5d/41402abc4b2a76b9719d911017c592\n",
+		"name,size,path\na.raw,1,x/a.raw.1\nb.raw,2,x/b.raw;1\n", "name,size\na,1\nb,2\n(2 rows)\n",
+		"name,size,note\na,1,\"Lab 1, Main Street, Bern\nSwitzerland\"\nb,2,\n",
 		"a|1|1767225600|00620062\nb|0|2026-01-01 10:00|1\n",
 	} {
 		cfg := Config{}
@@ -107,7 +111,13 @@ func TestValuesThatCannotBeWhatTheirColumnMeans(t *testing.T) {
 		{"name,size,crc32c\na,5000,3610a686\n", "crc32c=checksum", "the checksum is a crc32c", 0},
 		{"name,size,md5,hash_type\na,5," + md5 + ",crc32\n", "", "ignored [hash_type]", 1},
 		{"name,size,adler32\na,5,3610a686\n", "", "cannot be the Adler-32", 1},
-		{"name,size,adler32\na,5000,214382571\nb,5000,16422626\n", "", "may be in decimal digits", 1},
+		{`[{"name":"a","size":5,"adler32":"3610a686"}]`, "", "first in, object 1", 1},
+		{`{"name":"a","size":5000,"crc32":"3610a686"}`, "crc32=adler32", "the checksum is a crc32", 0},
+		{`{"name":"a","size":5000,"checksum":"3610a686","hash_type":"crc"}`, "hash_type=", "the checksum is a crc", 0},
+		{"name,size,crc\na,5,062c0215\n", "crc=adler32", "", 1},
+		{"name,size,adler32\na,5000,214382571\n", "", "write all checksums", 0},
+		{"name,size\n1,a.raw,5\n", "", "the row has 3 columns", 0},
+		{"file,md5\na.raw," + md5 + "\n", "", `the titles are "file"`, 0},
 		{"name,size,md5\na,5," + md5 + ";" + md5 + "\n", "", "one row for each file", 0},
 		{"lab.v1 | /data/t.nc | 1000 | mod_time=1700000000.0\n", "", "the path contains a |", 1},
 		{"v1|t.nc|1000\n", "", "the path contains a |", 1},
@@ -119,6 +129,7 @@ func TestValuesThatCannotBeWhatTheirColumnMeans(t *testing.T) {
 		require.Contains(t, got.said(), c.said, c.text)
 		require.Len(t, got.files, c.files, c.text)
 	}
+	require.Regexp(t, `^names end in /.*in:2`, importFile(t, "name,size\nrun1/,4096\n", Config{}).said())
 }
 
 func TestListsOfPathsOnDisk(t *testing.T) {

@@ -151,14 +151,14 @@ func (t *table) checkWidth(r *textRow) error {
 	switch {
 	case t.dumped, len(r.cells) == len(t.titles):
 		return nil
-	case t.mayBeCut(r):
+	case len(r.cells) < t.width && t.mayBeCut(r) && t.columns[len(r.cells)-1].kind != columnChecksum:
 		return fmt.Errorf("the input ends in the column %s, so it may be cut off: if the row is complete, end it with a line break", t.titles[len(r.cells)-1])
-	case !t.strict:
-		return nil
-	case len(r.cells) > len(t.titles):
+	case len(r.cells) > len(t.titles) && (t.strict || cellAt(r.cells, len(r.cells)-1) != ""):
 		return t.tooManyCells(len(r.cells))
+	case t.strict:
+		return fmt.Errorf("the row has %d columns and the header %d: write all separators of the row", len(r.cells), len(t.titles))
 	}
-	return fmt.Errorf("the row has %d columns and the header %d: write all separators of the row", len(r.cells), len(t.titles))
+	return nil
 }
 
 func (t *table) tooManyCells(count int) error {
@@ -177,7 +177,9 @@ func (t *table) warnOfShape(r *textRow) {
 		t.warn(r.line, fmt.Sprintf("the input ends without a line break: check that its last cell, in the column %s, is not cut off", t.titles[len(r.cells)-1]))
 	}
 	for n, cell := range r.cells {
-		if strings.Contains(cell, "\n") && strings.Count(cell, string(t.separator)) >= t.width-1 {
+		// Two stray quotation marks in one column enclose the end of a row, and the beginning of a later one.
+		last, separator := strings.LastIndexByte(cell, '\n'), string(t.separator)
+		if last >= 0 && strings.Count(cell, separator) >= t.width-1 && strings.Count(cell[last:], separator) == n {
 			t.warn(r.line, fmt.Sprintf("a text in the column %s seems to contain another row: check its quotation marks", cellAt(t.titles, n)))
 		}
 	}

@@ -117,7 +117,7 @@ func TestRefusedRows(t *testing.T) {
 		`s,f,1.5,1,R`:            `"1.5" is not a whole number of bytes`,
 		`s,f,1.23457E+11,1,R`:    `"1.23457E+11" has lost its last digits in a spreadsheet`,
 		`s,f,1.23457e+11,1,R`:    `"1.23457e+11" was rounded to 6 digits`,
-		`s,f,1,crc32:1a2b3c4d,R`: `"crc32:1a2b3c4d" is no adler32, md5 or sha256`,
+		`s,f,1,crc32:1a2b3c4d,R`: "the checksum is a crc32",
 		`s,f,12 GB,1,R`:          `"12 GB" is rounded: give the size in bytes`,
 		`s,f,1e30,1,R`:           `"1e30" is too large`,
 		`s,f,1,1.2E+45,R`:        `column Checksum: "1.2E+45" is no Adler-32 or MD5`,

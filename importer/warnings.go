@@ -49,18 +49,18 @@ func (r *importRun) addWarning(i *item, text, detail string) {
 	}
 }
 
-// warnOfLine records a doubt about a line. Any of the lines may be the damaged one, so the warning names each.
-func (r *importRun) warnOfLine(source, line int, text string) {
+// warnOfLine records a doubt about a line or a JSON object. Any of them may be the damaged one, so the warning names each.
+func (r *importRun) warnOfLine(source int, at itemPosition, text string) {
 	r.warnings.mu.Lock()
 	defer r.warnings.mu.Unlock()
 	switch w := r.warnings.add(text); {
 	case w.count == namedLines+1:
 		w.places = append(w.places, "and more")
 	case w.count > namedLines:
-	case w.count > 1 && w.source == source:
-		w.places = append(w.places, "line "+strconv.Itoa(line))
+	case w.count > 1 && w.source == source && !at.object:
+		w.places = append(w.places, "line "+strconv.Itoa(at.number))
 	default:
-		w.places, w.source = append(w.places, itemPosition{number: line}.formatIn(r.sources[source].Name)), source
+		w.places, w.source = append(w.places, at.formatIn(r.sources[source].Name)), source
 	}
 }
 

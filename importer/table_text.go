@@ -14,8 +14,6 @@ type textRow struct {
 	line  int
 	cells []string // nil if the row is no valid CSV
 	text  []byte   // the row as it is written, with the empty lines before it; valid until the next row is read
-	// refusal is the reason why the row is no valid CSV, or nil.
-	refusal error
 }
 
 // isOpen reports whether the input ends in the row's last cell, so that the cell may be incomplete.
@@ -30,61 +28,48 @@ func (t *table) newCSVReader(from io.Reader) *csv.Reader {
 	return rows
 }
 
-// newRowReader returns a function that reads the next row, beginning with the header. After an error, the row
-// has only its line.
-func (t *table) newRowReader(from io.Reader) func() (*textRow, error) {
-	limited := &boundedReader{from: from}
-	recorded := &recordingReader{from: limited}
-	rows, line := t.newCSVReader(recorded), 1
-	return func() (*textRow, error) {
-		limited.left = maxEntry
-		cells, err := rows.Read()
-		r := &textRow{text: recorded.takeUntil(rows.InputOffset())}
-		switch wrong, isMalformed := errors.AsType[*csv.ParseError](err); {
-		case err == nil:
-			line, _ = rows.FieldPos(0)
-			r.cells = cells
-		case !isMalformed:
-		case wrong.Line > wrong.StartLine:
-			// The reader has consumed the following rows too, so stop the import.
-			line, err = wrong.StartLine, errors.New("the quotation mark that begins a text in this row is not closed")
-		default:
-			line, err = wrong.StartLine, nil
-			r.refusal = fmt.Errorf("the quotation mark at character %d is in the middle of a text: double it, and put the text into quotation marks", wrong.Column)
-		}
-		r.line = t.line + line - 1
-		return r, err
-	}
-}
-
 // eachRow parses the table's rows and calls visit for each.
 func (t *table) eachRow(name string, from *bufio.Reader, visit func(entry) error) error {
 	if err := t.checkHeader(name); err != nil {
 		return err
 	}
 	_, _ = from.Discard(t.offset) // cannot fail: these bytes are already buffered
-	read := t.newRowReader(from)
+	limited := &boundedReader{from: from}
+	recorded := &recordingReader{from: limited}
+	rows, line := t.newCSVReader(recorded), t.line
 	for {
-		r, err := read()
+		limited.left = maxEntry
+		cells, err := rows.Read()
+		wrong, isMalformed := errors.AsType[*csv.ParseError](err)
 		switch {
 		case errors.Is(err, io.EOF):
 			return nil
-		case err != nil:
-			return fmt.Errorf("%s:%d: %w", name, r.line, err)
-		case r.refusal == nil && t.isEmpty(r.cells):
+		case err == nil:
+			line, _ = rows.FieldPos(0)
+			line += t.line - 1
+		case !isMalformed:
+			return fmt.Errorf("%s:%d: %w", name, line, err)
+		case wrong.Line > wrong.StartLine:
+			// The reader has consumed the following rows too, so stop the import.
+			return fmt.Errorf("%s:%d: the quotation mark that begins a text in this row is not closed", name, t.line+wrong.StartLine-1)
+		default:
+			line, cells = t.line+wrong.StartLine-1, nil
+		}
+		r := &textRow{line: line, cells: cells, text: recorded.takeUntil(rows.InputOffset())}
+		if !isMalformed && t.isEmpty(cells) {
 			continue
 		}
-		e := entry{itemPosition: itemPosition{number: r.line}, length: len(r.text), read: func() (*item, error) { return t.parseTextRow(r) }}
-		if err := t.visitRow(name, e, r.cells, visit); err != nil {
+		e := entry{itemPosition: itemPosition{number: line}, length: len(r.text), read: func() (*item, error) { return t.parseTextRow(r, wrong) }}
+		if err := t.visitRow(name, e, cells, visit); err != nil {
 			return err
 		}
 	}
 }
 
-// parseTextRow checks the shape of a row, and parses it.
-func (t *table) parseTextRow(r *textRow) (*item, error) {
-	if r.refusal != nil {
-		return nil, r.refusal
+// parseTextRow checks the shape of a row, and parses it. wrong is the reason why the row is no valid CSV, or nil.
+func (t *table) parseTextRow(r *textRow, wrong *csv.ParseError) (*item, error) {
+	if wrong != nil {
+		return nil, fmt.Errorf("the quotation mark at character %d is in the middle of a text: double it, and put the text into quotation marks", wrong.Column)
 	}
 	if err := t.checkWidth(r); err != nil {
 		return nil, err

@@ -15,7 +15,8 @@ import (
 type CopyCounter struct {
 	search CopySearch
 	scope  uint32
-	rses   map[uint32]*countedRSE
+	// rses is indexed by the RSEs' numbers, which are dense. A map would take a tenth of a scan's time.
+	rses []*countedRSE
 	// good lists the RSEs at which the current file has a good copy.
 	good []uint32
 }
@@ -32,7 +33,7 @@ type countedRSE struct {
 // NewCopyCounter returns a counter for the files of a scope.
 func NewCopyCounter(v kv.View, scope uint32) *CopyCounter {
 	search := CopySearch{View: v, Trusts: Unsuspected, Looks: math.MaxInt, Adopted: true}
-	return &CopyCounter{search: search, scope: scope, rses: map[uint32]*countedRSE{}}
+	return &CopyCounter{search: search, scope: scope}
 }
 
 // HasFewer reports whether fewer than n RSEs have a good copy of a file, or of an archive that contains it. A file
@@ -57,15 +58,12 @@ func (c *CopyCounter) HasFewer(n int, name []byte, file *FileSummary) (bool, err
 }
 
 func (c *CopyCounter) isGood(name []byte, r *Replica) (bool, error) {
-	at := c.rses[r.RSE]
-	if at == nil {
-		element, err := rse.SharedByID(c.search.View, r.RSE)
-		if err != nil {
+	if int(r.RSE) >= len(c.rses) || c.rses[r.RSE] == nil {
+		if err := c.loadRSE(r.RSE); err != nil {
 			return false, err
 		}
-		at = &countedRSE{RSE: element}
-		c.rses[r.RSE] = at
 	}
+	at := c.rses[r.RSE]
 	if verdict, err := c.search.verdictWithoutReports(at.RSE, r); err != nil || verdict != Good {
 		return false, err
 	}
@@ -78,6 +76,18 @@ func (c *CopyCounter) isGood(name []byte, r *Replica) (bool, error) {
 		return true, nil
 	}
 	return c.search.IsGood(kv.Ref{Scope: c.scope, Name: at.reported}, r)
+}
+
+func (c *CopyCounter) loadRSE(id uint32) error {
+	element, err := rse.SharedByID(c.search.View, id)
+	if err != nil {
+		return err
+	}
+	for len(c.rses) <= int(id) {
+		c.rses = append(c.rses, nil)
+	}
+	c.rses[id] = &countedRSE{RSE: element}
+	return nil
 }
 
 // seekReport finds the first file, from the name from on, whose replica at an RSE was reported as suspicious.

@@ -13,9 +13,9 @@ build: ## build the static binary bin/dapple
 demo: build ## build bin/dapple, and run a cluster of three nodes with example data (DEMO has more flags)
 	bin/dapple dev --demo $(DEMO)
 
-# Many tests wait, so several packages per processor run at a time.
+# Many tests wait, so several packages per processor run at a time. Rarer garbage collections save processor time.
 PER_PROCESSOR = 2
-GO_TEST = . scripts/go-env && go test -p $$(($(PER_PROCESSOR) * $$(nproc 2>/dev/null || echo 2))) -timeout 30m
+GO_TEST = . scripts/go-env && GOGC=$${GOGC:-400} go test -p $$(($(PER_PROCESSOR) * $$(nproc 2>/dev/null || echo 2))) -timeout 30m
 SHORT = $(if $(DAPPLE_LONG),,-short)
 UNIT_PACKAGES = $$(go list ./... | grep -v /dapple/test/) ./test/conformance ./test/house
 OTHER_PACKAGES = $$(go list ./test/... | grep -vE '/test/(conformance|house)$$')

@@ -12,6 +12,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue"
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // A keeps a file without a rule, and is declared bad by mistake. Then the rule of the only other copy ends. The trash is off.
@@ -44,6 +45,7 @@ func TestIntactBadReplicaOutlivesTheOtherCopy(t *testing.T) {
 
 // An object store's ETag looks like an MD5, but need not be one.
 func TestWrongMD5CondemnsNoLastCopy(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	s := newSite(t)
 	ctx, one, file := t.Context(), s.folder("ONE"), clientName("f")

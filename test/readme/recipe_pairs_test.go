@@ -1,6 +1,7 @@
 package readme
 
 import (
+	"flag"
 	"maps"
 	"os"
 	"path/filepath"
@@ -59,8 +60,10 @@ func (l *lab) follow(page, section string) (lines []line) {
 	return lines
 }
 
+var everyMishap = flag.Bool("every-mishap", false, "combine each pair of recipes with each mishap, which takes minutes")
+
 // TestRecipesInEveryOrderOfTwo lets the trash expire after two recipes, with each mishap. The disks must then have all
-// content that the user has not deleted. Only the full-size run combines the mishaps with all pairs.
+// content that the user has not deleted. Two pairs meet every mishap. At full size, the others take the mishaps in turn.
 func TestRecipesInEveryOrderOfTwo(t *testing.T) {
 	testrun.Slow(t)
 	program, err := testrun.Program(t.TempDir())
@@ -69,10 +72,11 @@ func TestRecipesInEveryOrderOfTwo(t *testing.T) {
 	require.NoError(t, err)
 	recipes := []string{editing, renaming, deleting, dying, freeing}
 	for i, first := range recipes {
-		for _, second := range slices.Concat(recipes[:i], recipes[i+1:]) {
+		for j, second := range slices.Concat(recipes[:i], recipes[i+1:]) {
 			isSample := first == renaming && second == freeing || first == freeing && second == renaming
-			for _, m := range mishaps {
-				if m.begin == nil || isSample || testrun.Long() {
+			for k, m := range mishaps {
+				hasTurn := testrun.Long() && k == 1+(i+j)%(len(mishaps)-1)
+				if m.begin == nil || isSample || hasTurn || *everyMishap {
 					t.Run(m.name+"/"+first+", "+second, func(t *testing.T) {
 						t.Parallel()
 						playRecipes(t, program, string(page), m, first, second)

@@ -29,6 +29,9 @@ func (del *deleter) isShared(ctx context.Context, d *deletion) (bool, error) {
 	for i := 0; with == "" && i < len(d.Others); i++ {
 		switch err := del.compareWith(ctx, d, d.Others[i]); {
 		case errors.Is(err, storage.ErrShared):
+			if err := del.checkMounted(ctx, d.Others[i].RSE); err != nil {
+				return false, fmt.Errorf("not deleted, because it may be the file of another replica: %w", err)
+			}
 			with = d.Others[i].RSE
 		case err != nil && d.Unproven:
 			return false, fmt.Errorf("not deleted, because it may be the file of %s. If this mover cannot reach that RSE, "+
@@ -59,7 +62,16 @@ func (del *deleter) findSharer(ctx context.Context, d *deletion) (string, error)
 	if err = cmp.Or(err, failed); err != nil || other == nil {
 		return "", err
 	}
-	return other.String(), nil
+	return other.String(), del.checkMounted(ctx, other.RSE)
+}
+
+// checkMounted returns an error if the storage of an RSE that seems to share a file is away. Another disk may be mounted
+// in its place, so the deletion must wait: sparing the file would leave it on the storage for good.
+func (del *deleter) checkMounted(ctx context.Context, rse string) error {
+	if err := del.markers.checkStorage(ctx, rse); errors.Is(err, marker.ErrAway) {
+		return err
+	}
+	return nil
 }
 
 // compareWith returns storage.ErrShared if the replica to delete and the replica other are the same stored file,

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/net/webdav"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/files/marker"
 	"github.com/dapple-catalogue/dapple/internal/testkit/teststorage"
 )
 
@@ -49,6 +50,26 @@ func TestDeletionSparesTheFileOfAnotherRSE(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, []string{filepath.Join(folder, "data", name)}, left)
 	}
+}
+
+// The disk of ONE is also mounted in the place of that of TWO for a while, so both replicas seem to be one file.
+func TestDeletionWaitsWhileItsDiskStandsInForAnother(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	one, two := s.folder("ONE"), s.folder("TWO")
+	file := s.put("ONE", one, "f", "content")
+	first, second := s.want(file, "ONE"), s.want(file, "TWO")
+	require.EqualValues(t, 1, s.run().Copied)
+	s.run() // marks TWO
+	require.NoError(t, os.Rename(two, two+".away"))
+	require.NoError(t, os.Symlink(one, two))
+	s.end(second)
+	s.end(first)
+	m, err := New(s.cfg)
+	require.NoError(t, err)
+	require.ErrorIs(t, m.Run(t.Context()), marker.ErrAway)
+	require.EqualValues(t, 1, m.Progress().Failed)
+	require.Contains(t, s.states(file), "ONE", "the stored file would stay for good")
 }
 
 func TestFileOfTwoRSEsGoesWithItsLastReplica(t *testing.T) {

@@ -59,7 +59,7 @@ func (r *importRun) warnOfAdler32(i *item) {
 // checkAlgorithm refuses a checksum that is said to be only of an algorithm that the catalogue does not keep.
 // algorithm is the entry's value under a title such as checksum_type, or "".
 func checkAlgorithm(title, checksum, algorithm string) error {
-	said := title + ":" + checksum + ":" + algorithm
+	said := title + "\n" + checksum + "\n" + algorithm // no match spans a line break
 	if listing.IsUnknown(checksum) || keptAlgorithm.MatchString(said) || !otherAlgorithm.MatchString(said) {
 		return nil
 	}

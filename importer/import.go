@@ -133,7 +133,7 @@ func (r *importRun) readCluster(ctx context.Context) (err error) {
 	status, err := r.clients[0].ClusterStatus(ctx)
 	r.canSetDates = err == nil && status.FeatureLevel >= datesLevel
 	level, _, err := r.clients[0].FeatureLevel(ctx)
-	r.storesSHA256 = level >= sha256Level
+	r.storesSHA256 = level >= client.SHA256Level
 	return err
 }
 

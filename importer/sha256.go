@@ -11,9 +11,6 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/files/listing"
 )
 
-// sha256Level is the feature level from which the catalogue stores a SHA-256.
-const sha256Level = 13
-
 var (
 	// sha256Title matches the title of a column with SHA-256 checksums. Unlike the known columns, such a column can
 	// be metadata too, and its other values refuse nothing.
@@ -47,7 +44,7 @@ func (r *importRun) checkSHA256(i *item) error {
 	if i.file.SHA256 == "" || r.storesSHA256 {
 		return nil
 	}
-	reason := fmt.Sprintf("the catalogue keeps a SHA-256 only from feature level %d", sha256Level)
+	reason := fmt.Sprintf("the catalogue keeps a SHA-256 only from feature level %d", client.SHA256Level)
 	if i.needsSHA256 {
 		return fmt.Errorf("%s: raise the level, or leave the checksum out with --column 'TITLE='", reason)
 	}

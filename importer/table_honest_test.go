@@ -114,7 +114,7 @@ func TestValuesThatCannotBeWhatTheirColumnMeans(t *testing.T) {
 		{`[{"name":"a","size":5,"adler32":"3610a686"}]`, "", "first in, object 1", 1},
 		{`{"name":"a","size":5000,"crc32":"3610a686"}`, "crc32=adler32", "the checksum is a crc32", 0},
 		{`{"name":"a","size":5000,"checksum":"3610a686","hash_type":"crc"}`, "hash_type=", "the checksum is a crc", 0},
-		{"name,size,crc\na,5,062c0215\n", "crc=adler32", "", 1},
+		{"name,size,crc\na,5,062c0215\nb,5,32ab0215\n", "crc=adler32", "", 2},
 		{"name,size,adler32\na,5000,214382571\n", "", "write all checksums", 0},
 		{"name,size\n1,a.raw,5\n", "", "the row has 3 columns", 0},
 		{"file,md5\na.raw," + md5 + "\n", "", `the titles are "file"`, 0},

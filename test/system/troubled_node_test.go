@@ -46,7 +46,6 @@ type witness struct {
 // newWitness starts the cluster.
 func newWitness(l *lan) *witness {
 	l.t.Helper()
-	testbalancer.Need(l.t)
 	l.begin()
 	w := &witness{lan: l, troubled: l.nodes[0], leading: l.nodes[1]}
 	l.root = l.root.at(w.leading)
@@ -68,6 +67,10 @@ func (w *witness) startBalancers() {
 	files := testcert.Loopback(w.t)
 	w.balancers = map[string]*client{}
 	for _, name := range testbalancer.Names {
+		if _, err := exec.LookPath(name); err != nil {
+			w.t.Logf("SKIP the reads through %s: it is not here (Debian: %[1]s)", name)
+			continue
+		}
 		c := newClient(testbalancer.Start(w.t, name, addresses, files, nil), w.root.token)
 		c.http.Transport = &http.Transport{TLSClientConfig: &tls.Config{RootCAs: files.Pool(w.t)}}
 		w.balancers[name] = c
@@ -287,9 +290,10 @@ var troubles = map[string]func(*lan){
 		w.write()
 		w.troubled.extra = append(slices.Clone(w.troubled.extra), "--index-timeout", "100ms") // so that a small import is enough
 		w.troubled.start()
-		for end := time.Now().Add(patience); w.refused == 0; w.checkAtOnce() {
+		for end := time.Now().Add(patience); w.refused == 0; w.checkPlain() {
 			require.True(l.t, time.Now().Before(end), "the node refuses no read")
 		}
+		w.checkAtOnce()
 		w.round()
 		w.requireRecovery("is refusing reads", "has stopped refusing reads")
 	},

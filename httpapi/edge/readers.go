@@ -40,6 +40,7 @@ func (req *Request) IsReader() (bool, error) {
 	}
 	if a.Type != account.TypeReader {
 		req.Node.writers.Store(strings.Clone(name), true)
+		return false, nil
 	}
 	return account.IsReader(v, name)
 }

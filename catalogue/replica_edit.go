@@ -114,12 +114,6 @@ func (e *ReplicaEdits) ClearChanged(r EditedReplica) {
 	}
 }
 
-// RecordArrival records that the file of an unavailable replica has reached its path. The replica keeps its version.
-func (e *ReplicaEdits) RecordArrival(r EditedReplica) {
-	r.Replica.Written = e.at.Time
-	e.markForWrite(r)
-}
-
 // markForWrite marks a file's record to be written by Write, without a change event or a new version.
 func (e *ReplicaEdits) markForWrite(r EditedReplica) {
 	if !r.file.changed {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue"
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
+	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/catalogue/transfer"
@@ -35,8 +36,10 @@ func ReportCopies(tx changes.Tx, at kv.Stamp, c *command.ReportTransfers) ([]byt
 		// The copy was canceled while a mover was making it, and this report shows that the mover has stopped
 		// writing. End the transfer request, which has kept the file from being deleted until now.
 		if r.IsUnwanted() {
-			if err := endUnwanted(tx, at, element, r, report); err != nil {
+			if arrives, err := endUnwanted(tx, element, r, report); err != nil {
 				return nil, err
+			} else if arrives {
+				arrived.add(element, report)
 			}
 			continue
 		}
@@ -81,25 +84,27 @@ func ReportCopies(tx changes.Tx, at kv.Stamp, c *command.ReportTransfers) ([]byt
 	return nil, copied.write(at)
 }
 
-// endUnwanted ends the request for a canceled copy. Since feature level 13, the replica keeps the time at which a
-// finished copy arrived, so that the copy gets a trash entry if the file's content is replaced.
-func endUnwanted(tx changes.Tx, at kv.Stamp, element *rse.RSE, request *transfer.Request, report *command.JobReport) error {
+// endUnwanted ends the request for a canceled copy, and reports whether its replica is to become available. Since feature
+// level 13, a finished copy does, and keeps its tombstone. It is then deleted, or becomes outdated, like any other copy.
+func endUnwanted(tx changes.Tx, element *rse.RSE, request *transfer.Request, report *command.JobReport) (arrives bool, err error) {
 	if err := transfer.End(tx, request.File, request.RSE); err != nil {
-		return err
+		return false, err
 	}
 	if level13, err := kv.Reached(tx, kv.Level13); err != nil || !level13 {
-		return err
+		return false, err
 	}
-	if outcome, err := copyOutcome(tx, element, request.Lease, report); err != nil || outcome != command.JobDone {
-		return err
+	d, found, err := did.Load(tx, request.File)
+	if err != nil || !found {
+		return false, err
 	}
-	edits := catalogue.NewReplicaEdits(tx, at)
-	r, found, err := edits.FindRef(element, request.File)
-	if err != nil || !found || r.Replica.State != command.StateUnavailable {
-		return err
+	if i, there := d.Replica(element.ID); !there || d.Replicas[i].State != command.StateUnavailable {
+		return false, nil
 	}
-	edits.RecordArrival(r)
-	return edits.Write(tx)
+	if report, err = failIfContradicted(tx, request.File, report); err != nil {
+		return false, err
+	}
+	outcome, err := copyOutcome(tx, element, request.Lease, report)
+	return outcome == command.JobDone, err
 }
 
 // copyOutcome returns the outcome of a mover's report on a copy. If the RSE's address has changed since the job was

@@ -84,7 +84,7 @@ type GuardedDeletion struct {
 	// SharedWith names a replica of another file that has the same stored path, or is "". That replica is also
 	// listed in Deletion.Others, so that the mover does not delete the shared file.
 	SharedWith string
-	// NeverArrived is set if the replica has never been available, and no mover has reported a finished copy of it.
+	// NeverArrived is set if the replica has never been available, as far as the catalogue knows.
 	NeverArrived bool
 	// Survivor is another copy of the file that the catalogue protects from deletion during this lease, or nil.
 	Survivor *Survivor
@@ -190,7 +190,7 @@ func leasedDeletion(v kv.View, scopes *did.ScopeIDs, job *command.Job) (ref kv.R
 }
 
 // MayBeLastCopy reports whether a mover must verify the file before deleting it: either the file was declared lost,
-// or the replica has arrived but is bad or unavailable, possibly by mistake, and no other good copy is reserved to remain.
+// or the replica was declared bad, possibly by mistake, and no other good copy is reserved to remain.
 func (d *GuardedDeletion) MayBeLastCopy() bool {
 	return d.File.Lost || d.File.HasChecksum() && d.Unproven && d.Survivor == nil && d.Replica.Claimant == 0 && d.Replica.Written != 0
 }

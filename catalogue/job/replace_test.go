@@ -233,18 +233,25 @@ func TestLateReportOfOldContentIsIgnored(t *testing.T) {
 	require.Equal(t, command.StateCopying, s.replica("f", "THERE").State)
 }
 
-func TestCopyThatOutlastsItsRuleGetsATrashEntry(t *testing.T) {
-	for outcome, entries := range map[command.JobOutcome]int{command.JobDone: 1, command.JobFailed: 0} {
-		s := newApplicationStore(t)
-		id := s.keep("f", &command.RuleOptions{RseExpression: "HERE|THERE", Copies: 2})
-		var running []*command.Job
-		s.as("root", func() { done(s, rule.Delete, &command.DeleteRule{Id: id}) })
+// newOutlastedStore returns a catalogue in which a mover has reported the copy of f at THERE after its rule had ended.
+func newOutlastedStore(t *testing.T, outcome command.JobOutcome) *store {
+	s := newApplicationStore(t)
+	id := s.keep("f", &command.RuleOptions{RseExpression: "HERE|THERE", Copies: 2})
+	s.as("root", func() {
+		done(s, rule.Delete, &command.DeleteRule{Id: id})
 		s.now += 3590 * second // the rule ends an hour after its deletion
-		s.as("root", func() { running = s.lease(1) })
+		running := s.lease(1)
 		require.Len(t, running, 1)
 		s.now += 11 * second
 		done(s, rule.CarryOut, &command.CarryOutRules{Limit: 100})
-		s.as("root", func() { s.report(outcome, running...) })
+		s.report(outcome, running...)
+	})
+	return s
+}
+
+func TestCopyThatOutlastsItsRuleGetsATrashEntry(t *testing.T) {
+	for outcome, entries := range map[command.JobOutcome]int{command.JobDone: 1, command.JobFailed: 0} {
+		s := newOutlastedStore(t, outcome)
 		s.mustRegister("HERE", s.newContent(10, newMD5))
 		require.Len(t, s.allEntries(), entries, outcome)
 	}

@@ -41,10 +41,20 @@ func TestCopyIsNotDeletedBeforeItsMoverHasEnded(t *testing.T) {
 			require.Empty(t, s.doomedThere())
 
 			s.report(outcome, jobs[0], jobs[0])
-			require.Equal(t, command.StateUnavailable, s.replica("a", "THERE").State)
+			require.Equal(t, outcome == command.JobDone, s.replica("a", "THERE").State == command.StateAvailable)
 			require.Equal(t, []string{"a"}, s.doomedThere())
 		})
 	}
+}
+
+func TestCanceledCopyStaysUnavailableAtLevel12(t *testing.T) {
+	s := newStore(t, "a")
+	kv.PutFeatureLevel(s.tx, kv.Level12)
+	s.want("a", 3)
+	jobs := s.lease(1)
+	s.endRule(1)
+	s.report(command.JobDone, jobs...)
+	require.Equal(t, command.StateUnavailable, s.replica("a", "THERE").State)
 }
 
 func TestCopyOfADeadMoverIsDeletedAfterItsLease(t *testing.T) {

@@ -63,6 +63,7 @@ const (
 	//   - files, trash entries and events can have a SHA-256, and a mover's record says whether the mover compares it;
 	//   - a correction of a checksum drops the SHA-256, and an event reports each checksum that a file loses;
 	//   - a registration can replace the content of a file, whose other copies become trash entries at their paths;
+	//   - a copy that a mover finishes after its rule has ended becomes available, and keeps its tombstone;
 	//   - an application's own rule only borrows the replicas that the application has registered;
 	//   - a change to AVAILABLE compares the checksums, and a path must not be a URL;
 	//   - reports of registrations name kept states and metadata, and a deletion can report per item;

@@ -112,6 +112,16 @@ func (r *run) hasAlibi(f *file) bool {
 	return false
 }
 
+// isOustedByForgery reports whether a forgery may have taken the place of a copy that root has declared bad. The manual
+// states this limit for a file whose only checksum is an Adler-32, by which nothing tells the two apart.
+func (r *run) isOustedByForgery(f *file) bool {
+	if !f.declared || len(r.holders(forge(f.data))) == 0 {
+		return false
+	}
+	known, err := r.clients[root].GetDID(r.t.Context(), client.DIDName{Scope: f.scope, Name: f.name})
+	return err == nil && known.MD5 == nil && known.SHA256 == ""
+}
+
 func (r *run) hasSizeOf(f *file, place string) bool { return len(r.onDisks[place]) == len(f.data) }
 
 // overlook records that a running mover cannot look at the copies at some RSEs.

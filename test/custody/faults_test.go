@@ -42,7 +42,7 @@ func (r *run) declareBad() {
 	e := r.whereIs(f)
 	if r.send(root, "POST /replicas/bad/dids", object{"rse": e.name, "dids": []object{f.did()}, "reason": "a user says so", "expires_at": nil}, nil) {
 		delete(f.edits, e.place(f.scope, f.name))
-		f.troubled = true
+		f.troubled, f.declared = true, true
 		r.tell(e.name, f.scope, f.name)
 	}
 }

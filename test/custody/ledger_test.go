@@ -49,6 +49,8 @@ type file struct {
 	loose map[string]bool
 	// troubled is set if something has happened to the file that an operator has to resolve. It need not make progress then.
 	troubled bool
+	// declared is set if root has declared a replica of the file bad.
+	declared bool
 }
 
 // rule is a rule of an owner or of root that has not been ended.
@@ -247,7 +249,7 @@ func (r *run) checkCustody() {
 		if f.data == "" { // the scan has found that root has emptied the last copy
 			continue
 		}
-		if !r.hasAlibi(f) {
+		if !r.hasAlibi(f) && !r.isOustedByForgery(f) {
 			r.fail("loss", "the last copy of %s (%q) is gone, and %s has not given it up", f, f.data, f.owner)
 		}
 		r.note("    %s is lost, within a stated limit: its other copy has the right size, or is out of the mover's reach", f)

@@ -234,7 +234,8 @@ func (p *pipeline) overwrite(o *output, e *rse, wrong bool) {
 		}
 		p.finishMovers()
 		p.skip(time.Hour) // the leases of a killed mover end
-		if p.listed(o).States[e.name] == "" {
+		if p.listed(o).States[e.name] == "" { // a mover has deleted the replica, so the catalogue knows no file at its path
+			p.withdraw(place, data)
 			e = p.someHolder(o)
 		}
 	}
@@ -248,6 +249,14 @@ func (p *pipeline) overwrite(o *output, e *rse, wrong bool) {
 	}
 	item.Replace, item.IfVersion = false, 0
 	o.data, o.told, o.earlier, o.wrong = data, item, o.told, wrong
+}
+
+// withdraw removes a file that the application has written but not registered, if it is still at its place.
+func (p *pipeline) withdraw(place, data string) {
+	if p.scan(); p.onDisks[place] == data {
+		p.must(os.Remove(p.onDisk(place)))
+		delete(p.onDisks, place)
+	}
 }
 
 // offerOldContent tries each way to bring the earlier content of a file back. The oracle judges the outcome.

@@ -75,10 +75,24 @@ type heldBody struct {
 // growBody copies body into a buffer of the given capacity. It fails if the additional bytes exceed the node's or
 // the client's limit on body memory.
 func (req *Request) growBody(body []byte, size int64) ([]byte, error) {
-	if err := req.chargeBodyBytes(size - int64(cap(body))); err != nil {
+	if err := req.chargeOrRelease(size - int64(cap(body))); err != nil {
 		return nil, err
 	}
 	return append(make([]byte, 0, size), body...), nil
+}
+
+// chargeOrRelease counts additional bytes of the body, or else releases all of its bytes in the same step. So two large
+// bodies cannot refuse each other, and one of them is always read to its end.
+func (req *Request) chargeOrRelease(more int64) error {
+	if req.body.bytes+more > firstBuffer {
+		req.Node.growing.Lock()
+		defer req.Node.growing.Unlock()
+	}
+	err := req.chargeBodyBytes(more)
+	if err != nil {
+		req.ReleaseBody()
+	}
+	return err
 }
 
 // chargeBodyBytes counts additional bytes of the body against the node's and the client's limits on body memory.

@@ -6,6 +6,8 @@ import (
 	"io"
 	"net/http"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -125,5 +127,25 @@ func TestSlowBodyIsCutOff(t *testing.T) {
 			require.True(t, answer.Close)
 			require.EqualValues(t, 1, apitest.CounterValue(t, ts.registry, "dapple_http_limit_refusals_total", "limit", "slow_body"))
 		})
+	}
+}
+
+func TestOneOfTheLargestBodiesIsAdmitted(t *testing.T) {
+	const largest = 256 << 10
+	ts := newRouteServer(t, nil, func(c *Config) { c.Limits = Limits{Body: largest, BodiesInFlight: 2 * largest} })
+	ts.route(Post("/w", func(req *Request) { req.DecodeObject() }))
+	body := `{"a":"` + strings.Repeat("x", largest-8) + `"}`
+	for round := range 300 {
+		var sending sync.WaitGroup
+		var admitted atomic.Bool
+		for range 3 {
+			sending.Go(func() {
+				if ts.Do("POST", "/w", body).Code == http.StatusOK {
+					admitted.Store(true)
+				}
+			})
+		}
+		sending.Wait()
+		require.True(t, admitted.Load(), "round %d", round)
 	}
 }

@@ -46,7 +46,8 @@ type Node struct {
 	writers sync.Map
 
 	bodies          bodyBudget
-	bodyShares      *Shares // limits the memory of request bodies per account and per source address
+	bodyShares      *Shares    // limits the memory of request bodies per account and per source address
+	growing         sync.Mutex // held while a large body is counted against bodies and bodyShares
 	decoding        *decodingBudget
 	pending         pendingWrites
 	delayedRefusals atomic.Int64 // requests whose overload error is being held back to slow client retries

@@ -10,6 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/damage"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // report reports a replica some times as suspicious.
@@ -90,6 +91,7 @@ func TestReportsAboutAnEarlierCopy(t *testing.T) {
 
 // A search looks at a part of the declarations, and the next one goes on behind it.
 func TestSearchInParts(t *testing.T) {
+	testrun.Slow(t)
 	var names []string
 	for i := range 5001 {
 		names = append(names, fmt.Sprintf("f%04d", i))

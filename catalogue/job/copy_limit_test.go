@@ -15,6 +15,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/transfer"
 	"github.com/dapple-catalogue/dapple/catalogue/txtest"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // limitCopies sets a limit of copies at a time.
@@ -186,6 +187,7 @@ func TestCopiesBehindManyThatWaitForASource(t *testing.T) {
 
 // Many copies that wait for their source do not keep those to another RSE. Once they may run, they do not wait for all others.
 func TestCopiesThatWereManyToPass(t *testing.T) {
+	testrun.Slow(t)
 	waiting, others := many("a", 1200), many("z", 20)
 	s := newStore(t, waiting...)
 	for i, name := range []string{"OTHER", "WEST"} {
@@ -221,6 +223,7 @@ func TestCopiesThatWereManyToPass(t *testing.T) {
 
 // A link that may carry few copies at a time does not stand idle because another activity is at its limit.
 func TestLinkIsBusyWhileAnotherActivityWaits(t *testing.T) {
+	testrun.Slow(t)
 	waiting := many("a", 960) // a few more than a command passes
 	s := newStore(t, append(waiting, "b")...)
 	s.readableAt("HERE")

@@ -5,9 +5,8 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/http/httptest"
 	"strings"
-	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -130,22 +129,29 @@ func TestSlowBodyIsCutOff(t *testing.T) {
 	}
 }
 
-func TestOneOfTheLargestBodiesIsAdmitted(t *testing.T) {
-	const largest = 256 << 10
+// deadlineWatcher calls ended when a request stops reading its body.
+type deadlineWatcher struct {
+	http.ResponseWriter
+	ended func()
+}
+
+func (w deadlineWatcher) SetReadDeadline(at time.Time) error {
+	if at.IsZero() {
+		w.ended()
+	}
+	return nil
+}
+
+// If a refused body kept its memory for a moment, its competitor could be refused too, and none would be admitted.
+func TestRefusedBodyHoldsNoMemory(t *testing.T) {
+	const largest, competitor = 256 << 10, 400 << 10
 	ts := newRouteServer(t, nil, func(c *Config) { c.Limits = Limits{Body: largest, BodiesInFlight: 2 * largest} })
 	ts.route(Post("/w", func(req *Request) { req.DecodeObject() }))
-	body := `{"a":"` + strings.Repeat("x", largest-8) + `"}`
-	for round := range 300 {
-		var sending sync.WaitGroup
-		var admitted atomic.Bool
-		for range 3 {
-			sending.Go(func() {
-				if ts.Do("POST", "/w", body).Code == http.StatusOK {
-					admitted.Store(true)
-				}
-			})
-		}
-		sending.Wait()
-		require.True(t, admitted.Load(), "round %d", round)
-	}
+	require.True(t, ts.bodies.reserveBytes(competitor))
+	r, response := httptest.NewRequest(http.MethodPost, "/w", strings.NewReader(strings.Repeat(" ", largest))), httptest.NewRecorder()
+	apitest.As("root")(r)
+	var used int64
+	ts.Handler().ServeHTTP(deadlineWatcher{response, func() { used = ts.bodies.used.Load() }}, r)
+	require.Equal(t, http.StatusServiceUnavailable, response.Code)
+	require.EqualValues(t, competitor, used)
 }

@@ -36,10 +36,8 @@ func ReportCopies(tx changes.Tx, at kv.Stamp, c *command.ReportTransfers) ([]byt
 		// The copy was canceled while a mover was making it, and this report shows that the mover has stopped
 		// writing. End the transfer request, which has kept the file from being deleted until now.
 		if r.IsUnwanted() {
-			if arrives, err := endUnwanted(tx, element, r, report); err != nil {
+			if err := endUnwanted(tx, element, r, report, &arrived); err != nil {
 				return nil, err
-			} else if arrives {
-				arrived.add(element, report)
 			}
 			continue
 		}
@@ -84,27 +82,30 @@ func ReportCopies(tx changes.Tx, at kv.Stamp, c *command.ReportTransfers) ([]byt
 	return nil, copied.write(at)
 }
 
-// endUnwanted ends the request for a canceled copy, and reports whether its replica is to become available. Since feature
-// level 13, a finished copy does, and keeps its tombstone. It is then deleted, or becomes outdated, like any other copy.
-func endUnwanted(tx changes.Tx, element *rse.RSE, request *transfer.Request, report *command.JobReport) (arrives bool, err error) {
+// endUnwanted ends the request for a canceled copy. Since feature level 13, it adds a finished copy to arrived.
+// Its replica becomes available, and keeps its tombstone. It is then deleted, or becomes outdated, like any other copy.
+func endUnwanted(tx changes.Tx, element *rse.RSE, request *transfer.Request, report *command.JobReport, arrived *arrivals) error {
 	if err := transfer.End(tx, request.File, request.RSE); err != nil {
-		return false, err
+		return err
 	}
 	if level13, err := kv.Reached(tx, kv.Level13); err != nil || !level13 {
-		return false, err
+		return err
 	}
 	d, found, err := did.Load(tx, request.File)
 	if err != nil || !found {
-		return false, err
+		return err
 	}
 	if i, there := d.Replica(element.ID); !there || d.Replicas[i].State != command.StateUnavailable {
-		return false, nil
+		return nil
 	}
 	if report, err = failIfContradicted(tx, request.File, report); err != nil {
-		return false, err
+		return err
 	}
 	outcome, err := copyOutcome(tx, element, request.Lease, report)
-	return outcome == command.JobDone, err
+	if outcome == command.JobDone {
+		arrived.add(element, report)
+	}
+	return err
 }
 
 // copyOutcome returns the outcome of a mover's report on a copy. If the RSE's address has changed since the job was

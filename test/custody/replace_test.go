@@ -234,7 +234,8 @@ func (p *pipeline) overwrite(o *output, e *rse, wrong bool) {
 		}
 		p.finishMovers()
 		p.skip(time.Hour) // the leases of a killed mover end
-		if p.listed(o).States[e.name] == "" { // a mover has deleted the replica, so the catalogue knows no file at its path
+		if p.listed(o).States[e.name] == "" {
+			// A mover has deleted the replica, so the catalogue knows no file at its path.
 			p.withdraw(place, data)
 			e = p.someHolder(o)
 		}

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dapple-catalogue/dapple/cli/internal/removal"
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/cmdline/removal"
 )
 
 type didAddCmd struct {

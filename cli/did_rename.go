@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/cli/internal/renaming"
+	"github.com/dapple-catalogue/dapple/cli/internal/storageflags"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
-	"github.com/dapple-catalogue/dapple/internal/cmdline/storageflags"
 )
 
 type didRenameCmd struct {

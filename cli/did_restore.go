@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dapple-catalogue/dapple/cli/internal/localcopies"
 	"github.com/dapple-catalogue/dapple/cli/internal/undo"
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/cmdline/localcopies"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
 	"github.com/dapple-catalogue/dapple/internal/files/filetree"
 )

@@ -14,9 +14,9 @@ import (
 
 	"github.com/dustin/go-humanize"
 
+	"github.com/dapple-catalogue/dapple/cli/internal/storageflags"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
-	"github.com/dapple-catalogue/dapple/internal/cmdline/storageflags"
 	"github.com/dapple-catalogue/dapple/internal/process/timing"
 )
 

@@ -4,9 +4,9 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/dapple-catalogue/dapple/cli/internal/storageflags"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
-	"github.com/dapple-catalogue/dapple/internal/cmdline/storageflags"
 )
 
 type rseMarkCmd struct {

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dapple-catalogue/dapple/cli/internal/localcopies"
+	"github.com/dapple-catalogue/dapple/cli/internal/storageflags"
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/cmdline/localcopies"
-	"github.com/dapple-catalogue/dapple/internal/cmdline/storageflags"
 )
 
 type ruleAddCmd struct {

@@ -54,7 +54,7 @@ func newExampleServer(t *testing.T, configure ...func(*Config)) *testServer {
 	t.Helper()
 	ts := newReplicaServer(t, configure...)
 	ts.Do("POST", "/accounts/analysis", `{"type": "GROUP", "email": null}`).Want(t, 201, "")
-	data, err := os.ReadFile("../cmd/dapple/dev_demo_examples.txt")
+	data, err := os.ReadFile("../cli/program/dev_demo_examples.txt")
 	require.NoError(t, err)
 	for line := range strings.Lines(string(data)) {
 		path, body, _ := strings.Cut(line, " ")

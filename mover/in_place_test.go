@@ -21,7 +21,7 @@ func TestEveryDeclaringToolIsKnown(t *testing.T) {
 		"mover/damage.go":                              "TestDamageIsMended checks its reason",
 		"mover/verify_repair.go":                       "it gives command.ReasonReadTwice, and TestNoAllClearWhileAFindingStays has a catalogued folder",
 		"storagecheck/declare_and_quarantine.go":       "only dapple check calls it",
-		"cmd/dapple/check.go":                          "TestDumpAndCheck checks its reason",
+		"cli/program/check.go":                         "TestDumpAndCheck checks its reason",
 		"internal/cmdline/locations/replace_marker.go": "it gives command.ReasonMissing, as dapple check does",
 		"client/declarations.go":                       "its caller gives the reason",
 		"console/form/bad_declare.go":                  "a person gives the reason",

@@ -65,13 +65,13 @@ func TestOnlyThePurgeDestroysFiles(t *testing.T) {
 		"mover.transferFile: Write", "mover.transferFile: Write", // both get the Content of mover.writeFile
 		"mover.writeFile: Content with Displace",
 		"internal/files/marker.writeMarker: Write", "internal/files/marker.writeMarker: Content that overwrites", // only at the path of the marker
-		"cmd/dapple/internal/copycmd.writeFile: Write", "cmd/dapple/internal/copycmd.writeFile: Content that replaces nothing",
+		"cli/internal/copycmd.writeFile: Write", "cli/internal/copycmd.writeFile: Content that replaces nothing",
 		// put deletes only the rest of its own broken upload, after it has found the same bytes at the start of the local file.
-		"cmd/dapple/internal/copycmd.compareStored: Delete",
+		"cli/internal/copycmd.compareStored: Delete",
 		// trash restore --replace renames an edited original into the trash folder, where nothing purges it. Movers may
 		// not do that in a catalogued folder. TestUndoKeepsEditsThatHaveNoOtherCopy looks for the edit on the disk.
-		"internal/cmdline/removal.writeOriginal: Write", "internal/cmdline/removal.writeOriginal: Content that overwrites",
-		"internal/cmdline/removal.writeOriginal: Rename",
+		"cli/internal/removal.writeOriginal: Write", "cli/internal/removal.writeOriginal: Content that overwrites",
+		"cli/internal/removal.writeOriginal: Rename",
 	}, found)
 }
 

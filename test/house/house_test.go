@@ -84,7 +84,7 @@ var imports = map[string][]string{
 	"internal/catalogue/upgrade": {
 		"catalogue", "catalogue/kv", "catalogue/did", "catalogue/rse", "catalogue/rule", "catalogue/subscription", "command",
 	},
-	"cmd/dapple/internal/upgradecmd": {"cli", "client", "catalogue/kv", "cluster/raftlog", "fsm", "internal/catalogue/upgrade"},
+	"cli/internal/upgradecmd": {"cli", "client", "catalogue/kv", "cluster/raftlog", "fsm", "internal/catalogue/upgrade"},
 
 	"backup":         {},
 	"backup/segment": {"backup"},
@@ -191,64 +191,65 @@ var imports = map[string][]string{
 	"storagecheck": {"internal/files/marker", "internal/files/listing", "client", "command", "dump", "storage"},
 	"shadow":       {"internal/text/jsondiff", "internal/process/timing"},
 
-	"cli":         {"internal/files/textfile", "internal/text/where", "client", "internal/catalogue/rseattr", "cli/internal/columns", "cli/internal/renaming", "cli/internal/undo", "internal/files/filetree", "internal/files/durable", "internal/text/severity", "internal/text/typo", "internal/security/password", "internal/text/units", "internal/cmdline/localcopies", "internal/cmdline/locations", "internal/cmdline/removal", "internal/cmdline/storageflags", "internal/version", "internal/process/timing"},
+	"cli":         {"internal/files/textfile", "internal/text/where", "client", "internal/catalogue/rseattr", "cli/internal/columns", "cli/internal/renaming", "cli/internal/undo", "internal/files/filetree", "internal/files/durable", "internal/text/severity", "internal/text/typo", "internal/security/password", "internal/text/units", "cli/internal/localcopies", "internal/cmdline/locations", "cli/internal/removal", "cli/internal/storageflags", "internal/version", "internal/process/timing"},
 	"cli/operate": {"internal/text/shell", "internal/files/textfile", "cli", "client", "internal/text/units", "internal/process/timing"},
 
-	"cmd/dapple/internal/flagvalue": {"internal/text/units"},
-	"importer/internal/workbook":    {"internal/files/xmlstream"},
-	"internal/files/xmlstream":      {},
-	"internal/files/textfile":       {},
-	"internal/text/where":           {"internal/text/units"},
-	"internal/files/listing":        {"dump", "internal/files/xmlstream"},
-	"importer/internal/mirror":      {"catalogue/did", "catalogue/kv", "catalogue/names", "catalogue/rse", "client", "command"},
+	"cli/internal/flagvalue":     {"internal/text/units"},
+	"importer/internal/workbook": {"internal/files/xmlstream"},
+	"internal/files/xmlstream":   {},
+	"internal/files/textfile":    {},
+	"internal/text/where":        {"internal/text/units"},
+	"internal/files/listing":     {"dump", "internal/files/xmlstream"},
+	"importer/internal/mirror":   {"catalogue/did", "catalogue/kv", "catalogue/names", "catalogue/rse", "client", "command"},
 
-	"cli/internal/columns":         {},
-	"cmd/dapple/internal/trashcmd": {"cli", "client", "internal/cmdline/localcopies", "internal/cmdline/locations", "internal/cmdline/removal", "internal/cmdline/storageflags"},
-	"internal/cmdline/removal":     {"client", "mover", "storage", "internal/cmdline/locations", "internal/files/checksum", "internal/files/filetree", "internal/files/marker"},
-	"cli/internal/undo":            {"client", "internal/cmdline/localcopies", "internal/files/filetree", "internal/process/timing"},
-	"console/internal/nametext":    {},
+	"cli/internal/columns":      {},
+	"cli/internal/trashcmd":     {"cli", "client", "cli/internal/localcopies", "internal/cmdline/locations", "cli/internal/removal", "cli/internal/storageflags"},
+	"cli/internal/removal":      {"client", "mover", "storage", "internal/cmdline/locations", "internal/files/checksum", "internal/files/filetree", "internal/files/marker"},
+	"cli/internal/undo":         {"client", "cli/internal/localcopies", "internal/files/filetree", "internal/process/timing"},
+	"console/internal/nametext": {},
 
 	"cli/internal/renaming": {
-		"client", "importer", "mover", "internal/cmdline/locations", "internal/cmdline/progress", "internal/cmdline/removal", "internal/files/checksum", "internal/files/marker",
+		"client", "importer", "mover", "internal/cmdline/locations", "cli/internal/progress", "cli/internal/removal", "internal/files/checksum", "internal/files/marker",
 	},
 
-	"cmd/dapple": {
+	"cmd/dapple": {"cli/program"},
+	"cli/program": {
 		"internal/text/shell", "internal/cmdline/locations", "backup", "storage", "bench", "cli", "cli/operate", "client", "command", "dump", "importer", "migration", "mover", "node", "notify", "ruciodb", "shadow", "storagecheck", "transport", "cluster/raftlog", "cluster/recovery",
 		"internal/security/authority", "internal/limits/connlimit", "internal/process/halt", "internal/logging/logfile", "internal/logging/logqueue", "internal/limits/openfiles", "internal/version",
-		"cmd/dapple/internal/trashcmd", "cmd/dapple/internal/upgradecmd",
-		"cmd/dapple/internal/flagvalue", "cmd/dapple/internal/spool", "internal/text/units",
-		"internal/cmdline/storageflags", "cmd/dapple/internal/copycmd",
-		"internal/cmdline/storageflags",
-		"cmd/dapple/internal/addcmd", "cmd/dapple/internal/freecmd", "cmd/dapple/internal/keeping", "cmd/dapple/internal/verifycmd", "internal/files/filetree", "internal/process/timing",
+		"cli/internal/trashcmd", "cli/internal/upgradecmd",
+		"cli/internal/flagvalue", "cli/internal/spool", "internal/text/units",
+		"cli/internal/storageflags", "cli/internal/copycmd",
+		"cli/internal/storageflags",
+		"cli/internal/addcmd", "cli/internal/freecmd", "cli/internal/keeping", "cli/internal/verifycmd", "internal/files/filetree", "internal/process/timing",
 	},
 
-	"internal/cmdline/storageflags": {"storage"},
-	"cmd/dapple/internal/copycmd": {
-		"cmd/dapple/internal/keeping", "cli", "client", "command", "mover", "storage", "internal/files/marker", "internal/files/checksum", "internal/files/watchdog", "internal/files/filetree", "internal/cmdline/localcopies", "internal/cmdline/locations", "internal/cmdline/progress", "internal/cmdline/storageflags", "internal/process/timing",
+	"cli/internal/storageflags": {"storage"},
+	"cli/internal/copycmd": {
+		"cli/internal/keeping", "cli", "client", "command", "mover", "storage", "internal/files/marker", "internal/files/checksum", "internal/files/watchdog", "internal/files/filetree", "cli/internal/localcopies", "internal/cmdline/locations", "cli/internal/progress", "cli/internal/storageflags", "internal/process/timing",
 	},
 
-	"internal/files/adler":         {},
-	"internal/files/checksum":      {"internal/files/adler"},
-	"internal/files/watchdog":      {},
-	"internal/files/filetree":      {"internal/files/checksum", "internal/files/watchdog"},
-	"internal/cmdline/localcopies": {"client", "mover", "storage", "internal/files/filetree", "internal/cmdline/locations", "internal/cmdline/progress", "internal/process/timing"},
-	"internal/cmdline/locations":   {"internal/text/shell", "storage", "command", "dump", "internal/files/marker", "client", "internal/files/filetree"},
-	"internal/cmdline/progress":    {},
-	"cmd/dapple/internal/spool":    {},
+	"internal/files/adler":       {},
+	"internal/files/checksum":    {"internal/files/adler"},
+	"internal/files/watchdog":    {},
+	"internal/files/filetree":    {"internal/files/checksum", "internal/files/watchdog"},
+	"cli/internal/localcopies":   {"client", "mover", "storage", "internal/files/filetree", "internal/cmdline/locations", "cli/internal/progress", "internal/process/timing"},
+	"internal/cmdline/locations": {"internal/text/shell", "storage", "command", "dump", "internal/files/marker", "client", "internal/files/filetree"},
+	"cli/internal/progress":      {},
+	"cli/internal/spool":         {},
 
-	"cmd/dapple/internal/findings": {"internal/files/filetree", "internal/cmdline/progress"},
-	"cmd/dapple/internal/keeping":  {"client", "importer", "internal/cmdline/locations"},
-	"cmd/dapple/internal/addcmd": {
-		"mover", "internal/cmdline/removal", "internal/cmdline/storageflags", "cmd/dapple/internal/originals",
-		"internal/files/marker", "cmd/dapple/internal/keeping", "cli", "client", "cmd/dapple/internal/findings", "internal/text/units", "internal/files/filetree", "internal/cmdline/locations", "internal/cmdline/progress", "cmd/dapple/internal/spool",
+	"cli/internal/findings": {"internal/files/filetree", "cli/internal/progress"},
+	"cli/internal/keeping":  {"client", "importer", "internal/cmdline/locations"},
+	"cli/internal/addcmd": {
+		"mover", "cli/internal/removal", "cli/internal/storageflags", "cli/internal/originals",
+		"internal/files/marker", "cli/internal/keeping", "cli", "client", "cli/internal/findings", "internal/text/units", "internal/files/filetree", "internal/cmdline/locations", "cli/internal/progress", "cli/internal/spool",
 	},
-	"cmd/dapple/internal/originals": {"client", "internal/cmdline/locations"},
-	"cmd/dapple/internal/freecmd": {
-		"cli", "client", "dump", "mover", "storage", "cmd/dapple/internal/findings", "cmd/dapple/internal/keeping", "cmd/dapple/internal/originals", "internal/cmdline/locations", "internal/cmdline/progress",
-		"internal/cmdline/removal", "internal/cmdline/storageflags", "internal/files/checksum", "internal/files/filetree", "internal/files/marker", "internal/files/watchdog",
+	"cli/internal/originals": {"client", "internal/cmdline/locations"},
+	"cli/internal/freecmd": {
+		"cli", "client", "dump", "mover", "storage", "cli/internal/findings", "cli/internal/keeping", "cli/internal/originals", "internal/cmdline/locations", "cli/internal/progress",
+		"cli/internal/removal", "cli/internal/storageflags", "internal/files/checksum", "internal/files/filetree", "internal/files/marker", "internal/files/watchdog",
 	},
-	"cmd/dapple/internal/verifycmd": {
-		"cli", "client", "mover", "storage", "cmd/dapple/internal/findings", "internal/cmdline/locations", "internal/cmdline/progress", "cmd/dapple/internal/spool", "internal/cmdline/storageflags", "internal/files/filetree", "internal/files/marker",
+	"cli/internal/verifycmd": {
+		"cli", "client", "mover", "storage", "cli/internal/findings", "internal/cmdline/locations", "cli/internal/progress", "cli/internal/spool", "cli/internal/storageflags", "internal/files/filetree", "internal/files/marker",
 	},
 
 	"cluster/internal/boltcheck":  {},

@@ -1,6 +1,7 @@
 package house
 
 import (
+	"io/fs"
 	"maps"
 	"os"
 	"path"
@@ -96,4 +97,32 @@ func TestInternalHasOnlySharedPackages(t *testing.T) {
 			t.Errorf("only %s imports %s: move it to %s", owner[0], pkg, path.Join(owner[0], "internal"))
 		}
 	}
+}
+
+// Whoever looks for a command searches one tree. A command is a struct with a tag for the parser, or code that imports the parser.
+func TestEveryCommandIsBelowCLI(t *testing.T) {
+	declaresCommand := regexp.MustCompile("`[^`\n]*\\bcmd:\"|\"github.com/alecthomas/kong\"|\\*cli\\.Streams\\b")
+	tree, found := os.DirFS("../.."), 0
+	require.NoError(t, fs.WalkDir(tree, ".", func(name string, entry fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case name == "test", entry.IsDir() && name != "." && name[0] == '.':
+			return fs.SkipDir
+		case !strings.HasSuffix(name, ".go"), strings.HasSuffix(name, "_test.go"):
+			return nil
+		}
+		source, err := fs.ReadFile(tree, name)
+		if err != nil {
+			return err
+		}
+		if declaresCommand.Match(source) {
+			found++
+			if !within(name, "cli") {
+				t.Errorf("%s has a command: move it below cli", name)
+			}
+		}
+		return nil
+	}))
+	require.Greater(t, found, 20)
 }

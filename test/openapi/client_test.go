@@ -60,7 +60,7 @@ func TestGeneratedClient(t *testing.T) {
 	require.NoError(t, os.CopyFS(module, os.DirFS("testdata/client")))
 	_, document := s.call("GET", "/openapi.json", "")
 	require.NoError(t, os.WriteFile(filepath.Join(module, "openapi.json"), document, 0o600))
-	demoData, err := os.ReadFile("../../cmd/dapple/dev_demo_examples.txt")
+	demoData, err := os.ReadFile("../../cli/program/dev_demo_examples.txt")
 	require.NoError(t, err)
 	for line := range strings.Lines(string(demoData)) {
 		path, body, _ := strings.Cut(line, " ")

@@ -30,7 +30,7 @@ func TestReferenceOfExitCodes(t *testing.T) {
 	isCode := regexp.MustCompile(`^[eE]xit[A-Z]`)
 	rows := map[int64]string{0: testpage.Row("0", "The command succeeded, or the node stopped on request", "")}
 	var codes []int64
-	for _, d := range slices.Concat(readDeclarations(t, "cmd/dapple"), readDeclarations(t, "cli")) {
+	for _, d := range slices.Concat(readDeclarations(t, "cli/program"), readDeclarations(t, "cli")) {
 		if _, isNumber := d.value.(*ast.BasicLit); !isNumber || !isCode.MatchString(d.name) {
 			continue
 		}

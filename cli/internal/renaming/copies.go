@@ -12,10 +12,10 @@ import (
 
 	"github.com/dustin/go-humanize"
 
+	"github.com/dapple-catalogue/dapple/cli/internal/progress"
+	"github.com/dapple-catalogue/dapple/cli/internal/removal"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
-	"github.com/dapple-catalogue/dapple/internal/cmdline/progress"
-	"github.com/dapple-catalogue/dapple/internal/cmdline/removal"
 	"github.com/dapple-catalogue/dapple/mover"
 )
 

@@ -9,9 +9,9 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/dapple-catalogue/dapple/cli/internal/removal"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/importer"
-	"github.com/dapple-catalogue/dapple/internal/cmdline/removal"
 )
 
 // compareMetadata finds the metadata that each new name lacks. It leaves a file whose new name has a lifetime,

@@ -10,8 +10,8 @@ import (
 	"net/url"
 	"slices"
 
+	"github.com/dapple-catalogue/dapple/cli/internal/localcopies"
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/cmdline/localcopies"
 	"github.com/dapple-catalogue/dapple/internal/files/filetree"
 	"github.com/dapple-catalogue/dapple/internal/process/timing"
 )

@@ -10,8 +10,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/dapple-catalogue/dapple/cli/internal/localcopies"
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/cmdline/localcopies"
 	"github.com/dapple-catalogue/dapple/internal/process/timing"
 )
 

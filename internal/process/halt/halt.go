@@ -1,7 +1,7 @@
 // Package halt names the causes for which a node refuses to start or stops, if they need different
 // remedies.
 //
-// Each cause has a row in the exit codes of cmd/dapple and in docs/reference/exit-codes.md. Errors carry their
+// Each cause has a row in the exit codes of cli/program and in docs/reference/exit-codes.md. Errors carry their
 // cause in the chain, so any layer can wrap them.
 package halt
 

@@ -22,7 +22,7 @@ func ProgramWithClock(dir string) (string, error) {
 	}
 	c.Now = func() time.Time { return time.Now().Add(shift) }
 `
-	original, err := filepath.Abs("../../cmd/dapple/serve.go")
+	original, err := filepath.Abs("../../cli/program/serve.go")
 	if err != nil {
 		return "", err
 	}

@@ -1,0 +1,286 @@
+package copycmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/dapple-catalogue/dapple/cli/internal/keeping"
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
+	"github.com/dapple-catalogue/dapple/internal/files/filetree"
+	"github.com/dapple-catalogue/dapple/internal/files/watchdog"
+	"github.com/dapple-catalogue/dapple/storage"
+)
+
+// localFile holds the state of one file during an upload. A step that fails only for this file sets err.
+type localFile struct {
+	filetree.Sums
+	path string
+	did  client.DIDName
+	pfn  string
+	at   storage.Stored
+	// known is the catalogue's file of this name, or nil.
+	known *client.Replicas
+	// held has, by RSE, the replicas that the catalogue listed for this file's name before the upload began.
+	held map[string]locations.Replica
+	// foundAt is an RSE that already has an available replica of this file, so that no upload is needed, or "".
+	foundAt string
+	// vanished is set if the catalogue lists an available replica at the destination RSE, but that RSE's storage
+	// lacks the file.
+	vanished bool
+	// available is set once the catalogue has an available replica. resumed is set if the destination had an
+	// unfinished replica. stored is set if the destination's storage has the content already.
+	available, resumed, stored bool
+	// mayBeCut is set if a shorter file at the destination path may be left over from an interrupted upload.
+	mayBeCut bool
+	// copied is set if this run has written the file. unwritten is set if the write failed and left nothing in the
+	// storage.
+	copied, unwritten bool
+	err               error
+}
+
+func didsOf(batch []*localFile) []client.DIDName {
+	dids := make([]client.DIDName, len(batch))
+	for i, f := range batch {
+		dids[i] = f.did
+	}
+	return dids
+}
+
+func filterFiles(batch []*localFile, keep func(*localFile) bool) []*localFile {
+	return slices.DeleteFunc(slices.Clone(batch), func(f *localFile) bool { return !keep(f) })
+}
+
+// uploadBatch takes the batch through the steps of an upload. Each step can be repeated, and their order makes a
+// kill harmless: the catalogue reserves the name and checks the quota before any byte is written, a replica
+// becomes available after its bytes, and the dataset gets only available files.
+func (u *upload) uploadBatch(ctx context.Context) error {
+	batch := u.batch
+	u.batch, u.bytes = nil, 0
+	clear(u.names)
+	steps := []func(context.Context, []*localFile) error{
+		u.inParallel(readLocal), u.lookUpFiles, u.assignPFNs, u.inParallel(u.inspectDestination), u.registerReplicas, u.removeParts,
+		u.inParallel(u.writeFile), u.keepFiles, u.makeAvailable,
+	}
+	for _, step := range steps {
+		if pending := filterFiles(batch, func(f *localFile) bool { return f.err == nil && !f.available }); len(pending) > 0 {
+			if err := step(ctx, pending); err != nil {
+				return err
+			}
+		}
+	}
+	err := eachHalf(filterFiles(batch, func(f *localFile) bool { return f.err == nil }), func(some []*localFile) error {
+		return u.api.AttachMany(ctx, []client.Attachment{{Scope: u.dataset.Scope, Name: u.dataset.Name, Children: didsOf(some)}}, true)
+	})
+	if err == nil {
+		err = u.recheckReplicas(ctx, filterFiles(batch, func(f *localFile) bool { return f.err == nil && f.available }))
+	}
+	if err != nil {
+		return err
+	}
+	for _, f := range batch {
+		if f.err != nil {
+			u.report.addFailure(didText(f.did), f.err)
+		} else {
+			u.report.countFile(f.copied, f.Bytes)
+		}
+	}
+	u.withdrawReplicas(ctx, batch)
+	if err := u.storages.checkResponsive(u.to.RSE.RSE); err != nil {
+		return fmt.Errorf("%s is %w", u.to.RSE.RSE, err)
+	}
+	return nil
+}
+
+// inParallel returns an upload step that calls work concurrently for the files of a batch, and stores each error
+// in its file.
+func (u *upload) inParallel(work func(context.Context, *localFile) error) func(context.Context, []*localFile) error {
+	return func(ctx context.Context, batch []*localFile) error {
+		var group errgroup.Group
+		group.SetLimit(u.Options.Parallel)
+		for _, f := range batch {
+			group.Go(func() error {
+				if ctx.Err() == nil {
+					f.err = work(ctx, f)
+				}
+				return ctx.Err()
+			})
+		}
+		return group.Wait()
+	}
+}
+
+// eachHalf calls request, which the catalogue accepts either for all files or for none. After a refusal, it
+// retries each half of the batch recursively, so that only the refused files fail.
+func eachHalf(batch []*localFile, request func([]*localFile) error) error {
+	if len(batch) == 0 {
+		return nil
+	}
+	err := request(batch)
+	switch {
+	case !isRefusal(err):
+		return err
+	case len(batch) == 1:
+		batch[0].err = err
+		return nil
+	}
+	if err := eachHalf(batch[:len(batch)/2], request); err != nil {
+		return err
+	}
+	return eachHalf(batch[len(batch)/2:], request)
+}
+
+// lookUpFiles compares the files with those that the catalogue has under their names.
+func (u *upload) lookUpFiles(ctx context.Context, batch []*localFile) error {
+	var names []client.DIDName
+	for one, err := range u.api.Exists(ctx, didsOf(batch), "") {
+		if err != nil {
+			return err
+		}
+		// Skip collections: listing their replicas would return all their files.
+		if one.Exists && one.Type == "FILE" {
+			names = append(names, client.DIDName{Scope: one.Scope, Name: one.Name})
+		}
+	}
+	if len(names) == 0 {
+		return nil
+	}
+	known, err := replicasOf(ctx, u.api, client.ReplicaQuery{DIDs: names, AllStates: true, IgnoreAvailability: true, Verdicts: true})
+	if err != nil {
+		return err
+	}
+	expiring, err := keeping.Expiring(ctx, u.api, names)
+	if err != nil {
+		return err
+	}
+	held, err := locations.Replicas(ctx, u.api, names)
+	if err != nil {
+		return err
+	}
+	for _, f := range batch {
+		if other := known[f.did]; other != nil {
+			f.known, f.held, f.err = other, held[f.did], cmp.Or(u.adoptKnownFile(f, other), expiring[f.did])
+		}
+	}
+	return u.confirmStored(ctx, batch)
+}
+
+func (u *upload) adoptKnownFile(f *localFile, known *client.Replicas) error {
+	if compareSums(f.Sums, locations.SumsOf(known)) != nil {
+		return conflictError("the catalogue has this name with other content: choose other names with --prefix, " +
+			"or free the name of an interrupted upload with dapple replica delete")
+	}
+	if !hasChecksum(known) {
+		return conflictError("the catalogue has this name without a checksum to compare: record one with dapple verify, or choose other names with --prefix")
+	}
+	for rse, state := range known.States {
+		here := rse == u.to.RSE.RSE
+		f.available = f.available || state == "AVAILABLE" && (here || u.RSE == "")
+		f.resumed = f.resumed || here && (state == "COPYING" || state == "UNAVAILABLE")
+	}
+	return nil
+}
+
+// registerReplicas registers a replica of each file at the destination RSE, in the state COPYING, before the upload
+// writes the file.
+func (u *upload) registerReplicas(ctx context.Context, batch []*localFile) error {
+	news := make([]client.NewFile, len(batch))
+	for i, f := range batch {
+		news[i] = client.NewFile{Scope: f.did.Scope, Name: f.did.Name, Bytes: f.Bytes, Adler32: f.Adler32, MD5: f.MD5, State: "C"}
+		if u.storesSHA256 && (f.known == nil || f.known.SHA256 != "") {
+			news[i].SHA256 = f.SHA256
+		}
+		if !u.to.Deterministic {
+			news[i].PFN = f.pfn
+		}
+	}
+	results, err := u.api.AddReplicasReporting(ctx, u.to.RSE.RSE, news)
+	if errors.Is(err, client.ErrDenied) {
+		return fmt.Errorf("%w; to upload, the account must own the scope %s and have enough quota at %s: see dapple usage %s",
+			err, u.dataset.Scope, u.to.RSE.RSE, u.account)
+	} else if err != nil {
+		return err
+	}
+	if len(results) != len(batch) {
+		return fmt.Errorf("the catalogue has answered for %d of %d files", len(results), len(batch))
+	}
+	for i, result := range results {
+		switch {
+		case result.Status == http.StatusConflict:
+			batch[i].err = conflictError(result.Message)
+		case result.Status != http.StatusCreated:
+			batch[i].err = errors.New(result.Message)
+		case result.PathKept:
+			batch[i].err = conflictError("its replica at " + u.to.RSE.RSE + " has another path: upload it to another RSE with --rse")
+		}
+	}
+	return nil
+}
+
+// removeParts deletes the temporary files that a killed run has left in the storage.
+func (u *upload) removeParts(ctx context.Context, batch []*localFile) error {
+	var resumed []storage.Replica
+	for _, f := range batch {
+		if f.resumed || f.vanished {
+			resumed = append(resumed, f.at)
+		}
+	}
+	if len(resumed) == 0 {
+		return nil
+	}
+	err := u.storages.runTransfer(ctx, u.to.RSE.RSE, resumed[0], func(ctx context.Context, w *watchdog.Watchdog) error {
+		return storage.RemoveParts(ctx, resumed, w.Step)
+	})
+	// Only warn if the leftover temporary files cannot be removed: finding them needs a directory listing, which
+	// some servers lack.
+	if err != nil && ctx.Err() == nil {
+		u.report.printNote("warning: temporary files of an earlier upload may be left at %s: %v", u.to.RSE.RSE, err)
+	}
+	return ctx.Err()
+}
+
+func (u *upload) makeAvailable(ctx context.Context, batch []*localFile) error {
+	return eachHalf(batch, func(some []*localFile) error {
+		states := make([]client.NewState, len(some))
+		for i, f := range some {
+			states[i] = client.NewState{Scope: f.did.Scope, Name: f.did.Name, State: "A"}
+		}
+		return u.api.UpdateStates(ctx, u.to.RSE.RSE, states)
+	})
+}
+
+// withdrawReplicas deletes the replicas that this upload has registered in the catalogue but certainly not written
+// to storage, so that the files' names can be used again. It ignores errors: most accounts may not delete replicas,
+// and their unfinished uploads expire after a day.
+func (u *upload) withdrawReplicas(ctx context.Context, batch []*localFile) {
+	failed := filterFiles(batch, func(f *localFile) bool { return f.unwritten && !f.resumed && !f.vanished })
+	if len(failed) == 0 {
+		return
+	}
+	known, _ := replicasOf(ctx, u.api, client.ReplicaQuery{DIDs: didsOf(failed), AllStates: true, Versions: true})
+	var unfinished []client.Versioned
+	for did, f := range known {
+		if f.States[u.to.RSE.RSE] == "COPYING" {
+			unfinished = append(unfinished, client.Versioned{Scope: did.Scope, Name: did.Name, IfVersion: f.Versions[u.to.RSE.RSE]})
+		}
+	}
+	if len(unfinished) > 0 {
+		_ = u.api.DeleteReplicasIf(ctx, u.to.RSE.RSE, unfinished)
+	}
+}
+
+func readLocal(ctx context.Context, f *localFile) error {
+	if slices.ContainsFunc(strings.Split(f.did.Name, "/"), isOwnName) {
+		return errors.New("its name is reserved for Dapple's temporary files and trash")
+	}
+	read, err := filetree.Read(ctx, f.path, nil)
+	f.Sums = read.Sums
+	return err
+}

@@ -1,0 +1,237 @@
+package freecmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/cli"
+	"github.com/dapple-catalogue/dapple/cli/internal/findings"
+	"github.com/dapple-catalogue/dapple/cli/internal/originals"
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/dump"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
+	"github.com/dapple-catalogue/dapple/internal/files/checksum"
+	"github.com/dapple-catalogue/dapple/internal/files/filetree"
+)
+
+// original is a file that has a replica in the catalogued folder.
+type original struct {
+	did client.DIDName
+	// path is relative to the catalogued folder.
+	path string
+	// Sums are those of the catalogue, and pfns are the addresses of all replicas by RSE.
+	checksum.Sums
+	pfns map[string][]string
+	// isGone is set if the folder lacks the file, as after a run that was killed just after the unlink.
+	isGone bool
+	// keptAt are the other RSEs at which a lasting rule keeps a good copy.
+	keptAt []string
+}
+
+func (f *original) quotedDID() string { return locations.Quote(f.did.Scope + ":" + f.did.Name) }
+
+// localPath returns the absolute name of a path in the catalogued folder.
+func (r *run) localPath(name string) string { return path.Join(r.place.RealFolder(), name) }
+
+// addCommand returns the command that catalogues the folder's new files.
+func (r *run) addCommand() string {
+	return "dapple add " + locations.Quote(r.place.RealFolder()) + " SCOPE:DATASET"
+}
+
+// findFolder finds the catalogued folder that contains all arguments, and returns their paths within it.
+func (r *run) findFolder(ctx context.Context, arguments []string) (paths []string, _ error) {
+	all, err := locations.All(ctx, r.API)
+	if err != nil {
+		return nil, err
+	}
+	for _, argument := range arguments {
+		local, err := resolveArgument(argument)
+		if err != nil {
+			return nil, usageError("%w", err)
+		}
+		var inner locations.Place
+		for _, p := range all {
+			if p.Folder != "" && locations.Within(local, p.RealFolder()) && len(p.RealFolder()) > len(inner.RealFolder()) {
+				inner = p
+			}
+		}
+		switch {
+		case inner.Name == "":
+			return nil, usageError("%s is in no catalogued folder: first run dapple add, and give the dataset a rule", argument)
+		case r.place.Name != "" && r.place.Name != inner.Name:
+			return nil, usageError("the paths belong to the RSEs %s and %s: run the command once for each", r.place.Name, inner.Name)
+		}
+		r.place = inner
+		paths = append(paths, path.Join(".", strings.TrimPrefix(local, inner.RealFolder())))
+	}
+	attributes, err := r.API.RSEAttributes(ctx, r.place.Name)
+	if err != nil {
+		return nil, err
+	}
+	if attributes[locations.InPlace] != true {
+		return nil, cli.WithCode(cli.ExitConflict, fmt.Errorf("the RSE %s is no catalogued folder: movers delete its files once no rule keeps them", r.place.Name))
+	}
+	return paths, r.place.CheckMounted(ctx, r.API)
+}
+
+// resolveArgument returns an absolute path without symbolic links. It refuses a link to a file, because the user
+// may mean the link and not its target.
+func resolveArgument(argument string) (string, error) {
+	local, err := locations.Canonical(argument)
+	if err != nil {
+		return "", err
+	}
+	if _, err := os.Readlink(argument); err == nil {
+		if info, err := os.Stat(local); err != nil || !info.IsDir() {
+			return "", fmt.Errorf("%s is a symbolic link: name the file itself", argument)
+		}
+	}
+	return filepath.ToSlash(local), nil
+}
+
+// selectFiles returns the catalogued files at or below the paths, in their order. It leaves out and reports the
+// files that must stay whatever copies they have.
+func (r *run) selectFiles(ctx context.Context, paths []string) (files []*original, _ error) {
+	byPath, err := r.listReplicas(ctx, paths)
+	if err != nil {
+		return nil, err
+	}
+	known, err := r.Locate(ctx, slices.Collect(maps.Keys(r.files)))
+	if err != nil {
+		return nil, err
+	}
+	r.folders, r.unreached = known.Folders, known.Unreached
+	for _, listed := range known.Files {
+		if f := r.files[client.DIDName{Scope: listed.Scope, Name: listed.Name}]; f != nil {
+			f.Sums, f.pfns = locations.SumsOf(&listed), listed.RSEs
+		}
+	}
+	open, seen := originals.OpenForWriting(r.place.RealFolder()), map[string]bool{}
+	for _, name := range slices.Sorted(maps.Keys(byPath)) {
+		f := byPath[name][0]
+		seen[name], seen[originals.Aside(name)] = true, true
+		_, why := filetree.Await(ctx, r.localPath(name), func() (any, error) { return nil, r.examineFile(f) })
+		switch {
+		case why != nil:
+			r.keep(f, why)
+		case len(byPath[name]) > 1:
+			r.keep(f, fmt.Errorf("%s and %s share this file; first give up one name with dapple did delete", f.quotedDID(), byPath[name][1].quotedDID()))
+		case open[r.localPath(name)] || open[r.localPath(originals.Aside(name))]:
+			r.keep(f, errOpen)
+		default:
+			files = append(files, f)
+		}
+	}
+	for _, top := range paths {
+		r.reportOthers(ctx, top, seen)
+	}
+	return files, ctx.Err()
+}
+
+// replicasAtOnce is the number of lines in one page of a replica dump.
+const replicasAtOnce = 10_000
+
+// listReplicas fills r.files with the replicas at or below the paths, and returns them by path. It asks the catalogue
+// and not the disk, which lacks the files that a killed run has unlinked.
+func (r *run) listReplicas(ctx context.Context, paths []string) (map[string][]*original, error) {
+	byPath, matched := map[string][]*original{}, map[string]bool{}
+	for _, top := range paths {
+		matched[top] = false
+	}
+	err := locations.EachReplica(ctx, r.API, r.place.Name, replicasAtOnce, func(replica dump.Replica) error {
+		f := &original{did: client.DIDName{Scope: replica.Scope, Name: replica.Name}, path: path.Clean("/" + replica.Path)[1:]}
+		for top, inside := f.path, f.path != ""; inside; top, inside = path.Dir(top), top != "." {
+			if _, selected := matched[top]; !selected {
+				continue
+			}
+			if matched[top] = true; r.files[f.did] == nil {
+				r.files[f.did], byPath[f.path] = f, append(byPath[f.path], f)
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	for _, top := range paths {
+		if _, err := r.root.Lstat(top); errors.Is(err, fs.ErrNotExist) && !matched[top] {
+			r.unknown = append(r.unknown, r.localPath(top))
+		}
+	}
+	return byPath, nil
+}
+
+// examineFile returns the reason why a file must stay, as far as its folder shows one. If a killed run has left the
+// file aside, examineFile first renames it back.
+func (r *run) examineFile(f *original) error {
+	if folder := path.Dir(r.localPath(f.path)); isBehindLink(folder) {
+		return fmt.Errorf("a symbolic link leads to its folder; put the folder back at %s", folder)
+	}
+	if _, err := r.root.Lstat(originals.Aside(f.path)); err == nil {
+		if err := r.renameBack(f); err != nil {
+			return err
+		}
+	} else if !errors.Is(err, fs.ErrNotExist) {
+		return filetree.Cause(err)
+	}
+	switch info, err := r.root.Lstat(f.path); {
+	case errors.Is(err, fs.ErrNotExist):
+		f.isGone = true
+	case err != nil:
+		return filetree.Cause(err)
+	case !info.Mode().IsRegular():
+		return errNotRegular
+	case uint64(info.Size()) != f.Bytes:
+		return r.explainChanged()
+	}
+	return nil
+}
+
+func isBehindLink(folder string) bool {
+	resolved, err := filepath.EvalSymlinks(folder)
+	return err == nil && filepath.ToSlash(resolved) != folder
+}
+
+func (r *run) explainChanged() error {
+	return fmt.Errorf("it differs from the catalogue; if you have edited it, first run: %s --accept", r.addCommand())
+}
+
+// reportOthers reports the files at or below top that are not in seen, and adds them to it. Like dapple add, it
+// ignores system files.
+func (r *run) reportOthers(ctx context.Context, top string, seen map[string]bool) {
+	report := func(name, why string) {
+		if !seen[name] {
+			seen[name] = true
+			r.report.Add(findings.Finding{Result: kept, Path: name, Reason: why})
+		}
+	}
+	isNew := "it is not catalogued at " + r.place.Name + "; first run: " + r.addCommand()
+	switch info, err := r.root.Lstat(top); {
+	case errors.Is(err, fs.ErrNotExist):
+		return
+	case err == nil && !info.IsDir():
+		report(top, isNew)
+		return
+	}
+	for e := range filetree.Walk(ctx, r.localPath(top), nil, nil) {
+		switch name := path.Join(top, e.Path); {
+		case e.Excluded, e.Skipped == "empty folder":
+		case e.Err != nil:
+			report(name, e.Err.Error())
+		case e.Skipped != "":
+			report(name, e.Skipped+", of which Dapple has no copy")
+		case originals.IsAside(name):
+			report(name, "dapple free has left this original aside, and the catalogue has lost its replica; give it its name back")
+		default:
+			report(name, isNew)
+		}
+	}
+}

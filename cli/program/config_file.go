@@ -1,0 +1,70 @@
+package program
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+
+	"github.com/alecthomas/kong"
+	"go.yaml.in/yaml/v3"
+
+	"github.com/dapple-catalogue/dapple/cli/internal/flagvalue"
+)
+
+// configFile is the value of --config: a YAML file whose keys are the names of the flags, for
+// example `node-id: a`. A flag on the command line wins over the environment, the environment over
+// the file.
+type configFile string
+
+// BeforeResolve reads the file before kong looks for values that the command line does not give.
+func (c configFile) BeforeResolve(ctx *kong.Context, trace *kong.Path) error {
+	name := string(ctx.FlagValue(trace.Flag).(configFile))
+	if name == "" {
+		return nil
+	}
+	f, err := os.Open(name)
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	values, err := flagvalue.ReadYAML(f)
+	if err != nil {
+		return fmt.Errorf("%s: %w", name, err)
+	}
+	if err := checkKeys(name, values, ctx.Selected()); err != nil {
+		return err
+	}
+	ctx.AddResolver(kong.ResolverFunc(func(_ *kong.Context, _ *kong.Path, flag *kong.Flag) (any, error) {
+		for _, env := range flag.Envs {
+			if _, set := os.LookupEnv(env); set {
+				return nil, nil
+			}
+		}
+		for _, key := range append([]string{flag.Name}, flag.Aliases...) {
+			if value, given := values[key]; given {
+				return flagvalue.FromYAML(flag, &value)
+			}
+		}
+		return nil, nil
+	}))
+	return nil
+}
+
+// checkKeys returns an error for a key that is not a flag of the command, so that a misspelt
+// setting is not ignored.
+func checkKeys(name string, values map[string]yaml.Node, command *kong.Node) error {
+	var known, all []string
+	for _, group := range command.AllFlags(false) {
+		for _, flag := range group {
+			known = append(known, flag.Name)
+			all = append(append(all, flag.Name), flag.Aliases...)
+		}
+	}
+	for _, key := range slices.Sorted(maps.Keys(values)) {
+		if !slices.Contains(all, key) {
+			return fmt.Errorf("%s: unknown setting %q; did you mean %q?", name, key, nearestSetting(key, known))
+		}
+	}
+	return nil
+}

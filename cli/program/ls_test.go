@@ -1,0 +1,37 @@
+package program
+
+import (
+	"crypto/md5"
+	"fmt"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/cli"
+)
+
+func TestLs(t *testing.T) {
+	l := newLaboratory(t, map[string]string{"notes": "abc", "raw/a b": "one", "raw/deep/é": "three"})
+	l.prints("add data lab:all")
+	const heading = "NAME TYPE FILES SIZE RSES\n"
+	require.Equal(t, heading+"lab:notes FILE - 3 B DATA\nlab:raw/ FOLDER - - -\n", l.prints("ls lab"))
+	require.Equal(t, heading+"lab:raw/ FOLDER 2 8 B -\n", l.prints("ls lab:raw --totals"))
+	all := "notes\nraw/a b\nraw/deep/é\n"
+	for flags, want := range map[string]string{
+		"lab:raw/": "raw/a b\nraw/deep/\n", "lab: -r": all, "lab -r --rse DATA --fewer-copies-than 2": all, "lab --fewer-copies-than 1": "",
+		"lab -r --created-after 1h": all, "lab --created-before 1h": "", "lab -r --created-after 2020-01-01": all,
+		fmt.Sprintf("lab --md5 %x", md5.Sum([]byte("three"))): "raw/\n", fmt.Sprintf("lab --sha256 %064d", 0): "",
+	} {
+		require.Equal(t, want, l.prints("ls -o {{.name}} "+flags), flags)
+	}
+	require.Contains(t, l.prints("ls lab:raw --totals --json"), `{"type":"FOLDER","scope":"lab","name":"raw/","bytes":8,"files":2,`)
+	l.expect("ls lab:raw/*", 0, "a prefix has no wildcards")
+	l.fails(cli.ExitNotFound, "there is no scope none", "ls none")
+	l.expect("ls lab --rse NONE", cli.ExitFailure, "an existing RSE")
+	for flags, cause := range map[string]string{
+		":raw/": "has no scope", "lab --rse=": "cannot be empty", "lab --fewer-copies-than 0": "at least 1",
+		"lab --totals --recursive": "can't be used together", "lab --created-after soon": "soon",
+	} {
+		l.fails(exitUsage, cause, "ls "+flags)
+	}
+}

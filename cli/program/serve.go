@@ -1,0 +1,96 @@
+//go:build !windows
+
+package program
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"os/signal"
+	"syscall"
+	"time"
+
+	"github.com/alecthomas/kong"
+
+	"github.com/dapple-catalogue/dapple/cli"
+	"github.com/dapple-catalogue/dapple/internal/version"
+	"github.com/dapple-catalogue/dapple/node"
+)
+
+// serveCmd runs one node. node.Config declares its settings. Every flag is also an environment variable
+// (DAPPLE_NODE_ID for --node-id) and a key in the configuration file.
+type serveCmd struct {
+	File        configFile `name:"config" help:"YAML file with settings, named like these flags." placeholder:"FILE" env:"DAPPLE_CONFIG"`
+	node.Config `embed:""`
+
+	RootPasswordFile string     `help:"File with the password of root's first identity." placeholder:"FILE"`
+	LogLevel         slog.Level `default:"info" help:"debug, info, warn or error."`
+	LogFormat        string     `default:"text" enum:"text,json" help:"text or json."`
+}
+
+// Run serves until ctx ends or the node fails.
+func (c *serveCmd) Run(ctx context.Context, v *serviceOutput, parsed *kong.Context) error {
+	c.Logger = v.startLog(c.LogLevel, c.LogFormat)
+	password, err := rootPassword(c.RootPasswordFile)
+	if errors.Is(err, os.ErrNotExist) && !c.mustFormCluster() {
+		c.Logger.Info("root's password file is missing, so this node cannot form a new cluster", "file", c.RootPasswordFile)
+	} else if err != nil {
+		return cli.WithCode(exitUsage, err)
+	}
+	c.RootPassword, c.JoinToken = password, os.Getenv(joinTokenVariable)
+	c.DiskReserve = true
+	c.Version = version.String()
+	c.fitContainer(parsed)
+	n, err := node.Start(ctx, c.Config)
+	if ctx.Err() != nil && errors.Is(err, context.Canceled) {
+		return nil // the node was stopped during startup, while it replayed its log
+	}
+	if err != nil {
+		return withExitCode(err, c.DataDir)
+	}
+	reporting, stop := context.WithCancel(ctx)
+	defer stop()
+	go reportReadiness(reporting, os.Getenv("NOTIFY_SOCKET"), n.Ready, c.Logger)
+	return withExitCode(waitAndClose(ctx, n), c.DataDir)
+}
+
+// mustFormCluster reports whether the node has neither data nor other nodes to join.
+func (c *serveCmd) mustFormCluster() bool {
+	files, _ := os.ReadDir(c.DataDir) // a missing folder has no data
+	return len(files) == 0 && len(c.Join) == 0
+}
+
+// waitAndClose waits for the end of ctx or of the node, and stops the node.
+func waitAndClose(ctx context.Context, n *node.Node) error {
+	var failure error
+	select {
+	case <-ctx.Done():
+		again, stop := signal.NotifyContext(context.WithoutCancel(ctx), os.Interrupt, syscall.SIGTERM)
+		n.Leave(again)
+		stop()
+	case <-n.Done():
+		failure = n.Err()
+	}
+	stop, cancel := context.WithTimeout(context.WithoutCancel(ctx), 11*time.Second)
+	defer cancel()
+	return errors.Join(failure, n.Close(stop))
+}
+
+// rootPassword reads the password from the environment or a file: never from a flag, which every
+// user of the host can see.
+func rootPassword(file string) (string, error) {
+	if file == "" {
+		return os.Getenv(rootPasswordVariable), nil
+	}
+	password, err := cli.ReadSecret(file)
+	if errors.Is(err, cli.ErrNoSecret) {
+		// Only a node that forms a new cluster needs the password, and that node reports a missing one itself.
+		return "", nil
+	}
+	if err != nil {
+		return "", fmt.Errorf("cannot read root's password (--root-password-file): %w", err)
+	}
+	return password, nil
+}

@@ -1,0 +1,30 @@
+//go:build !windows
+
+package program
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// A size wins over the memory limit wherever it is given, even if it equals the default.
+func TestGivenSizesWinOverMemoryLimit(t *testing.T) {
+	cacheWith := func(flags ...string) int64 {
+		var c commandLine
+		args := append([]string{"serve", "--node-id", "a", "--data-dir", "d"}, flags...)
+		parser, err := newParser(&c, buildOnlyNamedCommand(args))
+		require.NoError(t, err)
+		parsed, err := parser.Parse(args)
+		require.NoError(t, err)
+		c.Serve.setMemoryLimit(parsed, 512<<20)
+		require.Zero(t, c.Serve.Limits.Body)
+		require.Zero(t, c.Serve.Limits.BodiesInFlight)
+		return c.Serve.CacheBytes
+	}
+	require.Zero(t, cacheWith())
+	require.EqualValues(t, 256<<20, cacheWith("--cache-bytes", "256MiB"))
+	require.EqualValues(t, 256<<20, cacheWith("--config", writeFile(t, "cache-bytes: 256MiB\n")))
+	t.Setenv("DAPPLE_CACHE_BYTES", "256MiB")
+	require.EqualValues(t, 256<<20, cacheWith())
+}

@@ -1,0 +1,37 @@
+package program
+
+import (
+	"cmp"
+
+	"github.com/dapple-catalogue/dapple/cli"
+	"github.com/dapple-catalogue/dapple/client"
+)
+
+// workSession holds the login flags (cli.Session) of long-running commands. For compatibility with earlier
+// releases, it accepts --target, and a login by user name defaults to the account root.
+type workSession struct {
+	cli.Session `embed:""`
+	Target      []string `help:"Same as --url." placeholder:"URL"`
+}
+
+// buildConfig returns the client configuration for the session.
+func (w *workSession) buildConfig(s *cli.Streams) (client.Config, error) {
+	w.applyOldDefaults()
+	return w.ClientConfig(s, w.Account)
+}
+
+// withClient calls work with a client for the session's account. It adds an exit code and a readable message to
+// the error that work returns.
+func (w *workSession) withClient(s *cli.Streams, work func(*client.Client) error) error {
+	w.applyOldDefaults()
+	return w.Do(s, work)
+}
+
+func (w *workSession) applyOldDefaults() {
+	if len(w.Target) > 0 {
+		w.URL = w.Target
+	}
+	if w.User != "" {
+		w.Account = cmp.Or(w.Account, "root")
+	}
+}

@@ -1,0 +1,69 @@
+//go:build !windows
+
+package program
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/cli"
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/node"
+)
+
+// clientOfRoot returns a client of the laboratory's server.
+func (l *laboratory) clientOfRoot() *client.Client {
+	l.t.Helper()
+	api, err := client.New(client.Config{URLs: l.urls, User: testcluster.User, Password: testcluster.Password, Account: "root"})
+	require.NoError(l.t, err)
+	l.t.Cleanup(api.Close)
+	return api
+}
+
+func TestPutStoresASHA256FromLevel13(t *testing.T) {
+	for level, want := range map[uint64]string{kv.Level12: "", kv.Level13: fmt.Sprintf("%x", sha256.Sum256([]byte("content")))} {
+		t.Run(fmt.Sprint("level ", level), func(t *testing.T) {
+			files := map[string]string{"f": "content"}
+			l := newLaboratory(t, files, func(cfg *node.Config) { cfg.FeatureLevel = &level })
+			for _, words := range []string{
+				"rse add A a", "rse add B b", "rse add C c", "put data lab:all --rse A", "put data lab:all --rse B", "rule add lab:all 1 C",
+				"mover --once --folder a --folder c", "verify lab:all", "get lab:all copy",
+			} {
+				l.prints(words)
+			}
+			require.Equal(t, files, l.disk("c/lab"))
+			require.Equal(t, files, l.disk("copy"))
+			listed, err := client.Collect(l.clientOfRoot().ListReplicas(t.Context(), client.ReplicaQuery{DIDs: []client.DIDName{{Scope: "lab", Name: "f"}}}))
+			require.NoError(t, err)
+			require.Equal(t, want, listed[0].SHA256)
+		})
+	}
+}
+
+func TestCommandsCompareTheSHA256OfAFileWithNoOtherChecksum(t *testing.T) {
+	files := map[string]string{"f": "content"}
+	l := newLaboratory(t, files)
+	for _, words := range []string{"rse add A a", "rse add B b", "scope add lab --path-names"} {
+		l.prints(words)
+	}
+	file := client.NewFile{Scope: "lab", Name: "f", Bytes: 7, SHA256: fmt.Sprintf("%x", sha256.Sum256([]byte("content")))}
+	require.NoError(t, l.clientOfRoot().AddReplicas(t.Context(), "A", []client.NewFile{file}))
+
+	l.write("a/lab", map[string]string{"f": "CONTENT"})
+	l.fails(cli.ExitFailure, "its SHA-256 is", "get lab:f copy")
+	l.expect("verify lab:f", exitFindings, "1 damaged")
+	l.expect("put a/lab lab:all --rse B", cli.ExitConflict, "other content")
+
+	l.write("a/lab", files)
+	l.prints("get lab:f copy")
+	require.Equal(t, files, l.disk("copy"))
+	l.prints("put data lab:all --rse B")
+	code, _, said := l.run("verify lab:f")
+	require.Zero(t, code, said)
+	require.NotContains(t, said, "no checksum")
+}

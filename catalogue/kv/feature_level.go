@@ -70,11 +70,13 @@ const (
 	//   - a registration or a rule may fill a local quota exactly;
 	//   - an account can have the type READER.
 	Level13 = 13
+	// Level14 is the level of release 0.7.0. From this level on:
+	Level14 = 14
 )
 
 // NewestFeatureLevel is the newest feature level that this program knows, and the level of a new
 // cluster.
-const NewestFeatureLevel = Level13
+const NewestFeatureLevel = Level14
 
 // The store keeps its schema version and its feature level in one number: the version in the low bits, the level
 // in the high bits. A release that predates feature levels reads the whole number as an unknown schema version,

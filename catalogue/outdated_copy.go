@@ -123,15 +123,6 @@ func (p *plannedFile) trashOutdated(tx changes.Tx, at kv.Stamp, issuer uint32, e
 	return dropped.write(tx, at)
 }
 
-// mayHaveOutdated reports whether the trash of an RSE may have outdated copies. Most registrations read no more than this.
-func mayHaveOutdated(v kv.View, element *rse.RSE) (bool, error) {
-	if reached, err := kv.Reached(v, kv.Level13); err != nil || !reached {
-		return false, err
-	}
-	size, err := rse.TrashSizeOf(v, element.ID)
-	return size.Files > 0, err
-}
-
 // findOverwritten returns the ids of the entries of outdated copies at a path that now has another file. It refuses if a
 // mover works on such an entry, because the mover may delete the new file.
 func findOverwritten(v kv.View, at kv.Stamp, element *rse.RSE, path string) (ids []uint64, _ error) {
@@ -147,7 +138,7 @@ func findOverwritten(v kv.View, at kv.Stamp, element *rse.RSE, path string) (ids
 
 // planOverwritten plans to drop the entry of the outdated copy, if any, at the path at which f is registered.
 func (c *planCheck) planOverwritten(p *plannedFile, f *command.NewFile, path string) error {
-	if !c.mayBeOutdated {
+	if !c.plan.mayBeOutdated {
 		return nil
 	}
 	if p.isKept {
@@ -163,6 +154,18 @@ func (c *planCheck) planOverwritten(p *plannedFile, f *command.NewFile, path str
 	}
 	p.overwritten = append(p.overwritten, ids...)
 	return err
+}
+
+// leastEntriesCounted is the least number of trash entries that countOutdated examines. A larger number completes the
+// count in fewer registrations, and makes each of these slower.
+const leastEntriesCounted = 100
+
+// countOutdated advances the count of the RSE's outdated copies, which lets later registrations skip planOverwritten.
+func (p *replicaPlan) countOutdated(tx kv.Writer) error {
+	if !p.mayBeOutdated {
+		return nil
+	}
+	return trash.CountOutdated(tx, p.rse.ID, max(leastEntriesCounted, len(p.files)))
 }
 
 // checkNotOutdated refuses a statement about a file that was replaced, unless one of its checksums shows that it means

@@ -15,6 +15,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
 )
 
 // replicaPlan holds the validated files that a command registers at one RSE. The same command must store them, by
@@ -24,6 +25,8 @@ type replicaPlan struct {
 	account uint32
 	// needsRoom is set if the account may register the files only because they fit into its free quota at the RSE.
 	needsRoom bool
+	// mayBeOutdated is set if outdated copies may lie at the RSE.
+	mayBeOutdated bool
 	// witness decides for which files the catalogue trusts the issuing account. bytes is the total size of the new replicas.
 	witness custody.Witness
 	bytes   uint64
@@ -103,7 +106,7 @@ func checkNewReplicas(v kv.View, at kv.Stamp, rse *rse.RSE, files []*command.New
 	if c.paths.overlaps, err = custody.OverlapsOf(v, at.Issuer, rse); err != nil {
 		return nil, err
 	}
-	if c.mayBeOutdated, err = mayHaveOutdated(v, rse); err != nil {
+	if c.plan.mayBeOutdated, err = trash.MayHaveOutdated(v, rse.ID); err != nil {
 		return nil, err
 	}
 	named, err := c.sortFiles(files, report)
@@ -187,9 +190,8 @@ type planCheck struct {
 	// whose replica is declared bad are still left out, and skipped holds the error for the first of them.
 	reports bool
 	skipped error
-	// rules is nil if the command cannot replace content. mayBeOutdated is set if outdated copies may lie at the RSE.
-	rules         Rules
-	mayBeOutdated bool
+	// rules is nil if the command cannot replace content.
+	rules Rules
 }
 
 func (c *planCheck) planFile(i int, n namedFile) error {
@@ -416,6 +418,9 @@ func (p *replicaPlan) write(tx changes.Tx, at kv.Stamp) error {
 	key, value := make([]byte, 0, 96), make([]byte, 0, 96)
 	var delta rse.CounterChanges
 	var index metaindex.Batch
+	if err := p.countOutdated(tx); err != nil {
+		return err
+	}
 	for i := range p.files {
 		f := &p.files[i]
 		f.filled.Note(tx, at, f.ref, f.d)

@@ -57,11 +57,11 @@ func requireAmong(keys [][]byte, table byte, key, value []byte) {
 
 func (c *invariants) checkTrashSize(key, _ []byte) {
 	id, _ := mustGet2(kv.ParseID(key))
-	var counted rse.TrashSize
+	stored := mustGet(rse.TrashSizeOf(c.v, id))
+	counted := rse.TrashSize{CountedBelow: stored.CountedBelow}
 	for _, e := range mustGet(kv.Collect(trash.At(c.v, id))) {
 		e.Count(&counted, 1)
 	}
-	stored := mustGet(rse.TrashSizeOf(c.v, id))
 	require(stored == counted && counted.Files > 0, "the trash has %+v, not %+v", counted, stored)
 }
 

@@ -295,7 +295,7 @@ const (
 	// Layout: scope id(4) name 0 entry id(8) -> nothing.
 	TableTrashName byte = 0xa3
 	// TableTrashSize holds the size of each RSE's trash.
-	// Layout: rse id(4) -> files and bytes.
+	// Layout: rse id(4) -> files and bytes; since feature level 14, also the count of outdated copies.
 	TableTrashSize byte = 0xa4
 	// TableTrashSnapshot saves the records of each trashed file, for a restore.
 	// Layout: entry id(8) -> the DID with its metadata and datasets.

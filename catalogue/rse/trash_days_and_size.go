@@ -48,9 +48,16 @@ type TrashSize struct {
 	Files, Bytes uint64
 	// Purging is the part of Bytes that movers are due to delete now.
 	Purging uint64
+	// Outdated counts the outdated copies that still lie at their paths, but only among the entries with an ID below
+	// CountedBelow. Both are 0 below feature level 14, so the number is unknown in a trash from that time.
+	Outdated, CountedBelow uint64
 }
 
-const trashSizeFormat = 1
+const (
+	trashSizeFormat = 1
+	// trashSizeFormatOutdated ends with Outdated and CountedBelow. It is used only if CountedBelow is set.
+	trashSizeFormatOutdated = 2
+)
 
 // TrashSizeOf returns the size of the trash of an RSE.
 func TrashSizeOf(v kv.View, rse uint32) (TrashSize, error) {
@@ -63,8 +70,11 @@ func TrashSizeOf(v kv.View, rse uint32) (TrashSize, error) {
 	if err != nil || !found {
 		return TrashSize{}, err
 	}
-	r := kv.NewRecordReader(b, trashSizeFormat)
-	s := TrashSize{r.Uvarint(), r.Uvarint(), r.Uvarint()}
+	r := kv.NewRecordReader(b, trashSizeFormatOutdated)
+	s := TrashSize{Files: r.Uvarint(), Bytes: r.Uvarint(), Purging: r.Uvarint()}
+	if r.Err() == nil && b[0] == trashSizeFormatOutdated {
+		s.Outdated, s.CountedBelow = r.Uvarint(), r.Uvarint()
+	}
 	return s, kv.RecordError(r.Done(), "size of the trash of", "an RSE")
 }
 
@@ -76,7 +86,12 @@ func PutTrashSize(tx kv.Writer, rse uint32, s TrashSize) {
 		return
 	}
 	b := binary.AppendUvarint([]byte{trashSizeFormat}, s.Files)
-	tx.Put(key, binary.AppendUvarint(binary.AppendUvarint(b, s.Bytes), s.Purging))
+	b = binary.AppendUvarint(binary.AppendUvarint(b, s.Bytes), s.Purging)
+	if s.CountedBelow != 0 {
+		b[0] = trashSizeFormatOutdated
+		b = binary.AppendUvarint(binary.AppendUvarint(b, s.Outdated), s.CountedBelow)
+	}
+	tx.Put(key, b)
 }
 
 // checkNoTrash returns CodeRSENotEmpty if the RSE's trash contains files. Call it before a change to the RSE that

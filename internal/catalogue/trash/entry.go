@@ -165,6 +165,9 @@ func (e *Entry) Count(size *rse.TrashSize, n int64) {
 	if e.IsPurging() {
 		size.Purging += uint64(n) * e.Bytes
 	}
+	if e.IsOutdatedAtPath() && e.ID < size.CountedBelow {
+		size.Outdated += uint64(n)
+	}
 }
 
 // Load returns the trash entry with an id, or nil if there is none.
@@ -182,7 +185,7 @@ func Put(tx kv.Writer, e *Entry) error {
 	if err != nil {
 		return err
 	}
-	size, err := rse.TrashSizeOf(tx, e.RSE)
+	size, err := sizeForPut(tx, e.RSE)
 	if err != nil {
 		return err
 	}

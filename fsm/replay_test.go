@@ -99,8 +99,26 @@ func checkLogIsComplete(t *testing.T, log []loggedEntry, level uint64) {
 	for _, number := range command.Types() {
 		assert.True(t, done[number.String()] || number.Features() > level, "no %s succeeds: add a story to testdata/workload.txt", number)
 	}
+	if level >= kv.Level13 {
+		assert.GreaterOrEqual(t, countReplacements(t, log), 10, "too few replacements succeed")
+	}
 	for _, issuer := range []string{"ann", "site", "root"} {
 		assert.True(t, done[issuer] && refused[issuer], "the log lacks successes or refusals of %s", issuer)
 	}
 	assert.Equal(t, level == kv.Level10 || level == kv.Level11, throttled, "apply throttles")
+}
+
+// countReplacements counts the successful registrations that replace a file with a SHA-256.
+func countReplacements(t *testing.T, log []loggedEntry) (n int) {
+	t.Helper()
+	for _, e := range log {
+		if c := onlyCommand(t, e.Data); c.Type == command.TypeAddReplicas && e.Outcome.Code == command.CodeOK {
+			var add command.AddReplicas
+			require.NoError(t, unmarshalPayload(c.Payload, &add))
+			if first := add.Files[0]; first.Replace && first.Sha256 != "" {
+				n++
+			}
+		}
+	}
+	return n
 }

@@ -68,6 +68,7 @@ type logWorkload struct {
 	log       []loggedEntry
 	now       time.Time
 	level     uint64
+	version   uint64
 	datasets  []map[string]string // the variables of each dataset
 	variables map[string]string
 	lists     map[string][]string
@@ -143,6 +144,7 @@ func (w *logWorkload) expand(line string) string {
 		line = workloadChoice.ReplaceAllStringFunc(line, func(match string) string { return w.pick(strings.Split(match[1:len(match)-1], ";")) })
 	}
 	w.variables["now"], w.variables["level"] = fmt.Sprint(w.now.UnixMicro()), fmt.Sprint(w.level)
+	w.variables["version"] = fmt.Sprint(w.version)
 	return os.Expand(line, func(name string) string {
 		require.NotEmpty(w.t, w.variables[name], "$%s", name)
 		return w.variables[name]
@@ -211,6 +213,19 @@ func (w *logWorkload) playCommand(issuer, name, fields string) {
 		result = w.send(c)
 	}
 	w.noteJobs(name, result)
+	w.noteVersion(result)
+}
+
+// noteVersion keeps the version that a conditional write has found, for the next such write.
+func (w *logWorkload) noteVersion(result command.Result) {
+	if result.Code != command.CodeVersionMismatch {
+		return
+	}
+	mismatch := &command.VersionMismatch{}
+	require.NoError(w.t, proto.Unmarshal(result.Payload, mismatch))
+	if items := mismatch.GetItems(); len(items) > 0 {
+		w.version = items[0].Found
+	}
 }
 
 // send appends a command to the log. At times the leader's clock stands, or the node has another command pending.

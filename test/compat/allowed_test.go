@@ -1,7 +1,7 @@
 package compat
 
 const (
-	first, second, third, fourth, fifth, sixth = "2344e2c", "f97131b", "cda8fd51", "d985b5e1", "4fd6846e", "8e82ae73"
+	first, second, third, fourth, fifth, sixth, seventh = "2344e2c", "f97131b", "cda8fd51", "d985b5e1", "4fd6846e", "8e82ae73", "d5a42ebd"
 
 	before020 = first + " " + second
 	since010  = second + " " + third

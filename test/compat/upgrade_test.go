@@ -32,6 +32,7 @@ func TestUpgradeListsWhatStartsToAct(t *testing.T) {
 		"d985b5e1": "",
 		"4fd6846e": "",
 		"8e82ae73": "",
+		"d5a42ebd": "",
 	} {
 		t.Run(release, func(t *testing.T) {
 			t.Parallel()

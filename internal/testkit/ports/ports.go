@@ -21,6 +21,7 @@ var recorded = []uint16{
 	32937, 33539, 34219, 34597, 37207, 38705, 42795, 45563,
 	34041, 37477, 37689, 38901, 41565, 42889, 43091, 43975,
 	33789, 36915, 38641, 39043, 39993, 40973, 41281, 41875,
+	33267, 36607, 39093, 40797, 43603, 44169, 44417, 46221,
 }
 
 // IsRecorded reports whether Reserve avoids the port of an address, because a recorded data folder names it.

@@ -3,6 +3,7 @@ package console
 import (
 	"cmp"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -35,7 +36,10 @@ func (f folderPage) Relative(name string) string {
 	return cmp.Or(strings.TrimPrefix(name, f.Prefix), name)
 }
 
-// Crumbs returns the scope and the folders above the page's folder, outermost first.
+// maxCrumbs limits the links above a page. Each has its whole path, so their size grows with the square of the depth.
+const maxCrumbs = 32
+
+// Crumbs returns the scope and the nearest folders above the page's folder, outermost first.
 func (f folderPage) Crumbs() (crumbs []crumb) {
 	name, folder := f.Scope, ""
 	for part := range strings.SplitAfterSeq(f.Prefix, "/") {
@@ -43,6 +47,10 @@ func (f folderPage) Crumbs() (crumbs []crumb) {
 			crumbs = append(crumbs, crumb{name, f.Path(folder)})
 			name, folder = cmp.Or(strings.TrimSuffix(part, "/"), part), folder+part
 		}
+	}
+	if len(crumbs) > maxCrumbs {
+		crumbs = slices.Delete(crumbs, 1, len(crumbs)-maxCrumbs+1)
+		crumbs[1].Name = "…"
 	}
 	return crumbs
 }

@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/catalogue/query"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
@@ -67,7 +68,9 @@ func readFolderQuery(req *edge.Request, v kv.View) (*query.FolderQuery, error) {
 func setFolderParameter(req *edge.Request, v kv.View, q *query.FolderQuery, key string) (err error) {
 	switch value := req.Query(key); key {
 	case "prefix":
-		q.Prefix = value
+		if q.Prefix = value; len(value) > names.MaxNameBytes {
+			return command.Errorf(command.CodeInvalidValue, "'prefix' has %d bytes, but a name has at most %d", len(value), names.MaxNameBytes)
+		}
 	case "delimiter":
 		if q.Folders = value == "/"; !q.Folders {
 			return badParameter(key, value, "/")

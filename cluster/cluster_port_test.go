@@ -185,7 +185,7 @@ func TestOutsidersWithAKey(t *testing.T) {
 	require.NotContains(t, string(body), a.core.ServerID())
 
 	for _, ghost := range []*transport.Transport{guest, k.outsider("x@1", id, true), k.outsider("a", id, true)} {
-		for _, method := range []byte{core.MethodPropose, core.MethodPoll, core.MethodCommit, core.MethodStatus, core.MethodConfirm, core.MethodReadIndex, core.MethodNotice, core.MethodTraced} {
+		for _, method := range []byte{core.MethodPropose, core.MethodPoll, core.MethodCommit, core.MethodStatus, core.MethodConfirm, core.MethodReadIndex, core.MethodNotice, core.MethodTraced, core.MethodWithLogins} {
 			code, _, err := ghost.Call(deadline(t), at, method, forged)
 			require.NoError(t, err)
 			require.Equal(t, command.CodeNotReady, code)

@@ -112,6 +112,8 @@ func (n *Node) internalMethods() map[byte]transport.Method {
 		core.MethodTraced:    {Name: "propose_traced", Handle: n.HandleTraced},
 		core.MethodTime:      {Name: "time", Forming: true, Handle: n.time.handleTime},
 		core.MethodLocate:    {Name: "locate", Forming: true, Handle: n.join.HandleLocate},
+
+		core.MethodWithLogins: {Name: "propose", Handle: n.HandleWithLogins},
 	}
 }
 

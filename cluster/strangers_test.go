@@ -84,7 +84,7 @@ func (f *fleet) keepsOut(tr *transport.Transport, as string) {
 	forged := write.EncodeCommands([]command.Command{{Type: command.TypeAddIdentity, Issuer: "root", Payload: []byte("stolen")}})
 	for _, name := range f.names {
 		at := f.addrs[name]
-		for _, method := range []byte{core.MethodPropose, core.MethodPoll, core.MethodCommit, core.MethodStatus, core.MethodConfirm, core.MethodReadIndex, core.MethodNotice, core.MethodTraced} {
+		for _, method := range []byte{core.MethodPropose, core.MethodPoll, core.MethodCommit, core.MethodStatus, core.MethodConfirm, core.MethodReadIndex, core.MethodNotice, core.MethodTraced, core.MethodWithLogins} {
 			eventually(f.t, func() bool { // on a busy machine a node may have no leader for a moment, and listen to any listed member
 				code, _, err := tr.Call(deadline(f.t), at, method, forged)
 				require.NoError(f.t, err)

@@ -18,6 +18,7 @@ import (
 	"github.com/dapple-catalogue/dapple/console"
 	"github.com/dapple-catalogue/dapple/fsm"
 	"github.com/dapple-catalogue/dapple/httpapi"
+	"github.com/dapple-catalogue/dapple/httpapi/auth"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/operate"
 	"github.com/dapple-catalogue/dapple/httpapi/server"
@@ -180,6 +181,8 @@ func (n *Node) clusterConfig(cfg Config) (cluster.Config, error) {
 	c := cluster.Config{
 		NodeID: cfg.NodeID, DataDir: cfg.DataDir, HTTPAdvertise: cfg.HTTPAdvertise, Version: cfg.Version, Features: *cfg.FeatureLevel, Learner: cfg.Learner,
 		Machine: machine{n.machine}, Check: n.machine.Check, Digests: n.machine, Rules: n.memberRules, Replaced: n.hasReplaced,
+		CheckLogin: func(claims string) error { return auth.CheckLogin(reader{n.machine}, claims) },
+
 		Logger: cfg.Logger, Tracer: n.tracer(), Now: cfg.Now, PreferredLeaders: cfg.PreferredLeaders,
 		Port: cluster.Port{
 			ClusterAddr: cfg.ClusterAddr, Listener: cfg.ClusterListener, ClusterAdvertise: cfg.ClusterAdvertise, Resolver: cfg.Resolver, Hook: cfg.Hook,

@@ -81,6 +81,8 @@ const (
 	MethodTraced    = 14 // appends commands to the Raft log, and carries their W3C trace contexts
 	MethodTime      = 15 // returns a node's wall clock and its estimate of the correct time; works before it joins
 	MethodLocate    = 16 // exchanges the addresses of members
+	// MethodWithLogins appends commands to the Raft log, and carries the claims of their tokens and their trace contexts.
+	MethodWithLogins = 17
 )
 
 // Bounded returns ctx with the timeout for writes (Config.ProposeTimeout), unless ctx already has a deadline.

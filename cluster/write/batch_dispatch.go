@@ -204,7 +204,7 @@ func (d *dispatcher) forwardGroup(v core.View, ps []*Proposal, commands []comman
 		}()
 		ctx, cancel := context.WithTimeout(v.Epoch, timeLeft(ps, w.TimeFor(v.LeaderID, w.Config.ForwardTimeout)))
 		defer cancel()
-		outcomes, sure, failure := w.CallPropose(ctx, v, commands, traceparentsOf(ps))
+		outcomes, sure, failure := w.callPropose(ctx, v, forwardedGroup{commands, loginsOf(ps), traceparentsOf(ps)})
 		if failure != nil {
 			d.retryOrFail(ps, sure, failure)
 			return

@@ -59,16 +59,19 @@ func (w *Writer) checkEarly(p *Proposal) *command.Result {
 }
 
 // dropRefused validates a batch of proposed commands just before the leader appends them to the log, except those
-// that were validated when they were proposed. It delivers the refusal of each command that must not enter the log,
+// that were validated when they were proposed, and checks the logins of all. It delivers the refusal of each command that must not enter the log,
 // and returns the others.
 func (d *dispatcher) dropRefused(ps []*Proposal, commands []command.Command) ([]*Proposal, []command.Command) {
 	kept, keptCommands := ps[:0], commands[:0]
+	logins := loginVerdicts{}
 	for i, p := range ps {
-		if !p.checked {
-			if r := d.w.checkCommand(&commands[i]); r != nil {
-				d.deliverResult(p, *r)
-				continue
-			}
+		r := d.w.checkLogin(p.login, logins)
+		if r == nil && !p.checked {
+			r = d.w.checkCommand(&commands[i])
+		}
+		if r != nil {
+			d.deliverResult(p, *r)
+			continue
 		}
 		kept, keptCommands = append(kept, p), append(keptCommands, commands[i])
 	}

@@ -9,10 +9,22 @@ import (
 	"github.com/dapple-catalogue/dapple/transport"
 )
 
+// forwardedGroup is a group of commands on its way to the leader. Each of its other lists is nil, or has an item for
+// each command.
+type forwardedGroup struct {
+	commands []command.Command
+	logins   []string // the claims of the commands' tokens
+	parents  []string // their W3C trace contexts
+}
+
 // CallPropose forwards commands to the leader. parents are their W3C trace contexts, sent if any command is traced.
 // After a failure, sure is true if the leader has certainly not accepted any of the commands.
 func (w *Writer) CallPropose(ctx context.Context, v core.View, commands []command.Command, parents []string) (outcomes []Outcome, sure bool, failure *command.Error) {
-	code, body, err := w.sendCommands(ctx, v, EncodeCommands(commands), parents)
+	return w.callPropose(ctx, v, forwardedGroup{commands: commands, parents: parents})
+}
+
+func (w *Writer) callPropose(ctx context.Context, v core.View, group forwardedGroup) (outcomes []Outcome, sure bool, failure *command.Error) {
+	code, body, err := w.sendCommands(ctx, v, group)
 	if err != nil {
 		var lost *transport.CallError
 		sure = errors.As(err, &lost) && !lost.Sent
@@ -23,7 +35,7 @@ func (w *Writer) CallPropose(ctx context.Context, v core.View, commands []comman
 		return nil, code != command.CodeInternal, command.Errorf(code, "the leader refused: %s", body)
 	}
 	outcomes, err = decodeOutcomes(body)
-	if err == nil && len(outcomes) != len(commands) {
+	if err == nil && len(outcomes) != len(group.commands) {
 		err = core.ErrWire
 	}
 	if err != nil {
@@ -32,11 +44,22 @@ func (w *Writer) CallPropose(ctx context.Context, v core.View, commands []comman
 	return outcomes, false, nil
 }
 
-// sendCommands calls the leader with encoded commands. A leader of an earlier version does not support
-// traces, and gets the commands without them.
-func (w *Writer) sendCommands(ctx context.Context, v core.View, commands []byte, parents []string) (command.Code, []byte, error) {
-	if parents != nil {
-		code, body, err := w.callLeader(ctx, v, core.MethodTraced, encodeTraced(parents, commands))
+// sendCommands calls the leader with a group of commands. A leader of an earlier version supports no logins, and
+// perhaps no traces. It gets the commands without them.
+func (w *Writer) sendCommands(ctx context.Context, v core.View, group forwardedGroup) (command.Code, []byte, error) {
+	if old := w.oldLeader.Load(); group.logins != nil && (old == nil || *old != v.Epoch) {
+		code, body, err := w.callLeader(ctx, v, core.MethodWithLogins, encodeWithLogins(group))
+		if err != nil {
+			return code, body, err
+		}
+		if code != command.CodeUnknownMethod {
+			return code, body, nil
+		}
+		w.oldLeader.Store(new(v.Epoch))
+	}
+	commands := EncodeCommands(group.commands)
+	if group.parents != nil {
+		code, body, err := w.callLeader(ctx, v, core.MethodTraced, encodeTraced(group.parents, commands))
 		if err != nil || code != command.CodeUnknownMethod {
 			return code, body, err
 		}
@@ -60,7 +83,7 @@ func (w *Writer) HandlePropose(ctx context.Context, body []byte) (command.Code, 
 	if err != nil {
 		return command.CodeInvalidValue, []byte(err.Error())
 	}
-	return w.serveForwarded(ctx, commands, nil)
+	return w.serveForwarded(ctx, forwardedGroup{commands: commands})
 }
 
 // HandleTraced queues the commands that another node has forwarded to this leader, and responds when all have an
@@ -70,11 +93,11 @@ func (w *Writer) HandleTraced(ctx context.Context, body []byte) (command.Code, [
 	if err != nil {
 		return command.CodeInvalidValue, []byte(err.Error())
 	}
-	return w.serveForwarded(ctx, commands, parents)
+	return w.serveForwarded(ctx, forwardedGroup{commands: commands, parents: parents})
 }
 
-func (w *Writer) serveForwarded(ctx context.Context, commands []command.Command, parents []string) (command.Code, []byte) {
-	v := w.Leadership.Get()
+func (w *Writer) serveForwarded(ctx context.Context, group forwardedGroup) (command.Code, []byte) {
+	v, commands := w.Leadership.Get(), group.commands
 	if !v.Leading || w.Gone() != nil {
 		return command.CodeNotLeader, []byte("this node does not lead")
 	}
@@ -86,16 +109,19 @@ func (w *Writer) serveForwarded(ctx context.Context, commands []command.Command,
 		return command.CodeOK, EncodeOutcomes([]Outcome{{Result: r, err: failure}})
 	}
 	w.Metrics.forwardedIn.Add(float64(len(commands)))
-	return command.CodeOK, EncodeOutcomes(w.proposeForwarded(ctx, commands, parents))
+	return command.CodeOK, EncodeOutcomes(w.proposeForwarded(ctx, group))
 }
 
-func (w *Writer) proposeForwarded(ctx context.Context, commands []command.Command, parents []string) []Outcome {
-	all := make([]*Proposal, len(commands))
-	out := make([]Outcome, len(commands))
-	for i, c := range commands {
+func (w *Writer) proposeForwarded(ctx context.Context, group forwardedGroup) []Outcome {
+	all := make([]*Proposal, len(group.commands))
+	out := make([]Outcome, len(group.commands))
+	for i, c := range group.commands {
 		p := newForwarded(ctx, c)
-		if parents != nil {
-			p.startTrace(withTraceparent(ctx, parents[i]), w.Config.Tracer)
+		if group.logins != nil {
+			p.login = group.logins[i]
+		}
+		if group.parents != nil {
+			p.startTrace(withTraceparent(ctx, group.parents[i]), w.Config.Tracer)
 		}
 		r := refuseForwarded(&c)
 		if r == nil {

@@ -3,6 +3,7 @@ package write
 import (
 	"encoding/binary"
 	"fmt"
+	"slices"
 
 	"github.com/dapple-catalogue/dapple/cluster/core"
 	"github.com/dapple-catalogue/dapple/command"
@@ -18,12 +19,14 @@ const (
 )
 
 // EncodeCommands returns the body of a call that forwards commands to the leader.
-func EncodeCommands(commands []command.Command) []byte {
+func EncodeCommands(commands []command.Command) []byte { return appendCommands(nil, commands) }
+
+func appendCommands(b []byte, commands []command.Command) []byte {
 	size := binary.MaxVarintLen64
 	for i := range commands {
 		size += command.SizeOf(&commands[i])
 	}
-	b := binary.AppendUvarint(make([]byte, 0, size), uint64(len(commands)))
+	b = binary.AppendUvarint(slices.Grow(b, size), uint64(len(commands)))
 	for i := range commands {
 		b = command.AppendCommand(b, &commands[i])
 	}
@@ -89,6 +92,40 @@ func decodeOutcomes(b []byte) ([]Outcome, error) {
 		all = append(all, o)
 	}
 	return all, checkNoBytesLeft(b)
+}
+
+// appendTexts appends the number of texts, and each text with its length.
+func appendTexts(b []byte, texts []string) []byte {
+	size := binary.MaxVarintLen32
+	for _, text := range texts {
+		size += binary.MaxVarintLen32 + len(text)
+	}
+	b = binary.AppendUvarint(slices.Grow(b, size), uint64(len(texts)))
+	for _, text := range texts {
+		b = append(binary.AppendUvarint(b, uint64(len(text))), text...)
+	}
+	return b
+}
+
+// parseTexts reads the result of appendTexts from the start of b, and returns the remaining bytes too. An empty list
+// is nil.
+func parseTexts(b []byte) (texts []string, rest []byte, err error) {
+	count, b, err := parseCount(b)
+	if err != nil {
+		return nil, nil, err
+	}
+	texts = slices.Grow(texts, count)
+	for range count {
+		var length int
+		if length, b, err = parseCount(b); err != nil {
+			return nil, nil, err
+		}
+		if length > len(b) {
+			return nil, nil, core.ErrWire
+		}
+		texts, b = append(texts, string(b[:length])), b[length:]
+	}
+	return texts, b, nil
 }
 
 // parseCount reads a varint item count from the start of b, and returns it with the remaining bytes. Each item

@@ -43,5 +43,6 @@ func FuzzForwarding(f *testing.F) {
 		}
 		_, _ = decodeOutcomes(b)
 		_, _, _ = decodeTraced(b)
+		_, _ = decodeWithLogins(b)
 	})
 }

@@ -12,6 +12,7 @@ import (
 // fails. It is safe for concurrent use once it is in a Queue.
 type Proposal struct {
 	issuer   string // account that issued the command; "" for the cluster's internal commands
+	login    string // claims of the token with which a client sent the command; "" if there are none
 	size     int
 	deadline time.Time
 	// checked is set once the leader has checked the command for faults that would halt the state machines that

@@ -2,7 +2,6 @@ package write
 
 import (
 	"context"
-	"encoding/binary"
 
 	"go.opentelemetry.io/otel/propagation"
 	"go.opentelemetry.io/otel/trace"
@@ -47,30 +46,16 @@ func withTraceparent(ctx context.Context, parent string) context.Context {
 // encodeTraced returns the body of a call that forwards commands with their W3C traceparent values. The body holds
 // the number of commands, a length-prefixed traceparent for each, and then the encoded commands.
 func encodeTraced(parents []string, commands []byte) []byte {
-	b := make([]byte, 0, len(commands)+len(parents)*64)
-	b = binary.AppendUvarint(b, uint64(len(parents)))
-	for _, parent := range parents {
-		b = append(binary.AppendUvarint(b, uint64(len(parent))), parent...)
-	}
-	return append(b, commands...)
+	return append(appendTexts(nil, parents), commands...)
 }
 
 // decodeTraced decodes the body of a call that forwards commands with their W3C traceparent values. It returns an
 // error if the body is malformed.
 func decodeTraced(b []byte) (commands []command.Command, parents []string, err error) {
-	count, b, err := parseCount(b)
-	if err != nil {
+	if parents, b, err = parseTexts(b); err != nil {
 		return nil, nil, err
 	}
-	parents = make([]string, count)
-	for i := range parents {
-		var length int
-		if length, b, err = parseCount(b); err != nil || length > len(b) {
-			return nil, nil, core.ErrWire
-		}
-		parents[i], b = string(b[:length]), b[length:]
-	}
-	if commands, err = DecodeCommands(b); err == nil && len(commands) != count {
+	if commands, err = DecodeCommands(b); err == nil && len(commands) != len(parents) {
 		err = core.ErrWire
 	}
 	return commands, parents, err

@@ -1,6 +1,7 @@
 package write
 
 import (
+	"context"
 	"sync/atomic"
 	"time"
 
@@ -24,6 +25,9 @@ type Writer struct {
 	timeKnown   func() bool
 	session     atomic.Pointer[Session] // numbers this node's commands and tracks the pending ones; nil until registered
 	unfitLogged atomic.Int64            // Unix time of the last log message about an invalid command; allows one per second
+	// oldLeader is the core.View.Epoch in which the leader did not know core.MethodWithLogins. It saves each
+	// later group in that epoch a round trip.
+	oldLeader atomic.Pointer[context.Context]
 }
 
 // New returns a Writer, which works only after Start. Log entries get their timestamps from the clock in c's

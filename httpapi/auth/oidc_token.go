@@ -124,13 +124,17 @@ func (s *Service) authenticateOIDC(req *edge.Request, issuer, text string) (*edg
 		return nil, err
 	}
 	defer v.Close()
-	switch revoked, err := account.TokenRevoked(v, oidcTokenID(text)); {
+	name := oidcIdentity(token)
+	login := &loginClaims{
+		Identity: name, IdentityType: account.IdentityOIDC.String(), TokenID: oidcTokenID(text), Foreign: true,
+		Issued: max(0, token.IssuedAt.Add(-clockLeeway).UnixMicro()), Index: v.Index(),
+	}
+	switch revoked, err := account.TokenRevoked(v, login.TokenID); {
 	case err != nil:
 		return nil, err
 	case revoked:
 		return nil, errCannotAuthenticate("the token was revoked")
 	}
-	name := oidcIdentity(token)
 	identity, err := account.GetIdentity(v, account.IdentityOIDC, name)
 	if edge.CodeOf(err) == command.CodeIdentityNotFound {
 		return nil, errCannotAuthenticate("no account has the identity %.512s", name)
@@ -140,7 +144,7 @@ func (s *Service) authenticateOIDC(req *edge.Request, issuer, text string) (*edg
 	}
 	stands := func(accountName string) (bool, error) {
 		from, err := account.TokensValidFrom(v, accountName)
-		return from == 0 || token.IssuedAt.Add(-clockLeeway).UnixMicro() >= from, err
+		return login.Issued >= from, err
 	}
 	// Choose only among the identity's accounts for which this token is not revoked, so that an error response does
 	// not reveal the names of the others.
@@ -157,5 +161,10 @@ func (s *Service) authenticateOIDC(req *edge.Request, issuer, text string) (*edg
 	case !valid:
 		return nil, errCannotAuthenticate("the tokens of account %.64s were revoked", account)
 	}
-	return &edge.Principal{Account: account, Identity: name, Expires: token.Expiry}, nil
+	login.Account = account
+	encoded, err := login.encode()
+	if err != nil {
+		return nil, err
+	}
+	return &edge.Principal{Account: account, Identity: name, Expires: token.Expiry, Login: encoded}, nil
 }

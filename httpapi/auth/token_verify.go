@@ -4,15 +4,12 @@ import (
 	"cmp"
 	"crypto/ed25519"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/golang-jwt/jwt/v5"
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
-	"github.com/dapple-catalogue/dapple/catalogue/kv"
-	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )
 
@@ -109,7 +106,16 @@ func (t *tokens) parseToken(text string) (*claims, error) {
 		return nil, errCannotAuthenticate("the token was issued by a node whose clock was ahead: log in again")
 	}
 	held.principal = &edge.Principal{Account: held.Subject, Identity: held.Identity, Expires: held.ExpiresAt.Time}
-	return held, nil
+	held.principal.Login, err = held.login().encode()
+	return held, err
+}
+
+// login returns the claims that the catalogue can revoke.
+func (held *claims) login() *loginClaims {
+	return &loginClaims{
+		Account: held.Subject, Identity: held.Identity, IdentityType: held.IdentityType,
+		TokenID: held.ID, Key: held.key, Issued: held.LogTime, Index: held.Index,
+	}
 }
 
 // checkStillValid checks a token against the catalogue: key, revocations, account and identity. The
@@ -123,59 +129,9 @@ func (t *tokens) checkStillValid(held *claims) error {
 		return err
 	}
 	defer v.Close()
-	if err := held.checkAgainstCatalogue(v); err != nil {
+	if err := held.login().checkAgainstCatalogue(v); err != nil {
 		return err
 	}
 	held.validIn.Store(v.Generation())
 	return nil
-}
-
-// checkAgainstCatalogue returns CodeCannotAuthenticate if the token is no longer valid.
-func (held *claims) checkAgainstCatalogue(v kv.View) error {
-	reason, err := held.refusalReason(v)
-	switch code := edge.CodeOf(err); {
-	case err == nil && reason == "":
-		return nil
-	case err == nil:
-		return errCannotAuthenticate("%s", reason)
-	case code == command.CodeAccountNotFound, code == command.CodeIdentityNotFound, code == command.CodeInvalidValue:
-		return errCannotAuthenticate("the account or the identity of the token is gone")
-	default:
-		return fmt.Errorf("check token: %w", err)
-	}
-}
-
-// refusalReason returns why the catalogue no longer accepts a token, or "". The key must exist, the
-// token must not be revoked, the account must be active, and the identity must have existed at
-// issue and still be granted to the account.
-func (held *claims) refusalReason(v kv.View) (string, error) {
-	t, err := account.ParseIdentityType(held.IdentityType)
-	if err != nil {
-		return "", err
-	}
-	known, err := account.HasSigningKey(v, held.key)
-	if err != nil || !known {
-		return "the key that signed the token was deleted", err
-	}
-	revoked, err := account.TokenRevoked(v, held.ID)
-	if err != nil || revoked {
-		return "the token was revoked", err
-	}
-	from, err := account.TokensValidFrom(v, held.Subject)
-	if err != nil || held.LogTime < from {
-		return "the tokens of the account were revoked", err
-	}
-	holder, err := account.Get(v, held.Subject)
-	if err != nil || holder.Status != account.StatusActive {
-		return "the account is not active", err
-	}
-	identity, err := account.GetIdentity(v, t, held.Identity)
-	if err != nil || identity.Created > held.LogTime {
-		return "the identity has a new password, or was deleted and added again", err
-	}
-	granted, err := account.IdentityHasAccount(v, t, held.Identity, held.Subject)
-	if err != nil || granted {
-		return "", err
-	}
-	return "the identity may no longer act as the account", nil
 }

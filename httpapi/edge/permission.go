@@ -23,6 +23,18 @@ func (req *Request) Permitted(action account.Action, objects ...string) error {
 	return req.May(action, objects...)
 }
 
+// MayNow is May for a write that is no command, and that the leader therefore does not check again. It first catches
+// up with the leader, because the token or the permission may just have been revoked.
+func (req *Request) MayNow(ctx context.Context, action account.Action, objects ...string) error {
+	if err := req.Node.CatchUp(ctx); err != nil {
+		return err
+	}
+	if _, err := req.Node.Authenticator.Authenticate(req); err != nil {
+		return err
+	}
+	return req.May(action, objects...)
+}
+
 // May returns CodeAccessDenied if the request's account may not perform an action. It uses only this node's current
 // state, which may be stale, and does not catch up with the leader before it denies.
 func (req *Request) May(action account.Action, objects ...string) error {

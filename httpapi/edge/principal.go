@@ -14,6 +14,8 @@ type Principal struct {
 	Identity string
 	// Expires is the expiry time of the token.
 	Expires time.Time
+	// Login holds the token's claims, which each write carries to the leader. auth.CheckLogin reads them.
+	Login string
 }
 
 // Authenticator identifies the caller of a request. Its errors can be passed to Request.Fail:

@@ -10,6 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
+	"github.com/dapple-catalogue/dapple/internal/security/login"
 )
 
 // ProposeBody converts the body into a command with read, and proposes it as Propose does. The body is
@@ -140,6 +141,9 @@ func (req *Request) ProposeAs(issuer string, t command.Type, message proto.Messa
 func (req *Request) proposeInTime(issuer string, t command.Type, payload []byte) (command.Result, error) {
 	ctx, cancel := context.WithTimeout(req.Context(), req.Limits().Write)
 	defer cancel()
+	if req.Principal != nil && issuer == req.Principal.Account {
+		ctx = login.With(ctx, req.Principal.Login)
+	}
 	return req.Node.proposer.Propose(ctx, t, issuer, payload)
 }
 

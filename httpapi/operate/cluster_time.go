@@ -36,13 +36,7 @@ func (o *Operator) confirmTime(req *edge.Request) {
 	}
 	ctx, cancel := context.WithTimeout(req.Context(), req.Limits().Write)
 	defer cancel()
-	// Apply all committed entries before the permission check, because the account may just have lost the
-	// permission.
-	if err = req.Node.CatchUp(ctx); err != nil {
-		req.Fail(err)
-		return
-	}
-	if err = req.May(account.ActionOperate, "confirm the time"); err != nil {
+	if err = req.MayNow(ctx, account.ActionOperate, "confirm the time"); err != nil {
 		req.Fail(err)
 		return
 	}

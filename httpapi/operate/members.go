@@ -57,12 +57,7 @@ func (o *Operator) changeMember(req *edge.Request, body *rucio.Fields, c cluster
 	}
 	ctx, cancel := context.WithTimeout(req.Context(), req.Limits().Write)
 	defer cancel()
-	// Apply the latest writes before the permission check: the account's permission may just have been revoked.
-	if err := req.Node.CatchUp(ctx); err != nil {
-		req.Fail(err)
-		return
-	}
-	if err := req.May(account.ActionOperate, fmt.Sprintf("%s members of the cluster", c.Action)); err != nil {
+	if err := req.MayNow(ctx, account.ActionOperate, fmt.Sprintf("%s members of the cluster", c.Action)); err != nil {
 		req.Fail(err)
 		return
 	}

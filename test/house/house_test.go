@@ -119,7 +119,7 @@ var imports = map[string][]string{
 		"cluster/voters", "transport", "command", "internal/process/halt",
 	},
 	"cluster/read":  {"cluster/core", "cluster/watch", "command"},
-	"cluster/write": {"cluster/core", "cluster/watch", "cluster/overload", "transport", "command"},
+	"cluster/write": {"internal/security/login", "cluster/core", "cluster/watch", "cluster/overload", "transport", "command"},
 	"cluster/members": {
 		"cluster/internal/addressbook",
 		"cluster/core", "cluster/join", "cluster/watch", "cluster/read", "cluster/write", "cluster/admission", "cluster/alarm",
@@ -134,7 +134,7 @@ var imports = map[string][]string{
 	"httpapi/state":  {"catalogue/kv", "command"},
 	"httpapi/rucio":  {"catalogue", "catalogue/query", "catalogue/kv", "catalogue/names", "catalogue/rse", "catalogue/did", "command"},
 	"httpapi/geo":    {"httpapi/rucio", "catalogue/query", "catalogue/kv", "catalogue/rse", "command"},
-	"httpapi/edge":   {"httpapi/rucio", "httpapi/state", "catalogue/kv", "catalogue/names", "catalogue/account", "command", "internal/process/settings", "internal/catalogue/share", "internal/limits/slots", "internal/process/timing"},
+	"httpapi/edge":   {"internal/security/login", "httpapi/rucio", "httpapi/state", "catalogue/kv", "catalogue/names", "catalogue/account", "command", "internal/process/settings", "internal/catalogue/share", "internal/limits/slots", "internal/process/timing"},
 	"httpapi/server": {"httpapi/edge", "httpapi/state", "internal/process/timing", "httpapi/rucio", "command", "internal/limits/connlimit", "httpapi/internal/plainhttp"},
 	"httpapi/auth":   {"internal/files/textfile", "httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue/kv", "catalogue/account", "command", "internal/limits/slots", "internal/security/password", "internal/process/settings"},
 	"httpapi/operate": {
@@ -265,6 +265,7 @@ var imports = map[string][]string{
 	"internal/limits/openfiles":   {},
 	"internal/httpload":           {"internal/process/timing"},
 	"internal/security/password":  {},
+	"internal/security/login":     {},
 	"httpapi/internal/plainhttp":  {},
 	"internal/process/settings":   {},
 	"internal/process/timing":     {},

@@ -1,0 +1,18 @@
+// Package login passes the claims of a write's token from the API to the cluster, whose leader checks them again.
+// Package httpapi/auth encodes and checks the claims. All other code treats them as opaque text.
+package login
+
+import "context"
+
+type claimsKey struct{}
+
+// With returns a context that carries the claims of a token.
+func With(ctx context.Context, claims string) context.Context {
+	return context.WithValue(ctx, claimsKey{}, claims)
+}
+
+// From returns the claims that ctx carries, or "" if there are none.
+func From(ctx context.Context) string {
+	claims, _ := ctx.Value(claimsKey{}).(string)
+	return claims
+}

@@ -18,7 +18,8 @@ info:
       heard from a leader, and `X-Dapple-Consistency` has the level of a read.
     - A read at a node that knows no leader falls back to that node's data, and its response has the header `X-Dapple-Fallback: true`.
       Such a read returns 503 instead of 404 for an unknown DID, replica or rule.
-    - A read lists the query parameters that it ignored in the header `X-Dapple-Ignored-Parameters`.
+    - A response lists the ignored query parameters in the header `X-Dapple-Ignored-Parameters`.
+    - A write that cannot honour `if_version`, or a `dry_run` that is true, gets 400.
     - An unknown path returns 404 `NotFound`. A path of Rucio that Dapple does not serve returns 404 `UnsupportedOperation`.
       A method that the path does not support returns 405 `UnsupportedOperation`.
 tags:

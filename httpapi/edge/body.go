@@ -76,7 +76,22 @@ func (req *Request) ReadBody() ([]byte, error) { return req.ReadBodyUpTo(req.Lim
 
 // ReadBodyUpTo is ReadBody with a lower limit on the size, in bytes.
 func (req *Request) ReadBodyUpTo(limit int64) ([]byte, error) {
-	limit = min(limit, req.Limits().Body)
+	body, err := req.receiveBody(min(limit, req.Limits().Body))
+	if err != nil {
+		return nil, err
+	}
+	req.hashBody(body)
+	if err := req.admitDecoding(body); err != nil {
+		return nil, err
+	}
+	if err := req.checkBody(body); err != nil {
+		return body, err
+	}
+	return body, req.refuseBodyConditions(body)
+}
+
+// receiveBody reads a body of at most limit bytes, and does not look at its content.
+func (req *Request) receiveBody(limit int64) ([]byte, error) {
 	length := req.Request.ContentLength
 	if length > limit {
 		return nil, req.bodyTooLarge(limit)
@@ -123,11 +138,7 @@ func (req *Request) ReadBodyUpTo(limit int64) ([]byte, error) {
 	refused := errors.As(err, &refusal)
 	req.bodyEnded = !refused
 	if errors.Is(err, io.EOF) {
-		req.hashBody(body)
-		if err := req.admitDecoding(body); err != nil {
-			return nil, err
-		}
-		return body, req.checkBody(body)
+		return body, nil
 	}
 	if !refused {
 		// The rest of the body will not arrive, so the connection cannot be reused.

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// HeaderIgnored is the response header that lists the query parameters which a read has ignored. A parameter counts
+// HeaderIgnored is the response header that lists the query parameters which a request has ignored. A parameter counts
 // as ignored unless the handler has asked for it, so a new route needs no list of its parameters.
 const HeaderIgnored = "X-Dapple-Ignored-Parameters"
 
@@ -32,9 +32,9 @@ func (req *Request) setUsed(key string, n int) {
 	req.usedValues[key] = max(n, req.usedValues[key])
 }
 
-// reportIgnored sets HeaderIgnored for a successful read. It skips logins, whose whole query may be a secret.
+// reportIgnored sets HeaderIgnored for a successful request. It skips logins, whose whole query may be a secret.
 func (req *Request) reportIgnored(status int) {
-	if len(req.query) == 0 || status >= http.StatusBadRequest || !req.OnlyReads() || req.firstSegment() == "auth" {
+	if len(req.query) == 0 || status >= http.StatusBadRequest || req.firstSegment() == "auth" && !req.writes() {
 		return
 	}
 	var names []string

@@ -59,6 +59,9 @@ func (req *Request) proposeCommand(t command.Type, message proto.Message) (resul
 	if req.fields.Err != nil {
 		return result, req.fields.Err
 	}
+	if err := req.refuseUnreadConditions(); err != nil {
+		return result, err
+	}
 	if err := req.checkItems(message); err != nil {
 		return result, err
 	}

@@ -2,6 +2,8 @@ package edge
 
 import (
 	"net/http"
+
+	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 )
 
 // Route is one row of the routing table. Its path consists of literals, ":param" for one segment,
@@ -20,6 +22,10 @@ type Route struct {
 	ownLimit bool
 	// ownLogin is set if the route changes the password or the tokens of a login.
 	ownLogin bool
+	// dryRun, versionPlace and keysAreData say which conditions of a write the route honours (write_conditions.go).
+	dryRun       bool
+	versionPlace rucio.VersionPlace
+	keysAreData  bool
 }
 
 // Access says who may use a route.

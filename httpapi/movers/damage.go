@@ -8,10 +8,14 @@ import (
 
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
+	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 )
 
 func damageRoutes() []edge.Route {
-	return []edge.Route{edge.Post("/replicas/damaged", declareDamaged), edge.Post("/replicas/changed", reportChanged)}
+	return []edge.Route{
+		edge.Post("/replicas/damaged", declareDamaged).IfVersion(rucio.VersionAtTop),
+		edge.Post("/replicas/changed", reportChanged).IfVersion(rucio.VersionAtTop),
+	}
 }
 
 // declareDamaged handles POST /replicas/damaged. It responds with the state that the replica was declared

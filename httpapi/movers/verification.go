@@ -15,7 +15,7 @@ import (
 
 func verificationRoutes() []edge.Route {
 	return []edge.Route{
-		edge.Post("/replicas/verified", reportVerified),
+		edge.Post("/replicas/verified", reportVerified).IfVersion(rucio.VersionInFiles),
 		edge.Get("/verification", listVerification).Long(),
 		edge.Get("/verification/unvouched", listUnvouched).Long(),
 	}

@@ -26,7 +26,7 @@ func configRoutes() []edge.Route {
 		edge.Get("/config", showConfig),
 		edge.Get("/config/:section", showConfig),
 		edge.Get("/config/:section/:option", showConfig),
-		edge.Post("/config", addToConfig),
+		edge.Post("/config", addToConfig).KeysAreData(),
 		edge.Put("/config/:section/:option/:value", setOption),
 		edge.Delete("/config/:section", removeFromConfig),
 		edge.Delete("/config/:section/:option", removeFromConfig),

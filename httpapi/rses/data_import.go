@@ -16,7 +16,7 @@ import (
 func dataRoutes(who *auth.Service) []edge.Route {
 	return []edge.Route{
 		edge.Get("/export", exportData),
-		edge.Post("/import", func(req *edge.Request) { importData(req, who) }),
+		edge.Post("/import", func(req *edge.Request) { importData(req, who) }).DryRun(),
 	}
 }
 

@@ -103,6 +103,9 @@ func (s *Server) prepareRequest(req *edge.Request) error {
 		return err
 	}
 	if req.Request.URL.RawQuery != "" {
+		if err := req.RefuseQueryConditions(); err != nil {
+			return err
+		}
 		if err := req.ReadPage(); err != nil {
 			return err
 		}

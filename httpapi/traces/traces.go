@@ -31,7 +31,7 @@ var eventTypes = []string{
 
 // Routes returns the HTTP route at which clients submit traces: reports of their file accesses, such as downloads.
 func (in *Inbox) Routes() []edge.Route {
-	return []edge.Route{edge.Post("/traces", in.addTraces).Public()}
+	return []edge.Route{edge.Post("/traces", in.addTraces).Public().KeysAreData()}
 }
 
 // addTraces accepts one trace or a list of them. Missing fields and fields of the wrong type are ignored.

@@ -1,0 +1,136 @@
+package httpapi
+
+import (
+	"encoding/json"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/httpapi/edge"
+	"github.com/dapple-catalogue/dapple/httpapi/rucio"
+	"github.com/dapple-catalogue/dapple/internal/testkit/apitest"
+)
+
+// addToEachObject returns one variant of a JSON body for each of its objects, with a field added to that object. The objects
+// below the keys of data are left out.
+func addToEachObject(t *testing.T, body, key string, value any) (variants []string) {
+	t.Helper()
+	var whole any = map[string]any{}
+	if body != "" {
+		require.NoError(t, json.Unmarshal([]byte(body), &whole))
+	}
+	var visit func(node any)
+	visit = func(node any) {
+		switch node := node.(type) {
+		case []any:
+			for _, item := range node {
+				visit(item)
+			}
+		case map[string]any:
+			node[key] = value
+			text, err := json.Marshal(whole)
+			require.NoError(t, err)
+			variants = append(variants, string(text))
+			delete(node, key)
+			for _, name := range slices.Sorted(maps.Keys(node)) {
+				if name != "meta" && name != "attributes" && name != "filter" {
+					visit(node[name])
+				}
+			}
+		}
+	}
+	visit(whole)
+	return variants
+}
+
+// Every write route gets a request that succeeds, and then the same with dry_run, if_version and an unknown parameter.
+func TestNoWriteIgnoresAConditionInSilence(t *testing.T) {
+	ts := newRoleServer(t)
+	token := ts.roleTokens(t)["root"]
+	ts.authenticateBy(ts.api.authService)
+	base := ts.Store.Tx
+	writes := map[string]bool{}
+	for _, r := range ts.api.routes() {
+		if r.Access != edge.NotServed && !r.Reads() && r.Method != http.MethodGet && r.Method != http.MethodOptions {
+			writes[r.Method+" "+r.Path] = true
+		}
+	}
+	require.Greater(t, len(writes), 90)
+	for _, row := range roleRows {
+		route := row.method + " " + row.path
+		if !writes[route] || strings.Contains(row.target, "dry_run") {
+			continue
+		}
+		// send also reports whether the node has proposed a command.
+		send := func(query, body string) (got apitest.Answer, proposed bool) {
+			ts.Store.Tx = base.Clone()
+			ts.Store.Advance(ts.Store.Index + 1)
+			before, target := ts.Store.Index, row.target+"?"+query
+			if strings.Contains(row.target, "?") {
+				target = row.target + "&" + query
+			}
+			got = ts.Do(row.method, target, body, apitest.Header(rucio.HeaderToken, token), identityHeaders(row))
+			return got, ts.Store.Index != before
+		}
+		refused := func(key, query, body string) {
+			got, proposed := send(query, body)
+			assert.Equal(t, http.StatusBadRequest, got.Code, "%s?%s %s", route, query, body)
+			assert.Contains(t, got.Body.String(), key, "%s?%s %s", route, query, body)
+			assert.False(t, proposed, "%s?%s %s", route, query, body)
+		}
+		plain, _ := send("", row.body)
+		require.Equal(t, row.wantedStatus()/100, plain.Code/100, "%s: %s", route, plain.Body)
+		assert.Empty(t, plain.Header().Get(edge.HeaderIgnored), route)
+		if got, _ := send("colour=red&dry_run=false", row.body); assert.Equal(t, plain.Code, got.Code, route) && got.Code < 300 {
+			assert.Contains(t, got.Header().Get(edge.HeaderIgnored), "colour", route)
+		}
+		refused("if_version", "if_version=1", row.body)
+		refused("dry_run", "dry_run=false&dry_run=true", row.body)
+		if route == "POST /import" {
+			got, proposed := send("dry_run=true", row.body)
+			assert.True(t, got.Code == http.StatusOK && !proposed, "%s: %s", route, got.Body)
+		} else {
+			for _, query := range []string{"dry_run=true", "dry_run=1", "dry_run", "dry_run=All"} {
+				refused("dry_run", query, row.body)
+			}
+		}
+		if route == "POST /config" || route == "POST /traces" {
+			continue // their keys are data
+		}
+		for _, body := range addToEachObject(t, row.body, "dry_run", true) {
+			refused("dry_run", "", body)
+			refused("dry_run", "", strings.Replace(body, "dry_run", `dry\u005frun`, 1))
+		}
+		for _, body := range addToEachObject(t, row.body, "if_version", 1<<40) {
+			got, _ := send("", body)
+			text := got.Body.String()
+			refusedForIt := got.Code == http.StatusBadRequest && strings.Contains(text, "if_version")
+			tookEffect := got.Code == http.StatusPreconditionFailed || route == "POST /replicas/verified" && strings.Contains(text, "reason") ||
+				(route == "POST /replicas/damaged" || route == "POST /replicas/changed") && text != plain.Body.String()
+			assert.True(t, refusedForIt || tookEffect, "%s %s: %d %s", route, body, got.Code, text)
+		}
+	}
+}
+
+func TestConditionsAreDataInMetadataAndAttributes(t *testing.T) {
+	ts := newRoleServer(t)
+	const keys = `{"dry_run": true, "if_version": 3}`
+	for _, request := range [][2]string{
+		{"/dids/own/set/meta", `{"meta": ` + keys + `, "dry_run": false, "if_version": null}`},
+		{"/dids/own/set/meta/dry_run", `{"value": true}`},
+		{"/dids/own/set/meta/run", `{"value": ` + keys + `}`},
+		{"/dids/bulkdidsmeta", `{"dids": [{"scope": "own", "name": "set", "meta": ` + keys + `}]}`},
+		{"/replicas", `{"rse": "DISK", "files": [{"scope": "own", "name": "dry_run", "bytes": 1, "meta": ` + keys + `}]}`},
+		{"/rses/DISK/attr/dry_run", `{"value": "true"}`},
+		{"/import", `{"rses": {"NEW": {"attributes": ` + keys + `}}}`},
+		{"/config", `{"own": ` + keys + `}`},
+	} {
+		ts.Do("POST", request[0], request[1]).Want(t, 201, "")
+	}
+	require.Contains(t, ts.Do("GET", "/dids/own/dry_run/meta?plugin=JSON", "").Want(t, 200, "").Body.String(), `"if_version": 3`)
+}

@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
@@ -25,8 +26,8 @@ func (r *replicaLists) redirectRoutes() []edge.Route {
 // names no schemes.
 func redirectListing(req *edge.Request, contentType string, schemes []string) (*replicaListing, error) {
 	scope, name := req.DID()
-	l := &replicaListing{contentType: contentType, brief: true, glfn: "atlas"}
-	l.query = query.ReplicaQuery{DIDs: []did.FullName{{Scope: scope, Name: name}}, Domain: rse.DomainWAN}
+	l := &replicaListing{contentType: contentType, brief: true, glfn: "atlas", bestFirst: true}
+	l.query = query.ReplicaQuery{DIDs: []did.FullName{{Scope: scope, Name: name}}, Domain: rse.DomainWAN, Verdicts: true}
 	for _, given := range req.QueryArray("schemes") {
 		l.query.Schemes = append(l.query.Schemes, strings.FieldsFunc(given, func(r rune) bool { return r == ',' })...)
 	}
@@ -40,7 +41,7 @@ func redirectListing(req *edge.Request, contentType string, schemes []string) (*
 }
 
 // redirectMetalink serves GET /redirect/<scope>/<name>/metalink with the replicas that GET
-// /replicas lists.
+// /replicas lists, the best first.
 func (r *replicaLists) redirectMetalink(req *edge.Request) {
 	if _, ok := req.Negotiate(edge.TypeMetalink); !ok {
 		return
@@ -80,7 +81,7 @@ func (r *replicaLists) redirectToReplica(req *edge.Request) {
 	req.WriteText(http.StatusSeeOther, "")
 }
 
-// bestURL returns the first PFN of the requested file, as an https URL if its scheme uses HTTPS.
+// bestURL returns the best PFN of the requested file, as an https URL if its scheme uses HTTPS.
 func (r *replicaLists) bestURL(req *edge.Request, v *edge.QueryView, l *replicaListing) (string, error) {
 	list, err := query.NewReplicaList(v, l.query)
 	if err != nil {
@@ -100,7 +101,12 @@ func (r *replicaLists) bestURL(req *edge.Request, v *edge.QueryView, l *replicaL
 		if len(f.PFNs) == 0 {
 			continue
 		}
-		pfn := f.PFNs[0].PFN
+		query.SortBestFirst(f.PFNs)
+		best := 0
+		if len(l.wanted) == 0 { // plain HTTP is the last resort, unless the client has asked for it
+			best = max(0, slices.IndexFunc(f.PFNs, func(p query.ListedPFN) bool { return !strings.HasPrefix(p.PFN, "http://") }))
+		}
+		pfn := f.PFNs[best].PFN
 		literal, err := account.HasPathNames(v, f.Scope)
 		if literal {
 			pfn = rse.EscapePFN(pfn)

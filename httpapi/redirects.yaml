@@ -4,6 +4,8 @@ paths:
       tags: [replicas]
       summary: Redirect to the best replica of a file.
       description: >-
+        Good copies come before others, and disks before tapes. Distance and priority decide among equals. RSEs that are closed for reading are omitted.
+        Without `schemes`, the route uses `http://` only if no other scheme has a copy.
         Send the token as `Authorization: Bearer`, which curl drops at a redirect to another host. Clients forward `X-Rucio-Auth-Token`
         to the storage, whose operator could then act as your account. With other tools, save the metalink first, and download without a token.
       parameters:
@@ -32,6 +34,7 @@ paths:
     get:
       tags: [replicas]
       summary: List the replicas of a DID as a metalink.
+      description: The URLs are in the order in which the redirect prefers copies. Those at closed RSEs follow, and archives that the client must unpack come last.
       parameters: [*scope, *name, *schemes, *select, *sort, *consistency, *consistencyHeader, *maxStale, *maxStaleHeader, *minIndex]
       responses:
         '200': {description: A metalink., content: {application/metalink4+xml: {schema: {type: string}}}}

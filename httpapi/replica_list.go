@@ -50,6 +50,8 @@ type replicaListing struct {
 	limit  int
 	order  geo.Order
 	client geo.Client
+	// bestFirst puts the PFNs of the best copies first, so that order decides only among equals.
+	bestFirst bool
 	// sample is the number of files to choose at random, 0 for all.
 	sample int
 	// versions adds each replica's version number, which clients need for conditional writes, to the response.
@@ -283,6 +285,9 @@ func (l *replicaListing) writeReplicas(st *edge.Stream, v kv.View, list *query.R
 		}
 		if err := sorter.Sort(f.PFNs); err != nil {
 			return err
+		}
+		if l.bestFirst {
+			query.SortBestFirst(f.PFNs)
 		}
 		if signer.Enabled() || l.isMetalink() {
 			if err := l.makeURLs(v, signer, f); err != nil {

@@ -11,7 +11,7 @@ import (
 var (
 	metalinkSchemes         = []string{"root", "davs", "http", "https", "file", "storm", "srm+https", "scp", "rsync", "rclone", "magnet"}
 	redirectMetalinkSchemes = []string{"http", "https", "root", "davs"}
-	redirectSchemes         = []string{"davs", "https", "s3"}
+	redirectSchemes         = []string{"davs", "https", "s3", "http"}
 )
 
 // browserURL returns a PFN as an https URL if its scheme is another name for HTTPS.

@@ -372,7 +372,9 @@ func (l *ReplicaList) addReplicas(d *did.DID, ref kv.Ref) error {
 		path := l.pathOf(rse, r)
 		for j := range rse.protocols {
 			p := &rse.protocols[j]
-			l.row.PFNs = append(l.row.PFNs, ListedPFN{PFN: p.pfns.PFN(&l.texts, path), RSE: rse.rse, Host: p.host, Domain: p.domain, priority: p.priority})
+			l.row.PFNs = append(l.row.PFNs, ListedPFN{
+				PFN: p.pfns.PFN(&l.texts, path), RSE: rse.rse, Host: p.host, Domain: p.domain, priority: p.priority, doubt: doubtOf(verdict),
+			})
 		}
 	}
 	return nil
@@ -408,7 +410,7 @@ func (l *ReplicaList) addArchiveReplicas(file kv.Ref) error {
 			for _, p := range rse.archives() {
 				pfn := ListedPFN{
 					PFN: withQuery(p.pfns.PFN(&l.texts, l.pathOf(rse, r)), "xrdcl.unzip", file.Name), RSE: rse.rse, Host: p.host,
-					Domain: domainZip, priority: p.priority, ClientExtract: true,
+					Domain: domainZip, priority: p.priority, ClientExtract: true, doubt: doubtOf(verdict),
 				}
 				if p.scheme == schemeRoot {
 					pfn.priority, pfn.ClientExtract = -1, false

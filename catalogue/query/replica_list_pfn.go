@@ -154,6 +154,8 @@ type ListedPFN struct {
 	ClientExtract bool
 	// Repeated is set if an earlier entry has the same PFN at another RSE.
 	Repeated bool
+	// doubt ranks the verdict on the replica, as doubtOf does.
+	doubt    int8
 	priority int
 }
 

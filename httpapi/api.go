@@ -107,7 +107,7 @@ func (a *api) routes() []edge.Route {
 	return withUnserved(slices.Concat(
 		a.landing.routes(), a.document.routes(), a.operator.Routes(), auth.SigningKeyRoutes(), dumps.Routes(),
 		a.authService.Routes(), accounts.Routes(a.authService), rses.Routes(a.authService),
-		didRoutes(), sampleRoutes(), attachmentRoutes(), metadataRoutes(), lifetimeRoutes(), searchRoutes(), fileListRoutes(), a.guids.routes(),
+		didRoutes(), sampleRoutes(), attachmentRoutes(), metadataRoutes(), lifetimeRoutes(), searchRoutes(), a.lists.fileListRoutes(), a.guids.routes(),
 		replicaRoutes(), existenceRoutes(), badReplicaRoutes(), badReplicaListRoutes(), quarantineRoutes(), datasetReplicaRoutes(),
 		a.lists.routes(), a.lists.redirectRoutes(),
 		rules.Routes(), movers.Routes(), reports.Routes(), a.signer.Routes(), a.traces.Routes(),

@@ -79,18 +79,23 @@ func (p metadataPlugin) readMetadata(v state.View, scope, name string) (map[stri
 // addFixed adds the built-in keys of a DID, except for its scope, name and owner.
 func addFixed(answer map[string]any, d *did.DID, meta []did.MetadataEntry) {
 	for _, f := range did.ShownFields() {
-		value, has := f.Value(d, meta)
-		switch {
-		case !has:
-			answer[f.Key] = nil
-		case f.Kind == did.MetaText:
-			answer[f.Key] = value
-		case f.Kind == did.MetaTime:
-			micros, _ := strconv.ParseInt(value, 10, 64) // cannot fail: a time value is always formatted as an integer
-			answer[f.Key] = rucio.FormatTime(micros)
-		default:
-			answer[f.Key] = json.RawMessage(value)
-		}
+		answer[f.Key] = shownValue(f, d, meta)
+	}
+}
+
+// shownValue returns the value of a built-in key in the API's format, or nil if it has none.
+func shownValue(f did.ShownField, d *did.DID, meta []did.MetadataEntry) any {
+	value, has := f.Value(d, meta)
+	switch {
+	case !has:
+		return nil
+	case f.Kind == did.MetaText:
+		return value
+	case f.Kind == did.MetaTime:
+		micros, _ := strconv.ParseInt(value, 10, 64) // cannot fail: a time value is always formatted as an integer
+		return rucio.FormatTime(micros)
+	default:
+		return json.RawMessage(value)
 	}
 }
 

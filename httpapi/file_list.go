@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/names"
@@ -16,18 +17,25 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 )
 
-func fileListRoutes() []edge.Route {
-	return []edge.Route{edge.Get("/files/:scope", listFilesOfScope).Long()}
+// maxSortedPage is the maximum number of lines per page of a sorted list, whose names the node keeps in memory.
+const maxSortedPage = 1000
+
+func (r *replicaLists) fileListRoutes() []edge.Route {
+	return []edge.Route{edge.Get("/files/:scope", r.listFilesOfScope).Long()}
 }
 
-// listFilesOfScope serves GET /files/<scope>, which lists files and folders in the order of their names.
-func listFilesOfScope(req *edge.Request) {
+// listFilesOfScope serves GET /files/<scope>, which lists files and folders.
+func (r *replicaLists) listFilesOfScope(req *edge.Request) {
 	req.ReadRows(func(v state.View, st *edge.Stream) error {
 		q, err := readFolderQuery(req, v)
 		if err != nil {
 			return err
 		}
-		lines := folderLines{v: v, q: q}
+		lines, err := newFolderLines(req, v, q, r.places)
+		if err != nil {
+			return err
+		}
+		defer lines.replicas.Close()
 		return q.List(v, func(entry *query.FolderEntry) error {
 			if entry != nil {
 				b, err := lines.appendEntry(st.Open(), entry)
@@ -78,37 +86,76 @@ func setFolderParameter(req *edge.Request, v kv.View, q *query.FolderQuery, key 
 	case "totals":
 		q.Totals, err = req.QueryBool(key)
 	case "fewer_copies_than":
-		if q.Filter.FewerCopiesThan, err = strconv.Atoi(value); err != nil || q.Filter.FewerCopiesThan < 1 {
-			return badParameter(key, value, "a whole number of at least 1")
-		}
+		q.Filter.FewerCopiesThan, err = parseCopiesParameter(key, value)
 	case "rse":
-		q.Filter.RSE, err = findFilterRSE(v, value)
+		q.Filter.RSE, err = findFilterRSE(v, key, value)
+	case "not_rse":
+		q.Filter.NotRSE, err = findFilterRSE(v, key, value)
 	case "created_after":
-		q.Filter.CreatedAfter = new(int64)
-		*q.Filter.CreatedAfter, err = rucio.ParseTime(key, value)
+		q.Filter.CreatedAfter, err = parseTimeParameter(key, value)
 	case "created_before":
-		q.Filter.CreatedBefore = new(int64)
-		*q.Filter.CreatedBefore, err = rucio.ParseTime(key, value)
+		q.Filter.CreatedBefore, err = parseTimeParameter(key, value)
+	case "updated_after":
+		q.Filter.UpdatedAfter, err = parseTimeParameter(key, value)
 	case "md5":
 		q.Filter.MD5, err = parseChecksumParameter(key, value, 32)
 	case "sha256":
 		q.Filter.SHA256, err = parseChecksumParameter(key, value, 64)
+	case "sort":
+		q.Sort, err = readFileSort(req, value)
+	case "with": // newFolderLines reads it
 	default:
-		return command.Errorf(command.CodeInvalidValue, "unknown parameter '%.64s': this route has prefix, delimiter, totals, "+
-			"fewer_copies_than, rse, created_after, created_before, sha256 and md5, and those for pages and read levels", key)
+		return command.Errorf(command.CodeInvalidValue, "unknown parameter '%.64s': this route has prefix, delimiter, totals, sort, with, "+
+			"fewer_copies_than, rse, not_rse, created_after, created_before, updated_after, sha256 and md5, and those for pages and read levels", key)
 	}
 	return err
+}
+
+// readFileSort reads the value of the parameter sort.
+func readFileSort(req *edge.Request, value string) (order query.FileSort, err error) {
+	field, descending := strings.CutPrefix(value, "-")
+	switch field {
+	case "bytes":
+		order.By = query.ByBytes
+	case "created_at":
+		order.By = query.ByCreated
+	case "updated_at":
+		order.By = query.ByUpdated
+	default:
+		return order, command.Errorf(command.CodeInvalidValue,
+			"'sort' must be bytes, created_at or updated_at, with a leading - to reverse, not '%.80s': omit it to sort by name", value)
+	}
+	size := req.PageSize()
+	if size == 0 || size > maxSortedPage {
+		return order, command.Errorf(command.CodeInvalidValue, "'sort' needs a page_size from 1 to %d", maxSortedPage)
+	}
+	req.IgnorePageTime()
+	// One more file than the page holds shows whether another page follows.
+	order.Descending, order.Limit = descending, size+1
+	return order, nil
 }
 
 func badParameter(key, value, wanted string) error {
 	return command.Errorf(command.CodeInvalidValue, "'%s' must be %s, not '%.80s'", key, wanted, value)
 }
 
-func findFilterRSE(v kv.View, name string) (uint32, error) {
+func parseCopiesParameter(key, value string) (int, error) {
+	if n, err := strconv.Atoi(value); err == nil && n >= 1 {
+		return n, nil
+	}
+	return 0, badParameter(key, value, "a whole number of at least 1")
+}
+
+func parseTimeParameter(key, value string) (*int64, error) {
+	micros, err := rucio.ParseTime(key, value)
+	return &micros, err
+}
+
+func findFilterRSE(v kv.View, key, name string) (uint32, error) {
 	element, err := rse.Get(v, name)
 	switch {
 	case command.CodeOf(err) == command.CodeRSENotFound:
-		return 0, badParameter("rse", name, "the name of an existing RSE")
+		return 0, badParameter(key, name, "the name of an existing RSE")
 	case err != nil:
 		return 0, err
 	}
@@ -121,48 +168,4 @@ func parseChecksumParameter(key, value string, digits int) ([]byte, error) {
 		return nil, badParameter(key, value, strconv.Itoa(digits)+" hexadecimal digits")
 	}
 	return sum, nil
-}
-
-// folderLines encodes the lines of a list of files. It avoids encoding/json, because a list can have millions.
-type folderLines struct {
-	v    kv.View
-	q    *query.FolderQuery
-	rses []string
-}
-
-func (l *folderLines) appendEntry(b []byte, entry *query.FolderEntry) ([]byte, error) {
-	file := entry.File
-	if file == nil {
-		b = rucio.AppendDIDName(append(b, `{"type": "FOLDER", `...), "", l.q.Scope, entry.Name)
-		if l.q.Totals {
-			b = strconv.AppendUint(append(b, `, "files": `...), entry.Files, 10)
-			b = strconv.AppendUint(append(b, `, "bytes": `...), entry.Bytes, 10)
-		}
-		return append(b, '}'), nil
-	}
-	l.rses = l.rses[:0]
-	for i := range file.Replicas {
-		if r := &file.Replicas[i]; r.State == command.StateAvailable {
-			element, err := rse.SharedByID(l.v, r.RSE)
-			if err != nil {
-				return b, err
-			}
-			l.rses = append(l.rses, element.Name)
-		}
-	}
-	slices.Sort(l.rses)
-	b = rucio.AppendDIDName(append(b, `{"type": "FILE", `...), "", l.q.Scope, entry.Name)
-	b = strconv.AppendUint(append(b, `, "bytes": `...), file.Bytes, 10)
-	b = rucio.AppendJSONStringOrNull(append(b, `, "adler32": `...), file.Adler32)
-	b = rucio.AppendJSONStringOrNull(append(b, `, "md5": `...), file.MD5)
-	b = rucio.AppendJSONStringOrNull(append(b, `, "sha256": `...), file.SHA256)
-	b = rucio.AppendJSONTime(append(b, `, "created_at": `...), file.Created)
-	b = append(b, `, "rses": [`...)
-	for i, name := range l.rses {
-		if i > 0 {
-			b = append(b, ", "...)
-		}
-		b = rucio.AppendJSONString(b, name)
-	}
-	return append(b, "]}"...), nil
 }

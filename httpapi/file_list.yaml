@@ -4,7 +4,7 @@ paths:
       tags: [dids]
       summary: List and find the files of a scope, also by folder.
       description: >-
-        The lines are in ascending order of the UTF-8 bytes of their names. A file must pass all filters, and a folder appears only if a file below it does.
+        Without `sort`, the lines are in ascending order of the UTF-8 bytes of their names. A file must pass all filters, and a folder appears only if a file below it does.
         Datasets and containers never appear. Rucio lacks this route. An unknown or repeated parameter, or an invalid value, gets 400.
       parameters:
         - {name: scope, in: path, required: true, schema: {type: string}}
@@ -16,10 +16,26 @@ paths:
           schema: {type: integer, minimum: 1}
           description: Only files with a good copy at fewer RSEs than this, by the verdict that `/completeness` uses. A good copy of an archive counts for the files in it.
         - {name: rse, in: query, schema: {type: string}, description: Only files with an available replica at the RSE of this name.}
+        - {name: not_rse, in: query, schema: {type: string}, description: Only files without an available replica at the RSE of this name.}
+        - name: updated_after
+          in: query
+          schema: {type: string}
+          description: Only files that were registered, replaced or given other metadata at this time or later. New copies and deletions appear only in the change feed.
         - {name: created_after, in: query, schema: {type: string}, description: 'Only files registered at this time or later, such as 2026-03-01 or 2026-03-01T12:00:00Z. The default zone is UTC.'}
         - {name: created_before, in: query, schema: {type: string}, description: Only files registered before this time.}
         - {name: sha256, in: query, schema: {type: string}, description: 'Only files with this checksum, as 64 hexadecimal digits in either case.'}
         - {name: md5, in: query, schema: {type: string}, description: 'Only files with this checksum, as 32 hexadecimal digits in either case.'}
+        - name: sort
+          in: query
+          schema: {type: string, enum: [bytes, -bytes, created_at, -created_at, updated_at, -updated_at]}
+          description: >-
+            Sorts the files by this value, and a leading `-` reverses the order. Times count to the microsecond. Files with equal values are in ascending order of name, in both directions.
+            Folders come first, by name. It needs a `page_size` of at most 1,000, and ignores `page_time`.
+            Each page reads all files with the prefix. A file that changes between pages may repeat or be missed.
+        - name: with
+          in: query
+          schema: {type: string}
+          description: One or more of `pfns`, `meta` and `times`, separated by commas. They add the fields `pfns`, `meta`, and `updated_at` and `accessed_at` to each file.
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
         - {$ref: '#/components/parameters/Limit'}
@@ -59,4 +75,13 @@ components:
         sha256: {type: [string, 'null']}
         created_at: {type: string}
         rses: {type: array, items: {type: string}, description: 'The RSEs with an available replica, which need not be a good copy.'}
+        pfns:
+          type: array
+          items: {type: string}
+          description: >-
+            With `with=pfns`, the URL of each available replica, by its RSE's best protocol for reading. The URLs are neither escaped nor signed.
+            Readable RSEs come before closed ones, good copies before others, and disks before tapes. Distance and priority decide among equals.
+        updated_at: {type: string, description: 'With `with=times`, the time that `updated_after` compares.'}
+        accessed_at: {type: [string, 'null'], description: 'With `with=times`, the last read that a client has reported, at any RSE.'}
+        meta: {type: object, additionalProperties: true, description: 'With `with=meta`, the custom keys, and the built-in keys that were set.'}
       additionalProperties: false

@@ -3,11 +3,15 @@ package httpapi
 import (
 	"fmt"
 	"math"
+	"regexp"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/query"
 	"github.com/dapple-catalogue/dapple/command"
@@ -54,7 +58,9 @@ func TestFileListRefusesWhatItWouldIgnore(t *testing.T) {
 		"fewer_copies_than=0": "at least 1", "fewer_copies_than=two": "at least 1", "fewer_copies_than=": "at least 1",
 		"rse=NONE": "an existing RSE", "rse=": "an existing RSE", "created_after=yesterday": "'created_after'", "created_before=": "'created_before'",
 		"md5=abcd": "32 hexadecimal digits", "md5=": "32 hexadecimal digits", "sha256=" + strings.Repeat("x", 64): "64 hexadecimal digits",
-		"page_size=0": "'page_size'", "after=x": "no cursor",
+		"page_size=0": "'page_size'", "after=x": "no cursor", "not_rse=NONE": "'not_rse' must be", "updated_after=": "'updated_after'",
+		"with=": "'with' must be", "with=pfns,urls": "'with' must be", "sort=name&page_size=1": "omit it", "sort=--bytes&page_size=1": "'sort' must be",
+		"sort=bytes": "needs a page_size", "sort=bytes&page_size=1001": "from 1 to 1000",
 	} {
 		got := ts.Do("GET", "/files/s?"+parameters, "")
 		require.Equal(t, 400, got.Code, parameters)
@@ -172,4 +178,89 @@ func TestFileListReadsOneFilePerFolder(t *testing.T) {
 		return nil
 	}))
 	require.Equal(t, []int{2, 2}, []int{folders, counter.keys})
+}
+
+func TestFileListAddsFields(t *testing.T) {
+	ts := moverServer(t)
+	ts.Do("POST", "/dids/s/f0/meta", `{"meta": {"project": "x", "count": 12345678901234567890, "tags": ["a", 1]}}`).Want(t, 201, "")
+	line := func(with string) string {
+		_, added, _ := strings.Cut(ts.Do("GET", "/files/s?prefix=f0&with="+with, "", apitest.As("bob")).Want(t, 200, "").Body.String(), `"rses": ["ONE"], `)
+		return added
+	}
+	require.Regexp(t, `^"pfns": \["davs://ONE.example:443/x/s/../../f0"\]\}\n$`, line("pfns"), "the copy at TWO has not arrived")
+	require.Equal(t, `"meta": {"count": 12345678901234567890, "project": "x", "tags": ["a", 1]}}`+"\n", line("meta"))
+	require.Regexp(t, `^"updated_at": "[^"]+ UTC", "accessed_at": null\}\n$`, line("times"))
+	ts.Do("POST", "/dids/s/f0/meta/accessed_at", `{"value": "1971-01-02T00:00:00"}`).Want(t, 201, "")
+	require.Contains(t, line("times"), `"accessed_at": "Sat, 02 Jan 1971 00:00:00 UTC"`)
+}
+
+func TestFileListFindsAReplacedFile(t *testing.T) {
+	ts := didServer(t)
+	for _, name := range listedNames(t, ts, "") {
+		ts.Do("POST", "/dids/s/"+name+"/meta", `{"meta": {"created_at": "1971-01-01T00:00:00", "updated_at": "1971-01-01T00:00:00"}}`).Want(t, 201, "")
+	}
+	version := regexp.MustCompile(`"versions": \{"ONE": (\d+)`).FindStringSubmatch(ts.Do("GET", "/replicas/s/f2?versions=true", "").Body.String())[1]
+	ts.Do("POST", "/replicas", `{"rse": "ONE", "files": [{"scope": "s", "name": "f2", "bytes": 7, "adler32": "0cc737ec", "replace": true,
+		"if_version": `+version+`}]}`).Want(t, 201, "")
+	require.Equal(t, []string{"f2"}, listedNames(t, ts, "updated_after=1971-01-02"))
+	require.Empty(t, listedNames(t, ts, "created_after=1971-01-02"))
+	require.Equal(t, []string{"f2", "a.zip"}, listedNames(t, ts, "sort=-updated_at&page_size=2"))
+}
+
+// A sorted page is complete whatever page_time says, and its cursor outlives the file at which it ended.
+func TestSortedFileListContinues(t *testing.T) {
+	ts := didServer(t)
+	registerNumbered(ts, "d/%04d", 1500, 1)
+	registerNumbered(ts, "d/large%d", 3, 2)
+	const parameters = "prefix=d/&sort=-bytes&page_size=2&page_time=1ns"
+	first := ts.Do("GET", "/files/s?"+parameters, "").Want(t, 200, "")
+	require.Len(t, first.Lines(t), 2)
+	require.Equal(t, "page_time", first.Raw(edge.HeaderIgnored))
+	ts.Do("DELETE", "/replicas", `{"rse": "ONE", "files": [{"scope": "s", "name": "d/large1"}]}`).Want(t, 200, "")
+	require.Equal(t, []string{"d/large2", "d/0000"}, listedNames(t, ts, parameters+"&after="+first.Raw(edge.HeaderNext)))
+	ts.Do("GET", "/files/s?prefix=d/&sort=bytes&page_size=2&after="+first.Raw(edge.HeaderNext), "").Want(t, 400, "ValueError")
+}
+
+// generatedFolder is a view with a folder of files whose sizes grow with their names, so that each displaces another
+// from a list of the largest. All have metadata, which the view lacks. Its scan allocates nothing per file.
+type generatedFolder struct {
+	kv.View
+	files  int
+	record []byte
+}
+
+func (g *generatedFolder) Get(key []byte) ([]byte, bool, error) {
+	if key[0] == kv.TableDID {
+		return g.record, true, nil
+	}
+	return g.View.Get(key)
+}
+
+func (g *generatedFolder) Scan(low, _ []byte, visit func(key, value []byte) (bool, error)) error {
+	key, file := slices.Clone(low), &did.DID{Type: command.TypeFile, HasMetadata: true}
+	for i := range uint64(g.files) {
+		file.Bytes = 1<<40 + i
+		key, g.record = strconv.AppendUint(key[:len(low)], file.Bytes, 10), did.AppendRecord(g.record[:0], file)
+		if more, err := visit(key, g.record); err != nil || !more {
+			return err
+		}
+	}
+	return nil
+}
+
+func TestSortedFileListKeepsOnlyOnePage(t *testing.T) {
+	ts := didServer(t)
+	allocations := func(files int) float64 {
+		q := &query.FolderQuery{Scope: "s", Prefix: "d/", Folders: true, Sort: query.FileSort{By: query.ByBytes, Descending: true, Limit: 50}}
+		return testing.AllocsPerRun(1, func() {
+			listed := 0
+			require.NoError(t, q.List(&generatedFolder{View: ts.Store.Tx, files: files}, func(*query.FolderEntry) error {
+				listed++
+				return nil
+			}))
+			require.Equal(t, 50, listed)
+		})
+	}
+	// The margin is for other goroutines. Keeping anything per file would take at least 100,000 allocations.
+	require.Less(t, allocations(100_000), allocations(100)+5000)
 }

@@ -1,9 +1,14 @@
 package httpapi
 
 import (
+	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/httpapi/edge"
+	"github.com/dapple-catalogue/dapple/internal/testkit/apitest"
 )
 
 func TestRedirects(t *testing.T) {
@@ -24,6 +29,39 @@ func TestRedirects(t *testing.T) {
 	ts.Do("PUT", "/rses/ONE", `{"availability_read": false}`).Want(t, 201, "")
 	require.Contains(t, ts.Do("GET", "/redirect/s/f0/metalink", "").Want(t, 200, "").Body.String(), "davs://ONE.example:443/x/")
 	ts.Do("GET", "/redirect/s/f0", "").Want(t, 404, "ReplicaNotFound")
+}
+
+// The URLs sort alphabetically in the reverse of the order in which a client should try them.
+func TestTheFirstURLIsAGoodOne(t *testing.T) {
+	ts := didServer(t)
+	best := []string{"https://e-disk", "https://d-tape", "https://c-suspect", "https://b-closed"}
+	for _, address := range append([]string{"http://a-plain"}, best...) {
+		scheme, host, _ := strings.Cut(address, "://")
+		name := strings.ToUpper(host)
+		ts.Do("POST", "/rses/"+name, `{"rse_type": "`+map[bool]string{true: "TAPE", false: "DISK"}[host == "d-tape"]+`"}`).Want(t, 201, "")
+		ts.Do("POST", "/rses/"+name+"/protocols/"+scheme, `{"hostname": "`+host+`", "port": 443, "prefix": "/x", "impl": "rucio.rse.protocols.gfal.Default",
+			"domains": {"wan": {"read": 1, "write": 1, "delete": 1}}}`).Want(t, 201, "")
+		ts.Do("POST", "/replicas", `{"rse": "`+name+`", "files": [{"scope": "s", "name": "g", "bytes": 1}]}`).Want(t, 201, "")
+	}
+	ts.Do("POST", "/replicas/suspicious", `{"replicas": [{"scope": "s", "name": "g", "rse": "C-SUSPECT"}], "reason": "odd"}`).Want(t, 201, "")
+	ts.Do("PUT", "/rses/B-CLOSED", `{"availability_read": false}`).Want(t, 201, "")
+	address := regexp.MustCompile(`https?://[a-e]-[a-z]+`)
+	listed := func(target string, options ...apitest.Option) []string {
+		return address.FindAllString(ts.Do("GET", target, "", options...).Want(t, 200, "").Body.String(), -1)
+	}
+	redirected := func(query string) string {
+		return address.FindString(ts.Do("GET", "/redirect/s/g"+query, "").Want(t, 303, "").Header().Get("Location"))
+	}
+	require.Equal(t, append([]string{"http://a-plain"}, best...), listed("/files/s?prefix=g&with=pfns"))
+	require.Equal(t, append([]string{"http://a-plain"}, best...), listed("/redirect/s/g/metalink"))
+	require.Equal(t, best, listed("/redirect/s/g/metalink?schemes=https&sort=random"))
+	require.IsIncreasing(t, listed("/replicas/s/g", apitest.Header("Accept", edge.TypeMetalink)), "Rucio's lists keep their order")
+	require.Equal(t, "http://a-plain", redirected("?schemes=http,https"))
+	for _, want := range best[:3] {
+		require.Equal(t, want, redirected(""))
+		ts.Do("DELETE", "/replicas", `{"rse": "`+strings.ToUpper(want[len("https://"):])+`", "files": [{"scope": "s", "name": "g"}]}`).Want(t, 200, "")
+	}
+	require.Equal(t, "http://a-plain", redirected(""))
 }
 
 func TestSampleDatasets(t *testing.T) {

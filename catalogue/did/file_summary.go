@@ -10,9 +10,9 @@ import (
 // FileSummary is the beginning of a file's record. Scans that filter millions of files use it, because it
 // allocates nothing, and decodes the replicas only on request. It aliases the record.
 type FileSummary struct {
-	// Created is a log time in microseconds.
-	Created int64
-	Bytes   uint64
+	// Created and Updated are log times in microseconds.
+	Created, Updated int64
+	Bytes            uint64
 
 	format          byte
 	flags, revision uint64
@@ -30,7 +30,7 @@ func (f *FileSummary) Parse(record []byte) error {
 	f.flags, f.revision = r.Uvarint(), r.Uvarint()
 	r.Uvarint() // the account
 	f.Created = r.Varint()
-	r.Varint() // the time of the last update
+	f.Updated = f.Created + r.Varint()
 	f.Bytes = r.Uvarint()
 	f.takeChecksum(r, didAdler32, didAdler32Text, 4)
 	f.md5 = f.takeChecksum(r, didMD5, didMD5Text, 16)

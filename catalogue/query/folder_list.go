@@ -20,14 +20,17 @@ type FolderQuery struct {
 	// number and the size of these files to the entry.
 	Folders, Totals bool
 	Filter          FileFilter
+	// Sort orders the files by another value than their names.
+	Sort FileSort
 }
 
 // FolderEntry is a file or a folder. It is valid until the next entry.
 type FolderEntry struct {
 	// Name is the whole name. That of a folder ends with a slash.
 	Name string
-	// File is nil for a folder.
+	// File is nil for a folder. Ref identifies the file.
 	File *did.DID
+	Ref  kv.Ref
 	// Files and Bytes are the totals of a folder, if the query asks for them. Bytes stops at the largest int64.
 	Files, Bytes uint64
 }
@@ -38,7 +41,7 @@ const afterFolder = 0xff
 
 // List calls emit with each entry in ascending order of name, until emit returns an error. It also calls emit with
 // nil periodically while it finds nothing, so that the caller can end a page there. The error is CodeScopeNotFound
-// for an unknown scope.
+// for an unknown scope. With Sort, the folders come first, and only Sort.Limit files follow.
 //
 // Without Totals, the list reads a folder only up to its first file that passes the filter.
 func (q *FolderQuery) List(v kv.View, emit func(*FolderEntry) error) error {
@@ -50,19 +53,29 @@ func (q *FolderQuery) List(v kv.View, emit func(*FolderEntry) error) error {
 		return command.Errorf(command.CodeScopeNotFound, "Scope '%s' not found!", q.Scope)
 	}
 	low := did.Key(kv.Ref{Scope: scope, Name: q.Prefix})
-	w := &folderWalk{FolderQuery: q, nameAt: len(low) - len(q.Prefix)}
-	return kv.ScanFrom(v, func(v kv.View, low, high []byte, visit func(key, value []byte) (bool, error)) error {
-		// The matcher gets this view, whose scans do not count toward the position of a page.
-		w.matcher = fileMatcher{FileFilter: &q.Filter, copies: did.NewCopyCounter(v, scope)}
+	high := kv.PrefixEnd(low)
+	w := &folderWalk{FolderQuery: q, scope: scope, nameAt: len(low) - len(q.Prefix)}
+	end := high
+	if q.Sort.By != ByName {
+		end = kv.PrefixEnd(high) // the positions of sorted files begin with high
+	}
+	// The walk gets a view whose scans do not count toward the position of a page.
+	return kv.ScanFrom(v, func(v kv.View, from, _ []byte, visit func(key, value []byte) (bool, error)) error {
 		w.visit = visit
-		return w.walk(v, low, high)
-	}, low, kv.PrefixEnd(low), func(_, _ []byte) (bool, error) { return true, emit(w.pending) })
+		if q.Sort.By != ByName {
+			return w.walkSorted(v, low, from, high)
+		}
+		return w.walk(v, from, high)
+	}, low, end, func(_, _ []byte) (bool, error) { return true, emit(w.pending) })
 }
 
 // folderWalk is one run of a FolderQuery. To a view that pages lists, it looks like a scan with one key per entry.
 type folderWalk struct {
 	*FolderQuery
+	scope   uint32
 	matcher fileMatcher
+	// top collects the files of a sorted list, instead of emitting them. It is nil for a list by name.
+	top *topFiles
 	// nameAt is the offset of the name in a key.
 	nameAt int
 	// visit passes pending to the caller. A page that ends there continues after the key.
@@ -78,6 +91,7 @@ type folderWalk struct {
 
 // walk emits the entries in [low, high).
 func (w *folderWalk) walk(v kv.View, low, high []byte) error {
+	w.matcher = fileMatcher{FileFilter: &w.Filter, copies: did.NewCopyCounter(v, w.scope)}
 	source := kv.View.Scan
 	if w.Filter.RSE != 0 {
 		source = rseindex.Source([]uint32{w.Filter.RSE})
@@ -112,15 +126,15 @@ func (w *folderWalk) addRecord(key, record []byte) error {
 	case err != nil:
 		return err
 	case !matches:
-		// A page cannot end in a folder whose totals are incomplete.
-		if w.idle++; w.idle < searchCheckInterval || len(w.folder) > 0 {
+		// A page cannot end in a folder whose totals are incomplete, nor before a sort has seen all files.
+		if w.idle++; w.idle < searchCheckInterval || len(w.folder) > 0 || w.top != nil {
 			return nil
 		}
 		return w.emitAt(key, nil)
 	case len(w.folder) == 0:
 		slash := bytes.IndexByte(name[len(w.Prefix):], '/')
 		if !w.Folders || slash < 0 {
-			return w.emitFile(key, record)
+			return w.addFile(key, record)
 		}
 		w.folder = append(w.folder, key[:w.nameAt+len(w.Prefix)+slash+1]...)
 		w.entry = FolderEntry{Name: string(w.folder[w.nameAt:])}
@@ -132,12 +146,22 @@ func (w *folderWalk) addRecord(key, record []byte) error {
 	return nil
 }
 
-func (w *folderWalk) emitFile(key, record []byte) error {
-	w.entry = FolderEntry{Name: string(key[w.nameAt:]), File: &w.record}
+// addFile emits the file that the matcher has examined last, or offers it to a sorted list.
+func (w *folderWalk) addFile(key, record []byte) error {
+	name := key[w.nameAt:]
+	if w.top != nil {
+		w.top.offer(sortedFile{w.Sort.valueOf(&w.matcher.file), name})
+		return nil
+	}
+	return w.emitFile(key, string(name), record)
+}
+
+func (w *folderWalk) emitFile(position []byte, name string, record []byte) error {
+	w.entry = FolderEntry{Name: name, File: &w.record, Ref: kv.Ref{Scope: w.scope, Name: name}}
 	if err := did.ParseRecordInto(&w.record, record); err != nil {
 		return kv.RecordError(err, "DID", w.entry.Name)
 	}
-	return w.emitAt(key, &w.entry)
+	return w.emitAt(position, &w.entry)
 }
 
 // emitFolder emits the folder that has been found, and returns the key at which the list continues.

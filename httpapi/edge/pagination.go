@@ -115,6 +115,21 @@ func (req *Request) ReadPage() error {
 	return nil
 }
 
+// PageSize returns the number of lines per page that the request asks for, or 0 for the whole list.
+func (req *Request) PageSize() int {
+	if req.wanted == nil {
+		return 0
+	}
+	return req.wanted.size
+}
+
+// IgnorePageTime makes the parameter page_time ineffective, for a list whose pages cannot end early.
+func (req *Request) IgnorePageTime() {
+	if req.wanted != nil {
+		req.wanted.until = time.Time{}
+	}
+}
+
 // Filters returns the query parameters without those for paging and consistency, for routes that
 // treat every other parameter as a filter.
 func (req *Request) Filters() url.Values {
@@ -349,7 +364,10 @@ func (g *PageFilter) acceptLine(id []byte, gathered int) (bool, error) {
 // finishPage converts a query's error into the page's error. If the page is full, it puts the next
 // page's cursor in the header.
 func (g *PageFilter) finishPage(req *Request, err error) error {
-	req.useQuery(g.page.sizeKey, queryAfter, queryPageTime)
+	req.useQuery(g.page.sizeKey, queryAfter)
+	if !g.page.until.IsZero() {
+		req.useQuery(queryPageTime)
+	}
 	switch {
 	case errors.Is(err, ErrPageFull):
 		g.setNextCursor(req)

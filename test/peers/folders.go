@@ -54,6 +54,10 @@ func folderQuestions() []folderQuestion {
 		lines:      func(files int) int { return (files + largeDataset - 1) / largeDataset },
 		ofReplicas: "SELECT name FROM replicas WHERE scope = 'bench' GROUP BY name HAVING count(*) < 2 ORDER BY name",
 		ofFiles:    "SELECT name, bytes, adler32, rses FROM files WHERE scope = 'bench' AND cardinality(rses) < 2 ORDER BY name",
+	}, {
+		name: "its 50 largest files", query: "prefix=data/&sort=-bytes&page_size=50", repeats: 1, lines: func(int) int { return 50 },
+		ofReplicas: "SELECT DISTINCT name, bytes, adler32 FROM replicas " + below + " ORDER BY bytes DESC, name LIMIT 50",
+		ofFiles:    "SELECT name, bytes, adler32, rses FROM files " + below + " ORDER BY bytes DESC, name LIMIT 50",
 	}}
 }
 

@@ -3,9 +3,13 @@ package cli
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
+
+	"github.com/alecthomas/kong"
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/text/units"
@@ -19,10 +23,15 @@ type lsCmd struct {
 	Totals          bool     `env:"-" xor:"folders" help:"Show the number and the size of the selected files below each folder. The node reads them all."`
 	FewerCopiesThan *int     `env:"-" help:"Only files with fewer good copies than this." placeholder:"N"`
 	RSE             *string  `name:"rse" env:"-" help:"Only files with an available replica at this RSE." placeholder:"RSE" predictor:"rse"`
+	NotRSE          *string  `name:"not-rse" env:"-" help:"Only files without an available replica at this RSE." placeholder:"RSE" predictor:"rse"`
 	CreatedAfter    timeFlag `env:"-" help:"Only files registered at this time or later: a date, such as 2026-03-01, a time, or an age, such as 2d." placeholder:"TIME"`
 	CreatedBefore   timeFlag `env:"-" help:"Only files registered before this time." placeholder:"TIME"`
+	UpdatedAfter    timeFlag `env:"-" help:"Only files registered, replaced or given other metadata at this time or later. A new copy does not count." placeholder:"TIME"`
 	SHA256          *string  `name:"sha256" env:"-" help:"Only files with this SHA-256." placeholder:"HEX"`
 	MD5             *string  `name:"md5" env:"-" help:"Only files with this MD5." placeholder:"HEX"`
+	Sort            sortFlag `env:"-" help:"Sort the files by bytes, created_at or updated_at. A leading - reverses the order. Prints one page, with the folders first." placeholder:"KEY"`
+	Limit           *int     `env:"-" help:"Maximum number of lines. With --sort, the default is 100, and the maximum 1000." placeholder:"N"`
+	With            []string `env:"-" enum:"pfns,meta,times" help:"Also show pfns (the best URL, or all in JSON), meta (the metadata), or times (of the last change and read)." placeholder:"PART"`
 	Names           string   `arg:"" name:"scope[:prefix]" help:"Scope, or SCOPE:PREFIX for the names that begin with PREFIX. To list a folder, end it with a slash." predictor:"scope"`
 }
 
@@ -39,12 +48,43 @@ func (t *timeFlag) UnmarshalText(text []byte) error {
 	return err
 }
 
+// sortFlag is the order of a list of files.
+type sortFlag string
+
+// The default and the maximum number of lines of a sorted list, which is one page.
+const defaultSortedLines, maxSortedLines = 100, 1000
+
+// Decode reads the argument for kong, which would otherwise take -bytes for a flag.
+func (f *sortFlag) Decode(ctx *kong.DecodeContext) error {
+	*f = sortFlag(ctx.Scan.Pop().String())
+	if !slices.Contains([]string{"bytes", "created_at", "updated_at"}, f.field()) {
+		return errors.New("give bytes, created_at or updated_at, with a leading - to reverse the order, or omit the flag to sort by name")
+	}
+	return nil
+}
+
+func (f *sortFlag) field() string { return strings.TrimPrefix(string(*f), "-") }
+
 // Run lists the files and folders.
 func (l *lsCmd) Run(ctx context.Context, s *Streams) error {
 	q, err := l.buildQuery()
 	if err != nil {
 		return err
 	}
+	return l.Do(s, func(api *client.Client) error {
+		err := PrintList(s, &l.Format, onEmpty(api.FindFiles(ctx, q), func() {
+			if strings.Contains(q.Prefix, "*") {
+				fmt.Fprintln(s.Err, "warning: a prefix has no wildcards: omit the *, or use dapple did list for a pattern")
+			}
+		}), l.columns(q)...)
+		if l.Sort == "" || l.Limit != nil {
+			return err
+		}
+		return s.confirmSuccess(err, "--sort shows at most %d lines: --limit allows up to %d", defaultSortedLines, maxSortedLines)
+	})
+}
+
+func (l *lsCmd) columns(q client.FileQuery) []Column[client.FolderEntry] {
 	columns := []Column[client.FolderEntry]{
 		Col("NAME", func(e *client.FolderEntry) string { return e.Scope + ":" + e.Name }),
 		Col("TYPE", func(e *client.FolderEntry) string { return e.Type }),
@@ -52,32 +92,55 @@ func (l *lsCmd) Run(ctx context.Context, s *Streams) error {
 		Col("SIZE", func(e *client.FolderEntry) string { return formatSize(e.Bytes) }),
 		Col("RSES", func(e *client.FolderEntry) string { return cmp.Or(strings.Join(e.RSEs, ","), "-") }),
 	}
-	return l.Do(s, func(api *client.Client) error {
-		return PrintList(s, &l.Format, onEmpty(api.FindFiles(ctx, q), func() {
-			if strings.Contains(q.Prefix, "*") {
-				fmt.Fprintln(s.Err, "warning: a prefix has no wildcards: omit the *, or use dapple did list for a pattern")
-			}
-		}), columns...)
+	add := func(wanted bool, title string, cell func(e *client.FolderEntry) string) {
+		if wanted {
+			columns = append(columns, Col(title, func(e *client.FolderEntry) string { return cmp.Or(cell(e), "-") }))
+		}
+	}
+	add(l.Sort.field() == "created_at", "CREATED", func(e *client.FolderEntry) string { return textOrEmpty(e.CreatedAt) })
+	add(q.WithTimes, "UPDATED", func(e *client.FolderEntry) string { return textOrEmpty(e.UpdatedAt) })
+	add(q.WithTimes, "READ", func(e *client.FolderEntry) string { return textOrEmpty(e.AccessedAt) })
+	add(q.WithPFNs, "PFN", func(e *client.FolderEntry) string {
+		if len(e.PFNs) == 0 {
+			return ""
+		}
+		return e.PFNs[0]
 	})
+	add(q.WithMeta, "METADATA", func(e *client.FolderEntry) string {
+		if len(e.Meta) == 0 {
+			return ""
+		}
+		return valueText(e.Meta)
+	})
+	return columns
 }
 
 func (l *lsCmd) buildQuery() (client.FileQuery, error) {
 	q := client.FileQuery{
 		Folders: !l.Recursive, Totals: l.Totals, RSE: textOrEmpty(l.RSE), MD5: textOrEmpty(l.MD5), SHA256: textOrEmpty(l.SHA256),
-		CreatedAfter: time.Time(l.CreatedAfter), CreatedBefore: time.Time(l.CreatedBefore),
+		CreatedAfter: time.Time(l.CreatedAfter), CreatedBefore: time.Time(l.CreatedBefore), UpdatedAfter: time.Time(l.UpdatedAfter),
+		NotRSE: textOrEmpty(l.NotRSE), Sort: string(l.Sort), WithPFNs: slices.Contains(l.With, "pfns"), WithMeta: slices.Contains(l.With, "meta"),
+		WithTimes: slices.Contains(l.With, "times") || l.Sort.field() == "updated_at",
 	}
 	if q.Scope, q.Prefix, _ = strings.Cut(l.Names, ":"); q.Scope == "" {
 		return q, usageError("%q has no scope: give SCOPE or SCOPE:PREFIX", l.Names)
 	}
-	for _, filter := range []*string{l.RSE, l.MD5, l.SHA256} {
+	for _, filter := range []*string{l.RSE, l.NotRSE, l.MD5, l.SHA256} {
 		if filter != nil && *filter == "" {
-			return q, usageError("--rse, --md5 and --sha256 cannot be empty")
+			return q, usageError("--rse, --not-rse, --md5 and --sha256 cannot be empty")
 		}
 	}
 	if l.FewerCopiesThan != nil {
 		if q.FewerCopiesThan = *l.FewerCopiesThan; q.FewerCopiesThan < 1 {
 			return q, usageError("--fewer-copies-than must be at least 1, which selects the files without a good copy")
 		}
+	}
+	if l.Limit != nil {
+		if q.Limit = *l.Limit; q.Limit < 1 || l.Sort != "" && q.Limit > maxSortedLines {
+			return q, usageError("--limit must be at least 1, and with --sort at most %d", maxSortedLines)
+		}
+	} else if l.Sort != "" {
+		q.Limit = defaultSortedLines
 	}
 	return q, nil
 }

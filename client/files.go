@@ -2,10 +2,14 @@ package client
 
 import (
 	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
 	"iter"
 	"net/http"
 	"net/url"
 	"strconv"
+	"strings"
 	"time"
 )
 
@@ -22,11 +26,24 @@ type FileQuery struct {
 	FewerCopiesThan int
 	// RSE selects the files with an available replica at the RSE of this name.
 	RSE string
+	// NotRSE selects the files without an available replica at the RSE of this name.
+	NotRSE string
 	// CreatedAfter and CreatedBefore select the files by the time of their registration. The range includes only its
 	// beginning.
 	CreatedAfter, CreatedBefore time.Time
+	// UpdatedAfter selects the files that were registered, replaced or given other metadata at this time or later.
+	// A new copy is no change of the file.
+	UpdatedAfter time.Time
 	// MD5 and SHA256 are checksums in hexadecimal.
 	MD5, SHA256 string
+	// Sort orders the files by bytes, created_at or updated_at, and a leading - reverses the order. Folders come first.
+	// The node reads all files with the prefix for each 1,000 entries, and a file that changes meanwhile may repeat or
+	// be missed.
+	Sort string
+	// Limit ends the list after this many entries.
+	Limit int
+	// WithPFNs, WithMeta and WithTimes fill in the fields of FolderEntry that name them.
+	WithPFNs, WithMeta, WithTimes bool
 }
 
 // FolderEntry is a file or a folder. Fields that do not apply to its type are nil.
@@ -46,21 +63,35 @@ type FolderEntry struct {
 	CreatedAt *string `json:"created_at"`
 	// RSEs have an available replica of the file.
 	RSEs []string `json:"rses"`
+	// PFNs are the unescaped URLs of these replicas, the best first. They need FileQuery.WithPFNs.
+	PFNs []string `json:"pfns,omitzero"`
+	// UpdatedAt and AccessedAt are the times of the last change and of the last reported read, if there was one. They
+	// need FileQuery.WithTimes.
+	UpdatedAt  *string `json:"updated_at,omitzero"`
+	AccessedAt *string `json:"accessed_at,omitzero"`
+	// Meta has the metadata keys that are set, with numbers as json.Number. It needs FileQuery.WithMeta.
+	Meta map[string]any `json:"meta,omitzero"`
 }
 
-// FindFiles lists files and folders in the order of their names. It reads the list in pages, so a search that finds
-// little in a large scope does not time out. An entry that exists throughout comes exactly once. A node before
-// release 0.6.0 causes ErrNeedsUpgrade.
+// FindFiles lists files and folders. Without Sort, they are in the order of their names, an entry that exists
+// throughout comes exactly once, and a search that finds little in a large scope does not time out. A node before
+// release 0.6.0 causes ErrNeedsUpgrade, and so does a node that lacks one of the query's options.
 func (c *Client) FindFiles(ctx context.Context, q FileQuery) iter.Seq2[FolderEntry, error] {
 	return func(yield func(FolderEntry, error) bool) {
 		r := request{method: http.MethodGet, path: escapePath("files", q.Scope), query: q.queryParams()}
-		for {
+		for count := 0; ; {
 			var next string
 			for entry, err := range streamItems(ctx, c, r, func(response *http.Response) func(*FolderEntry) error {
 				next = response.Header.Get("X-Dapple-Next")
-				return jsonItems[FolderEntry](response)
+				decoder := json.NewDecoder(response.Body)
+				decoder.UseNumber()
+				return func(entry *FolderEntry) error { return decoder.Decode(entry) }
 			}) {
-				if !yield(entry, needsUpgrade(err, "lists of files by prefix")) || err != nil {
+				if err != nil {
+					yield(entry, fileListError(err))
+					return
+				}
+				if count++; !yield(entry, nil) || count == q.Limit {
 					return
 				}
 			}
@@ -72,8 +103,24 @@ func (c *Client) FindFiles(ctx context.Context, q FileQuery) iter.Seq2[FolderEnt
 	}
 }
 
+// fileListError recognises a node that is too old for a list of files. Every node that has the route refuses the
+// parameters that it does not know.
+func fileListError(err error) error {
+	if e, ok := errors.AsType[*Error](err); ok && e.Status == http.StatusBadRequest && strings.HasPrefix(e.Message, "unknown parameter '") {
+		return fmt.Errorf("this node does not support the parameter '%s' in lists of files: %w", strings.Split(e.Message, "'")[1], ErrNeedsUpgrade)
+	}
+	return needsUpgrade(err, "lists of files by prefix")
+}
+
 func (q FileQuery) queryParams() url.Values {
-	query := url.Values{"page_size": {"10000"}, "page_time": {"1s"}}
+	query, size := url.Values{"page_time": {"1s"}}, 10_000
+	if q.Sort != "" {
+		query, size = url.Values{"sort": {q.Sort}}, 1000
+	}
+	if q.Limit != 0 {
+		size = min(size, q.Limit)
+	}
+	query.Set("page_size", strconv.Itoa(size))
 	setIf := func(given bool, key, value string) {
 		if given {
 			query.Set(key, value)
@@ -86,7 +133,20 @@ func (q FileQuery) queryParams() url.Values {
 	setIf(q.RSE != "", "rse", q.RSE)
 	setIf(!q.CreatedAfter.IsZero(), "created_after", q.CreatedAfter.UTC().Format(time.RFC3339Nano))
 	setIf(!q.CreatedBefore.IsZero(), "created_before", q.CreatedBefore.UTC().Format(time.RFC3339Nano))
+	setIf(q.NotRSE != "", "not_rse", q.NotRSE)
+	setIf(!q.UpdatedAfter.IsZero(), "updated_after", q.UpdatedAfter.UTC().Format(time.RFC3339Nano))
 	setIf(q.MD5 != "", "md5", q.MD5)
 	setIf(q.SHA256 != "", "sha256", q.SHA256)
+	var with []string
+	if q.WithPFNs {
+		with = append(with, "pfns")
+	}
+	if q.WithMeta {
+		with = append(with, "meta")
+	}
+	if q.WithTimes {
+		with = append(with, "times")
+	}
+	setIf(with != nil, "with", strings.Join(with, ","))
 	return query
 }

@@ -3,6 +3,7 @@ package program
 import (
 	"crypto/md5"
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -20,17 +21,24 @@ func TestLs(t *testing.T) {
 	for flags, want := range map[string]string{
 		"lab:raw/": "raw/a b\nraw/deep/\n", "lab: -r": all, "lab -r --rse DATA --fewer-copies-than 2": all, "lab --fewer-copies-than 1": "",
 		"lab -r --created-after 1h": all, "lab --created-before 1h": "", "lab -r --created-after 2020-01-01": all,
+		"lab -r --sort -bytes": "raw/deep/é\nnotes\nraw/a b\n", "lab --sort=bytes": "raw/\nnotes\n", "lab -r --sort bytes --limit 1": "notes\n",
+		"lab -r --limit 2": "notes\nraw/a b\n", "lab --not-rse DATA": "", "lab -r --updated-after 1h": all, "lab --updated-after 2200-01-01": "",
 		fmt.Sprintf("lab --md5 %x", md5.Sum([]byte("three"))): "raw/\n", fmt.Sprintf("lab --sha256 %064d", 0): "",
 	} {
 		require.Equal(t, want, l.prints("ls -o {{.name}} "+flags), flags)
 	}
 	require.Contains(t, l.prints("ls lab:raw --totals --json"), `{"type":"FOLDER","scope":"lab","name":"raw/","bytes":8,"files":2,`)
+	require.True(t, strings.HasSuffix(l.prints("ls lab:notes --json"), `"rses":["DATA"]}`+"\n"), "no further fields unless they are asked for")
+	l.prints("did meta lab:notes count=12345678901234567")
+	require.Regexp(t, `^NAME TYPE FILES SIZE RSES CREATED UPDATED READ PFN METADATA\nlab:notes .* UTC .* UTC - file://.*/notes \{.*"count":12345678901234567\b`,
+		l.prints("ls lab:notes --sort created_at --with pfns,meta,times"))
 	l.expect("ls lab:raw/*", 0, "a prefix has no wildcards")
 	l.fails(cli.ExitNotFound, "there is no scope none", "ls none")
 	l.expect("ls lab --rse NONE", cli.ExitFailure, "an existing RSE")
 	for flags, cause := range map[string]string{
 		":raw/": "has no scope", "lab --rse=": "cannot be empty", "lab --fewer-copies-than 0": "at least 1",
 		"lab --totals --recursive": "can't be used together", "lab --created-after soon": "soon",
+		"lab --sort size": "give bytes", "lab --sort": "give bytes", "lab --sort bytes --limit 1001": "at most 1000", "lab --with urls": "pfns",
 	} {
 		l.fails(exitUsage, cause, "ls "+flags)
 	}

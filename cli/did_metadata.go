@@ -18,7 +18,7 @@ type didMetaCmd struct {
 	Session `embed:""`
 	Format  `embed:""`
 	Delete  []string  `env:"-" help:"Keys to delete." placeholder:"KEY"`
-	Yes     bool      `env:"-" help:"With the key lifetime, which deletes the DID: do not ask on a terminal."`
+	Yes     bool      `env:"-" help:"With the key lifetime, which makes the DID expire: do not ask on a terminal."`
 	DID     didName   `arg:"" name:"scope:name" help:"The DID."`
 	Set     []setting `arg:"" optional:"" name:"key=value" help:"Metadata to set. If you give neither this nor --delete, the command shows the metadata."`
 }
@@ -62,14 +62,14 @@ func (m *didMetaCmd) Run(ctx context.Context, s *Streams) error {
 }
 
 // convertAndConfirmLifetime converts values["lifetime"], if it is set, to seconds. It prints what
-// will be deleted and when, and asks for confirmation on a terminal.
+// will happen and when, and asks for confirmation on a terminal.
 func (m *didMetaCmd) convertAndConfirmLifetime(ctx context.Context, s *Streams, api *client.Client, values map[string]any) error {
 	if values["lifetime"] == nil {
 		return nil
 	}
 	seconds, err := units.ParseLifetime(valueText(values["lifetime"]))
 	if err != nil {
-		return fmt.Errorf("the key lifetime schedules a deletion, so give a measured value another name, such as my_lifetime: %w", err)
+		return fmt.Errorf("the key lifetime makes a DID expire, so give a measured value another name, such as my_lifetime: %w", err)
 	}
 	values["lifetime"] = seconds
 	host := freshHost(s, api)
@@ -77,13 +77,11 @@ func (m *didMetaCmd) convertAndConfirmLifetime(ctx context.Context, s *Streams, 
 	if err != nil {
 		return err
 	}
-	effect := "its rules are removed"
 	if found.Type == "FILE" {
-		effect = "it leaves its datasets and loses its metadata"
-	}
-	s.printWarnings([]string{fmt.Sprintf("the %s %s will be deleted %s: %s, and movers delete the copies that no other rule keeps",
-		strings.ToLower(found.Type), m.DID, units.FormatExpiry(seconds), effect)})
-	if found.Type != "FILE" {
+		s.printWarnings([]string{fmt.Sprintf("the file %s expires %s: %s", m.DID, units.FormatExpiry(seconds), FileExpiryEffect)})
+	} else {
+		s.printWarnings([]string{fmt.Sprintf("the %s %s will be deleted %s: its rules are removed, and movers may delete the copies that only these rules kept",
+			strings.ToLower(found.Type), m.DID, units.FormatExpiry(seconds))})
 		collection := []client.DIDName{client.DIDName(m.DID)}
 		host.WarnOfLeaving(ctx, collection, collection)
 	}
@@ -93,14 +91,18 @@ func (m *didMetaCmd) convertAndConfirmLifetime(ctx context.Context, s *Streams, 
 	return ConfirmLifetime(ctx, s)
 }
 
-// ConfirmLifetime asks whether to schedule the deletion that the command has just described, and returns an error unless
-// the user agrees. Without a terminal it returns nil, because a script has asked for the deletion.
+// FileExpiryEffect tells users what the end of a file's lifetime does.
+const FileExpiryEffect = "an expired file leaves its datasets and loses its metadata, and movers may delete the copies that only their rules kept. " +
+	"Other copies, such as an application's own, stay registered: to delete them later, add a rule with lifetime and purge_replicas"
+
+// ConfirmLifetime asks whether to set the lifetime that the command has just described, and returns an error unless
+// the user agrees. Without a terminal it returns nil, because a script has asked for it.
 func ConfirmLifetime(ctx context.Context, s *Streams) error {
 	if !isTerminal(s.Err) {
 		return nil
 	}
-	if answer, err := Ask(ctx, s, "Schedule this deletion? Type yes: "); err != nil || answer != "yes" {
-		return errors.New("this deletion was not scheduled: to store a measured value, use another key, such as my_lifetime; to delete without the question, add --yes")
+	if answer, err := Ask(ctx, s, "Set this lifetime? Type yes: "); err != nil || answer != "yes" {
+		return errors.New("the lifetime was not set: to store a measured value, use another key, such as my_lifetime; to skip the question, add --yes")
 	}
 	return nil
 }

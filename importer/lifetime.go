@@ -33,7 +33,7 @@ func (o parseOptions) checkControl(key string) error {
 	}
 	err := fmt.Errorf("%s is a built-in key of the catalogue: to store your values, rename it, for example to my_%[1]s with --column", key)
 	if key == lifetimeKey {
-		return fmt.Errorf("%w; to delete the files after that time, add --meta lifetime", err)
+		return fmt.Errorf("%w; to let the files expire after that time, add --meta lifetime", err)
 	}
 	return err
 }
@@ -50,7 +50,7 @@ func parseLifetime(value any) (seconds int64, err error) {
 		}
 	}
 	if err != nil {
-		return 0, fmt.Errorf("the key lifetime schedules a deletion, so give a measured value another name: %w", err)
+		return 0, fmt.Errorf("the key lifetime makes a file expire, so give a measured value another name: %w", err)
 	}
 	return seconds, nil
 }

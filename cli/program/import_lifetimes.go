@@ -12,7 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/text/units"
 )
 
-// confirmLifetimes returns a function that prints which files the imported lifetimes will delete and when. On a
+// confirmLifetimes returns a function that prints when the imported lifetimes make files expire. On a
 // terminal, the function asks the user to confirm.
 func (i *importCmd) confirmLifetimes(s *cli.Streams, warn func(string)) func(context.Context, []importer.Expiry) error {
 	var (
@@ -26,12 +26,12 @@ func (i *importCmd) confirmLifetimes(s *cli.Streams, warn func(string)) func(con
 			return refused
 		}
 		slices.SortStableFunc(files, func(a, b importer.Expiry) int { return cmp.Compare(a.Seconds, b.Seconds) })
-		warn("warning: when its lifetime ends, a file leaves its datasets and loses its metadata, and movers delete the copies that no other rule keeps")
+		warn("warning: " + cli.FileExpiryEffect)
 		for _, f := range files[:min(len(files), shownFiles)] {
-			warn(fmt.Sprintf("%s:%s will be deleted %s", f.File.Scope, f.File.Name, units.FormatExpiry(f.Seconds)))
+			warn(fmt.Sprintf("%s:%s expires %s", f.File.Scope, f.File.Name, units.FormatExpiry(f.Seconds)))
 		}
 		if more := len(files) - shownFiles; more > 0 {
-			warn(fmt.Sprintf("%d more will be deleted, the last one %s", more, units.FormatExpiry(files[len(files)-1].Seconds)))
+			warn(fmt.Sprintf("%d more expire, the last one %s", more, units.FormatExpiry(files[len(files)-1].Seconds)))
 		}
 		if !i.Yes && !i.DryRun {
 			refused = cli.ConfirmLifetime(ctx, s)

@@ -107,7 +107,7 @@ func TestTerminalAsksBeforeALifetime(t *testing.T) {
 		ctx, interrupt := context.WithCancel(t.Context())
 		code := make(chan int)
 		go func() { code <- run(ctx, strings.Fields(words), io.Discard, terminal) }()
-		for line := ""; !strings.Contains(line, file+" will be deleted in 2d"); {
+		for line := ""; !strings.Contains(line, file+" expires in 2d"); {
 			var err error
 			line, err = screen.ReadString('\n')
 			require.NoError(t, err, words)
@@ -119,6 +119,6 @@ func TestTerminalAsksBeforeALifetime(t *testing.T) {
 		require.NotContains(t, u.prints("did meta "+file), "expired_at")
 		require.Zero(t, run(t.Context(), strings.Fields(words+" --yes"), io.Discard, terminal), words)
 		require.Contains(t, u.prints("did meta "+file), "expired_at")
-		u.fails(0, file+" will be deleted in 2d", words) // a script
+		u.fails(0, file+" expires in 2d", words) // a script
 	}
 }

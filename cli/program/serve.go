@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
+	"runtime"
 	"syscall"
 	"time"
 
@@ -43,6 +44,7 @@ func (c *serveCmd) Run(ctx context.Context, v *serviceOutput, parsed *kong.Conte
 	c.DiskReserve = true
 	c.Version = version.String()
 	c.fitContainer(parsed)
+	defer runtime.KeepAlive(heapFloor(c.MemoryLimit, machineMemory()))
 	n, err := node.Start(ctx, c.Config)
 	if ctx.Err() != nil && errors.Is(err, context.Canceled) {
 		return nil // the node was stopped during startup, while it replayed its log

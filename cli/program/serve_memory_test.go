@@ -28,3 +28,18 @@ func TestGivenSizesWinOverMemoryLimit(t *testing.T) {
 	t.Setenv("DAPPLE_CACHE_BYTES", "256MiB")
 	require.EqualValues(t, 256<<20, cacheWith())
 }
+
+func TestHeapFloorNeedsAmpleMemoryAndAnUntunedCollector(t *testing.T) {
+	const small, ample = 2<<30 - 1, 2 << 30
+	t.Setenv("GOGC", "")
+	t.Setenv("GOMEMLIMIT", "")
+	require.Equal(t, 56<<20, cap(heapFloor(0, ample)))
+	require.Equal(t, 56<<20, cap(heapFloor(ample, ample)))
+	require.Zero(t, cap(heapFloor(small, ample)))
+	require.Zero(t, cap(heapFloor(0, small)))
+	for name, value := range map[string]string{"GOGC": "100", "GOMEMLIMIT": "1GiB"} {
+		t.Setenv(name, value)
+		require.Zero(t, cap(heapFloor(0, ample)), name)
+		t.Setenv(name, "")
+	}
+}

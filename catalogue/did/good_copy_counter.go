@@ -24,6 +24,8 @@ type CopyCounter struct {
 // countedRSE is an RSE with the position of a CopyCounter in its reports of suspicious replicas.
 type countedRSE struct {
 	*rse.RSE
+	// keepsPlain is set if a plain replica (see skipPlainReplica) is a good copy here, unless it was reported.
+	keepsPlain bool
 	// reported is the name of the next file with a report, or "" before the first search. exhausted is set if no
 	// further file has a report.
 	reported  string
@@ -39,10 +41,40 @@ func NewCopyCounter(v kv.View, scope uint32) *CopyCounter {
 // HasFewer reports whether fewer than n RSEs have a good copy of a file, or of an archive that contains it. A file
 // whose content is being replaced has no good copy of its own.
 func (c *CopyCounter) HasFewer(n int, name []byte, file *FileSummary) (bool, error) {
-	inArchive := file.flags&didConstituent != 0
-	if file.replicaCount < n && !inArchive {
+	if file.replicaCount < n && file.flags&didConstituent == 0 {
 		return true, nil
 	}
+	if c.hasPlainCopies(n, name, file) {
+		return false, nil
+	}
+	return c.hasFewerDecoded(n, name, file)
+}
+
+// hasPlainCopies reports whether the first n replicas of a file are good copies beyond doubt, without decoding them.
+func (c *CopyCounter) hasPlainCopies(n int, name []byte, file *FileSummary) bool {
+	if file.replicaCount < n || file.flags&didWithdrawn != 0 {
+		return false
+	}
+	rest, id := file.rest, uint32(0)
+	for range n {
+		step, after, plain := skipPlainReplica(rest, file.format)
+		if !plain {
+			return false
+		}
+		rest, id = after, id+step
+		// hasFewerDecoded loads each RSE, and advances through its reports.
+		if int(id) >= len(c.rses) || c.rses[id] == nil {
+			return false
+		}
+		if at := c.rses[id]; !at.keepsPlain || !at.exhausted && at.reported <= string(name) {
+			return false
+		}
+	}
+	return true
+}
+
+// hasFewerDecoded is HasFewer for any file.
+func (c *CopyCounter) hasFewerDecoded(n int, name []byte, file *FileSummary) (bool, error) {
 	replicas, err := file.Replicas()
 	c.good = c.good[:0]
 	for i := 0; err == nil && file.flags&didWithdrawn == 0 && i < len(replicas) && len(c.good) < n; i++ {
@@ -51,7 +83,7 @@ func (c *CopyCounter) HasFewer(n int, name []byte, file *FileSummary) (bool, err
 			c.good = append(c.good, replicas[i].RSE)
 		}
 	}
-	if err == nil && inArchive && len(c.good) < n {
+	if err == nil && file.flags&didConstituent != 0 && len(c.good) < n {
 		err = c.addArchives(n, kv.Ref{Scope: c.scope, Name: string(name)})
 	}
 	return len(c.good) < n, err
@@ -83,10 +115,14 @@ func (c *CopyCounter) loadRSE(id uint32) error {
 	if err != nil {
 		return err
 	}
+	verdict, err := c.search.verdictWithoutReports(element, &Replica{State: command.StateAvailable})
+	if err != nil {
+		return err
+	}
 	for len(c.rses) <= int(id) {
 		c.rses = append(c.rses, nil)
 	}
-	c.rses[id] = &countedRSE{RSE: element}
+	c.rses[id] = &countedRSE{RSE: element, keepsPlain: verdict == Good}
 	return nil
 }
 

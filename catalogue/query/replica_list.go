@@ -309,7 +309,7 @@ func (l *ReplicaList) markVisited(dataset kv.Ref) {
 // contains it. It checks the file's parents, so that no set of listed files is needed. The file must be the DID
 // whose record the list has read last.
 func (l *ReplicaList) isListed(dataset, file kv.Ref) (listed bool, err error) {
-	if l.direct[file] {
+	if len(l.named) > 1 && l.direct[file] { // a query that names one DID names the collection
 		return true, nil
 	}
 	if len(l.visited) == 0 {

@@ -41,18 +41,29 @@ func AppendJSONString(b []byte, s string) []byte {
 // plainBytes returns the length of a prefix of s that is printable ASCII and needs no escape. It checks eight
 // bytes at a time, because nearly all texts in the catalogue need no escapes.
 func plainBytes(s string) int {
-	const ones, highs = 0x0101010101010101, 0x8080808080808080
-	i := 0
-	for ; i+8 <= len(s); i += 8 {
-		x := uint64(s[i]) | uint64(s[i+1])<<8 | uint64(s[i+2])<<16 | uint64(s[i+3])<<24 |
-			uint64(s[i+4])<<32 | uint64(s[i+5])<<40 | uint64(s[i+6])<<48 | uint64(s[i+7])<<56
-		// The four terms set the high bit of a byte that is non-ASCII, a control character, a quote or a backslash. A borrow
-		// in a subtraction may set further high bits, but only above a byte that matched.
-		if (x|(x-ones*' ')|(x^(ones*'"')-ones)|(x^(ones*'\\')-ones))&highs != 0 {
-			return i
-		}
+	rest := s
+	for len(rest) >= 8 && isPlainWord(wordOf(rest)) {
+		rest = rest[8:]
 	}
-	return i
+	if len(rest) < 8 && len(s) >= 8 && isPlainWord(wordOf(s[len(s)-8:])) {
+		return len(s)
+	}
+	return len(s) - len(rest)
+}
+
+// wordOf returns the first eight bytes of s. The compiler makes this a single load.
+func wordOf(s string) uint64 {
+	s = s[:8]
+	return uint64(s[0]) | uint64(s[1])<<8 | uint64(s[2])<<16 | uint64(s[3])<<24 |
+		uint64(s[4])<<32 | uint64(s[5])<<40 | uint64(s[6])<<48 | uint64(s[7])<<56
+}
+
+// isPlainWord reports whether none of eight bytes needs an escape or is outside ASCII.
+func isPlainWord(x uint64) bool {
+	const ones, highs = 0x0101010101010101, 0x8080808080808080
+	// The four terms set the high bit of a byte that is non-ASCII, a control character, a quote or a backslash. A borrow
+	// in a subtraction may set further high bits, but only above a byte that matched.
+	return (x|(x-ones*' ')|(x^(ones*'"')-ones)|(x^(ones*'\\')-ones))&highs == 0
 }
 
 func appendEscape(b []byte, ch byte) []byte {

@@ -31,6 +31,19 @@ func FuzzAppendJSONString(f *testing.F) {
 	})
 }
 
+// The check of eight bytes at a time must find each byte at each position, also in a text's last, overlapping word.
+func TestEachByteIsEscapedAtEachPosition(t *testing.T) {
+	for length := 1; length <= 25; length++ {
+		for at := range length {
+			for ch := range 256 {
+				text := bytes.Repeat([]byte("a"), length)
+				text[at] = byte(ch)
+				require.Equal(t, encoded(t, string(text)), string(AppendJSONString(nil, string(text))))
+			}
+		}
+	}
+}
+
 func TestTimes(t *testing.T) {
 	const micros = 1_767_261_600_999_999 // 2026-01-01 10:00:00.999999 UTC
 	require.Equal(t, "Thu, 01 Jan 2026 10:00:00 UTC", FormatTime(micros))

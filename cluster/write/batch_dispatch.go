@@ -2,6 +2,7 @@ package write
 
 import (
 	"context"
+	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -25,6 +26,8 @@ type dispatcher struct {
 	// reset.
 	epoch   context.Context
 	sending sync.WaitGroup
+	// crowded is set if the last group had several commands, so that more writers are likely to be ready to run.
+	crowded bool
 }
 
 // dispatchGroups sends the queued proposals until the node ends.
@@ -77,7 +80,7 @@ func (d *dispatcher) sendNextGroup() {
 	if !d.acquireSlot(v, slots) {
 		return
 	}
-	ps := w.Queue.takeGroup(w.Config.GroupCommands, w.Config.GroupBytes, s != nil, v.Leading || d.mayForwardLarge())
+	ps := d.takeGroup(s != nil, v.Leading || d.mayForwardLarge())
 	if len(ps) == 0 {
 		<-slots
 		d.awaitChange(v, true)
@@ -96,6 +99,19 @@ func (d *dispatcher) sendNextGroup() {
 	} else {
 		d.forwardGroup(v, ps, commands)
 	}
+}
+
+// takeGroup takes the next group from the queue. If several clients write, it first lets the requests that are ready to
+// run queue their commands, because each group costs every node a sync. A lone client does not wait for that.
+func (d *dispatcher) takeGroup(hasSession, large bool) []*Proposal {
+	if d.crowded {
+		runtime.Gosched()
+	}
+	ps := d.w.Queue.takeGroup(d.w.Config.GroupCommands, d.w.Config.GroupBytes, hasSession, large)
+	if len(ps) > 0 {
+		d.crowded = len(ps) > 1
+	}
+	return ps
 }
 
 // awaitChange blocks until v, this node's view of who leads, is outdated. If added is set, it also returns when a

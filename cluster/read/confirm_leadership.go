@@ -32,7 +32,7 @@ func (r *Reader) Confirm(ctx context.Context) (index uint64, err *command.Error)
 
 // ConfirmSoon asks the voters in the background to confirm this node as the leader. That refreshes the time of the
 // last confirmation by a majority, which tells how stale this node's reads may be.
-func (r *Reader) ConfirmSoon() { r.confirms.addCaller() }
+func (r *Reader) ConfirmSoon() { r.confirms.addCaller(false) }
 
 // confirmLeadership returns the commit index, once a majority of the voters has responded that it knows no
 // later term than this leader's.

@@ -24,14 +24,16 @@ type round struct {
 	done    chan struct{}
 	index   uint64
 	err     *command.Error
+	// waiting counts the callers that wait for done, until they run again.
+	waiting sync.WaitGroup
 }
 
 // newRounds returns a batcher of read-index requests. It sends none until its method run is called.
 func newRounds() *rounds { return &rounds{wake: make(chan struct{}, 1)} }
 
 // addCaller adds a caller to the next round, a read-index request that callers share and that has not been sent
-// yet. It creates that round if necessary, and returns it.
-func (r *rounds) addCaller() *round {
+// yet. It creates that round if necessary, and returns it. A caller that sets waits must call waiting.Done on the round.
+func (r *rounds) addCaller(waits bool) *round {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.next == nil {
@@ -41,6 +43,9 @@ func (r *rounds) addCaller() *round {
 		r.wake <- struct{}{}
 	}
 	r.next.callers++
+	if waits {
+		r.next.waiting.Add(1)
+	}
 	return r.next
 }
 
@@ -66,13 +71,17 @@ func (r *rounds) run(ctx context.Context, ask func() (uint64, *command.Error), s
 		b.index, b.err = ask()
 		seen(b)
 		close(b.done)
+		// While these callers still wait for a processor, an earlier round would only add to the work. Its callers
+		// would queue behind them, so let the next round collect more callers instead.
+		b.waiting.Wait()
 	}
 }
 
 // awaitNext joins the next shared request for a read index, and returns its result. It gives up when ctx, the
 // caller's context, or node, the context of the node's lifetime, ends, or when noQuorum is closed.
 func (r *rounds) awaitNext(ctx, node context.Context, noQuorum <-chan struct{}) (uint64, *command.Error) {
-	b := r.addCaller()
+	b := r.addCaller(true)
+	defer b.waiting.Done()
 	select {
 	case <-b.done:
 		return b.index, b.err

@@ -4,6 +4,7 @@ import (
 	"context"
 	"sync"
 	"testing"
+	"testing/synctest"
 
 	"github.com/stretchr/testify/require"
 
@@ -27,13 +28,13 @@ func TestWaitingCallersShareTheNextRound(t *testing.T) {
 	defer runner.Wait()
 	defer cancel()
 	join := func(b *round) func() uint64 { return func() uint64 { <-b.done; return b.index } }
-	first := join(r.addCaller())
+	first := join(r.addCaller(false))
 	<-began
-	second, third := join(r.addCaller()), join(r.addCaller()) // the running round is not for them
+	second, third := join(r.addCaller(false)), join(r.addCaller(false)) // the running round is not for them
 	finish <- 1
 	require.EqualValues(t, 1, first())
 	<-began
-	late := join(r.addCaller())
+	late := join(r.addCaller(false))
 	finish <- 2
 	require.EqualValues(t, 2, second())
 	require.EqualValues(t, 2, third())
@@ -43,6 +44,28 @@ func TestWaitingCallersShareTheNextRound(t *testing.T) {
 	cancel()
 	runner.Wait()
 	require.Equal(t, []int{1, 2, 1}, callers)
+}
+
+// A caller that has given up, or that never waits, must not hold up the next round.
+func TestNextRoundBeginsWhenTheCallersHaveResumed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRounds()
+		over, cancel := context.WithCancel(t.Context())
+		cancel()
+		_, err := r.awaitNext(over, t.Context(), nil)
+		require.Equal(t, command.CodeDeadline, err.Code)
+		r.addCaller(false)
+		first := r.addCaller(true)
+		var index uint64
+		go r.run(t.Context(), func() (uint64, *command.Error) { index++; return index, nil }, func(*round) {})
+		<-first.done
+		second := r.addCaller(false)
+		synctest.Wait()
+		require.Same(t, second, r.addCaller(false), "the second round has not begun")
+		first.waiting.Done()
+		<-second.done
+		require.Equal(t, []uint64{1, 2}, []uint64{first.index, second.index})
+	})
 }
 
 func TestJoiningEndsWithEitherContext(t *testing.T) {

@@ -390,18 +390,39 @@ func (s *Store) DeleteRange(low, high uint64) error {
 		return err
 	}
 	if high < last {
-		if high = s.lastRemovable(high, last); high < low {
-			return nil
-		}
+		return s.deleteBeginning(low, s.lastRemovable(high, last))
 	}
-	if s.MayTruncate != nil && high >= last {
+	if s.MayTruncate != nil {
 		if err := s.MayTruncate(low, last); err != nil {
 			return err
 		}
 	}
 	err = s.deleteInBolt(low, high)
-	if err == nil && high >= last {
+	if err == nil {
 		s.cut.Store(true)
 	}
 	return err
+}
+
+// deleteStep is the number of entries that one transaction removes from the beginning of the log. A higher value
+// needs fewer syncs, and blocks appends for longer.
+const deleteStep = 2048
+
+// deleteBeginning removes the oldest entries in steps, and lets appends run in between. A crash leaves a longer log.
+func (s *Store) deleteBeginning(low, high uint64) error {
+	for low <= high {
+		end := min(low+deleteStep-1, high)
+		if err := s.deleteInBolt(low, end); err != nil {
+			return err
+		}
+		first, err := s.FirstIndex()
+		if err != nil {
+			return err
+		}
+		if first == 0 {
+			return nil // Raft has emptied the log meanwhile
+		}
+		low = max(end+1, first) // a snapshot from the leader leaves a gap, which needs no steps
+	}
+	return nil
 }

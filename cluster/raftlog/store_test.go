@@ -120,6 +120,31 @@ func TestHeldEntriesStay(t *testing.T) {
 	require.EqualValues(t, 14, last)
 }
 
+// An append waits for at most one step of a truncation, and the log never has a new gap.
+func TestBeginningIsDeletedInSteps(t *testing.T) {
+	s := testStore(t, t.TempDir())
+	defer func() { require.NoError(t, s.Close()) }()
+	const afterGap = 1 << 40
+	for _, from := range []uint64{1, afterGap} {
+		var logs []*raft.Log
+		for i := range uint64(2 * deleteStep) {
+			logs = append(logs, &raft.Log{Index: from + i, Term: 1})
+		}
+		require.NoError(t, s.StoreLogs(logs))
+	}
+	var firsts []uint64
+	noteFirst := func() {
+		first, err := s.FirstIndex()
+		require.NoError(t, err)
+		firsts = append(firsts, first)
+	}
+	s.BeforeSync = noteFirst
+	require.NoError(t, s.DeleteRange(1, afterGap+deleteStep))
+	s.BeforeSync = nil
+	noteFirst()
+	require.Equal(t, []uint64{1, 1 + deleteStep, afterGap, afterGap + deleteStep, afterGap + deleteStep + 1}, slices.Compact(firsts))
+}
+
 // TestSealOnReceipt refuses an entry that was damaged on its way and seals one of an earlier version.
 // Entries that an earlier version has stored stay readable.
 func TestSealOnReceipt(t *testing.T) {

@@ -32,6 +32,8 @@ var costs = map[string]float64{
 	"list":          3100,
 	"register":      237,
 	"register-bulk": 5360,
+	// A catalogue in use has files in its trash.
+	"register-bulk-used": 5360,
 }
 
 var netHTTP = flag.Bool("net-http", false, "answer all requests of the cost tests with net/http")
@@ -73,7 +75,7 @@ func allocations(c *costClient, request costRequest, times int) float64 {
 // which take little.
 func BenchmarkRequest(b *testing.B) {
 	s := newCostServer(b)
-	for _, name := range []string{"lookup", "list", "register", "register-bulk"} {
+	for _, name := range []string{"lookup", "list", "register", "register-bulk", "register-bulk-used"} {
 		b.Run(name, func(b *testing.B) {
 			b.ReportAllocs()
 			b.SetParallelism(max(1, 64/runtime.GOMAXPROCS(0)/s.requests[name].items))
@@ -127,6 +129,11 @@ func newCostServer(tb testing.TB) *costServer {
 		c.must(http.MethodPost, "/replicas", map[string]any{"rse": rse, "files": costItems("listed", costFiles, true)})
 	}
 	c.must(http.MethodPost, "/dids/s/all", map[string]any{"type": "DATASET", "dids": costItems("listed", costFiles, false)})
+	for i := range 10 {
+		path := fmt.Sprint("dark/", i)
+		c.must(http.MethodPost, "/replicas/quarantine", map[string]any{"rse": "TWO", "replicas": []any{map[string]any{"path": path}}})
+		c.must(http.MethodPost, "/trash/add", map[string]any{"rse": "TWO", "path": path, "bytes": 1, "mover_time": time.Now().UnixMicro()})
+	}
 
 	s := &costServer{address: strings.TrimPrefix(c.base, "http://")}
 	head := " HTTP/1.1\r\nHost: " + s.address + "\r\nUser-Agent: cost\r\nX-Rucio-Auth-Token: " + c.token + "\r\n"
@@ -135,10 +142,11 @@ func newCostServer(tb testing.TB) *costServer {
 		return func() []byte { return request }
 	}
 	s.requests = map[string]costRequest{
-		"lookup":        {1, get("/replicas/s/" + costName("listed", 7))},
-		"list":          {costFiles, get("/replicas/s/all")},
-		"register":      {1, registration(head, 1)},
-		"register-bulk": {costBatch, registration(head, costBatch)},
+		"lookup":             {1, get("/replicas/s/" + costName("listed", 7))},
+		"list":               {costFiles, get("/replicas/s/all")},
+		"register":           {1, registration(head, "ONE", 1)},
+		"register-bulk":      {costBatch, registration(head, "ONE", costBatch)},
+		"register-bulk-used": {costBatch, registration(head, "TWO", costBatch)},
 	}
 	return s
 }
@@ -159,10 +167,10 @@ func costItems(run string, n int, sized bool) (items []any) {
 }
 
 // registration returns requests that register new files.
-func registration(head string, files int) func() []byte {
+func registration(head, rse string, files int) func() []byte {
 	var run atomic.Int64
 	return func() []byte {
-		body := []byte(`{"rse":"ONE","files":[`)
+		body := []byte(`{"rse":"` + rse + `","files":[`)
 		for i := range files {
 			if i > 0 {
 				body = append(body, ',')

@@ -22,10 +22,11 @@ func dapple(binary string) system {
 	return system{
 		name: "dapple",
 		runs: []string{
-			"register", "register-bulk", "rules", "lookup", "lookup-local", "lookup-single", writeRead, lookupLarge,
+			"register", "register-bulk", bulkUsed, "rules", "lookup", "lookup-local", "lookup-single", writeRead, lookupLarge,
 			"list", "list-binary", "state", "delete", "exists", "mixed", "register-half",
 		},
 		start: dappleStarter(binary, clusterSize), startSingle: dappleStarter(binary, 1), leaderGauge: "dapple_raft_is_leader",
+		open: openDapple,
 		measure: func(ctx context.Context, n *nodes, w workload, d time.Duration) (httpload.Result, error) {
 			switch w.name {
 			case writeRead:
@@ -34,6 +35,8 @@ func dapple(binary string) system {
 				return measureLarge(ctx, n, w, d)
 			case "list-binary":
 				return measureBinaryList(ctx, n, w, d)
+			case bulkUsed:
+				return measureBulkUsed(ctx, n, w, d)
 			}
 			files := int((d + warmup).Seconds() * usedPerSecond[w.name])
 			result, err := runBench(ctx, n, w, bench.Config{Clients: w.clients, Duration: d, Warmup: warmup, Files: files})
@@ -49,7 +52,8 @@ func dapple(binary string) system {
 func baseline(context.Context) (system, error) {
 	binary, err := variable("BASELINE", "other binary of Dapple")
 	s := dapple(binary)
-	s.name, s.runs = "baseline", []string{"register", "register-bulk", "lookup", "lookup-local", "lookup-single", writeRead, "mixed"}
+	s.name = "baseline"
+	s.runs = []string{"register", "register-bulk", bulkUsed, "lookup", "lookup-local", "lookup-single", writeRead, "list", "mixed"}
 	return s, err
 }
 

@@ -66,6 +66,8 @@ type folderTimer struct {
 	files, rounds int
 	idle          time.Duration
 	out           io.Writer
+	// baseline is set for the other build of Dapple.
+	baseline bool
 }
 
 // measureFolders prints a row for each size, system and question.
@@ -73,9 +75,12 @@ func (c *options) measureFolders(ctx context.Context) error {
 	if c.Files < subfolders || c.Rounds < 1 {
 		return fmt.Errorf("%s needs at least %d files and one round", folders, subfolders)
 	}
-	return c.compareSizes(ctx, folders, "| files | system | question | lines | first time, ms | median of the next times, ms |", func(files int) measurements {
+	const heading = "| files | system | question | lines | first time, ms | median of the next times, ms | their mean CPU time, ms |"
+	return c.compareSizes(ctx, folders, heading, func(files int) measurements {
 		t := folderTimer{files: files, rounds: c.Rounds, idle: 15 * time.Second, out: os.Stdout}
-		return measurements{"dapple": t.measureDapple, "postgres": t.measurePostgres}
+		other := t
+		other.baseline = true
+		return measurements{"dapple": t.measureDapple, "baseline": other.measureDapple, "postgres": t.measurePostgres}
 	})
 }
 
@@ -88,7 +93,11 @@ func (t folderTimer) measureDapple(ctx context.Context, n *nodes) error {
 	if err := errors.Join(loadLarge(ctx, c, 0), t.addFiles(ctx, c), n.awaitIdle(ctx, t.idle)); err != nil {
 		return err
 	}
-	return t.timeQuestions("dapple", func(q folderQuestion) (int, error) {
+	system := own
+	if t.baseline {
+		system = "baseline"
+	}
+	return t.timeQuestions(n, system, func(q folderQuestion) (int, error) {
 		request, err := http.NewRequestWithContext(ctx, http.MethodGet, n.urls[0]+"/files/bench?"+q.query, nil)
 		if err != nil {
 			return 0, err
@@ -157,13 +166,17 @@ func (t folderTimer) measurePostgres(ctx context.Context, n *nodes) error {
 		return lines, rows.Err()
 	}
 	return errors.Join(n.awaitIdle(ctx, t.idle),
-		t.timeQuestions("postgres, a row per replica", func(q folderQuestion) (int, error) { return count(q.ofReplicas) }),
-		t.timeQuestions("postgres, a row per file", func(q folderQuestion) (int, error) { return count(q.ofFiles) }))
+		t.timeQuestions(n, "postgres, a row per replica", func(q folderQuestion) (int, error) { return count(q.ofReplicas) }),
+		t.timeQuestions(n, "postgres, a row per file", func(q folderQuestion) (int, error) { return count(q.ofFiles) }))
 }
 
 // timeQuestions prints the rows of one system. A response with the wrong number of lines is an error.
-func (t folderTimer) timeQuestions(system string, ask func(folderQuestion) (lines int, err error)) error {
+func (t folderTimer) timeQuestions(n *nodes, system string, ask func(folderQuestion) (lines int, err error)) error {
 	for _, q := range folderQuestions() {
+		if t.baseline && strings.Contains(q.query, "sort=") {
+			continue // release 0.6.0 cannot sort
+		}
+		cpu := meter{used: n.processorTime}
 		want := q.lines(t.files)
 		var times []float64
 		for range 1 + t.rounds*q.repeats {
@@ -172,10 +185,17 @@ func (t folderTimer) timeQuestions(system string, ask func(folderQuestion) (line
 				return errors.Join(err, fmt.Errorf("%s: %s: %d lines instead of %d", system, q.name, lines, want))
 			}
 			times = append(times, time.Since(began).Seconds()*1000)
+			if len(times) == 1 {
+				cpu.start()
+			}
+		}
+		if cpu.stop(); cpu.err != nil {
+			return cpu.err
 		}
 		first, next := times[0], times[1:]
 		slices.Sort(next)
 		row := []string{strconv.Itoa(t.files), system, q.name, strconv.Itoa(want), number(first), number(next[len(next)/2])}
+		row = append(row, number((cpu.last.used-cpu.first.used).Seconds()*1000/float64(len(next))))
 		fmt.Fprintf(t.out, "| %s |\n", strings.Join(row, " | "))
 	}
 	return nil

@@ -16,14 +16,15 @@ import (
 
 // options are the command line.
 type options struct {
-	Workloads []string `arg:"" optional:"" name:"workload" help:"Workloads to run; by default all but lookup-large. rse-dumps or folders must be the only one."`
-	Files     int      `default:"5000000" help:"Files of lookup-large, rse-dumps and folders, with two replicas each."`
-	Rounds    int      `short:"r" default:"5" help:"How often each is measured."`
-	Seconds   int      `short:"d" default:"10" help:"Seconds of each measurement."`
-	Systems   []string `short:"s" help:"Systems to measure, with commas between them; all where none is named."`
-	Binary    string   `default:"dapple" help:"The dapple binary."`
-	Scripts   string   `default:"scripts" help:"The folder of scripts."`
-	Hello     string   `hidden:"" help:"Measure nothing, but be the server at this address that says hello."`
+	Workloads []string      `arg:"" optional:"" name:"workload" help:"Workloads to run; by default all but lookup-large. rse-dumps, folders or slowest must be the only one."`
+	Files     int           `default:"5000000" help:"Files of lookup-large, rse-dumps and folders, with two replicas each. slowest loads at most 1,000,000."`
+	Rounds    int           `short:"r" default:"5" help:"How often each is measured."`
+	Seconds   int           `short:"d" default:"10" help:"Seconds of each measurement."`
+	Steady    time.Duration `default:"2m" help:"Length of each measurement of slowest."`
+	Systems   []string      `short:"s" help:"Systems to measure, with commas between them; all where none is named."`
+	Binary    string        `default:"dapple" help:"The dapple binary."`
+	Scripts   string        `default:"scripts" help:"The folder of scripts."`
+	Hello     string        `hidden:"" help:"Measure nothing, but be the server at this address that says hello."`
 }
 
 // Run measures, prints, and fails where something could not be measured.
@@ -36,6 +37,9 @@ func (c *options) Run(ctx context.Context) error {
 	}
 	if slices.Equal(c.Workloads, []string{folders}) {
 		return c.measureFolders(ctx)
+	}
+	if slices.Equal(c.Workloads, []string{slowest}) {
+		return c.measureSlowest(ctx)
 	}
 	chosen, err := chosenWorkloads(c.Workloads)
 	if err != nil {

@@ -13,7 +13,6 @@ import (
 	"runtime"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/internal/httpload"
@@ -34,34 +33,32 @@ func postgresName(series, row string) string {
 	return "'mc26_14TeV.0badcafe.AOD.merge.' || " + series + " || '._' || " + row + " || '.pool.root.1'"
 }
 
-// postgresInsert returns the beginning of a statement that inserts rows with a name.
-func postgresInsert(name string) string {
-	return "INSERT INTO replicas SELECT 'bench', " + name + ", 'BENCH_0001', 1048576, '0cc737eb', 'd41d8cd98f00b204e9800998ecf8427e', 'A'"
+// postgresInsert returns the beginning of a statement that inserts rows, given the SQL for their name and their RSE.
+// Like the files of dapple bench, they have no MD5.
+func postgresInsert(name, rse string) string {
+	return "INSERT INTO replicas SELECT 'bench', " + name + ", " + rse + ", 1048576, '0cc737eb', NULL, 'A'"
 }
 
-// pgbenchScript returns the script of a workload, and how many rows one run of it writes or reads.
+// pgbenchScript returns the script of a workload, and how many files one run of it writes or reads.
 func pgbenchScript(workload string) (script string, items int) {
-	series := fmt.Sprintf("\\set series %d + :client_id\n", firstSeries+1)
 	switch workload {
 	case "register":
-		return series + "\\set row :row + 1\n" + postgresInsert(postgresName(":series", ":row")), 1
-	case "register-bulk":
-		return series + fmt.Sprintf("\\set first :row + 1\n\\set row :row + %d\n", bulkItems) +
-			postgresInsert(postgresName(":series", "i")) + " FROM generate_series(:first::bigint, :row::bigint) i", bulkItems
-	case "lookup": // \gset fails unless there is exactly one row
+		return fmt.Sprintf("\\set series %d + :client_id\n\\set row :row + 1\n", firstSeries+1) +
+			postgresInsert(postgresName(":series", ":row"), "'BENCH_0001'"), 1
+	case "lookup", "lookup-single":
 		return fmt.Sprintf("\\set row %d + random(1, %d)\n", firstRow, known) +
-			"SELECT * FROM replicas WHERE scope = 'bench' AND name = " + postgresName(strconv.Itoa(firstSeries), ":row") + ` \gset`, 1
+			"SELECT * FROM replicas WHERE scope = 'bench' AND name = " + postgresName(strconv.Itoa(firstSeries), ":row"), 1
 	default:
 		return "SELECT * FROM replicas WHERE scope = 'bench' ORDER BY name, rse", known
 	}
 }
 
-// preparePostgres makes the table and, with seed, the rows that reads find.
+// preparePostgres makes the table and, with seed, the files that reads find. Each has two replicas, as in dapple bench.
 func preparePostgres(ctx context.Context, url string, seed bool) error {
 	statements := []string{postgresSchema}
 	if seed {
-		rows := fmt.Sprintf(" FROM generate_series(%d, %d) i", firstRow+1, firstRow+known)
-		statements = append(statements, postgresInsert(postgresName(strconv.Itoa(firstSeries), "i"))+rows, "VACUUM ANALYZE replicas")
+		rows := fmt.Sprintf(" FROM generate_series(%d, %d) i, unnest('{BENCH_0001,BENCH_0002}'::text[]) rse ORDER BY i, rse", firstRow+1, firstRow+known)
+		statements = append(statements, postgresInsert(postgresName(strconv.Itoa(firstSeries), "i"), "rse")+rows, "VACUUM ANALYZE replicas")
 	}
 	for _, statement := range statements {
 		if _, err := countRows(ctx, url, statement); err != nil {
@@ -71,15 +68,18 @@ func preparePostgres(ctx context.Context, url string, seed bool) error {
 	return nil
 }
 
-// measure runs a workload with pgbench against the primary.
+// measure runs a workload against the primary. pgbench sends all but register-bulk, because it cannot send a COPY.
 func (p postgresPrograms) measure(ctx context.Context, n *nodes, w workload, d time.Duration) (httpload.Result, error) {
+	if w.name == "register-bulk" {
+		return measureCopy(ctx, n, w, d)
+	}
 	var err error
 	script, items := pgbenchScript(w.name)
 	if w.name == lookupLarge {
 		script, err = prepareLargePostgres(ctx, n, w)
 		items = 1
 	} else {
-		err = preparePostgres(ctx, n.urls[0], w.name == "lookup" || strings.HasPrefix(w.name, "list"))
+		err = preparePostgres(ctx, n.urls[0], w.name != "register")
 	}
 	if err != nil {
 		return httpload.Result{}, err
@@ -153,10 +153,14 @@ func summarize(latencies []time.Duration, items int, span time.Duration) httploa
 		return httpload.Result{Example: "no transaction ended in the measured time"}
 	}
 	slices.Sort(latencies)
-	percentile := func(p int) float64 { return latencies[(count*p+99)/100-1].Seconds() * 1000 }
 	rate := float64(count) / span.Seconds()
 	return httpload.Result{
 		Seconds: span.Seconds(), Requests: int64(count), Items: int64(count * items),
-		RequestsPerSecond: rate, ItemsPerSecond: rate * float64(items), P50: percentile(50), P99: percentile(99),
+		RequestsPerSecond: rate, ItemsPerSecond: rate * float64(items), P50: perMille(latencies, 500), P99: perMille(latencies, 990),
 	}
+}
+
+// perMille returns the milliseconds that p of 1,000 sorted latencies do not exceed.
+func perMille(sorted []time.Duration, p int) float64 {
+	return sorted[(len(sorted)*p+999)/1000-1].Seconds() * 1000
 }

@@ -27,8 +27,14 @@ func postgres() (system, error) {
 	}
 	account, err := postgresAccount()
 	return system{
-		name: "postgres", runs: []string{"register", "register-bulk", "lookup", "list", "list-binary", lookupLarge}, measure: programs.measure,
-		start: func(ctx context.Context, folder string) (*nodes, error) { return programs.start(ctx, folder, account) },
+		name: "postgres", runs: []string{"register", "register-bulk", "lookup", "lookup-single", "list", "list-binary", lookupLarge},
+		measure: programs.measure, open: openPostgres,
+		start: func(ctx context.Context, folder string) (*nodes, error) {
+			return programs.start(ctx, folder, account, clusterSize)
+		},
+		startSingle: func(ctx context.Context, folder string) (*nodes, error) {
+			return programs.start(ctx, folder, account, 1)
+		},
 	}, err
 }
 
@@ -72,15 +78,15 @@ func postgresAccount() (*syscall.Credential, error) {
 	return &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}, errors.Join(uidErr, gidErr)
 }
 
-// start starts the primary, copies it twice, and waits until both standbys count for commits. The first URL is the primary's.
-func (p postgresPrograms) start(ctx context.Context, folder string, account *syscall.Credential) (*nodes, error) {
+// start starts size servers: the primary and its copies. It waits until all standbys count for commits. The first URL is the primary's.
+func (p postgresPrograms) start(ctx context.Context, folder string, account *syscall.Credential, size int) (*nodes, error) {
 	n := &nodes{folder: folder, account: account, endSignal: syscall.SIGINT} // after SIGTERM it would wait for its clients
 	if account != nil {
 		if err := os.Chown(folder, int(account.Uid), int(account.Gid)); err != nil {
 			return n, err
 		}
 	}
-	addresses, err := n.addresses(clusterSize)
+	addresses, err := n.addresses(size)
 	if err != nil {
 		return n, err
 	}
@@ -88,21 +94,21 @@ func (p postgresPrograms) start(ctx context.Context, folder string, account *sys
 	defer cancel()
 	for i, address := range addresses {
 		n.urls = append(n.urls, "postgres://postgres@"+address+"/postgres?sslmode=disable")
-		if err := p.startServer(ctx, n, i, address); err != nil {
+		if err := p.startServer(ctx, n, i, size, address); err != nil {
 			return n, err
 		}
 	}
 	return n, n.await(ctx, func() error {
 		standbys, err := countRows(ctx, n.urls[0], "SELECT FROM pg_stat_replication WHERE sync_state = 'quorum' AND state = 'streaming'")
-		if err == nil && standbys != clusterSize-1 {
-			err = fmt.Errorf("%d of %d standbys are synchronous", standbys, clusterSize-1)
+		if err == nil && standbys != size-1 {
+			err = fmt.Errorf("%d of %d standbys are synchronous", standbys, size-1)
 		}
 		return err
 	})
 }
 
 // startServer makes the folder of the primary (number 0) or of a standby, starts the server and waits until it answers.
-func (p postgresPrograms) startServer(ctx context.Context, n *nodes, number int, address string) error {
+func (p postgresPrograms) startServer(ctx context.Context, n *nodes, number, size int, address string) error {
 	name := fmt.Sprintf("n%d", number+1)
 	data := filepath.Join(n.folder, name)
 	line := []string{"initdb", "--username", "postgres", "--auth", "trust", "--encoding", "UTF8", "--locale", "C"}
@@ -118,8 +124,12 @@ func (p postgresPrograms) startServer(ctx context.Context, n *nodes, number int,
 	if err != nil {
 		return err
 	}
+	standbys := "ANY 1 (n2, n3)"
+	if size == 1 {
+		standbys = ""
+	}
 	err = n.launch(name, nil, p.path("postgres"), "-D", data, "-h", host, "-p", port, "-k", "", "--cluster_name="+name,
-		"--synchronous_standby_names=ANY 1 (n2, n3)", "--shared_buffers=512MB", "--max_wal_size=4GB")
+		"--synchronous_standby_names="+standbys, "--shared_buffers=512MB", "--max_wal_size=4GB")
 	if err != nil {
 		return err
 	}

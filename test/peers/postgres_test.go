@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -9,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 )
 
@@ -37,21 +39,28 @@ func TestPostgresScripts(t *testing.T) {
 		defer n.stop()
 		require.NoError(t, err)
 		require.NoError(t, preparePostgres(t.Context(), n.urls[0], true))
-		rows := known
-		for i, name := range []string{"register", "register-bulk", "lookup", "list"} {
+		for name, replicas := range map[string]int{"register": 1, "lookup": 2, "list": 2} {
 			script, items := pgbenchScript(name)
+			// The division fails unless the statement has the expected number of rows.
+			sets, statement := script[:strings.LastIndex(script, "\n")+1], script[strings.LastIndex(script, "\n")+1:]
+			if name == "register" {
+				statement += " RETURNING 1"
+			}
+			script = fmt.Sprintf("%sWITH found AS (%s) SELECT 1 / (count(*) = %d)::int FROM found", sets, statement, replicas*items)
 			file := filepath.Join(folder, name+".sql")
 			require.NoError(t, os.WriteFile(file, []byte(script+"\n"), 0o600))
 			out, err := exec.Command(programs.path("pgbench"), "-n", "-M", "prepared", "-c", "2", "-t", "3", "-f", file,
-				"-D", "row="+strconv.Itoa(firstRow+i*known), n.urls[0]).CombinedOutput()
+				"-D", "row="+strconv.Itoa(firstRow), n.urls[0]).CombinedOutput()
 			require.NoError(t, err, "%s: %s", name, out)
-			if strings.HasPrefix(name, "register") {
-				rows += 2 * 3 * items
-			}
-			found, err := countRows(t.Context(), n.urls[0], "SELECT FROM replicas WHERE length(name) = "+strconv.Itoa(len(appendName(nil, 0, 0))))
-			require.NoError(t, err)
-			require.Equal(t, rows, found, name)
 		}
+		conn, err := pgx.Connect(t.Context(), n.urls[0])
+		require.NoError(t, err)
+		defer conn.Close(t.Context())
+		require.NoError(t, (&copier{conn: conn}).copyRows(t.Context(), 1, 0, bulkItems))
+		found, err := countRows(t.Context(), n.urls[0], "SELECT FROM replicas WHERE (scope, bytes, adler32, state) = ('bench', 1048576, '0cc737eb', 'A') "+
+			"AND md5 IS NULL AND length(name) = "+strconv.Itoa(len(appendName(nil, 0, 0))))
+		require.NoError(t, err)
+		require.Equal(t, 2*known+2*3+bulkItems, found)
 		return nil
 	}))
 }

@@ -15,7 +15,7 @@ const smallFiles = 50_000
 // measurements has, by the name of a system, a function that loads its new nodes and prints rows of a table.
 type measurements map[string]func(context.Context, *nodes) error
 
-// compareSizes prints the heading of a table of six columns. It then measures each system with a small catalogue,
+// compareSizes prints the heading of a table. It then measures each system with a small catalogue,
 // and with one of --files.
 func (c *options) compareSizes(ctx context.Context, name, heading string, at func(files int) measurements) error {
 	if len(c.Systems) == 0 {
@@ -25,7 +25,7 @@ func (c *options) compareSizes(ctx context.Context, name, heading string, at fun
 	if err != nil || len(left) > 0 {
 		return errors.Join(err, fmt.Errorf("%s cannot run: %s", name, strings.Join(left, "; ")))
 	}
-	fmt.Println(heading + "\n|---|---|---|---|---|---|")
+	fmt.Println(heading + "\n" + strings.Repeat("|---", strings.Count(heading, "|")-1) + "|")
 	var failed []error
 	for _, files := range slices.Compact([]int{min(smallFiles, c.Files), c.Files}) {
 		for _, s := range systems {

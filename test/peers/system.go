@@ -27,6 +27,8 @@ type system struct {
 	leaderGauge string
 	// measure runs a workload against nodes that have just been started, or have run others where it is slow.
 	measure func(ctx context.Context, n *nodes, w workload, d time.Duration) (httpload.Result, error)
+	// open prepares nodes that have just been started for the measurement slowest. It is nil if the system cannot take it.
+	open func(ctx context.Context, n *nodes) (steadyTarget, error)
 }
 
 // systems returns the selected systems that can run here, and why the others cannot.

@@ -52,22 +52,32 @@ func (c *comparison) appendFigures(b *strings.Builder) {
 	}
 }
 
-// appendDetail appends a table with another figure of the same runs. It leaves out figures of 0, which are unknown.
+// appendDetail appends a table with a cost from the same runs. It leaves out figures of 0, which are unknown.
+// A ratio is Dapple's cost divided by the other system's.
 func (c *comparison) appendDetail(b *strings.Builder, title string, of func(figure) float64) {
-	columns := append([]string{title, own}, c.others()...)
+	others := c.others()
+	columns := append([]string{title, own}, others...)
+	for _, s := range others {
+		columns = append(columns, own+" / "+s)
+	}
 	b.WriteByte('\n')
 	appendRow(b, columns)
 	appendRow(b, slices.Repeat([]string{"---"}, len(columns)))
 	for _, w := range c.workloads {
-		row := []string{"`" + w.name + "`"}
-		for _, s := range columns[1:] {
-			var values []float64
-			for _, f := range c.figures[cell{w.name, s}] {
+		costs := func(system string) (values []float64) {
+			for _, f := range c.figures[cell{w.name, system}] {
 				if value := of(f); value > 0 {
 					values = append(values, value)
 				}
 			}
-			row = append(row, spread(values))
+			return values
+		}
+		row := []string{"`" + w.name + "`", spread(costs(own))}
+		for _, s := range others {
+			row = append(row, spread(costs(s)))
+		}
+		for _, s := range others {
+			row = append(row, ratio(costs(own), costs(s), false))
 		}
 		appendRow(b, row)
 	}

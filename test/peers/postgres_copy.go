@@ -1,0 +1,88 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/dapple-catalogue/dapple/internal/httpload"
+	"github.com/dapple-catalogue/dapple/internal/process/timing"
+)
+
+// copier sends new rows to PostgreSQL with COPY in the binary format. It encodes them itself, because the client shares
+// the processors with the servers.
+type copier struct {
+	conn       *pgx.Conn
+	rows, name []byte
+}
+
+// copyRows commits count files of a series, with one replica each.
+func (c *copier) copyRows(ctx context.Context, series, first, count int) error {
+	const fields, endOfRows, sizeBytes = 6, 0xffff, 8
+	c.rows = append(c.rows[:0], "PGCOPY\n\xff\r\n\x00"+"\x00\x00\x00\x00"+"\x00\x00\x00\x00"...) // signature, no flags, no extension
+	for i := range count {
+		c.name = appendName(c.name[:0], series, first+i)
+		b := binary.BigEndian.AppendUint16(c.rows, fields)
+		b = appendField(appendField(appendField(b, "bench"), c.name), "BENCH_0001")
+		b = binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint32(b, sizeBytes), 1<<20)
+		c.rows = appendField(appendField(b, "0cc737eb"), "A")
+	}
+	c.rows = binary.BigEndian.AppendUint16(c.rows, endOfRows)
+	tag, err := c.conn.PgConn().CopyFrom(ctx, bytes.NewReader(c.rows), "COPY replicas (scope, name, rse, bytes, adler32, state) FROM STDIN (FORMAT binary)")
+	if err != nil {
+		return err
+	}
+	if tag.RowsAffected() != int64(count) {
+		return fmt.Errorf("COPY stored %d of %d rows", tag.RowsAffected(), count)
+	}
+	return nil
+}
+
+func appendField[T string | []byte](b []byte, text T) []byte {
+	return append(binary.BigEndian.AppendUint32(b, uint32(len(text))), text...)
+}
+
+// measureCopy runs register-bulk in a closed loop.
+func measureCopy(ctx context.Context, n *nodes, w workload, d time.Duration) (httpload.Result, error) {
+	if err := preparePostgres(ctx, n.urls[0], false); err != nil {
+		return httpload.Result{}, err
+	}
+	var copiers []*copier
+	for range w.clients {
+		conn, err := pgx.Connect(ctx, n.urls[0])
+		if err != nil {
+			return httpload.Result{}, err
+		}
+		defer func() { _ = conn.Close(ctx) }()
+		copiers = append(copiers, &copier{conn: conn})
+	}
+	from := time.Now().Add(warmup)
+	to, latencies := from.Add(d), make([][]time.Duration, w.clients)
+	group, ctx := errgroup.WithContext(ctx)
+	for client, c := range copiers {
+		group.Go(func() error {
+			for first := 0; time.Now().Before(to); first += bulkItems {
+				began := time.Now()
+				if err := c.copyRows(ctx, client+1, first, bulkItems); err != nil {
+					return err
+				}
+				if end := time.Now(); end.After(from) && end.Before(to) {
+					latencies[client] = append(latencies[client], end.Sub(began))
+				}
+			}
+			return nil
+		})
+	}
+	_ = timing.Sleep(ctx, time.Until(from)) // if ctx ends, Wait reports why
+	w.meter.start()
+	_ = timing.Sleep(ctx, time.Until(to))
+	w.meter.stop()
+	err := group.Wait()
+	return summarize(slices.Concat(latencies...), bulkItems, d), err
+}

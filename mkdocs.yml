@@ -70,7 +70,6 @@ nav:
       - Troubleshooting: operate/troubleshooting.md
       - Disaster recovery: operate/disaster-recovery.md
       - Sizing: operate/sizing.md
-      - Many clients and overload: operate/overload.md
       - Several clusters: operate/several-clusters.md
   - Reference:
       - Glossary: reference/glossary.md

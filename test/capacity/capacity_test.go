@@ -1,7 +1,6 @@
 package main
 
 import (
-	"encoding/xml"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -61,7 +60,7 @@ func processAt(server *httptest.Server, f *fleet) *process {
 	return &process{Member: &testnode.Member{Node: testnode.Node{Name: "n1", HTTP: server.Listener.Addr().String()}}, fleet: f}
 }
 
-// Metrics are summed over the series that have the labels.
+// Metrics are summed over their series.
 func TestMetrics(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprint(w, `# TYPE dapple_http_requests_total counter
@@ -80,7 +79,7 @@ go_goroutines 12
 	require.NoError(t, err)
 	require.InDelta(t, 12, m.value("go_goroutines"), 0)
 	require.Zero(t, m.value("no_such"))
-	require.Equal(t, posts{Accepted: 5, Busy: 2, Other: 1}, m.posts())
+	require.InDelta(t, 24, m.value("dapple_http_requests_total"), 0)
 }
 
 func TestMemoryAndDisk(t *testing.T) {
@@ -97,21 +96,8 @@ func TestMemoryAndDisk(t *testing.T) {
 	require.InDelta(t, 1<<20, used, 1<<16)
 }
 
-func TestGrowth(t *testing.T) {
-	var watched []watch
-	for i := range 9 {
-		watched = append(watched, watch{Seconds: float64(2 * i), Nodes: []nodeSample{{
-			Node: "n1", RSS: int64(i), Heap: int64(10 - i), Posts: posts{Accepted: int64(100 + i), Busy: int64(4 * i)},
-		}}})
-	}
-	require.Equal(t, []growth{{"n1", posts{8, 32, 0}, 5, 8, 7, 4}}, growthOf(watched))
-	watched[8].since(watched[7])
-	require.Equal(t, [3]float64{0.5, 2, 0}, [3]float64{watched[8].Accepted, watched[8].Busy, watched[8].Other})
-	require.Nil(t, growthOf(watched[:2]))
-}
-
 // Each milestone has the means of the steps since the one before.
-func TestTableAndPicture(t *testing.T) {
+func TestTable(t *testing.T) {
 	nodes := []nodeSample{{State: 20_000, RSSPeak: 3 << 20}}
 	r := &sizeReport{
 		Steps: []step{
@@ -126,9 +112,6 @@ func TestTableAndPicture(t *testing.T) {
 	} {
 		require.Contains(t, r.table(), line)
 	}
-	require.NoError(t, xml.Unmarshal([]byte(r.picture()), new(struct{})))
-	require.Contains(t, r.picture(), `points="35,140 195,50"`, "the join grows in proportion")
-	require.NotContains(t, r.picture(), "NaN")
 }
 
 func TestMemoryCgroup(t *testing.T) {
@@ -155,10 +138,6 @@ func TestCommands(t *testing.T) {
 		t.Parallel()
 		requireSized(t, of(t))
 	})
-	t.Run("pages", func(t *testing.T) {
-		t.Parallel()
-		requirePages(t, of(t))
-	})
 	t.Run("soak", func(t *testing.T) {
 		t.Parallel()
 		requireSoaked(t, of(t))
@@ -172,10 +151,6 @@ func TestCommands(t *testing.T) {
 		report(t, c, &runs)
 		require.Positive(t, runs[0].Loader[2].Count)
 		require.Zero(t, runs[0].Refused)
-	})
-	t.Run("overload", func(t *testing.T) {
-		t.Parallel()
-		requireOverloaded(t, of(t))
 	})
 }
 
@@ -208,44 +183,6 @@ func requireSized(t *testing.T, c common) {
 	}
 	load.Files = datasetFiles
 	require.ErrorContains(t, load.Run(t.Context()), "has 5000 files on 3 nodes")
-}
-
-func requireOverloaded(t *testing.T, c common) {
-	t.Helper()
-	// Without a warm-up every request that a client begins is counted, however slow the machine is.
-	over := &overloadCmd{
-		common: c, Workloads: []string{"register"}, Duration: 2 * time.Second, Closed: time.Second, Clients: 2, Factor: 20, Every: 500 * time.Millisecond,
-	}
-	require.NoError(t, over.Run(t.Context()))
-	var overloaded overloadReport
-	report(t, c, &overloaded)
-	run := overloaded.Runs[0]
-	require.Positive(t, run.Sustainable.Requests)
-	require.Positive(t, run.Overloaded.Requests+run.Overloaded.Rejected)
-	require.Positive(t, run.Overloaded.Unsent, "two clients cannot offer that much")
-	require.NotEmpty(t, run.Watched)
-	require.Len(t, run.Watched[0].Nodes, 3)
-	if len(run.Watched) >= 3 { // else the nodes were slow to answer, and there are no thirds to compare
-		require.Len(t, run.Growth, 3)
-	}
-}
-
-func requirePages(t *testing.T, c common) {
-	t.Helper()
-	ask := &pagesCmd{common: c, Files: 100 * datasetFiles, Rules: 300, Clients: 2, Times: 1, Parts: 1, Nodes: 1, Tabs: 2, Watch: time.Second, Burst: 2, Reads: true}
-	require.NoError(t, ask.Run(t.Context()))
-	var asked pagesReport
-	report(t, c, &asked)
-	require.Greater(t, len(asked.Pages), 50)
-	for _, page := range asked.Pages {
-		require.Less(t, page.Status, 400, page.Path)
-	}
-	require.Greater(t, len(asked.Reads), 150)
-	for _, read := range asked.Reads {
-		require.Contains(t, []int{0, 200, 303, 400, 404}, read.Status, read.Path)
-	}
-	require.Len(t, asked.Tabs, 3)
-	require.Equal(t, map[int]int{200: 2}, asked.Burst.Status)
 }
 
 // A slow write is explained by the readings just before and after it.

@@ -1,5 +1,5 @@
-// Command capacity measures clusters of processes on this machine: at size, under more load than they can take, with many clients,
-// for hours under faults, and the pages of the console. scripts/measure runs it; test/README.md says what its figures mean.
+// Command capacity measures clusters of processes on this machine: at size, with little memory, beside costly requests,
+// and for hours under faults. scripts/measure runs it; test/README.md says what its figures mean.
 package main
 
 import (
@@ -14,16 +14,13 @@ import (
 
 // cli is the whole command line.
 type cli struct {
-	Size     sizeCmd     `cmd:"" help:"Load files with two replicas each and measure on the way: rate, memory, disk, latency, restarts, joins, backups."`
-	Memory   memoryCmd   `cmd:"" help:"Load three nodes under a memory limit, and then search, log in, back up and rejoin. No node may be killed."`
-	Pages    pagesCmd    `cmd:"" help:"Fill a catalogue as a large collaboration has it, and ask for each page of the console: time, processor time, memory."`
-	Overload overloadCmd `cmd:"" help:"Offer twice the requests that the cluster can take, and watch what it accepts, refuses and holds in memory."`
-	Crowd    crowdCmd    `cmd:"" help:"Measure one node with many TLS connections, and with many followers of the change feed."`
-	Hostile  hostileCmd  `cmd:"" help:"Let an ordinary account send its costliest requests, and measure the writes of another account."`
-	Bodies   bodiesCmd   `cmd:"" help:"Send many bodies of the costliest shapes at once to a node under a memory limit. It may not be killed."`
-	Share    shareCmd    `cmd:"" help:"Let an ordinary account load files, and measure the small writes of it and of another account at every node."`
-	Bench    benchCmd    `cmd:"" help:"Run workloads of dapple bench against a new cluster."`
-	Soak     soakCmd     `cmd:"" help:"Keep a cluster and a mover at work while faults come and go. Nothing may be lost, and latency, memory and disk must stay level."`
+	Size    sizeCmd    `cmd:"" help:"Load files with two replicas each and measure on the way: rate, memory, disk, latency, restarts, joins, backups."`
+	Memory  memoryCmd  `cmd:"" help:"Load three nodes under a memory limit, and then search, log in, back up and rejoin. No node may be killed."`
+	Hostile hostileCmd `cmd:"" help:"Let an ordinary account send its costliest requests, and measure the writes of another account."`
+	Bodies  bodiesCmd  `cmd:"" help:"Send many bodies of the costliest shapes at once to a node under a memory limit. It may not be killed."`
+	Share   shareCmd   `cmd:"" help:"Let an ordinary account load files, and measure the small writes of it and of another account at every node."`
+	Bench   benchCmd   `cmd:"" help:"Run workloads of dapple bench against a new cluster."`
+	Soak    soakCmd    `cmd:"" help:"Keep a cluster and a mover at work while faults come and go. Nothing may be lost, and latency, memory and disk must stay level."`
 }
 
 func main() {

@@ -6,9 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
@@ -141,11 +139,10 @@ func (r *sizeRun) grow(ctx context.Context) error {
 // progress is the file that has the report so far.
 func (r *sizeRun) progress() string { return filepath.Join(r.cmd.Dir, "progress.json") }
 
-// publish writes the report and its picture, and prints the table.
+// publish writes the report, and prints the table.
 func (r *sizeRun) publish() error {
-	picture := strings.TrimSuffix(r.cmd.JSON, ".json") + ".svg"
-	fmt.Printf("\n%s\nreport: %s\npicture: %s\n", r.report.table(), r.cmd.JSON, picture)
-	return errors.Join(writeReport(r.cmd.JSON, r.report), os.WriteFile(picture, []byte(r.report.picture()), 0o644))
+	fmt.Printf("\n%s\nreport: %s\n", r.report.table(), r.cmd.JSON)
+	return writeReport(r.cmd.JSON, r.report)
 }
 
 // reach loads up to a milestone and measures there, unless that was done.

@@ -9,7 +9,7 @@ import (
 	"golang.org/x/text/message"
 )
 
-// row is a row of the table, and a chart of the picture.
+// row is a row of the table.
 type row struct {
 	name, unit string
 	// of returns the value at a milestone. load are the steps since the one before.

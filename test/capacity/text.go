@@ -2,8 +2,6 @@ package main
 
 import (
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 )
 
@@ -49,37 +47,6 @@ func (r probeReport) String() string {
 		r.Count, r.latencies, r.Stalls, r.Failed, r.Missed)
 	if r.Example != "" {
 		text += "; one failure: " + r.Example
-	}
-	return text
-}
-
-// String is one line about the nodes.
-func (w watch) String() string {
-	var commands, bytes, bodies int64
-	for _, n := range w.Nodes {
-		commands, bytes, bodies = commands+n.QueuedCommands, bytes+n.QueuedBytes, bodies+n.BodyBytes
-	}
-	return fmt.Sprintf("%4.0f s: accepted %.0f/s, 503 %.0f/s, other %.0f/s; memory: %s; queued %d commands, %s; bodies %s",
-		w.Seconds, w.Accepted, w.Busy, w.Other, memory(w.Nodes), commands, size(bytes), size(bodies))
-}
-
-// String are the lines of a workload.
-func (o overload) String() string {
-	r := o.Overloaded
-	text := fmt.Sprintf("== %s: offered %.0f/s, accepted %.0f/s (%.0f items/s), p50 %.0f p99 %.0f max %.0f ms; %d accepted, %d answered 503 with Retry-After, %d not sent, %d errors",
-		r.Workload, o.Rate, r.RequestsPerSecond, r.ItemsPerSecond, r.P50, r.P99, r.Max, r.Requests, r.Rejected, r.Unsent, r.Failed())
-	if r.Example != "" {
-		text += "; one of the errors: " + r.Example
-	}
-	text += "\n   commands by outcome:"
-	for _, outcome := range slices.Sorted(maps.Keys(o.Proposals)) {
-		if n := o.Proposals[outcome]; n > 0 {
-			text += fmt.Sprintf(" %s %d", outcome, n)
-		}
-	}
-	for _, g := range o.Growth {
-		text += fmt.Sprintf("\n   %s: accepted %d, 503 %d, other %d; most memory in the middle and the last third: %s, %s; heap %s, %s",
-			g.Node, g.Posts.Accepted, g.Posts.Busy, g.Posts.Other, size(g.MiddleRSS), size(g.LastRSS), size(g.MiddleHeap), size(g.LastHeap))
 	}
 	return text
 }

@@ -12,7 +12,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue"
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
+	"github.com/dapple-catalogue/dapple/node"
 )
 
 // A keeps a file without a rule, and is declared bad by mistake. Then the rule of the only other copy ends. The trash is off.
@@ -45,9 +45,8 @@ func TestIntactBadReplicaOutlivesTheOtherCopy(t *testing.T) {
 
 // An object store's ETag looks like an MD5, but need not be one.
 func TestWrongMD5CondemnsNoLastCopy(t *testing.T) {
-	testrun.Slow(t)
 	t.Parallel()
-	s := newSite(t)
+	s := newSite(t, func(cfg *node.Config) { cfg.ExpiryInterval = 20 * time.Millisecond })
 	ctx, one, file := t.Context(), s.folder("ONE"), clientName("f")
 	store(t, one, "f", genuine, time.Now().Add(-time.Hour))
 	require.NoError(t, s.AddReplicas(ctx, "ONE", []client.NewFile{{

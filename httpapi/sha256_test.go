@@ -81,3 +81,15 @@ func TestMoversSayThatTheyCheckSHA256(t *testing.T) {
 	require.JSONEq(t, `{"not_verified": []}`, ts.Do("POST", "/replicas/verified", fileAt("ONE", withSHA256(someSHA256))).Body.String())
 	require.Contains(t, ts.Do("POST", "/replicas/verified", fileAt("ONE", withSHA256(otherSHA256))).Body.String(), "another checksum")
 }
+
+// POST /dids ignores unknown keys of its children, and 0.5.0 did not know sha256.
+func TestNewDatasetsAcceptASHA256InAnotherForm(t *testing.T) {
+	ts := newReplicaServer(t)
+	ts.Do("POST", "/replicas", fileAt("ONE", withSHA256(someSHA256))).Want(t, 201, "")
+	dataset := func(name, sum string) string {
+		return `[{"scope": "s", "name": "` + name + `", "type": "DATASET", "dids": [{"scope": "s", "name": "x", ` + withSHA256(sum) + `}]}]`
+	}
+	ts.Do("POST", "/dids", dataset("base64", "47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=")).Want(t, 201, "")
+	require.Contains(t, ts.Do("GET", "/dids/s/base64/dids", "").Want(t, 200, "").Body.String(), someSHA256)
+	require.Contains(t, ts.Do("POST", "/dids", dataset("other", otherSHA256)).Body.String(), "sha256 mismatch")
+}

@@ -247,6 +247,10 @@ func newChild(item Object, strict bool) (*command.Child, error) {
 	if f.Bytes, err = item.OptionalUint("bytes", did.MaxFileBytes, 0); err != nil {
 		return nil, err
 	}
+	// Releases ignored the key sha256 here, so programs may send any value, such as the Base64 of S3.
+	if sum, _ := item.OptionalString("sha256"); !strict && !sha256Pattern.MatchString(sum) {
+		delete(item, "sha256")
+	}
 	if err := readChecksums(item, f); err != nil {
 		return nil, err
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/names"
@@ -30,6 +31,32 @@ func (c *didChanges) planChecksumCorrection(d *changedDID, set map[string]string
 		d.corrected.MD5, err = extractChecksum(rest, "md5", 32, d.did.MD5)
 	}
 	return rest, err
+}
+
+// planSHA256Drop plans to remove a file's SHA-256 if the key to delete is changes.KeySHA256, since feature level 14.
+// It returns false if the key is to be treated as any other.
+func (c *didChanges) planSHA256Drop(d *changedDID, key string) (planned bool, err error) {
+	if key != changes.KeySHA256 || d.did.SHA256 == "" {
+		return false, nil
+	}
+	reached, err := kv.Reached(c.v, kv.Level14)
+	if err != nil {
+		return false, err
+	}
+	if !reached {
+		return false, nil
+	}
+	admin, err := account.IsAdmin(c.v, c.at.Issuer)
+	switch {
+	case err != nil:
+		return false, err
+	case !admin:
+		return false, command.Errorf(command.CodeAccessDenied, "only an administrator can drop the SHA-256 of '%s'", d.ref.Name)
+	case cmp.Or(d.did.Adler32, d.did.MD5, d.corrected.Adler32, d.corrected.MD5) == "":
+		return false, command.Errorf(command.CodeUnsupportedOperation, "the SHA-256 of '%s' cannot be dropped: it is the file's only checksum", d.ref.Name)
+	}
+	d.dropsSHA256 = true
+	return true, nil
 }
 
 // extractChecksum deletes a key from set, and returns its value as a lower-case checksum. It returns "" if the key is

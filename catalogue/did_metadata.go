@@ -212,8 +212,14 @@ func (c *didChanges) setMetadata(d *changedDID, m *command.DIDMetadata, recursiv
 // would change the results of replicated SetMetadata commands.
 const maxRecursive = 10_000
 
-// deleteMetadata removes a user-defined metadata key from a DID.
+// deleteMetadata removes a user-defined metadata key from a DID, or the SHA-256 from a file.
 func (c *didChanges) deleteMetadata(d *changedDID, key string) error {
+	switch planned, err := c.planSHA256Drop(d, key); {
+	case err != nil:
+		return err
+	case planned:
+		return nil
+	}
 	if did.IsReserved(key) || did.IsFixedMetadata(key) {
 		return command.Errorf(command.CodeUnsupportedOperation, "the metadata key '%s' cannot be deleted", key)
 	}

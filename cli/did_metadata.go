@@ -17,7 +17,7 @@ import (
 type didMetaCmd struct {
 	Session `embed:""`
 	Format  `embed:""`
-	Delete  []string  `env:"-" help:"Keys to delete." placeholder:"KEY"`
+	Delete  []string  `env:"-" help:"Keys to delete. With checksum.sha256, an administrator drops a wrong SHA-256 of a file." placeholder:"KEY"`
 	Yes     bool      `env:"-" help:"With the key lifetime, which makes the DID expire: do not ask on a terminal."`
 	DID     didName   `arg:"" name:"scope:name" help:"The DID."`
 	Set     []setting `arg:"" optional:"" name:"key=value" help:"Metadata to set. If you give neither this nor --delete, the command shows the metadata."`
@@ -45,12 +45,7 @@ func (m *didMetaCmd) Run(ctx context.Context, s *Streams) error {
 			return err
 		}
 		for _, key := range m.Delete {
-			err := api.DeleteMetadata(ctx, did, key)
-			// Like Rucio, the API reports an unknown key with a message that consists only of the key.
-			if answered, ok := errors.AsType[*client.Error](err); ok && answered.Message == key {
-				return &exitError{ExitNotFound, fmt.Errorf("%s has no metadata key %s", m.DID, key)}
-			}
-			if err != nil {
+			if err := m.deleteKey(ctx, api, key); err != nil {
 				return err
 			}
 		}
@@ -59,6 +54,27 @@ func (m *didMetaCmd) Run(ctx context.Context, s *Streams) error {
 		}
 		return s.confirmSuccess(api.SetMetadata(ctx, did, values), "changed the metadata of %s", m.DID)
 	})
+}
+
+// deleteKey deletes a metadata key, or drops the file's SHA-256.
+func (m *didMetaCmd) deleteKey(ctx context.Context, api *client.Client, key string) error {
+	if key == client.SHA256Key {
+		if err := api.RequireFeatureLevel(ctx, client.DropSHA256Level, "dropping a SHA-256"); err != nil {
+			return err
+		}
+	}
+	err := api.DeleteMetadata(ctx, client.DIDName(m.DID), key)
+	// Like Rucio, the API reports an unknown key with a message that consists only of the key.
+	if answered, ok := errors.AsType[*client.Error](err); !ok || answered.Message != key {
+		return err
+	}
+	switch key {
+	case client.SHA256Key:
+		return &exitError{ExitNotFound, fmt.Errorf("%s has no SHA-256", m.DID)}
+	case "sha256":
+		return &exitError{ExitNotFound, fmt.Errorf("%s has no metadata key sha256; to drop the checksum, use --delete %s", m.DID, client.SHA256Key)}
+	}
+	return &exitError{ExitNotFound, fmt.Errorf("%s has no metadata key %s", m.DID, key)}
 }
 
 // convertAndConfirmLifetime converts values["lifetime"], if it is set, to seconds. It prints what

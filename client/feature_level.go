@@ -10,6 +10,13 @@ import (
 // SHA256Level is the feature level from which a file can have a SHA-256.
 const SHA256Level = 13
 
+// SHA256Key is the key for DeleteMetadata with which an administrator drops the SHA-256 of a file. That needs the
+// feature level DropSHA256Level.
+const (
+	SHA256Key       = "checksum.sha256"
+	DropSHA256Level = 14
+)
+
 // lastUntoldLevel is the highest feature level of the releases that tell the level only to admins.
 const lastUntoldLevel = 11
 

@@ -92,3 +92,27 @@ func TestAdministratorCorrectsAChecksum(t *testing.T) {
 	require.Zero(t, s.replica("f", "ONE").Verified)
 	require.Zero(t, s.replica("f", scratch).Verified)
 }
+
+func TestAdministratorDropsASHA256(t *testing.T) {
+	drop := func(s *store, issuer, name string) command.Code {
+		return command.CodeOf(tryAs(s, issuer, catalogue.SetMetadata, &command.SetMetadata{
+			Dids: []*command.DIDMetadata{{Scope: "s", Name: name, Delete: []string{"checksum.sha256"}}},
+		}))
+	}
+	withSHA256 := func(level uint64) *store {
+		s, f := newCustody(t, level), fileF('A')
+		f.Sha256 = md5 + md5
+		s.says("root", scratch, f)
+		s.says("root", scratch, &command.NewFile{Scope: "s", Name: "only", Bytes: 1, Sha256: md5 + md5})
+		return s
+	}
+	require.Equal(t, command.CodeKeyNotFound, drop(withSHA256(kv.Level13), "root", "f"))
+
+	s := withSHA256(kv.Level14)
+	require.Equal(t, command.CodeAccessDenied, drop(s, "ann", "f"), "the owner of the scope")
+	require.Equal(t, command.CodeUnsupportedOperation, drop(s, "root", "only"))
+	require.Equal(t, md5+md5, s.file("f").SHA256)
+	drop(s, "root", "f")
+	require.Equal(t, adler, s.file("f").Adler32+s.file("f").SHA256)
+	require.Equal(t, command.CodeKeyNotFound, drop(s, "root", "f"))
+}

@@ -3,6 +3,7 @@
 package program
 
 import (
+	"crypto/md5"
 	"crypto/sha256"
 	"fmt"
 	"testing"
@@ -66,4 +67,39 @@ func TestCommandsCompareTheSHA256OfAFileWithNoOtherChecksum(t *testing.T) {
 	code, _, said := l.run("verify lab:f")
 	require.Zero(t, code, said)
 	require.NotContains(t, said, "no checksum")
+}
+
+func TestWrongSHA256IsFoundAndDropped(t *testing.T) {
+	files := map[string]string{"f": "content", "g": "content"}
+	l := newLaboratory(t, files)
+	for _, words := range []string{"rse add A a", "rse add B b", "scope add lab --path-names"} {
+		l.prints(words)
+	}
+	wrong, right := fmt.Sprintf("%x", sha256.Sum256([]byte("earlier"))), fmt.Sprintf("%x", md5.Sum([]byte("content")))
+	for _, rse := range []string{"A", "B"} {
+		l.prints("replica add " + rse + " lab:f 7 --sha256 " + wrong + " --md5 " + right)
+		l.prints("replica add " + rse + " lab:g 7 --sha256 " + wrong)
+	}
+	advice := func(words string) string {
+		code, _, said := l.run("verify " + words)
+		require.Equal(t, exitFindings, code, said)
+		return said
+	}
+	const drop = "did meta lab:f --delete checksum.sha256"
+	l.write("a/lab", files)
+	l.write("b/lab", map[string]string{"f": "CONTENT", "g": "content"})
+	require.NotContains(t, advice("lab:f"), "--delete", "one copy does not match the MD5")
+	l.write("b/lab", files)
+	require.NotContains(t, advice("lab:f --rses A"), "--delete", "one copy was not read")
+	require.NotContains(t, advice("lab:g"), "--delete", "the file has no MD5")
+	require.Contains(t, advice("lab:f"), "dapple "+drop+"\n")
+	require.NotContains(t, advice("lab:f"), "replica bad")
+
+	l.fails(cli.ExitNotFound, "--delete checksum.sha256", "did meta lab:f --delete sha256")
+	l.fails(cli.ExitConflict, "only checksum", "did meta lab:g --delete checksum.sha256")
+	l.prints(drop)
+	l.fails(cli.ExitNotFound, "has no SHA-256", drop)
+	l.prints("verify lab:f")
+	l.prints("get lab:f copy")
+	require.Equal(t, map[string]string{"f": "content"}, l.disk("copy"))
 }

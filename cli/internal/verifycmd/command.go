@@ -58,9 +58,10 @@ func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 		if err != nil {
 			return err
 		}
-		reader, err := mover.New(mover.Config{
+		r.reading = mover.Config{
 			Client: api, OtherWork: true, Parallel: c.Parallel, Stall: c.Stall, Folders: folders, Hosts: c.Storage.Hosts, Web: web, Logger: slog.New(slog.DiscardHandler),
-		})
+		}
+		reader, err := mover.New(r.reading)
 		if err != nil {
 			return err
 		}

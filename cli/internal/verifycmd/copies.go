@@ -33,6 +33,9 @@ type run struct {
 	did        client.DIDName
 	expression string
 	report     *findings.Report
+	reading    mover.Config
+	// differing counts the copies that were read and found damaged or changed.
+	differing copyCounts
 	// isFile is set if the DID is a file.
 	isFile bool
 
@@ -161,6 +164,9 @@ func (r *run) takeResult(file client.DIDName, rse string, result mover.Result, c
 	if (result == mover.Changed || result == mover.Missing) && r.attributes[rse][locations.InPlace] == true {
 		r.edited.Store(true)
 	}
+	if result == mover.Damaged || result == mover.Changed {
+		r.differing.add(file)
+	}
 	if result == mover.Right {
 		r.right.Add(1)
 	} else {
@@ -182,6 +188,10 @@ func (r *run) hasOldNodes(ctx context.Context) bool {
 // printAdvice says what the run could not do, and what to do about its findings.
 func (r *run) printAdvice(ctx context.Context, s *cli.Streams, result *summary) {
 	wait := "dapple rule wait " + locations.Quote(r.did.Scope+":"+r.did.Name)
+	explained, err := r.adviseOnSHA256(ctx, s)
+	if err != nil {
+		fmt.Fprintln(s.Err, "warning: the damaged files were not checked for a wrong SHA-256:", err)
+	}
 	if r.edited.Load() {
 		fmt.Fprintln(s.Err, "if you have edited or deleted originals on purpose, repeat your dapple add with --accept")
 		fmt.Fprintf(s.Err, "to get deleted originals back: dapple get %s FOLDER\n", locations.Quote(r.did.Scope+":"+r.did.Name))
@@ -205,7 +215,7 @@ func (r *run) printAdvice(ctx context.Context, s *cli.Streams, result *summary) 
 	if ignored := len(r.rules.ignored); ignored > 0 {
 		fmt.Fprintf(s.Err, "note: left out %s of a stranger, for which copies are missing\n", findings.Number(int64(ignored), "rule/rules"))
 	}
-	if result.Damaged+result.Missing+result.Changed > 0 {
+	if result.Damaged+result.Missing+result.Changed > explained {
 		fmt.Fprintln(s.Err, "to replace damaged and missing copies with good ones, run a mover or, for folders:", wait)
 		fmt.Fprintln(s.Err, "a changed file, and any file in a catalogued folder, is replaced only after: dapple replica bad RSE SCOPE:NAME --reason TEXT")
 		fmt.Fprintf(s.Err, "if no RSE has a good copy, first try dapple trash restore, or upload your original to another RSE: dapple put FILE %s --rse RSE\n",

@@ -123,7 +123,10 @@ func (r *run) readFiles(ctx context.Context, api *client.Client, files []client.
 			return f, nil
 		}
 		// Listing replicas fails if one of the files was just deleted.
-		if f.replicas, err = r.readReplicas(ctx, api, known); !errors.Is(err, client.ErrNotFound) {
+		if f.replicas, err = r.readReplicas(ctx, api, known); err == nil && r.hasSHA256(api) {
+			err = f.readSHA256(ctx, api, known)
+		}
+		if !errors.Is(err, client.ErrNotFound) {
 			return f, err
 		}
 	}
@@ -263,6 +266,7 @@ func (r *fileCopier) compareFile(b *fileBatch, file client.DIDName, there, here 
 	}
 	r.countCompared(kindReplica, len(replicas))
 	r.noteUnchangeable(kindFile, file, from, to)
+	r.compareSHA256(b, file, from, to, replicas, present)
 	if to != nil && r.isNewlyLost(from, to, replicas, present) {
 		r.queueLoss(file, from, replicas, present)
 	} else {
@@ -309,8 +313,11 @@ func (r *fileCopier) compareReplicas(b *fileBatch, file client.DIDName, from fie
 	r.removeReplicas(kindReplica, file, gone)
 }
 
-// sameContent reports whether two files have the same size and checksums.
+// sameContent reports whether two files have the same size and checksums. A SHA-256 counts only if both have one.
 func sameContent(a, b fields) bool {
+	if one, other := a.text(keySHA256), b.text(keySHA256); one != "" && other != "" && !strings.EqualFold(one, other) {
+		return false
+	}
 	return a.size() == b.size() && a.adler32() == b.adler32() && strings.EqualFold(a.text("md5"), b.text("md5"))
 }
 

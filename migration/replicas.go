@@ -149,7 +149,11 @@ func (r *fileCopier) queueReplica(b *fileBatch, at replicaID, meta fields, want 
 }
 
 func (r *fileCopier) newFile(file client.DIDName, meta fields) client.NewFile {
-	return client.NewFile{Scope: file.Scope, Name: file.Name, Bytes: meta.size(), Adler32: meta.adler32(), MD5: meta.text("md5"), Meta: r.historyOfNewDID(meta)}
+	n := client.NewFile{Scope: file.Scope, Name: file.Name, Bytes: meta.size(), Adler32: meta.adler32(), MD5: meta.text("md5"), Meta: r.historyOfNewDID(meta)}
+	if r.system.sha256 {
+		n.SHA256 = meta.text(keySHA256)
+	}
+	return n
 }
 
 // stateLetters maps replica states to the letters used in requests.

@@ -15,6 +15,8 @@ import (
 type targetInfo struct {
 	// rucio is set for a Rucio, which lacks some requests of a Dapple.
 	rucio bool
+	// sha256 is set if the target can store the SHA-256 of a file.
+	sha256 bool
 	// historyKeys are the built-in metadata keys, such as a DID's timestamps and access count, that the migration
 	// can copy because the target server lets a client set them.
 	historyKeys []string
@@ -36,18 +38,20 @@ func readSystem(ctx context.Context, target *client.Client) (targetInfo, error) 
 	case err == nil && status.FeatureLevel < locksLevel:
 		err = fmt.Errorf("%w: the cluster has feature level %d, and cannot take the locks of rules: upgrade its nodes", ErrConfig, status.FeatureLevel)
 	}
-	return targetInfo{historyKeys: []string{keyCreated, keyUpdated, keyClosed, keyAccessed, keyAccesses}}, err
+	return targetInfo{sha256: status.FeatureLevel >= client.SHA256Level, historyKeys: []string{keyCreated, keyUpdated, keyClosed, keyAccessed, keyAccesses}}, err
 }
 
 // sourceInfo says whether the migration reads from Rucio rather than Dapple and, if so, whether it reads Rucio's
-// database rather than its API.
-type sourceInfo struct{ rucio, database bool }
+// database rather than its API. sha256 is set if the source's files can have a SHA-256.
+type sourceInfo struct{ rucio, database, sha256 bool }
 
 func (o sourceInfo) isRucioAPI() bool { return o.rucio && !o.database }
 
 func (r *run) readOrigin(ctx context.Context) error {
 	if r.origin.rucio = r.zeroPriority != zeroAsInDapple; !r.origin.rucio {
-		return nil
+		level, _, err := r.source.FeatureLevel(ctx)
+		r.origin.sha256 = level >= client.SHA256Level
+		return err
 	}
 	if !r.system.rucio {
 		r.report.Hints = []string{hintUnknownDIDs}

@@ -26,12 +26,6 @@ var (
 	// decimalAdler32 matches an Adler-32 written in decimal, which has too many digits to be hexadecimal.
 	decimalAdler32   = regexp.MustCompile(`^[1-9][0-9]{8,9}(\.0)?$`)
 	severalChecksums = regexp.MustCompile(`^[0-9a-fA-F]{8,}([;, |]+[0-9a-fA-F]{8,})+$`)
-	// algorithmTitle matches the title of a column such as checksum_type.
-	algorithmTitle = regexp.MustCompile(`(?i)(sum|hash|digest).?(type|kind|alg|method)|^algo(rithm)?$`)
-	// otherAlgorithm matches the algorithms whose checksums have as many digits as one that the catalogue keeps.
-	// A title "crc" does not match, because tape systems call an Adler-32 that.
-	otherAlgorithm = regexp.MustCompile(`(?i)(crc.?(32|64)|crc$|xxh|blake.?[23]|sha-?3[-_]|md4)\w*`)
-	keptAlgorithm  = regexp.MustCompile(`(?i)adler|md5|sha-?256`)
 )
 
 // fullAdler32 returns a checksum with its leading zeros, which some sources leave out.
@@ -54,16 +48,6 @@ func (r *importRun) warnOfAdler32(i *item) {
 	if i.file.Adler32 != "" && i.unsized == nil && !i.dumped && !canBeAdler32(i.file.Adler32, i.file.Bytes) {
 		r.warnOfLine(i.source, i.itemPosition, "checksums cannot be the Adler-32 of a file of that size: if they are CRC-32s, leave them out, or the files will count as damaged")
 	}
-}
-
-// checkAlgorithm refuses a checksum that is said to be only of an algorithm that the catalogue does not keep.
-// algorithm is the entry's value under a title such as checksum_type, or "".
-func checkAlgorithm(title, checksum, algorithm string) error {
-	said := title + "\n" + checksum + "\n" + algorithm // no match spans a line break
-	if listing.IsUnknown(checksum) || keptAlgorithm.MatchString(said) || !otherAlgorithm.MatchString(said) {
-		return nil
-	}
-	return fmt.Errorf("the checksum is a %s, which the catalogue does not keep: leave it out with %s", otherAlgorithm.FindString(said), columnFlag(title, ""))
 }
 
 // checkShortAdler32 checks an Adler-32 with fewer than 8 digits, which may really be a decimal

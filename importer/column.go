@@ -2,7 +2,6 @@ package importer
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"regexp"
 	"strconv"
@@ -78,7 +77,7 @@ func setSize(l *line, cell string) error {
 	if err != nil {
 		return err
 	}
-	return setIfConsistent(&l.Bytes, json.Number(strconv.FormatUint(size, 10)))
+	return setIfConsistent(&l.Bytes, sizeText(strconv.FormatUint(size, 10)))
 }
 
 func setChecksum(kind string) func(*line, string) error {

@@ -58,6 +58,14 @@ func (o parseOptions) findRenaming(titles []string, column int) (found *renaming
 	return found
 }
 
+// meaningOf returns one of the titles, or the meaning that Config.Columns gives it.
+func (o parseOptions) meaningOf(titles []string, column int) string {
+	if r := o.findRenaming(titles, column); r != nil {
+		return r.meaning
+	}
+	return titles[column]
+}
+
 // columnFlag returns the flag that gives a column a meaning.
 func columnFlag(title, meaning string) string {
 	return "--column " + shell.Quote(oneLine(title)+"="+meaning)

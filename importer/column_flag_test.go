@@ -16,9 +16,9 @@ func TestTablesWithTheirOwnTitles(t *testing.T) {
 		table, message, file string
 		columns              []string
 	}{
-		{"size,file\n10,a.raw", `the titles are "size", "file"`, "a.raw 10 map[]", []string{"file=name"}},
+		{"size,item\n10,a.raw", `the titles are "size", "item"`, "a.raw 10 map[]", []string{"item=name"}},
 		{"Runs of 2026\nRun,Length,lane\nSRR1,10,3", `"Run", "Length", "lane"`, "SRR1 10 map[lane:3]", []string{"run=name", "Length=size"}},
-		{"file,size,temp,batch\na,10,37,4", `"file", "size", "temp"`, "a 10 map[batch:4 temp:37]", []string{"file=name"}},
+		{"item,size,temp,batch\na,10,37,4", `"item", "size", "temp"`, "a 10 map[batch:4 temp:37]", []string{"item=name"}},
 		{",size\na,10", `"#1", "size"`, "a 10 map[]", []string{"#1=name"}},
 		{
 			"a,b,comment[data file],d,e,f,g,h,i\nR,s,f,,7,,,,A", `"comment[data file]"`, "f 7 map[a:R b:s i:A]",
@@ -46,16 +46,16 @@ func TestTablesWithTheirOwnTitles(t *testing.T) {
 
 func TestHeadersThatFitNoListing(t *testing.T) {
 	t.Parallel()
-	for _, text := range []string{"file,size\na.raw,10\n", "file\tsize (kB)\na\t1\n", "file|size|md5\na|1|0\n", "file|size|date|batch\na|1|0|4\n"} {
+	for _, text := range []string{"key,size\na.raw,10\n", "key\tsize (kB)\na\t1\n", "key|size|md5\na|1|0\n", "key|size|date|batch\na|1|0|4\n"} {
 		got := importFile(t, text, Config{})
 		require.Empty(t, got.files, text)
-		require.Contains(t, got.said(), `the titles are "file", "size`)
+		require.Contains(t, got.said(), `the titles are "key", "size`)
 	}
 }
 
 func TestFormAboveAnUnknownHeader(t *testing.T) {
 	t.Parallel()
-	require.Contains(t, importFile(t, "Name,Survey\n\nfile,Size,x\na,1,u\n", withAllColumns()).said(), `the titles are "file", "Size", "x"`)
+	require.Contains(t, importFile(t, "Name,Survey\n\nitem,Size,x\na,1,u\n", withAllColumns()).said(), `the titles are "item", "Size", "x"`)
 }
 
 func TestChosenColumnReplacesTheOneWithItsTitle(t *testing.T) {

@@ -129,7 +129,7 @@ func (c Config) formatOptions() string {
 	return strings.Join(flags, " ")
 }
 
-// chooseAccount returns the default for c.Account. It asks for the user's accounts instead of trying root, because a
+// chooseAccount returns the default for c.Account. It asks for the user's accounts before it tries root, because a
 // refused login counts towards the limit on wrong passwords.
 func (c Config) chooseAccount(ctx context.Context, attempts int) (string, error) {
 	const root = "root"
@@ -145,6 +145,9 @@ func (c Config) chooseAccount(ctx context.Context, attempts int) (string, error)
 	login, err := clients[0].LogIn(ctx)
 	if refusal, ok := errors.AsType[*client.Error](err); ok {
 		accounts = refusal.Accounts // set if the user has several accounts and no default
+		if len(accounts) == 0 && errors.Is(err, client.ErrUnauthenticated) {
+			return root, nil // the default account may be suspended or deleted
+		}
 	} else if err == nil && login.Account != root {
 		err = clients[0].Call(ctx, http.MethodGet, []string{"identities", c.User, "userpass", "accounts"}, nil, &accounts)
 	}

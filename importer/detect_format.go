@@ -126,14 +126,18 @@ func (o parseOptions) detectFormat(head []byte) listReader {
 	switch {
 	case t == nil, len(head) == headLength && !hasLine(head):
 		return o.eachLine
+	case form.Name == listing.Hashdeep && len(o.meta)+len(o.renamings) == 0: // the flags are for a table
+		return o.newListingReader(form, head)
 	case t.known >= minKnownColumns:
 		return t.eachRow
 	case form.Begins(head) && !numberedHeader.Match(head):
-		return o.newListingReader(form)
+		return o.newListingReader(form, head)
+	case t.withSpareTitle().known >= minKnownColumns:
+		return t.withSpareTitle().eachRow
 	case t.known > 0 && !t.isComment():
 		return t.eachRow // fails with an error that names the missing column
 	case form.Name == "" && o.scope != "" && o.rse != "" && arePaths(head):
-		return o.newListingReader(form)
+		return o.newListingReader(form, head)
 	}
 	return func(name string, _ *bufio.Reader, _ func(entry) error) error {
 		return fmt.Errorf("%s:%d: %w. A table needs a header, and commas, semicolons, tabs or | between its columns. "+
@@ -179,7 +183,7 @@ func arePaths(head []byte) bool {
 func HasHeader(text io.Reader, meta []string) bool {
 	head, _ := io.ReadAll(io.LimitReader(text, headLength)) // the text before an error may have the header
 	o := parseOptions{meta: meta}
-	return cmp.Or(o.searchHeader(head), o.tableAt(head)).known >= minKnownColumns
+	return cmp.Or(o.searchHeader(head), o.tableAt(head)).withSpareTitle().known >= minKnownColumns
 }
 
 // detectObjects returns the reader for a list that begins with a JSON array or a multi-line JSON

@@ -7,10 +7,12 @@
 // Start with import.go, which reads the lists and groups their files into windows. detect_format.go
 // chooses a parser: table_text.go, sheets.go, json_objects.go, line.go, replica_dump.go or
 // storage_listing.go. table_header.go finds and checks a header, and table_shape.go checks each row
-// against it. item_check.go checks each file against its scope and RSEs.
+// against it. algorithm.go decides which algorithm a checksum has. item_check.go checks each file
+// against its scope and RSEs.
 //
-// window.go imports one window: register.go adds the replicas, metadata.go sets metadata, and
-// attach.go attaches the files to their datasets. A dry run uses dry_run_checks.go instead.
+// window.go imports one window: evidence.go leaves out the checksums that may belong to other
+// content, register.go adds the replicas, metadata.go sets metadata, and attach.go attaches the
+// files to their datasets. A dry run uses dry_run_checks.go instead of the last three.
 // checkpoint.go records the progress, so that an import can resume.
 //
 // Memory does not grow with the input. Refused items are reported and counted, and the import

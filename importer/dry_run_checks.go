@@ -221,10 +221,8 @@ func (h *rehearsal) checkRegistration(ctx context.Context, items []*item, accept
 			accepted[i] = true
 			h.run.tally.replicas.Add(1)
 			d, _ := h.earlier.Get(i.didName())
-			h.earlier.Add(i.didName(), knownDID{
-				Type: "FILE", Bytes: i.file.Bytes,
-				Adler32: cmp.Or(d.Adler32, i.file.Adler32), MD5: cmp.Or(d.MD5, i.file.MD5), SHA256: cmp.Or(d.SHA256, i.file.SHA256),
-			})
+			d.register(&i.file)
+			h.earlier.Add(i.didName(), d)
 			if path, ok := storedPath(one); ok {
 				h.paths.Add([2]string{one.rse, path}, i.didName())
 			}
@@ -282,7 +280,7 @@ func (h *rehearsal) checkReplica(i *item, one *replica) error {
 	case at.Deterministic:
 		return asItemError(at.CheckTemplatePath(i.file.Scope, i.file.Name))
 	case one.pfn == "":
-		return itemError{fmt.Errorf("%s is not deterministic, so the replica needs a path or a PFN", at.Name)}
+		return itemError{fmt.Errorf("%s is not deterministic, so the replica needs a path or a PFN: %s", at.Name, adviceLocation)}
 	}
 	path, ok := storedPath(one)
 	if !ok {

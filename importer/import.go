@@ -52,6 +52,8 @@ type importRun struct {
 	canSetDates bool
 	// storesSHA256 is set if the feature level of the cluster allows a SHA-256.
 	storesSHA256 bool
+	// spotChecked counts the bytes of local files that were read within the limit of spotCheckBytes.
+	spotChecked atomic.Int64
 	// datasets caches the datasets that are known to exist.
 	datasets *lru.Cache[client.DIDName, struct{}]
 	// resume is the position in the input at which the import starts, so that an interrupted import can continue.
@@ -183,15 +185,20 @@ func (r *importRun) importSources(ctx context.Context) error {
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(windowsInFlight)
 	var window []*item
-	size := 0
+	var running sync.WaitGroup
+	size, commonKinds := 0, allKinds
 	flush := func() {
 		items := window
 		window, size = nil, 0
 		last := items[len(items)-1]
 		end := r.checkpoint.beginWindow(position{last.source, last.number})
-		done := make(chan struct{})
+		// Unless all lines share a kind of checksum, weighChecksums must see the files of the earlier windows.
+		if commonKinds == 0 {
+			running.Wait()
+		}
+		running.Add(1)
 		group.Go(func() error {
-			defer close(done)
+			defer running.Done()
 			if err := r.importWindow(ctx, items); err != nil {
 				return err
 			}
@@ -200,13 +207,14 @@ func (r *importRun) importSources(ctx context.Context) error {
 		// A dry run finishes each window (group of input lines) before it reads on. Reading and importing both use
 		// r.rehearsal, which is not safe for concurrent use.
 		if r.rehearsal != nil {
-			<-done
+			running.Wait()
 		}
 	}
 	var failed error
 	for n := range r.sources {
 		if failed = r.readSource(ctx, n, func(i *item, length int) {
 			window, size = append(window, i), size+length+len(i.meta)*valueBytes
+			commonKinds &= cmp.Or(i.newKinds(), allKinds)
 			if len(window) >= windowBatches*r.cfg.Batch || size >= windowBytes {
 				flush()
 			}

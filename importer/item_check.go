@@ -32,6 +32,7 @@ func (r *importRun) prepareItem(ctx context.Context, i *item) error {
 	if len(i.datasets) == 0 && r.cfg.Dataset.Name != "" {
 		i.datasets = []client.DIDName{r.cfg.Dataset}
 	}
+	r.useURLColumn(i)
 	if err := cmp.Or(r.checkValues(i), r.checkSHA256(i), r.checkPathsAreFiles(i)); err != nil {
 		return itemError{err}
 	}
@@ -118,7 +119,7 @@ func (r *importRun) checkPathsAreFiles(i *item) error {
 // other lines would fail too.
 func (r *importRun) checkNewRSEs(ctx context.Context, i *item) error {
 	for _, one := range i.replicas {
-		if _, known := r.destinations.rses[one.rse]; known || !r.cfg.Create || one.path == "" || i.dumped {
+		if _, known := r.destinations.rses[one.rse]; known || !r.cfg.Create || one.path == "" || one.pathIsSpare || i.dumped {
 			continue
 		}
 		at, err := r.destinations.planRSE(ctx, one.rse)
@@ -154,11 +155,19 @@ func (r *importRun) prepareReplica(ctx context.Context, i *item, one *replica) e
 	if hasFullName && one.path+one.pfn == "" {
 		one.path = i.file.Name
 	}
-	if one.path == "" && r.rehearsal == nil {
+	if one.path == "" && !one.namesFile && !i.sha256IsMeta && r.rehearsal == nil {
 		return nil
 	}
 	if one.at, err = r.destinations.readRSE(ctx, one.rse); err != nil {
 		return err
+	}
+	return r.locateReplica(i, one, hasFullName, deterministic)
+}
+
+// locateReplica derives the file's name and the replica's PFN from the path or URL that the list gives.
+func (r *importRun) locateReplica(i *item, one *replica, hasFullName, deterministic bool) (err error) {
+	if one.namesFile {
+		return nameAfterURL(i, one)
 	}
 	if i.stored {
 		if err := r.resolveListedPath(i, one.at); err != nil {
@@ -167,7 +176,7 @@ func (r *importRun) prepareReplica(ctx context.Context, i *item, one *replica) e
 	}
 	r.resolveFullPath(i, one, hasFullName, deterministic)
 	switch {
-	case one.path == "":
+	case one.path == "", deterministic && one.pathIsSpare:
 	case deterministic:
 		return r.checkPath(i, one.path, one.at)
 	default:

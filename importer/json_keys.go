@@ -60,17 +60,48 @@ func repeatedKey(key string) error {
 	return fmt.Errorf("the key %q has two values: remove one, or ignore a key with --column 'KEY='", key)
 }
 
-// splitObject applies Config.Columns to the keys of a JSON object, and then splits it into the keys that
-// Config.Meta selects and the rest.
-func (o parseOptions) splitObject(text []byte) (rest []byte, meta map[string]any, err error) {
+// objectParts holds the parts of a JSON object that have no field in a line.
+type objectParts struct {
+	meta map[string]any
+	// location is the value of a spare title that names the file, or "".
+	location     string
+	calledSHA256 bool
+}
+
+// checkAlgorithms refuses a checksum of another algorithm in a JSON object, and reports whether a checksum is called
+// a SHA-256.
+func (o parseOptions) checkAlgorithms(all map[string]json.RawMessage, titles []string) (calledSHA256 bool, err error) {
+	isChecksum := func(n int) bool {
+		meaning := o.meaningOf(titles, n)
+		c, _ := columnOf(meaning)
+		return c.kind == columnChecksum || sha256Title.MatchString(meaning)
+	}
+	for n := range titles {
+		if !isChecksum(n) {
+			continue
+		}
+		sum := findAlgorithmColumns(titles, n, isChecksum).label(titles, n, o.findRenaming(titles, n), func(n int) string { return strings.Trim(string(all[titles[n]]), `"`) })
+		if err := sum.checkAlgorithm(); err != nil {
+			return false, err
+		}
+		calledSHA256 = calledSHA256 || sum.isCalledSHA256()
+	}
+	return calledSHA256, nil
+}
+
+// splitObject applies Config.Columns to the keys of a JSON object, and then splits it into the fields of a line and
+// the other parts.
+func (o parseOptions) splitObject(text []byte) (rest []byte, parts objectParts, err error) {
 	var all map[string]json.RawMessage
 	// Return invalid JSON unchanged: the decoder that reads it next reports the error.
-	if len(o.meta)+len(o.renamings) == 0 || json.Unmarshal(text, &all) != nil {
-		return text, nil, nil
+	if len(o.meta)+len(o.renamings) == 0 && !mayHaveSpareKey(text) || json.Unmarshal(text, &all) != nil {
+		return text, parts, nil
 	}
+	parts.location = o.takeSpareKey(all, slices.Sorted(maps.Keys(all)))
 	titles, others := slices.Sorted(maps.Keys(all)), map[string]json.RawMessage{}
-	meta = map[string]any{}
-	algorithm := all[cellAt(titles, slices.IndexFunc(titles, algorithmTitle.MatchString))]
+	meta := map[string]any{}
+	parts.meta = meta
+	parts.calledSHA256, err = o.checkAlgorithms(all, titles)
 	for n, title := range titles {
 		value := all[title]
 		if r := o.findRenaming(titles, n); r != nil {
@@ -79,16 +110,13 @@ func (o parseOptions) splitObject(text []byte) (rest []byte, meta map[string]any
 				continue
 			}
 		}
-		if c, _ := columnOf(title); c.kind == columnChecksum {
-			err = cmp.Or(err, checkAlgorithm(titles[n], strings.Trim(string(value), `"`), strings.Trim(string(algorithm), `"`)))
-		}
 		known := isLineKey(title)
 		key := o.metaKey(title, known && !sha256Title.MatchString(title))
 		if known {
 			title = strings.ToLower(title) // the decoder ignores case
 		}
 		if earlier, _ := meta[key].(json.RawMessage); isLost(others[title], value) || isLost(earlier, value) {
-			return nil, nil, repeatedKey(title)
+			return nil, parts, repeatedKey(title)
 		}
 		if key != "" && !bytes.Equal(value, []byte("null")) {
 			meta[key], err = value, cmp.Or(err, o.checkControl(key))
@@ -98,7 +126,7 @@ func (o parseOptions) splitObject(text []byte) (rest []byte, meta map[string]any
 		}
 	}
 	rest, _ = json.Marshal(others) // cannot fail: the values were decoded from JSON
-	return rest, meta, err
+	return rest, parts, err
 }
 
 func isLineKey(key string) bool {
@@ -110,18 +138,24 @@ func isLineKey(key string) bool {
 func (o parseOptions) explainKeys(text []byte, err error) error {
 	var all map[string]json.RawMessage
 	_ = json.Unmarshal(text, &all) // invalid JSON has no keys, and keeps its error
-	titles, unknown := slices.Sorted(maps.Keys(all)), false
-	for n, title := range titles {
-		if r := o.findRenaming(titles, n); r != nil {
-			title = r.meaning
-		}
-		if slices.Contains([]string{"name", "did", "path"}, strings.ToLower(title)) {
-			return err
-		}
-		unknown = unknown || !isLineKey(title)
+	titles := slices.Sorted(maps.Keys(all))
+	if o.hasNameKey(titles) || o.takeSpareKey(all, titles) != "" {
+		return err
 	}
-	if unknown {
-		return fmt.Errorf("%w. If the files are in an array under a key, import only that array", unknownTitles(titles))
+	for n := range titles {
+		if !isLineKey(o.meaningOf(titles, n)) {
+			return fmt.Errorf("%w. If the files are in an array under a key, import only that array", unknownTitles(titles))
+		}
 	}
 	return err
+}
+
+// hasNameKey reports whether one of the keys of a JSON object stands for the file's name.
+func (o parseOptions) hasNameKey(titles []string) bool {
+	for n := range titles {
+		if slices.Contains([]string{"name", "did", "path"}, strings.ToLower(o.meaningOf(titles, n))) {
+			return true
+		}
+	}
+	return false
 }

@@ -24,7 +24,7 @@ import (
 type line struct {
 	Scope    string        `json:"scope"`
 	Name     string        `json:"name"`
-	Bytes    json.Number   `json:"bytes"`
+	Bytes    sizeText      `json:"bytes"`
 	Adler32  string        `json:"adler32"`
 	MD5      string        `json:"md5"`
 	SHA256   any           `json:"sha256"`
@@ -49,6 +49,17 @@ type line struct {
 	Parents    json.RawMessage `json:"parents"`
 	Versions   json.RawMessage `json:"versions"`
 	SpaceToken json.RawMessage `json:"space_token"`
+}
+
+// sizeText is a size as a JSON number, or as a string in any form that a table may have, such as "6 B".
+type sizeText string
+
+// UnmarshalJSON decodes a number or a string.
+func (s *sizeText) UnmarshalJSON(b []byte) error {
+	if b[0] == '"' {
+		return json.Unmarshal(b, (*string)(s))
+	}
+	return json.Unmarshal(b, (*json.Number)(s))
 }
 
 type lineDataset struct {
@@ -100,6 +111,20 @@ type item struct {
 	// needsSHA256 is set if the item must be refused rather than imported without its SHA-256. badSHA256 is set if
 	// its value for sha256 is no checksum.
 	needsSHA256, badSHA256 bool
+	// calledSHA256 is set if the list names the algorithm of the SHA-256, and sha256IsMeta if --meta stores the value.
+	calledSHA256, sha256IsMeta bool
+	// fileHasChecksum is set if the item's checksums were left out, and its file has another.
+	fileHasChecksum bool
+	// local is the file on this host that a storage listing names, or "". sizeIsLocal is set if the size is that file's.
+	local       string
+	sizeIsLocal bool
+	// padded is set if the lines of the item's storage listing end in white space.
+	padded bool
+	// url is the value in the column url, if another column names the file. urlIsMeta is set if --meta stores it.
+	url       string
+	urlIsMeta bool
+	// advice is added to the refusal of the item's replicas, or is "".
+	advice string
 }
 
 // replica is one copy of a file to import. listed is set if the input is a catalogue's listing of replicas. The
@@ -108,8 +133,11 @@ type replica struct {
 	rse, state, pfn string
 	listed          bool
 	path            string // below the prefix of the RSE
-	// at is the replica's RSE, as read from the catalogue. It is read only if the replica has a path or the import
-	// is a dry run, and is nil otherwise.
+	// pathIsSpare is set if the path only repeats the file's name, so that a deterministic RSE does not check it.
+	// namesFile is set if the file's name is to be derived from the PFN.
+	pathIsSpare, namesFile bool
+	// at is the replica's RSE, as read from the catalogue. It is read only if the replica has a path, the file's name
+	// or SHA-256 depends on it, or the import is a dry run. It is nil otherwise.
 	at *rse.RSE
 }
 
@@ -145,7 +173,7 @@ func (o parseOptions) parseLine(text []byte) (*item, error) {
 // parseObject parses a JSON object in the format of an import.
 func (o parseOptions) parseObject(text []byte) (*item, error) {
 	var l line
-	text, meta, err := o.splitObject(text)
+	text, parts, err := o.splitObject(text)
 	if err != nil {
 		return nil, err
 	}
@@ -154,9 +182,14 @@ func (o parseOptions) parseObject(text []byte) (*item, error) {
 			return nil, fmt.Errorf("not a line of an import: %w", err)
 		}
 	}
-	l.meta = meta
+	if parts.location != "" {
+		if err := setLocation(&l, parts.location); err != nil {
+			return nil, err
+		}
+	}
+	l.meta, l.calledSHA256 = parts.meta, parts.calledSHA256 || sha256Name.MatchString(l.Checksum)
 	for key, value := range l.Meta {
-		if outer, found := meta[key].(json.RawMessage); found && !bytes.Equal(outer, value) {
+		if outer, found := parts.meta[key].(json.RawMessage); found && !bytes.Equal(outer, value) {
 			return nil, repeatedKey(key)
 		}
 		l.setMeta(key, value)
@@ -219,7 +252,7 @@ func (o parseOptions) buildItem(l *line) (*item, error) {
 		return nil, errors.New("scope and name are required: name the scope in the list, or with --scope")
 	}
 	i := &item{file: client.NewFile{Scope: l.Scope, Name: l.Name, Adler32: fullAdler32(l.Adler32), MD5: l.MD5, SHA256: l.sha256}, meta: l.meta, dumped: l.dumped}
-	i.needsSHA256 = l.sha256 != ""
+	i.needsSHA256, i.calledSHA256 = l.sha256 != "", l.calledSHA256
 	if err := i.setSize(l, len(o.meta)+len(l.meta) > 0); err != nil {
 		return nil, err
 	}
@@ -298,7 +331,7 @@ func (i *item) setReplicas(l *line, o parseOptions) error {
 		i.replicas = append(i.replicas, l.toReplica())
 	case len(o.meta)+len(i.meta) == 0:
 		return errors.New("no replicas: name the RSE in the list, or with --rse")
-	case l.PFN+l.Path+l.State != "" && !l.pathIsName:
+	case l.PFN+l.Path+l.State != "" && !l.pathIsName && !l.namedByURL:
 		return errors.New("no replicas: state, path and pfn describe a replica, so name the RSE in the list, or with --rse; to store the value as metadata, rename the column with --column")
 	}
 	seen := make([]string, 0, len(i.replicas))

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -24,6 +25,8 @@ type knownDID struct {
 	MD5     string
 	SHA256  string
 	Open    bool
+	// rses and pfns describe the file's replicas. Only lookUpReplicas sets them.
+	rses, pfns []string
 }
 
 // lookUpDIDs returns the catalogue's entries for the given DIDs, omitting those that do not exist.
@@ -64,6 +67,37 @@ func (r *importRun) lookUpBatch(ctx context.Context, dids []client.DIDName, foun
 			}
 		}
 		found[client.DIDName{Scope: d.Scope, Name: d.Name}] = d
+	}
+	return nil
+}
+
+// lookUpSHA256 adds the SHA-256 to the known files whose items have one.
+func (r *importRun) lookUpSHA256(ctx context.Context, items []*item, known map[client.DIDName]knownDID) error {
+	var dids []client.DIDName
+	for _, i := range items {
+		if i.file.SHA256 != "" && known[i.didName()].Type == "FILE" {
+			dids = append(dids, i.didName())
+		}
+	}
+	return r.lookUpReplicas(ctx, dids, known)
+}
+
+// lookUpReplicas adds the replicas and the SHA-256 to some known files. The metadata of a file includes neither.
+func (r *importRun) lookUpReplicas(ctx context.Context, dids []client.DIDName, known map[client.DIDName]knownDID) error {
+	for some := range slices.Chunk(dids, r.cfg.Batch) {
+		query := client.ReplicaQuery{DIDs: some, Schemes: []string{"file"}, Domain: "all", AllStates: true, IgnoreAvailability: true, OnlyOwn: true}
+		for file, err := range r.nextClient().ListReplicas(ctx, query) {
+			if errors.Is(err, client.ErrNotFound) {
+				break // the files were deleted meanwhile
+			}
+			if err != nil {
+				return fmt.Errorf("look checksums up: %w", err)
+			}
+			name := client.DIDName{Scope: file.Scope, Name: file.Name}
+			d := known[name]
+			d.SHA256, d.rses, d.pfns = file.SHA256, slices.Sorted(maps.Keys(file.States)), slices.Collect(maps.Keys(file.PFNs))
+			known[name] = d
+		}
 	}
 	return nil
 }

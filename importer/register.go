@@ -103,10 +103,19 @@ func (r *importRun) recordResults(b batch, added []client.Added, registered *acc
 	}
 }
 
+// adviceLocation is for a replica without a path at an RSE that is not deterministic.
+const adviceLocation = "choose its column with --column 'TITLE=path', or for whole URLs with --column 'TITLE=pfn'"
+
 // refuseItem reports an item as refused. where names the part that failed, such as "at RSE".
 func (r *importRun) refuseItem(i *item, where string, err error) {
 	if strings.Contains(err.Error(), "validating name") && strings.HasPrefix(where, "at ") && !i.pathNames && names.CheckPathName(i.file.Name) == nil {
 		r.addWarning(i, "names were refused that a scope for paths accepts: add one with dapple scope add --path-names, or import with --create --path-names", "")
+	}
+	if answer, ok := errors.AsType[*client.Error](err); ok && strings.HasPrefix(answer.Message, "PFN needed") {
+		err = fmt.Errorf("%w: %s", err, adviceLocation)
+	}
+	if i.advice != "" && strings.HasPrefix(where, "at ") {
+		err = fmt.Errorf("%w. %s", err, i.advice)
 	}
 	r.tally.countRefusal(Refusal{Source: r.sources[i.source].Name, Line: i.number, Object: i.object, Item: strings.TrimSuffix(i.formatDID()+" "+where, " "), Err: err})
 }

@@ -2,7 +2,6 @@ package importer
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"strings"
 )
@@ -10,13 +9,13 @@ import (
 // row holds the columns of an imported table that have no direct counterpart in the importer's other input format,
 // one JSON object per line. A JSON line that was converted from a table may have these fields too.
 type row struct {
-	DID      string      `json:"did"`
-	Size     json.Number `json:"size"`
-	Checksum string      `json:"checksum"`
-	RSE      string      `json:"rse"`
-	State    string      `json:"state"`
-	PFN      string      `json:"pfn"`
-	Path     string      `json:"path"` // below the prefix of the RSE
+	DID      string   `json:"did"`
+	Size     sizeText `json:"size"`
+	Checksum string   `json:"checksum"`
+	RSE      string   `json:"rse"`
+	State    string   `json:"state"`
+	PFN      string   `json:"pfn"`
+	Path     string   `json:"path"` // below the prefix of the RSE
 
 	dataset string // SCOPE:NAME, or a name in the scope of the file
 	sha256  string // from the column or key checksum
@@ -24,7 +23,10 @@ type row struct {
 	dumped  bool   // set if the row comes from one of Rucio's replica dumps, which have no header
 	// pathIsName is set if the row has neither a name nor a DID, so that its path serves as the file's name.
 	pathIsName bool
-	meta       map[string]any
+	// nameIsPath and namedByURL are set if the name comes from a path or a URL under a spare title.
+	nameIsPath, namedByURL bool
+	calledSHA256           bool // set if the entry names the algorithm of sha256
+	meta                   map[string]any
 }
 
 func (r *row) setMeta(key string, value any) {
@@ -93,10 +95,14 @@ func setIfConsistent[T ~string](to *T, value T) error {
 }
 
 // toReplica returns the replica that the row describes.
-func (r *row) toReplica() replica {
-	one := replica{rse: r.RSE, state: r.State, pfn: r.PFN, listed: r.listed}
-	if r.PFN == "" {
-		one.path = r.Path
+func (l *line) toReplica() replica {
+	one := replica{rse: l.RSE, state: l.State, pfn: l.PFN, listed: l.listed, namesFile: l.namedByURL}
+	switch {
+	case l.PFN != "":
+	case l.nameIsPath:
+		one.path, one.pathIsSpare = l.Name, true
+	default:
+		one.path = l.Path
 	}
 	return one
 }

@@ -1,10 +1,8 @@
 package importer
 
 import (
-	"context"
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
@@ -33,6 +31,9 @@ func (i *item) setSHA256(text string, isMeta bool) error {
 	}
 	sum := parseSHA256(text)
 	i.badSHA256 = sum == "" && !isMeta && !listing.IsUnknown(text)
+	if sum != "" {
+		i.calledSHA256, i.sha256IsMeta = true, isMeta && i.file.SHA256 == ""
+	}
 	return setIfConsistent(&i.file.SHA256, sum)
 }
 
@@ -50,30 +51,5 @@ func (r *importRun) checkSHA256(i *item) error {
 	}
 	i.file.SHA256 = ""
 	r.addWarning(i, "checksums are not imported: "+reason, "")
-	return nil
-}
-
-// lookUpSHA256 adds the SHA-256 to the known files whose items have one. The metadata of a file does not include it.
-func (r *importRun) lookUpSHA256(ctx context.Context, items []*item, known map[client.DIDName]knownDID) error {
-	var dids []client.DIDName
-	for _, i := range items {
-		if i.file.SHA256 != "" && known[i.didName()].Type == "FILE" {
-			dids = append(dids, i.didName())
-		}
-	}
-	for some := range slices.Chunk(dids, r.cfg.Batch) {
-		for file, err := range r.nextClient().ListReplicas(ctx, client.ReplicaQuery{DIDs: some, AllStates: true, OnlyOwn: true}) {
-			if isRefusal(err) {
-				break // the files were deleted meanwhile
-			}
-			if err != nil {
-				return fmt.Errorf("look checksums up: %w", err)
-			}
-			name := client.DIDName{Scope: file.Scope, Name: file.Name}
-			d := known[name]
-			d.SHA256 = file.SHA256
-			known[name] = d
-		}
-	}
 	return nil
 }

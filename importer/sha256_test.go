@@ -30,7 +30,7 @@ func TestFormsOfASHA256(t *testing.T) {
 		{text: "name,size,sha256\na,5,SUM\n", meta: "*", isChecksum: true},
 		{text: `{"name":"a","size":5,"sha256":"SUM"}`, isChecksum: true},
 		{text: `{"name":"a","size":5,"sha256":"SUM"}`, meta: "*", isChecksum: true},
-		{text: "SUM  a\n", source: "CRC-study.txt", isChecksum: true},
+		{text: "SUM  a\n", source: "CRC-study.txt", isChecksum: true, warns: true},
 		{text: "SUM a\r\n", source: "manifest-sha256.txt", isChecksum: true},
 		{text: "SUM a\r\n", source: "manifest-blake2b-256.txt", warns: true},
 		{text: "name,size,sha256\na,5,SUM\n", column: "sha256="},

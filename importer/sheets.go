@@ -104,7 +104,7 @@ func (o parseOptions) findHeader(ctx context.Context, name string, sheet *workbo
 	if err != nil {
 		return nil, unreadableSheet(name, err)
 	}
-	return search.best, nil
+	return search.best.withSpareTitle(), nil
 }
 
 // readSheet visits the rows of a sheet.

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -22,9 +23,13 @@ import (
 // It ends the import.
 var errNoDestination = errors.New("names no scope and no RSE: give them with --scope and --rse")
 
+// sha256Comment matches a comment in a listing that names the algorithm SHA-256.
+var sha256Comment = regexp.MustCompile(`(?m)^#.*` + sha256Name.String())
+
 // newListingReader returns the reader for a storage listing with one path per line, such as the
-// output of md5sum.
-func (o parseOptions) newListingReader(f listing.Form) listReader {
+// output of md5sum. head is the beginning of the listing.
+func (o parseOptions) newListingReader(f listing.Form, head []byte) listReader {
+	calledSHA256 := sha256Comment.Match(head)
 	return func(name string, from *bufio.Reader, visit func(entry) error) error {
 		if o.scope == "" || o.rse == "" {
 			return fmt.Errorf("%s: the output of %s %w", name, f.Name, errNoDestination)
@@ -36,14 +41,14 @@ func (o parseOptions) newListingReader(f listing.Form) listReader {
 		if len(o.meta) > 0 {
 			o.warn(1, "a storage listing has no metadata: if this is a table, choose its names with --column 'TITLE=name'")
 		}
-		isOtherAlgorithm := otherAlgorithm.MatchString(filepath.Base(name)) && !keptAlgorithm.MatchString(name)
+		isOtherAlgorithm := namesOtherAlgorithm(name)
 		return dump.EachLine(name, from, func(number int, text []byte) error {
 			e, err := f.Parse(string(text))
 			if err == nil && (e.Path == "" || e.IsDir) {
 				return nil
 			}
 			// Other algorithms have 64 digits too, and only the name of a manifest tells them apart.
-			if isOtherAlgorithm && e.SHA256 != "" {
+			if isOtherAlgorithm && e.SHA256 != "" && !e.CalledSHA256 {
 				e.SHA256, e.Unusable = "", true
 			}
 			// Unquote the path if the listing has only paths. A storage check, for example, may quote the paths in
@@ -55,13 +60,30 @@ func (o parseOptions) newListingReader(f listing.Form) listReader {
 				if err != nil {
 					return nil, err
 				}
-				if e.Doubt != "" {
-					o.warn(number, "the list has no header, so its columns are read as path, size, time and checksum, but "+e.Doubt+": if they mean something else, add a header")
-				}
-				return o.storedItem(&e)
+				e.CalledSHA256 = e.CalledSHA256 || calledSHA256
+				return o.listedItem(f, number, &e)
 			}})
 		})
 	}
+}
+
+// listedItem checks the entry in a line of a storage listing, and converts it to an item.
+func (o parseOptions) listedItem(f listing.Form, line int, e *listing.Entry) (*item, error) {
+	const noHeader = "the list has no header, so its columns are read as path, size, time and checksum, but "
+	if e.PathIsChecksum {
+		return nil, errors.New(noHeader + "the path is only a checksum, and the third column is no time: add a header that names the columns, such as sha256, size and path")
+	}
+	if e.Doubt != "" {
+		o.warn(line, noHeader+e.Doubt+": if they mean something else, add a header")
+	}
+	i, err := o.storedItem(e)
+	if err != nil {
+		return nil, err
+	}
+	i.padded = f.Padded
+	// hashdeep's header calls the path filename, which in a table is only the name.
+	i.replicas[0].pathIsSpare = f.Name == listing.Hashdeep
+	return i, nil
 }
 
 // isStoredObject reports whether a JSON object comes from rclone lsjson.
@@ -93,7 +115,7 @@ func (o parseOptions) storedItem(e *listing.Entry) (*item, error) {
 	i := &item{
 		file:     client.NewFile{Scope: o.scope, Name: name, Bytes: e.Bytes, Adler32: e.Adler32, MD5: e.MD5, SHA256: e.SHA256},
 		replicas: []replica{{rse: o.rse, state: "A", path: name}},
-		stored:   true, unusable: e.Unusable,
+		stored:   true, unusable: e.Unusable, calledSHA256: e.CalledSHA256,
 	}
 	if !e.Sized {
 		i.unsized = errNoSize
@@ -120,22 +142,31 @@ func (r *importRun) resolveListedPath(i *item, at *rse.RSE) error {
 	if trimmed := strings.TrimLeft(listed, " \t"); trimmed != listed && i.unsized != nil && !existsIn(folders, listed) && existsIn(folders, trimmed) {
 		listed = strings.TrimPrefix(trimmed, "./")
 	}
+	// White space at the end of a line belongs to the name only if such a file exists, or may exist elsewhere.
+	if trimmed := strings.TrimRight(listed, " \t"); trimmed != listed && !existsIn(folders, listed) &&
+		(i.padded || !i.pathNames && !r.cfg.PathNames || existsIn(folders, trimmed)) {
+		listed = trimmed
+	}
 	local := findLocal(i, listed, folders)
-	if _, err := os.Stat(local); err != nil && own != "" && i.unsized == nil {
+	if i.local == "" && own != "" && i.unsized == nil {
 		r.addWarning(i, "listed files are not in the folder of their RSE: if the listing is of a folder below it, name that with --folder", local)
 	}
 	relative, found := relativePath(listed, local, r.cfg.Folder, own, at)
 	if !found {
 		return fmt.Errorf("%s is not in the folder of %s: name the folder that stands for the RSE with --folder", listed, i.replicas[0].rse)
 	}
-	i.replicas[0].path, i.file.Name = relative, relative
+	i.replicas[0].path, i.file.Name = relative, nameAtPath(i.file.Scope, relative, at)
+	return nil
+}
+
+// nameAtPath returns the name for which a deterministic RSE computes a path, or else the path itself. at may be nil.
+func nameAtPath(scope, relative string, at *rse.RSE) string {
 	for rest, more := relative, at != nil && at.Deterministic; more; _, rest, more = strings.Cut(rest, "/") {
-		if samePath(at.Path(i.file.Scope, rest), relative) {
-			i.file.Name = rest
-			break
+		if samePath(at.Path(scope, rest), relative) {
+			return rest
 		}
 	}
-	return nil
+	return relative
 }
 
 // localFolder returns the folder of an RSE on this host, or "".
@@ -156,8 +187,8 @@ func existsIn(folders []string, listed string) bool {
 	return trial.unsized == nil
 }
 
-// findLocal returns the absolute path that a listed file would have in folders[0]. If the item has no size, findLocal
-// reads the size from the first of the folders that has the file.
+// findLocal returns the absolute path that a listed file would have in folders[0]. It sets item.local to the
+// file in the first of the folders that has one, and reads a missing size from that file.
 func findLocal(i *item, listed string, folders []string) (first string) {
 	for _, folder := range folders {
 		local := filepath.FromSlash(listed)
@@ -168,11 +199,11 @@ func findLocal(i *item, listed string, folders []string) (first string) {
 			// Abs fails only if the working directory is unknown. The empty result then matches no RSE's folder.
 			first, _ = filepath.Abs(local)
 		}
-		if i.unsized == nil {
-			break
-		}
 		if info, err := os.Stat(local); err == nil && info.Mode().IsRegular() {
-			i.file.Bytes, i.unsized = uint64(info.Size()), nil
+			if i.local = local; i.unsized != nil {
+				i.file.Bytes, i.unsized, i.sizeIsLocal = uint64(info.Size()), nil, true
+			}
+			break
 		}
 	}
 	if i.unsized != nil {

@@ -69,7 +69,7 @@ type tally struct {
 // countFile counts an accepted file, and whether it lacks a checksum.
 func (t *tally) countFile(i *item) {
 	t.files.Add(1)
-	if i.file.Adler32 == "" && i.file.MD5 == "" && i.file.SHA256 == "" && len(i.replicas) > 0 {
+	if len(i.replicas) > 0 && i.newKinds() == 0 && !i.fileHasChecksum {
 		t.withoutChecksum.Add(1)
 	}
 }

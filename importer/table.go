@@ -41,8 +41,10 @@ type table struct {
 	known, width int
 	// firstRow is the first line with several cells, which may be above the header.
 	firstRow int
-	// algorithmColumn is the column that names the algorithm of each row's checksum, or -1.
-	algorithmColumn int
+	// algorithms has, for each column with checksums, the columns that may name their algorithm.
+	algorithms []algorithmColumns
+	// urlColumn is the result of findURLColumn.
+	urlColumn int
 	// keysError describes the keys that are repeated or invalid, and invalid lists the columns of the latter.
 	keysError error
 	invalid   []int
@@ -103,16 +105,17 @@ func (t *table) parseRow(line int, cells []string, text []byte) (*item, error) {
 	if t.losesCell(cells) {
 		return nil, t.keysError
 	}
-	for n, c := range t.columns {
-		if c.kind == columnChecksum || c.kind == columnSHA256 {
-			if err := checkAlgorithm(t.titles[n], cellAt(cells, n), cellAt(cells, t.algorithmColumn)); err != nil {
-				return nil, err
-			}
-		}
+	calledSHA256, err := t.checkAlgorithms(cells)
+	if err != nil {
+		return nil, err
 	}
 	i, err := t.parseCells(cells, false)
 	if err != nil {
 		return nil, err
+	}
+	i.calledSHA256 = calledSHA256
+	if t.urlColumn >= 0 {
+		i.url, i.urlIsMeta = cellAt(cells, t.urlColumn), t.keys[t.urlColumn] != ""
 	}
 	if n := t.findColumn(columnSHA256); n >= 0 {
 		if err := i.setSHA256(cellAt(cells, n), t.keys[n] != ""); err != nil {
@@ -129,6 +132,25 @@ func (t *table) parseRow(line int, cells []string, text []byte) (*item, error) {
 		i.spaced, _ = t.parseCells(spaced, true)
 	}
 	return i, nil
+}
+
+func (t *table) isChecksumColumn(column int) bool {
+	return t.columns[column].kind == columnChecksum || t.columns[column].kind == columnSHA256
+}
+
+// checkAlgorithms refuses a checksum of another algorithm in a row, and reports whether a checksum is called a SHA-256.
+func (t *table) checkAlgorithms(cells []string) (calledSHA256 bool, err error) {
+	for n := range t.columns {
+		if !t.isChecksumColumn(n) {
+			continue
+		}
+		sum := t.algorithms[n].label(t.titles, n, t.renamed[n], func(n int) string { return cellAt(cells, n) })
+		if err := sum.checkAlgorithm(); err != nil {
+			return false, err
+		}
+		calledSHA256 = calledSHA256 || sum.isCalledSHA256()
+	}
+	return calledSHA256, nil
 }
 
 // parseCells reads the cells of a row. With spaced, names and paths keep the spaces at their ends.

@@ -119,7 +119,12 @@ func (t *table) isComment() bool { return strings.HasPrefix(t.titles[0], "#") }
 // checkHeader checks the header, and reports the columns and rows that are ignored.
 func (t *table) checkHeader(name string) error {
 	t.applyRenamings()
-	t.algorithmColumn = slices.IndexFunc(t.titles, algorithmTitle.MatchString)
+	t.urlColumn, t.algorithms = t.findURLColumn(), make([]algorithmColumns, len(t.titles))
+	for n := range t.titles {
+		if t.isChecksumColumn(n) {
+			t.algorithms[n] = findAlgorithmColumns(t.titles, n, t.isChecksumColumn)
+		}
+	}
 	if err := cmp.Or(t.checkColumns(), t.checkKeys()); err != nil {
 		return fmt.Errorf("%s:%d: %w", name, t.line, err)
 	}
@@ -131,7 +136,7 @@ func (t *table) checkHeader(name string) error {
 	}
 	var ignored []string
 	for n, title := range t.titles {
-		if r := t.renamed[n]; !t.isStored(n) && n != t.findColumn(columnSHA256) && title != "" && (r == nil || r.meaning != "") {
+		if r := t.renamed[n]; !t.isStored(n) && n != t.findColumn(columnSHA256) && n != t.urlColumn && title != "" && (r == nil || r.meaning != "") {
 			ignored = append(ignored, title)
 		}
 	}

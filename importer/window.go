@@ -17,6 +17,9 @@ func (r *importRun) importWindow(ctx context.Context, items []*item) error {
 	if err != nil {
 		return err
 	}
+	if err := r.weighChecksums(ctx, items); err != nil {
+		return err
+	}
 	if err := r.announceLifetimes(ctx, items); err != nil {
 		return err
 	}

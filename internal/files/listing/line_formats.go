@@ -18,7 +18,7 @@ const rcloneLs = "rclone ls"
 // forms lists the line-based formats, in the order in which FindForm tries them.
 var forms = []Form{
 	{Name: "md5sum", pattern: regexp.MustCompile(`^(?P<more>\\)?(?:(?P<sum>[0-9a-fA-F]{32,128})(?: [ *](?P<path>.+)|[ \t]+` + manifestPath + `)|` +
-		`(?:MD5|SHA[0-9]+) ?\((?P<path>.+)\) ?= (?P<sum>[0-9a-fA-F]+))$`), finish: unescapeSum},
+		`(?P<algorithm>(?:MD|SHA|BLAKE|SM|RIPEMD|KECCAK|XXH)[\w/-]*) ?\((?P<path>.+)\) ?= (?P<sum>[0-9a-fA-F]+)\s*)$`), finish: unescapeSum},
 	{Name: "eos find", pattern: regexp.MustCompile(`^(?:path|url)=(?:"(?P<path>.+?)"|(?P<path>.+?))(?P<more>(?: +[a-z_]+=\S*)*) *$`), finish: parseKeyValues},
 	{Name: "xrdfs ls -l", pattern: regexp.MustCompile(`^(?:(?P<kind>d)|-)[-rwxsStT]{3,9} +(?:` + dateTime + ` +(?P<size>[0-9]+)|` +
 		`\S+ +\S+ +(?P<size>[0-9]+) +` + dateTime + `) (?P<path>.+)$`)},
@@ -74,8 +74,8 @@ func (e *Entry) setChecksum(kind, text string) {
 		e.Adler32 = strings.Repeat("0", 8-len(text)) + text
 	case isHex && len(text) == 32 && (kind == "" || kind == "md" || kind == "md5"):
 		e.MD5 = text
-	case isHex && len(text) == 64 && (kind == "" || kind == "sha256" || kind == "sha-256"):
-		e.SHA256 = text
+	case isHex && len(text) == 64 && (kind == "" || kind == "sha256" || kind == "sha-256" || kind == "sha2-256"):
+		e.SHA256, e.CalledSHA256 = text, kind != ""
 	default:
 		e.Unusable = true
 	}
@@ -84,10 +84,23 @@ func (e *Entry) setChecksum(kind, text string) {
 // anyTime matches seconds since 1970, or a date or a time in any order.
 var anyTime = regexp.MustCompile(`^0$|^[0-9]{8,}(T|$)|\b[0-9]+[-:/., ][0-9A-Za-z]`)
 
+var (
+	// onlyTime matches a text that has nothing but the parts of a time.
+	onlyTime = regexp.MustCompile(`^(?:[-0-9:/.,+ TZ]|UTC|\b[A-Z]{2,3}[TM]\b|(?i:[ap]m|mon|tue|wed|thu|fri|sat|sun|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec))+$`)
+	// onlyChecksum matches an MD5 or a longer checksum, or an Adler-32. decimalName matches eight digits that are
+	// more likely a date or a number.
+	onlyChecksum = regexp.MustCompile(`^(?i:\w+:)?(?:[0-9a-fA-F]{32,128}|[0-9a-fA-F]{8})$`)
+	decimalName  = regexp.MustCompile(`^[1-9][0-9]{7}$`)
+)
+
 // checkColumns compares the columns after the size with their meanings.
 func checkColumns(e *Entry, group func(string) string) {
-	if at := strings.TrimSpace(group("time")); !IsUnknown(at) && !anyTime.MatchString(at) {
-		e.Doubt = "the third column is no time"
+	if at := strings.TrimSpace(group("time")); !IsUnknown(at) {
+		if !anyTime.MatchString(at) {
+			e.Doubt = "the third column is no time"
+		}
+		isTime := anyTime.MatchString(at) && onlyTime.MatchString(at)
+		e.PathIsChecksum = !isTime && onlyChecksum.MatchString(e.Path) && !decimalName.MatchString(e.Path)
 	}
 	if strings.HasPrefix(e.Adler32, "0000") && e.Bytes > 0 {
 		e.Doubt = "the fourth column is too small for a checksum"

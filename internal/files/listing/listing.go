@@ -25,11 +25,15 @@ type Entry struct {
 	Sized bool
 	// Adler32, MD5 and SHA256 are checksums in lower-case hexadecimal with leading zeros, or "" if the listing gives none.
 	Adler32, MD5, SHA256 string
+	// CalledSHA256 is set if the listing names the algorithm of SHA256. Other algorithms have 64 digits too.
+	CalledSHA256 bool
 	// Unusable is set if the listing gives a size or checksum that cannot be used: only a rounded size, or only a
 	// checksum of another algorithm.
 	Unusable bool
 	// Doubt names a column that does not look like the meaning that its position gives it, or is "".
 	Doubt string
+	// PathIsChecksum is set if the first column has only a checksum, and the third is no time, so the path may be there.
+	PathIsChecksum bool
 }
 
 // HeadLength is the number of leading bytes from which the format of a listing is detected.
@@ -75,8 +79,10 @@ type Form struct {
 	Name string
 	// Ambiguous is set if a line of this format could also be read as a bare path whose name begins with a number.
 	Ambiguous bool
+	// Padded is set if all of the first lines end in white space, which then belongs to no path.
+	Padded bool
 	// pattern matches one line. It has the named group "path" and, depending on the format, "size", "sum",
-	// "time", "kind" and "more".
+	// "algorithm", "time", "kind" and "more".
 	pattern *regexp.Regexp
 	// finish, if set, fills in further fields of a parsed entry. group returns the text that a named group of pattern
 	// matched.
@@ -98,6 +104,16 @@ func FindForm(head []byte) Form {
 			break
 		}
 	}
+	form, found := findHashdeep(head)
+	if !found {
+		form = findFitting(lines)
+	}
+	form.Padded = len(lines) > 1 && !slices.ContainsFunc(lines, func(line string) bool { return line == strings.TrimRight(line, " \t") })
+	return form
+}
+
+// findFitting returns the first format that matches most of the lines, or the zero Form.
+func findFitting(lines []string) Form {
 	for _, form := range forms {
 		fitting := 0
 		for _, line := range lines {
@@ -169,7 +185,7 @@ func (f Form) Parse(line string) (e Entry, err error) {
 	}
 	e.setPath(group("path"))
 	e.setSize(group("size"))
-	e.setChecksum("", group("sum"))
+	e.setChecksum(group("algorithm"), group("sum"))
 	e.IsDir = e.IsDir || group("kind") != ""
 	if f.finish != nil {
 		f.finish(&e, group)

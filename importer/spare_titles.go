@@ -1,0 +1,122 @@
+package importer
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// The spare titles name the file only if no other column does, because many tables use them for something else.
+const (
+	titleFile = "file"
+	titleURL  = "url"
+)
+
+// spareTitles are in the order of their precedence.
+var spareTitles = []string{titleFile, titleURL}
+
+// findSpareTitle returns the column that has a spare title and no meaning from Config.Columns, or -1.
+func (t *table) findSpareTitle(spare string) int {
+	for n, title := range t.titles {
+		if strings.EqualFold(title, spare) && t.renamed[n] == nil {
+			return n
+		}
+	}
+	return -1
+}
+
+// withSpareTitle returns the table with a spare title as the column of names. It returns t if t needs or has none.
+func (t *table) withSpareTitle() *table {
+	if t == nil || t.nameColumn() >= 0 || len(t.titles) == 1 {
+		return t
+	}
+	for _, spare := range spareTitles {
+		n := t.findSpareTitle(spare)
+		if n < 0 {
+			continue
+		}
+		named := *t
+		named.columns, named.keys = slices.Clone(t.columns), slices.Clone(t.keys)
+		named.columns[n], named.keys[n] = column{columnName, setLocation}, t.metaKey(t.titles[n], true)
+		for n := range named.columns {
+			if named.isStored(n) {
+				named.known++
+			}
+		}
+		return &named
+	}
+	return t
+}
+
+// findURLColumn returns the column url if it may have the PFNs of files that another column names, or -1.
+func (t *table) findURLColumn() int {
+	n := t.findSpareTitle(titleURL)
+	if n < 0 || t.columns[n].set != nil || t.findColumn(columnPFN) >= 0 || t.findColumn(columnPath) >= 0 {
+		return -1
+	}
+	return n
+}
+
+// mayHaveSpareKey reports quickly whether a JSON object may have a spare title as a key.
+func mayHaveSpareKey(text []byte) bool {
+	text = bytes.ToLower(text)
+	return bytes.Contains(text, []byte(`"`+titleFile+`"`)) || bytes.Contains(text, []byte(`"`+titleURL+`"`))
+}
+
+// takeSpareKey removes the key that names the file from a JSON object without another name, and returns its value.
+func (o parseOptions) takeSpareKey(all map[string]json.RawMessage, titles []string) (location string) {
+	if o.hasNameKey(titles) {
+		return ""
+	}
+	for _, spare := range spareTitles {
+		n := slices.IndexFunc(titles, func(title string) bool { return strings.EqualFold(title, spare) })
+		if n >= 0 && o.findRenaming(titles, n) == nil && json.Unmarshal(all[titles[n]], &location) == nil {
+			delete(all, titles[n])
+			break
+		}
+	}
+	return location
+}
+
+// urlHost matches the part of a URL before its path.
+var urlHost = regexp.MustCompile(wholeURL.String() + `[^/]*`)
+
+// setLocation reads a value that both names a file and says where it is: a path or a URL.
+func setLocation(l *line, cell string) error {
+	if host := urlHost.FindString(cell); host != "" {
+		l.namedByURL = true
+		return cmp.Or(setIfConsistent(&l.PFN, cell), setName(l, strings.TrimLeft(cell[len(host):], "/")))
+	}
+	l.nameIsPath = true
+	return setName(l, cell)
+}
+
+// nameAfterURL gives a file that only its URL names the name that a storage listing would give it.
+func nameAfterURL(i *item, one *replica) error {
+	relative, found := belowPrefix("/"+i.file.Name, one.at)
+	if !found {
+		return itemError{fmt.Errorf("the URL %s is not in the folder of %s: add its protocol to the RSE, or give the file a name in another column", one.pfn, one.rse)}
+	}
+	i.file.Name = nameAtPath(i.file.Scope, relative, one.at)
+	return nil
+}
+
+// useURLColumn takes the value of the column url as the PFN of a replica that would be refused without one.
+func (r *importRun) useURLColumn(i *item) {
+	if i.url == "" {
+		return
+	}
+	if r.destinations != nil && len(i.replicas) > 0 && !strings.HasPrefix(i.file.Name, "/") {
+		if deterministic, known := r.destinations.rses[i.replicas[0].rse]; known && !deterministic {
+			i.replicas[0].pfn, i.replicas[0].path = i.url, ""
+			return
+		}
+	}
+	if !i.urlIsMeta {
+		r.addWarning(i, "columns that are not imported: url, which counts only at an RSE that is not deterministic", "")
+	}
+}

@@ -63,6 +63,9 @@ type Lease struct {
 	// Mover restricts the jobs to those that the caller can perform. If it is nil, the caller can
 	// get any job.
 	Mover *MoverAbilities `json:"mover,omitempty"`
+	// KeepsLastCopies says that the caller obeys the attribute AttributeKeepLastCopies, and so may get deletions at
+	// the RSEs that have it.
+	KeepsLastCopies bool `json:"keeps_last_copies,omitempty"`
 }
 
 // MoverAbilities describes the storage that a mover can reach.

@@ -45,10 +45,17 @@ type TrashEntry struct {
 	// the file back to Path.
 	Replica bool `json:"replica"`
 	// State is TrashMoving, TrashKept, TrashRestoring or TrashPurging. Error says why the last restore or purge
-	// failed.
+	// failed, or why a file that is due stays.
 	State string `json:"state"`
 	Error string `json:"error"`
+	// LastCopy is set if the file may be the last copy of its content: the catalogue knows no good and lasting replica
+	// that replaces it, or a mover has kept it. Nodes before 0.7.0 never set it.
+	LastCopy bool `json:"last_copy,omitempty"`
 }
+
+// AttributeKeepLastCopies is the RSE attribute that, if it is true, lets movers destroy a stored file only after
+// EmptyTrash has named it, or after another copy has been read and found right. It needs feature level 14.
+const AttributeKeepLastCopies = "keep_last_copies"
 
 // The states of a TrashEntry.
 const (
@@ -148,6 +155,11 @@ type TrashUsage struct {
 	// Alarm is set while the storage reports too little free space, in which case files in the trash are deleted
 	// permanently before they expire.
 	Alarm string `json:"alarm"`
+	// KeepsLastCopies is set if the RSE has the attribute AttributeKeepLastCopies. KeptFiles and KeptBytes count the
+	// files that are due, and that movers have not purged for that reason.
+	KeepsLastCopies bool   `json:"keep_last_copies,omitempty"`
+	KeptFiles       uint64 `json:"kept_files,omitempty"`
+	KeptBytes       uint64 `json:"kept_bytes,omitempty"`
 }
 
 // TrashUsages returns the size of the trash at each RSE that has files in its trash.

@@ -32,6 +32,10 @@ var newFields = map[protoreflect.FullName]uint64{
 	"dapple.command.JobReport.sha256":      13,
 	"dapple.command.ReadFile.sha256":       13,
 	"dapple.command.Mover.sha256":          13,
+
+	"dapple.command.LeaseDeletions.keeps_last_copies": 14,
+	"dapple.command.LeaseTrash.keeps_last_copies":     14,
+	"dapple.command.LeaseTrash.retry":                 14,
 }
 
 // FieldFeatures returns the feature level from which every member knows a field of a command, or 0 if the command
@@ -59,6 +63,10 @@ var omittedFields = map[protoreflect.FullName]uint64{
 	"dapple.command.Mover.sha256":     13,
 	// Without a report, the deletion is all or none, as in the releases that ignored on_error.
 	"dapple.command.DeleteReplicas.report": 13,
+	// Below feature level 14, no RSE keeps last copies.
+	"dapple.command.LeaseDeletions.keeps_last_copies": 14,
+	"dapple.command.LeaseTrash.keeps_last_copies":     14,
+	"dapple.command.LeaseTrash.retry":                 14,
 }
 
 // LeaveOutNewer clears the optional fields of a command that some members of a cluster at the given feature level may not know.

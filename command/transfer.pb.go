@@ -388,14 +388,15 @@ func (x *ReportTransfers) GetReports() []*JobReport {
 
 // LeaseDeletions leases replicas to delete. Its answer is a Leased.
 type LeaseDeletions struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	RseExpression string                 `protobuf:"bytes,1,opt,name=rse_expression,json=rseExpression,proto3" json:"rse_expression,omitempty"` // empty for all
-	Limit         uint32                 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`
-	Seconds       uint32                 `protobuf:"varint,3,opt,name=seconds,proto3" json:"seconds,omitempty"`
-	Greedy        bool                   `protobuf:"varint,4,opt,name=greedy,proto3" json:"greedy,omitempty"` // also lease replicas that could stay while the RSE has free space
-	Mover         *Mover                 `protobuf:"bytes,5,opt,name=mover,proto3" json:"mover,omitempty"`    // the storage that the requesting mover can access; unset means any storage
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	RseExpression   string                 `protobuf:"bytes,1,opt,name=rse_expression,json=rseExpression,proto3" json:"rse_expression,omitempty"` // empty for all
+	Limit           uint32                 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`
+	Seconds         uint32                 `protobuf:"varint,3,opt,name=seconds,proto3" json:"seconds,omitempty"`
+	Greedy          bool                   `protobuf:"varint,4,opt,name=greedy,proto3" json:"greedy,omitempty"`                                            // also lease replicas that could stay while the RSE has free space
+	Mover           *Mover                 `protobuf:"bytes,5,opt,name=mover,proto3" json:"mover,omitempty"`                                               // the storage that the requesting mover can access; unset means any storage
+	KeepsLastCopies bool                   `protobuf:"varint,6,opt,name=keeps_last_copies,json=keepsLastCopies,proto3" json:"keeps_last_copies,omitempty"` // the mover destroys nothing at an RSE that keeps last copies, unless a job allows it
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *LeaseDeletions) Reset() {
@@ -461,6 +462,13 @@ func (x *LeaseDeletions) GetMover() *Mover {
 		return x.Mover
 	}
 	return nil
+}
+
+func (x *LeaseDeletions) GetKeepsLastCopies() bool {
+	if x != nil {
+		return x.KeepsLastCopies
+	}
+	return false
 }
 
 // ReportDeletions reports the outcomes of replica deletions. A report is ignored if its job has already ended or
@@ -654,13 +662,14 @@ const file_transfer_proto_rawDesc = "" +
 	"\aseconds\x18\x03 \x01(\rR\aseconds\x12+\n" +
 	"\x05mover\x18\x04 \x01(\v2\x15.dapple.command.MoverR\x05mover\"F\n" +
 	"\x0fReportTransfers\x123\n" +
-	"\areports\x18\x01 \x03(\v2\x19.dapple.command.JobReportR\areports\"\xac\x01\n" +
+	"\areports\x18\x01 \x03(\v2\x19.dapple.command.JobReportR\areports\"\xd8\x01\n" +
 	"\x0eLeaseDeletions\x12%\n" +
 	"\x0erse_expression\x18\x01 \x01(\tR\rrseExpression\x12\x14\n" +
 	"\x05limit\x18\x02 \x01(\rR\x05limit\x12\x18\n" +
 	"\aseconds\x18\x03 \x01(\rR\aseconds\x12\x16\n" +
 	"\x06greedy\x18\x04 \x01(\bR\x06greedy\x12+\n" +
-	"\x05mover\x18\x05 \x01(\v2\x15.dapple.command.MoverR\x05mover\"F\n" +
+	"\x05mover\x18\x05 \x01(\v2\x15.dapple.command.MoverR\x05mover\x12*\n" +
+	"\x11keeps_last_copies\x18\x06 \x01(\bR\x0fkeepsLastCopies\"F\n" +
 	"\x0fReportDeletions\x123\n" +
 	"\areports\x18\x01 \x03(\v2\x19.dapple.command.JobReportR\areports\"P\n" +
 	"\vRenewLeases\x12'\n" +

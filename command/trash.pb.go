@@ -119,15 +119,17 @@ func (x *AddTrash) GetMover() *Mover {
 
 // LeaseTrash leases trash entries whose files a mover must restore, locate or purge. Its answer is a TrashJobs.
 type LeaseTrash struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	RseExpression string                 `protobuf:"bytes,1,opt,name=rse_expression,json=rseExpression,proto3" json:"rse_expression,omitempty"` // empty for all
-	Limit         uint32                 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`
-	Seconds       uint32                 `protobuf:"varint,3,opt,name=seconds,proto3" json:"seconds,omitempty"`
-	Purge         bool                   `protobuf:"varint,4,opt,name=purge,proto3" json:"purge,omitempty"`                          // the mover also deletes files
-	MoverTime     int64                  `protobuf:"varint,5,opt,name=mover_time,json=moverTime,proto3" json:"mover_time,omitempty"` // the mover's clock, in microseconds
-	Mover         *Mover                 `protobuf:"bytes,6,opt,name=mover,proto3" json:"mover,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	RseExpression   string                 `protobuf:"bytes,1,opt,name=rse_expression,json=rseExpression,proto3" json:"rse_expression,omitempty"` // empty for all
+	Limit           uint32                 `protobuf:"varint,2,opt,name=limit,proto3" json:"limit,omitempty"`
+	Seconds         uint32                 `protobuf:"varint,3,opt,name=seconds,proto3" json:"seconds,omitempty"`
+	Purge           bool                   `protobuf:"varint,4,opt,name=purge,proto3" json:"purge,omitempty"`                          // the mover also deletes files
+	MoverTime       int64                  `protobuf:"varint,5,opt,name=mover_time,json=moverTime,proto3" json:"mover_time,omitempty"` // the mover's clock, in microseconds
+	Mover           *Mover                 `protobuf:"bytes,6,opt,name=mover,proto3" json:"mover,omitempty"`
+	KeepsLastCopies bool                   `protobuf:"varint,7,opt,name=keeps_last_copies,json=keepsLastCopies,proto3" json:"keeps_last_copies,omitempty"` // the mover reads another copy before a purge at an RSE that keeps last copies
+	Retry           []uint64               `protobuf:"varint,8,rep,packed,name=retry,proto3" json:"retry,omitempty"`                                       // kept entries whose pause ends now, because the node has found new evidence
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *LeaseTrash) Reset() {
@@ -198,6 +200,20 @@ func (x *LeaseTrash) GetMoverTime() int64 {
 func (x *LeaseTrash) GetMover() *Mover {
 	if x != nil {
 		return x.Mover
+	}
+	return nil
+}
+
+func (x *LeaseTrash) GetKeepsLastCopies() bool {
+	if x != nil {
+		return x.KeepsLastCopies
+	}
+	return false
+}
+
+func (x *LeaseTrash) GetRetry() []uint64 {
+	if x != nil {
+		return x.Retry
 	}
 	return nil
 }
@@ -566,7 +582,7 @@ const file_trash_proto_rawDesc = "" +
 	"\n" +
 	"mover_time\x18\x05 \x01(\x03R\tmoverTime\x12\x18\n" +
 	"\aseconds\x18\x06 \x01(\rR\aseconds\x12+\n" +
-	"\x05mover\x18\a \x01(\v2\x15.dapple.command.MoverR\x05mover\"\xc5\x01\n" +
+	"\x05mover\x18\a \x01(\v2\x15.dapple.command.MoverR\x05mover\"\x87\x02\n" +
 	"\n" +
 	"LeaseTrash\x12%\n" +
 	"\x0erse_expression\x18\x01 \x01(\tR\rrseExpression\x12\x14\n" +
@@ -575,7 +591,9 @@ const file_trash_proto_rawDesc = "" +
 	"\x05purge\x18\x04 \x01(\bR\x05purge\x12\x1d\n" +
 	"\n" +
 	"mover_time\x18\x05 \x01(\x03R\tmoverTime\x12+\n" +
-	"\x05mover\x18\x06 \x01(\v2\x15.dapple.command.MoverR\x05mover\"I\n" +
+	"\x05mover\x18\x06 \x01(\v2\x15.dapple.command.MoverR\x05mover\x12*\n" +
+	"\x11keeps_last_copies\x18\a \x01(\bR\x0fkeepsLastCopies\x12\x14\n" +
+	"\x05retry\x18\b \x03(\x04R\x05retry\"I\n" +
 	"\tTrashJobs\x12\x10\n" +
 	"\x03ids\x18\x01 \x03(\x04R\x03ids\x12\x14\n" +
 	"\x05lease\x18\x02 \x01(\x04R\x05lease\x12\x14\n" +

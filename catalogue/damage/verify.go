@@ -5,11 +5,13 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue"
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
+	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/internal/custody"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
 )
 
 // Verify executes command.VerifyReplicas, which reports the replicas that a mover has read. A replica that matches the
@@ -39,7 +41,13 @@ func Verify(tx changes.Tx, at kv.Stamp, c *command.VerifyReplicas) ([]byte, erro
 			if err := reading.NoteOrigin(tx, at.Issuer, element.ID, r.File()); err != nil {
 				return nil, err
 			}
-			reason = verifyReplica(edits, r, f, reading)
+			if tooWeak, err := isTooWeak(tx, at, r, reading); err != nil {
+				return nil, err
+			} else if tooWeak {
+				reason = "the report lacks the file's strongest checksum"
+			} else {
+				reason = verifyReplica(edits, r, f, reading)
+			}
 		}
 		if reason != "" {
 			answer.Items = append(answer.Items, &command.NotVerified_Item{Item: uint32(i), Reason: reason})
@@ -50,6 +58,26 @@ func Verify(tx changes.Tx, at kv.Stamp, c *command.VerifyReplicas) ([]byte, erro
 		return nil, err
 	}
 	return payload, edits.Write(tx)
+}
+
+// suspicionLooks is the maximum number of records that isTooWeak reads for one replica.
+const suspicionLooks = 100
+
+// isTooWeak reports whether a reading lacks the file's strongest checksum, although it would clear a finding, or could
+// let a mover purge another copy from the trash. It returns false below feature level 14.
+func isTooWeak(v kv.View, at kv.Stamp, r catalogue.EditedReplica, reading *custody.Reading) (bool, error) {
+	if weak, err := reading.IsWeak(v, r.File()); err != nil || !weak || r.Replica.Changed {
+		return weak, err
+	}
+	for _, err := range trash.Named(v, r.Ref(), 0) {
+		return true, err
+	}
+	if r.Replica.Verified != 0 { // a finding would have revoked the verification
+		return false, nil
+	}
+	looks := suspicionLooks
+	suspicion, err := did.SuspicionOf(v, r.Ref(), r.Replica, at.Time, &looks)
+	return !did.Unsuspected(&suspicion) || looks <= 0, err
 }
 
 // verifyReplica marks a replica that a mover has read as verified, or returns why the mover's result does not verify it.

@@ -18,6 +18,7 @@ func (c *invariants) checkTrashEntry(key, value []byte) {
 	require(mustGet(rse.ByID(c.v, e.RSE)).Deleted == 0, "RSE %d is deleted", e.RSE)
 	require(e.Release.Cause.String() != "", "the cause %d is unknown", e.Release.Cause)
 	require(e.Lease == 0 || e.Task != trash.TaskNone, "it has a lease without a task")
+	require(!e.IsKept() || e.Task == trash.TaskNone || e.Task == trash.TaskExpire, "it is kept, and has the task %c", e.Task)
 	require(mustGet(rse.TrashSizeOf(c.v, e.RSE)).Files > 0, "the trash of RSE %d is counted as empty", e.RSE)
 	for _, index := range e.IndexKeys() {
 		c.requireValue(index, nil, "an index of the trash")

@@ -92,7 +92,8 @@ type GuardedDeletion struct {
 	Path string
 	// Purge is set if the mover may delete the file permanently at once, instead of moving it to the trash.
 	Purge bool
-	// Remaining is set if Purge is, and the file is wanted.
+	// Remaining is set if Purge is, and the file is wanted. At an RSE that keeps last copies, it is always set, and
+	// has no copies.
 	Remaining *Remaining
 }
 
@@ -149,6 +150,9 @@ func GuardedDeletions(v kv.View, jobs []*command.Job, abilities *command.Mover) 
 		if d.Path = d.Replica.Path; d.Element.Deterministic {
 			d.Path = d.Element.Path(job.Scope, job.Name)
 		}
+		if err := d.noteEntryAtPath(v, ref); err != nil {
+			return nil, err
+		}
 		// Queue a search for other replicas that point to the same stored file. Include the PFNs of all protocols,
 		// because another RSE on the same storage may have only one protocol in common with this RSE.
 		all, paths = append(all, d), append(paths, storedpath.Question{PFNs: storedpath.PFNs(d.Element, d.Path), RSE: d.Element.ID, File: ref})
@@ -181,12 +185,27 @@ func leasedDeletion(v kv.View, scopes *did.ScopeIDs, job *command.Job) (ref kv.R
 	if i, there := d.File.Replica(d.Element.ID); there && d.File.Replicas[i].Revision == job.Lease {
 		d.Replica, d.Unproven = &d.File.Replicas[i], d.File.Replicas[i].Unproven
 	}
-	if !d.Unproven || d.Replica.Written != 0 || d.File.Lost {
+	if !d.Unproven || d.Replica.Written != 0 {
 		return ref, d, nil
 	}
 	bad, err := did.IsDeclaredBad(v, d.Element.ID, ref)
+	if err == nil && d.File.Lost { // the loss has closed the declarations
+		bad, err = kv.HasPrefix(v, did.BadReplicaPrefix(d.Element.ID, ref))
+	}
 	d.NeverArrived = !bad
 	return ref, d, err
+}
+
+// noteEntryAtPath sets SharedWith if the replica lacks its data, and the stored file at its path belongs to a trash entry.
+func (d *GuardedDeletion) noteEntryAtPath(v kv.View, ref kv.Ref) error {
+	if !d.Unproven {
+		return nil
+	}
+	claimed, err := hasEntryAtPath(v, d.Element.ID, ref, d.Path)
+	if claimed {
+		d.SharedWith, d.Others = "the trash", append(d.Others, transfer.Source{RSE: d.Element.Name, PFNs: d.PFNs})
+	}
+	return err
 }
 
 // MayBeLastCopy reports whether a mover must verify the file before deleting it: either the file was declared lost,
@@ -226,19 +245,26 @@ func (d *GuardedDeletion) decidePurge(v kv.View, ref kv.Ref, now int64) error {
 	if d.Purge = level < kv.Level10; err != nil || d.Purge {
 		return err
 	}
+	if d.Remaining, err = ForbidPurge(v, d.Element); err != nil || d.Remaining != nil {
+		return err
+	}
 	if level < kv.Level11 && d.Element.TrashDays() != 0 && isWanted(d.File) || !isDueAtOnce(d.Element, d.Replica.Release.Cause) {
 		return nil
 	}
-	if !isWanted(d.File) {
+	file, err := findPresentFile(v, ref, d.File.Created)
+	if err != nil {
+		return err
+	}
+	if !isWanted(file.DID) {
 		d.Purge = true
 		return nil
 	}
-	copies, err := newPurgeGuard(v, now).findCopies(ref, d.File, maxOthers)
+	copies, err := newPurgeGuard(v, now).findCopies(file.ref, file.DID, maxOthers)
 	if err != nil || len(copies) == 0 {
 		return err
 	}
 	d.Purge = true
-	d.Remaining, err = describeRemaining(v, d.Job, d.File, copies)
+	d.Remaining, err = describeRemaining(v, file, copies)
 	return err
 }
 

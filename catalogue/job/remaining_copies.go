@@ -14,6 +14,15 @@ type Remaining struct {
 	// Bytes is the size that the copies must have.
 	Bytes  uint64
 	Copies []RemainingCopy
+	// Name and File are the present name and the record of the file that has the copies. File may be nil if there are none.
+	Name did.FullName
+	File *did.DID
+	// Replaced is set if the file has had other content, so that the size of a copy proves nothing.
+	Replaced bool
+	// KeepsLastCopies is set if the mover may destroy the stored file only after it has read one of the copies, and
+	// found the same bytes. If Superseded is set too, the stored file was given up, and the copy only needs the
+	// checksums of File. If OnTape is set, the stored file must not be read, and its recorded checksums count.
+	KeepsLastCopies, Superseded, OnTape bool
 }
 
 // RemainingCopy is a good copy with all its PFNs for reading. They are not limited to those that the mover has
@@ -21,34 +30,71 @@ type Remaining struct {
 type RemainingCopy struct {
 	transfer.Source
 	Tape bool
+	// Verified is set, with KeepsLastCopies, if the copy was read in full since the trash entry became due.
+	Verified bool
+	// Marked is set if the copy's RSE has a marker.
+	Marked bool
 }
 
-func describeRemaining(v kv.View, job *command.Job, file *did.DID, copies []*did.Replica) (*Remaining, error) {
-	remaining := &Remaining{Bytes: file.Bytes}
+func describeRemaining(v kv.View, file *presentFile, copies []*did.Replica) (*Remaining, error) {
+	name, err := did.NameOf(v, kv.ScopeNames{}, file.ref)
+	if err != nil {
+		return nil, err
+	}
+	remaining := &Remaining{Bytes: file.Bytes, Name: name, File: file.DID, Replaced: file.Replaced != 0}
 	for _, r := range copies {
 		element, err := rse.SharedByID(v, r.RSE)
 		if err != nil {
 			return nil, err
 		}
-		source := transfer.Source{RSE: element.Name, PFNs: transfer.PFNs(element, job, r, rse.OperationRead)}
-		remaining.Copies = append(remaining.Copies, RemainingCopy{source, element.Type == rse.TypeTape})
+		pfns := transfer.PFNs(element, &command.Job{Scope: name.Scope, Name: name.Name}, r, rse.OperationRead)
+		remaining.Copies = append(remaining.Copies, RemainingCopy{
+			Source: transfer.Source{RSE: element.Name, PFNs: pfns}, Tape: element.Type == rse.TypeTape, Marked: element.Marker() != "",
+		})
 	}
 	return remaining, nil
 }
 
+// ForbidPurge returns terms under which a mover destroys nothing, if an RSE keeps last copies, and otherwise nil. They
+// go with every job there that is not the purge of a trash entry.
+func ForbidPurge(v kv.View, element *rse.RSE) (*Remaining, error) {
+	if keeps, err := element.KeepsLastCopies(v); err != nil || !keeps {
+		return nil, err
+	}
+	return &Remaining{KeepsLastCopies: true}, nil
+}
+
 // findRemaining returns the copies on which the purge of a leased trash entry relies, or nil if it needs none.
-func findRemaining(v kv.View, e *trash.Entry) (*Remaining, error) {
+func findRemaining(v kv.View, e *trash.Entry, element *rse.RSE) (*Remaining, error) {
 	_, now, err := kv.Clock(v)
 	if err != nil || e.Task != trash.TaskExpire {
 		return nil, err
 	}
-	file, copies, err := newPurgeGuard(v, now).findCopiesFor(e, maxOthers)
-	if err != nil || file == nil {
-		return nil, err
-	}
-	scope, err := kv.ScopeName(v, e.File.Scope)
+	c, err := loadTrashedCopy(v, e)
 	if err != nil {
 		return nil, err
 	}
-	return describeRemaining(v, &command.Job{Scope: scope, Name: e.File.Name}, file, copies)
+	if keeps, err := element.KeepsLastCopies(v); err != nil {
+		return nil, err
+	} else if keeps {
+		return c.describeLasting(v, element)
+	}
+	if c.file == nil || c.file.former == nil {
+		if needed, err := loadNeededFile(v, e); err != nil || needed == nil {
+			return nil, err
+		}
+	}
+	guard := newPurgeGuard(v, now)
+	if err := guard.judgeFor(e); err != nil {
+		return nil, err
+	}
+	copies, err := guard.findCopies(c.file.ref, c.file.DID, maxOthers)
+	if err != nil {
+		return nil, err
+	}
+	remaining, err := describeRemaining(v, c.file, copies)
+	if err == nil && c.was != nil && c.was.Withdrawn {
+		remaining.Replaced = true
+	}
+	return remaining, err
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/internal/metaindex"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/catalogue/transfer"
@@ -59,7 +60,12 @@ func AddTrash(tx changes.Tx, at kv.Stamp, c *command.AddTrash) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	kept, err := waitsForCopy(tx, level, element, e)
+	if level >= kv.Level14 {
+		if err := noteDeclaredBad(tx, e); err != nil {
+			return nil, err
+		}
+	}
+	kept, err := waitsForCopy(tx, level, element, e, snapshot)
 	if err != nil {
 		return nil, err
 	}
@@ -89,13 +95,19 @@ func AddTrash(tx changes.Tx, at kv.Stamp, c *command.AddTrash) ([]byte, error) {
 }
 
 // waitsForCopy reports whether the file of a new entry would be purged at once, if another copy of it were good.
-func waitsForCopy(v kv.View, level uint64, element *rse.RSE, e *trash.Entry) (bool, error) {
+func waitsForCopy(v kv.View, level uint64, element *rse.RSE, e *trash.Entry, snapshot *trash.Snapshot) (bool, error) {
 	if level < kv.Level11 || !isDueAtOnce(element, e.Release.Cause) {
 		return false, nil
+	}
+	if keeps, err := element.KeepsLastCopies(v); err != nil || keeps {
+		return keeps, err
 	}
 	// Where the trash is off, a mover asks for a deletion's entry only if it doubts the other copies. It may have seen
 	// more than the catalogue knows.
 	if level >= kv.Level12 && element.TrashDays() == 0 && e.IsReplica() {
+		if _, mayBeRenamed := did.FindMetadata(snapshot.Meta, metaindex.GUID); mayBeRenamed && level >= kv.Level14 {
+			return true, nil
+		}
 		file, err := loadNeededFile(v, e)
 		return file != nil, err
 	}

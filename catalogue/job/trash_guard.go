@@ -117,18 +117,23 @@ func (g *purgeGuard) findCopiesFor(e *trash.Entry, limit int) (*did.DID, []*did.
 	if err != nil || d == nil {
 		return nil, nil, err
 	}
-	level12, err := kv.Reached(g.View, kv.Level12)
-	if err != nil {
+	if err := g.judgeFor(e); err != nil {
 		return nil, nil, err
 	}
+	copies, err := g.findCopies(e.File, d, limit)
+	return d, copies, err
+}
+
+// judgeFor makes the guard count the reports and the sightings of markers that concern the purge of an entry.
+func (g *purgeGuard) judgeFor(e *trash.Entry) error {
+	level12, err := kv.Reached(g.View, kv.Level12)
 	if level12 {
 		g.Since, g.due = e.Deleted, e.Expires()
 		if g.due > g.Now { // only a lack of space makes the entry due
 			g.due = e.Deleted + minTimeInTrash
 		}
 	}
-	copies, err := g.findCopies(e.File, d, limit)
-	return d, copies, err
+	return err
 }
 
 // loadNeededFile returns the file of a trash entry, or nil if the file is no longer needed. A file that was declared

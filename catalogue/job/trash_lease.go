@@ -32,7 +32,7 @@ const (
 // to the trash is unconfirmed. A file is purged if an account has asked for that (EmptyTrash), if it has expired,
 // or if its storage lacks space and it has been in the trash for a day. Both the log time and the mover's clock
 // must show that age. Since feature level 11, the last copy of a file that is still needed is purged only at an
-// account's request (see purgeGuard). The result is a command.TrashJobs.
+// account's request (see purgeGuard). At an RSE that keeps last copies, the mover decides (see keepEntry). The result is a command.TrashJobs.
 func LeaseTrash(tx changes.Tx, at kv.Stamp, c *command.LeaseTrash) ([]byte, error) {
 	elements, _, err := moverRSEs(tx, at, "lease files of the trash", c.RseExpression)
 	if err != nil {
@@ -44,7 +44,7 @@ func LeaseTrash(tx changes.Tx, at kv.Stamp, c *command.LeaseTrash) ([]byte, erro
 	}
 	l := trashLease{
 		tx: tx, now: at.Time, moverTime: max(c.MoverTime, 0), mover: mover, limit: jobLimit(c.Limit), looks: trashLooks,
-		leased: &command.TrashJobs{Lease: at.Revision, Until: newLease(at, c.Seconds).Until},
+		leased: &command.TrashJobs{Lease: at.Revision, Until: newLease(at, c.Seconds).Until}, keeping: map[uint32]bool{},
 	}
 	level, err := kv.FeatureLevel(tx)
 	if err != nil {
@@ -71,15 +71,34 @@ func LeaseTrash(tx changes.Tx, at kv.Stamp, c *command.LeaseTrash) ([]byte, erro
 			purgeable = append(purgeable, element)
 		}
 	}
-	for _, element := range purgeable {
-		if err := l.forEachReachable(element, trash.Due(tx, element.ID, true, at.Time), l.leaseExpired); err != nil {
-			return nil, err
-		}
-		if err := l.purgeForSpace(element); err != nil {
-			return nil, err
-		}
+	if err := l.leasePurges(purgeable, c); err != nil {
+		return nil, err
 	}
 	return proto.MarshalOptions{Deterministic: true}.Marshal(l.leased)
+}
+
+// leasePurges leases the purges at some RSEs. Kept entries come last, so that they delay no other purge.
+func (l *trashLease) leasePurges(elements []*rse.RSE, c *command.LeaseTrash) (err error) {
+	var served []*rse.RSE
+	for _, element := range elements {
+		if l.keeping[element.ID], err = element.KeepsLastCopies(l.tx); err != nil {
+			return err
+		}
+		if l.keeping[element.ID] && !c.KeepsLastCopies { // the mover would not read another copy
+			continue
+		}
+		served = append(served, element)
+		if err := l.forEachReachable(element, trash.Due(l.tx, element.ID, true, l.now), l.leaseExpired); err != nil {
+			return err
+		}
+		if err := l.purgeForSpace(element); err != nil {
+			return err
+		}
+	}
+	if level14, err := kv.Reached(l.tx, kv.Level14); err != nil || !level14 {
+		return err
+	}
+	return l.leaseKept(served, c.Retry)
 }
 
 type trashLease struct {
@@ -91,6 +110,8 @@ type trashLease struct {
 	changed                []*trash.Entry // the entries that the command has changed but not stored yet
 	guard                  *purgeGuard    // protects last copies from being purged; nil below feature level 11
 	level12                bool
+	// keeping says, by RSE, whether it keeps last copies.
+	keeping map[uint32]bool
 	// restoring holds, by account, the bytes that are being restored at the current RSE, including those of this lease.
 	// It is nil until needed.
 	restoring map[uint32]uint64
@@ -159,6 +180,11 @@ func (l *trashLease) leaseExpired(e *trash.Entry) (bool, error) {
 		l.changed = append(l.changed, e)
 		return true, nil
 	}
+	if l.keeping[e.RSE] && e.Task != trash.TaskPurge {
+		_, err := l.leaseAttempt(e)
+		return true, err
+	}
+	e.Tried, e.Pause = 0, 0 // the RSE may have kept last copies earlier
 	taken, err := l.leasePurge(e)
 	if !taken {
 		e.Task, e.Lease, e.Until, e.Error = trash.TaskNone, 0, l.now+deletionRetryDelay, keptReason
@@ -189,12 +215,18 @@ func (l *trashLease) purgeForSpace(element *rse.RSE) error {
 	if err != nil || excess == 0 {
 		return err
 	}
+	if l.keeping[element.ID] {
+		return l.attemptForSpace(element, excess)
+	}
 	return l.forEachReachable(element, trash.At(l.tx, element.ID), func(e *trash.Entry) (bool, error) {
 		if l.now-e.Deleted < minTimeInTrash {
 			return false, nil
 		}
 		awaitsRetry := l.level12 && e.Error != "" && e.Until > l.now
 		if e.Task != trash.TaskNone || awaitsRetry || l.moverTime-e.MoverTime < minTimeInTrash {
+			return true, nil
+		}
+		if e.IsKept() { // from a time when the RSE kept last copies; leaseKept releases it
 			return true, nil
 		}
 		taken, err := l.leasePurge(e)
@@ -266,6 +298,8 @@ func endTrashLease(tx changes.Tx, at kv.Stamp, e *trash.Entry, report *command.T
 		e.Until = 0
 	case outcome == command.JobFailed && e.Task == trash.TaskRestore:
 		e.Task, e.Until, e.Error = trash.TaskNone, 0, shortenReason(report.Reason)
+	case outcome == command.JobFailed && e.Task == trash.TaskExpire && e.Tried != 0:
+		keepEntry(e, at.Time, shortenReason(report.Reason))
 	case outcome == command.JobFailed:
 		e.Until, e.Error = at.Time+deletionRetryDelay, shortenReason(report.Reason)
 		if level12 && e.Task == trash.TaskExpire { // the file stays, so its bytes must not count as about to be freed
@@ -340,6 +374,9 @@ func confirmEntry(tx changes.Tx, e *trash.Entry, reason string) error {
 		}
 		if unmoved != nil {
 			unmoved.TrashPath, unmoved.Keep = e.TrashPath, max(unmoved.Keep, e.Expires()-unmoved.Deleted)
+			if unmoved.IsKept() { // it has waited for this copy
+				unmoved.Pause, unmoved.Until, unmoved.Error = 0, 0, ""
+			}
 			return errors.Join(trash.Delete(tx, e), trash.Put(tx, unmoved))
 		}
 	}
@@ -354,7 +391,8 @@ type TrashJob struct {
 	// TrashPFNs lists the file's URLs in the trash, the preferred one first. PFNs lists its original URLs, by
 	// the same protocols.
 	TrashPFNs, PFNs []string
-	// Remaining is set for the purge of a wanted file, unless an account has asked for that purge.
+	// Remaining is set for the purge of a wanted file, and for any purge at an RSE that keeps last copies, unless an
+	// account has asked for that purge.
 	Remaining *Remaining
 }
 
@@ -378,7 +416,7 @@ func TrashJobs(v kv.View, leased *command.TrashJobs, abilities *command.Mover) (
 			return nil, err
 		}
 		job.TrashPFNs, job.PFNs = trashPFNs(e, job.RSE, mover)
-		if job.Remaining, err = findRemaining(v, e); err != nil {
+		if job.Remaining, err = findRemaining(v, e, job.RSE); err != nil {
 			return nil, err
 		}
 		all = append(all, job)

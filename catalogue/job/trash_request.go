@@ -169,5 +169,6 @@ func assignTask(tx kv.Writer, e *trash.Entry, task trash.Task) error {
 	if e.Task != task {
 		e.Task, e.Lease, e.Error = task, 0, ""
 	}
+	e.Pause = 0
 	return trash.Put(tx, e)
 }

@@ -288,7 +288,7 @@ const (
 	// Layout: rse id(4) entry id(8) -> nothing.
 	TableTrashAge byte = 0xa1
 	// TableTrashDue indexes trash entries by the time from which a mover may lease them. purge says whether the
-	// job is a purge.
+	// job is a purge. Since feature level 14, it is 2 for an entry that an RSE keeps as a last copy.
 	// Layout: rse id(4) purge(1) time(8) entry id(8) -> nothing.
 	TableTrashDue byte = 0xa2
 	// TableTrashName indexes trash entries by the name of their file.

@@ -52,6 +52,9 @@ func (r *RSE) changeAttribute(v kv.View, key, value string) (string, error) {
 	if err := checkTrashDays(v, key, value); err != nil {
 		return "", err
 	}
+	if err := checkKeepLastCopies(v, key, value); err != nil {
+		return "", err
+	}
 	r.setAttribute(key, value)
 	return value, nil
 }

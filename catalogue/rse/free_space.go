@@ -205,7 +205,8 @@ func (s *Space) mergeFigures(free, total uint64) {
 
 // SpaceOf estimates the free space at an RSE at the time now, since feature level 9. It uses the storage's
 // latest report, adjusted for replicas added and deleted since, or the space left under LimitTotal if that
-// is less. The trash counts as free, because it is purged when space is short: see TrashExcess.
+// is less. The trash counts as free, because it is purged when space is short: see TrashExcess. The last copies
+// that it keeps do not.
 func SpaceOf(v kv.View, rse uint32, now int64) (s Space, err error) {
 	return measureSpace(v, rse, now, false)
 }
@@ -233,6 +234,13 @@ func measureSpace(v kv.View, rse uint32, now int64, forPurge bool) (s Space, err
 		return s, err
 	}
 	staying := saturatingSubtract(counters.remainingBytes(), claims.Stored)
+	if level >= kv.Level14 && !forPurge { // TrashExcess subtracts the whole trash
+		trash, err := TrashSizeOf(v, rse)
+		if err != nil {
+			return s, err
+		}
+		staying = saturatingAdd(staying, trash.KeptBytes)
+	}
 	r, found, err := getSpaceReport(v, rse)
 	if err != nil {
 		return s, err

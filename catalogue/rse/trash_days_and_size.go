@@ -51,12 +51,17 @@ type TrashSize struct {
 	// Outdated counts the outdated copies that still lie at their paths, but only among the entries with an ID below
 	// CountedBelow. Both are 0 below feature level 14, so the number is unknown in a trash from that time.
 	Outdated, CountedBelow uint64
+	// KeptFiles and KeptBytes count the files that are due, and that a mover has not purged because the RSE keeps last
+	// copies. They are no part of Purging.
+	KeptFiles, KeptBytes uint64
 }
 
 const (
 	trashSizeFormat = 1
 	// trashSizeFormatOutdated ends with Outdated and CountedBelow. It is used only if CountedBelow is set.
 	trashSizeFormatOutdated = 2
+	// trashSizeFormatKept appends KeptFiles and KeptBytes to that format. It is used only if a file is kept.
+	trashSizeFormatKept = 3
 )
 
 // TrashSizeOf returns the size of the trash of an RSE.
@@ -70,10 +75,13 @@ func TrashSizeOf(v kv.View, rse uint32) (TrashSize, error) {
 	if err != nil || !found {
 		return TrashSize{}, err
 	}
-	r := kv.NewRecordReader(b, trashSizeFormatOutdated)
+	r := kv.NewRecordReader(b, trashSizeFormatKept)
 	s := TrashSize{Files: r.Uvarint(), Bytes: r.Uvarint(), Purging: r.Uvarint()}
-	if r.Err() == nil && b[0] == trashSizeFormatOutdated {
+	if r.Err() == nil && b[0] >= trashSizeFormatOutdated {
 		s.Outdated, s.CountedBelow = r.Uvarint(), r.Uvarint()
+	}
+	if r.Err() == nil && b[0] == trashSizeFormatKept {
+		s.KeptFiles, s.KeptBytes = r.Uvarint(), r.Uvarint()
 	}
 	return s, kv.RecordError(r.Done(), "size of the trash of", "an RSE")
 }
@@ -87,9 +95,13 @@ func PutTrashSize(tx kv.Writer, rse uint32, s TrashSize) {
 	}
 	b := binary.AppendUvarint([]byte{trashSizeFormat}, s.Files)
 	b = binary.AppendUvarint(binary.AppendUvarint(b, s.Bytes), s.Purging)
-	if s.CountedBelow != 0 {
+	if s.CountedBelow != 0 || s.KeptFiles != 0 {
 		b[0] = trashSizeFormatOutdated
 		b = binary.AppendUvarint(binary.AppendUvarint(b, s.Outdated), s.CountedBelow)
+	}
+	if s.KeptFiles != 0 {
+		b[0] = trashSizeFormatKept
+		b = binary.AppendUvarint(binary.AppendUvarint(b, s.KeptFiles), s.KeptBytes)
 	}
 	tx.Put(key, b)
 }

@@ -46,24 +46,42 @@ type deletionResponse struct {
 	Remaining         *remainingResponse `json:"remaining,omitempty"`
 }
 
-// remainingResponse lists the good copies of a wanted file, one of which the mover looks at before it purges another.
+// remainingResponse lists the good copies of a file, one of which the mover checks before it purges another. The
+// fields are those of job.Remaining.
 type remainingResponse struct {
-	Bytes  uint64          `json:"bytes"`
-	Copies []remainingCopy `json:"copies"`
+	Scope           string          `json:"scope,omitempty"`
+	Name            string          `json:"name,omitempty"`
+	Bytes           uint64          `json:"bytes"`
+	Adler32         string          `json:"adler32,omitempty"`
+	MD5             string          `json:"md5,omitempty"`
+	SHA256          string          `json:"sha256,omitempty"`
+	Replaced        bool            `json:"replaced,omitempty"`
+	KeepsLastCopies bool            `json:"keep_last_copies,omitempty"`
+	Superseded      bool            `json:"superseded,omitempty"`
+	OnTape          bool            `json:"on_tape,omitempty"`
+	Copies          []remainingCopy `json:"copies"`
 }
 
 type remainingCopy struct {
 	rsePFNs
-	Tape bool `json:"tape,omitempty"`
+	Tape     bool `json:"tape,omitempty"`
+	Verified bool `json:"verified,omitempty"`
+	Marked   bool `json:"marked,omitempty"`
 }
 
 func newRemainingResponse(r *job.Remaining) *remainingResponse {
 	if r == nil {
 		return nil
 	}
-	a := &remainingResponse{r.Bytes, make([]remainingCopy, len(r.Copies))}
+	a := &remainingResponse{
+		Scope: r.Name.Scope, Name: r.Name.Name, Bytes: r.Bytes, Copies: make([]remainingCopy, len(r.Copies)),
+		Replaced: r.Replaced, KeepsLastCopies: r.KeepsLastCopies, Superseded: r.Superseded, OnTape: r.OnTape,
+	}
+	if r.File != nil {
+		a.Adler32, a.MD5, a.SHA256 = r.File.Adler32, r.File.MD5, r.File.SHA256
+	}
 	for i, c := range r.Copies {
-		a.Copies[i] = remainingCopy{rsePFNs{c.RSE, c.PFNs}, c.Tape}
+		a.Copies[i] = remainingCopy{rsePFNs{c.RSE, append([]string{}, c.PFNs...)}, c.Tape, c.Verified, c.Marked}
 	}
 	return a
 }
@@ -83,6 +101,9 @@ func newDeletionResponse(d *job.GuardedDeletion, level uint64) deletionResponse 
 		Trash: trashMode(d.Element, level), UnchangedSince: job.UnchangedSince(d.Replica), SharedWith: d.SharedWith,
 		Purge: d.Purge, Path: d.Path, Remaining: newRemainingResponse(d.Remaining),
 	}
+	if d.Remaining != nil && d.Remaining.KeepsLastCopies {
+		a.Trash = "on"
+	}
 	if d.NeverArrived {
 		a.NeverArrivedSince = d.Replica.Created
 	}
@@ -96,7 +117,9 @@ func newDeletionResponse(d *job.GuardedDeletion, level uint64) deletionResponse 
 // now.
 func leaseDeletions(req *edge.Request) {
 	l := readLease(req)
-	c := &command.LeaseDeletions{RseExpression: l.expression, Limit: l.limit, Seconds: l.seconds, Greedy: l.greedy, Mover: l.mover}
+	c := &command.LeaseDeletions{
+		RseExpression: l.expression, Limit: l.limit, Seconds: l.seconds, Greedy: l.greedy, Mover: l.mover, KeepsLastCopies: l.keepsLastCopies,
+	}
 	if paused, ok := deletionsPaused(req); !ok {
 		return
 	} else if paused {

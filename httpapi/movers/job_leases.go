@@ -59,6 +59,8 @@ type leaseBody struct {
 	limit, seconds uint32
 	greedy         bool
 	mover          *command.Mover
+	// keepsLastCopies is set if the mover knows the attribute keep_last_copies.
+	keepsLastCopies bool
 }
 
 // readLease parses the body of a lease request. Parse errors are kept in the request, and req.Propose
@@ -68,6 +70,7 @@ func readLease(req *edge.Request) leaseBody {
 	return leaseBody{
 		limit: uint32(body.OptionalUint("limit", uint64(req.Limits().Items), defaultJobs)), seconds: leaseSeconds(body),
 		expression: body.OptionalString("rse_expression"), greedy: body.OptionalBool("greedy", false), mover: readMover(body),
+		keepsLastCopies: body.OptionalBool("keeps_last_copies", false),
 	}
 }
 

@@ -99,6 +99,7 @@ paths:
                 limit: *limit
                 seconds: *seconds
                 mover: *mover
+                keeps_last_copies: {type: boolean, default: false, description: 'The mover destroys nothing at an RSE that keeps last copies. Without this field or `mover.sha256`, it gets no deletions there.'}
                 greedy: {type: boolean, default: false, description: Also leases replicas that could stay as a cache while there is free space.}
       responses:
         '200':

@@ -57,6 +57,7 @@ type trashAnswer struct {
 	Replica   bool     `json:"replica"`
 	State     string   `json:"state"`
 	Error     any      `json:"error"`
+	LastCopy  bool     `json:"last_copy,omitempty"`
 }
 
 func newTrashAnswer(v kv.View, e *trash.Entry, element *rse.RSE) (a trashAnswer, err error) {
@@ -103,6 +104,9 @@ func listTrash(req *edge.Request) {
 			}
 			answer, err := newTrashAnswer(v, e, filter.rses[e.RSE])
 			if err == nil {
+				answer.LastCopy, err = job.MayBeLastCopy(v, e, filter.rses[e.RSE])
+			}
+			if err == nil {
 				err = line(answer)
 			}
 			if err != nil {
@@ -120,6 +124,10 @@ type trashUsage struct {
 	Bytes uint64  `json:"bytes"`
 	Days  float64 `json:"days"`
 	Alarm any     `json:"alarm"`
+	// KeptFiles and KeptBytes count the files that are due, and stay because the RSE keeps last copies.
+	KeepsLastCopies bool   `json:"keep_last_copies,omitempty"`
+	KeptFiles       uint64 `json:"kept_files,omitempty"`
+	KeptBytes       uint64 `json:"kept_bytes,omitempty"`
 }
 
 // listTrashUsage handles GET /trash/usage.
@@ -151,7 +159,10 @@ func trashUsages(v kv.View, only string) ([]trashUsage, error) {
 		if only == "" && size.Files == 0 || only != "" && element.Name != only {
 			continue
 		}
-		usage := trashUsage{RSE: element.Name, Files: size.Files, Bytes: size.Bytes, Days: element.TrashDays()}
+		usage := trashUsage{RSE: element.Name, Files: size.Files, Bytes: size.Bytes, Days: element.TrashDays(), KeptFiles: size.KeptFiles, KeptBytes: size.KeptBytes}
+		if usage.KeepsLastCopies, err = element.KeepsLastCopies(v); err != nil {
+			return nil, err
+		}
 		if _, short, err := rse.TrashExcess(v, element.ID, now); err != nil {
 			return nil, err
 		} else if short {

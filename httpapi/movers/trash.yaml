@@ -107,8 +107,8 @@ paths:
                 mover: &mover {$ref: '#/components/schemas/MoverReach'}
       responses:
         '200':
-          description: The new entry. At an RSE with `trash_days=0`, only two kinds of files get an entry, a quarantined file and a wanted file
-            without another good copy. The mover may purge any other file at once.
+          description: The new entry. At an RSE with `trash_days=0`, an entry is made only for a quarantined file, a wanted file
+            without another good copy, or a file with a GUID. The mover may purge any other file at once. At an RSE that keeps last copies, every file gets an entry.
           content:
             application/json:
               schema:
@@ -120,6 +120,7 @@ paths:
                   lease: {type: integer}
                   path: {type: string, description: The file's path below the prefix of the RSE.}
                   trash_path: {type: string, description: The file's path in the trash.}
+                  remaining: {$ref: '#/components/schemas/RemainingCopies'}
                   may_stay: {type: boolean, description: 'If the storage cannot move the file, the mover may report the entry as `unmoved`.'}
                   declared_bad: {type: boolean, description: Set only for a repair at an RSE without a trash.}
                   unchanged_since: {type: integer, description: Set only for a repair at an RSE without a trash. It has the same meaning as in a deletion job.}
@@ -142,6 +143,7 @@ paths:
                 rse_expression: {type: string, description: An RSE expression. The default is all RSEs.}
                 limit: {type: integer, minimum: 0, default: 100, description: 'The maximum number of entries. One lease has at most 1,000, of which at most 50 are restores.'}
                 purge: {type: boolean, default: false, description: Also lease files to delete.}
+                keeps_last_copies: {type: boolean, default: false, description: 'The mover obeys `remaining.keep_last_copies`. Other movers get no purge at an RSE that keeps last copies.'}
                 mover_time: *moverTime
                 seconds: *seconds
                 mover: *mover
@@ -256,17 +258,29 @@ components:
         rule_id: {type: [string, 'null'], description: The last rule that locked the replica.}
         replica: {type: boolean, description: 'If true, a restore registers the replica again. Otherwise it only moves the file back.'}
         state: {type: string, enum: [MOVING, KEPT, RESTORING, PURGING]}
-        error: {type: [string, 'null'], description: Why the last restore or purge failed.}
+        error: {type: [string, 'null'], description: 'Why the last restore or purge failed, or why a file that is due stays.'}
+        last_copy: {type: boolean, description: 'Only in a list: the file may be the last copy of its content. No good and lasting replica replaces it, or a mover has kept it.'}
+        extra_seconds: {type: integer, description: 'Only in a lease: the time by which this entry''s lease is longer, so that the mover can read two copies.'}
         lease: {type: integer, description: Only in a lease.}
         pfns: {type: array, items: {type: string}, description: 'Only in a lease: the URLs of `path`, in the order of `trash_pfns`.'}
         remaining: {$ref: '#/components/schemas/RemainingCopies'}
     RemainingCopies:
       type: object
-      description: Only in the lease of a purge of a wanted file. Purge the file only if one of these copies exists with this size, or if the mover
-        lacks its folder, protocol, host or login.
+      description: The terms of a purge. Without `keep_last_copies`, purge the file only if one of these copies exists with this size, or if the mover
+        lacks its folder, protocol, host or login. With it, read one of these copies in full first, and compare it with the file. Report a purge that
+        these terms forbid as failed.
       required: [bytes, copies]
       properties:
+        scope: {type: string}
+        name: {type: string, description: The present name of the file that has the copies.}
         bytes: {type: integer}
+        adler32: {type: string}
+        md5: {type: string}
+        sha256: {type: string}
+        replaced: {type: boolean, description: 'The file has had other content, so read the copy if possible.'}
+        keep_last_copies: {type: boolean, description: The RSE keeps last copies.}
+        superseded: {type: boolean, description: 'The file to purge was declared bad, replaced or withdrawn. The copy needs these checksums instead of its bytes.'}
+        on_tape: {type: boolean, description: 'The file to purge is on a tape, and must not be read. The copy needs these checksums.'}
         copies:
           type: array
           items:
@@ -276,6 +290,8 @@ components:
               rse: {type: string}
               pfns: {type: array, items: {type: string}, description: All URLs at which the copy can be read.}
               tape: {type: boolean, description: 'The RSE is a tape, so the mover must not read the content.'}
+              verified: {type: boolean, description: 'The copy was read in full since the purge became due. That counts if the mover cannot read it.'}
+              marked: {type: boolean, description: The RSE has a marker.}
     TrashUsage:
       type: object
       required: [rse, files, bytes, days, alarm]
@@ -284,4 +300,7 @@ components:
         files: {type: integer}
         bytes: {type: integer}
         days: {type: number, description: 'How long new entries stay, or 0 if the trash is off.'}
+        keep_last_copies: {type: boolean, description: Present if the RSE keeps last copies.}
+        kept_files: {type: integer, description: 'The files that are due, and that movers have not purged because the RSE keeps last copies. Absent if there are none.'}
+        kept_bytes: {type: integer, description: The size of these files.}
         alarm: {type: [string, 'null'], description: Set while the RSE has too little free space.}

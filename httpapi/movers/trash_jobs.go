@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 	"net/http"
+	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -90,6 +91,8 @@ type addedAnswer struct {
 	// MayStay is set if the mover, when it cannot move the file to the trash, may leave the file where it is and
 	// report that to the catalogue.
 	MayStay bool `json:"may_stay,omitempty"`
+	// Remaining is set at an RSE that keeps last copies, and forbids the mover to destroy the file.
+	Remaining *remainingResponse `json:"remaining,omitempty"`
 }
 
 var errTrashChanged error = command.Errorf(command.CodeStateForbidden, "the trash has changed during the request: send it again")
@@ -116,7 +119,15 @@ func addTrash(req *edge.Request) {
 			return nil, cmp.Or(err, errTrashChanged)
 		}
 		a := addedAnswer{Trash: "on", ID: e.ID, Lease: leased.Lease, Path: e.Path, TrashPath: e.TrashPath}
-		if e.Keep == 0 && c.Path != "" {
+		element, err := rse.SharedByID(v, e.RSE)
+		if err != nil {
+			return nil, err
+		}
+		terms, err := job.ForbidPurge(v, element)
+		if err != nil {
+			return nil, err
+		}
+		if a.Remaining = newRemainingResponse(terms); e.Keep == 0 && c.Path != "" && terms == nil {
 			a.Trash = "off"
 		}
 		level11, err := kv.Reached(v, kv.Level11)
@@ -163,6 +174,8 @@ type trashJobAnswer struct {
 	Lease     uint64             `json:"lease"`
 	PFNs      []string           `json:"pfns"`
 	Remaining *remainingResponse `json:"remaining,omitempty"`
+	// ExtraSeconds is the time by which the lease of this entry is longer than the mover has asked for.
+	ExtraSeconds int64 `json:"extra_seconds,omitempty"`
 }
 
 // leaseTrash handles POST /trash/lease.
@@ -172,12 +185,15 @@ func leaseTrash(req *edge.Request) {
 	c := &command.LeaseTrash{
 		RseExpression: body.OptionalString("rse_expression"), Limit: uint32(body.OptionalUint("limit", uint64(req.Limits().Items), defaultJobs)),
 		Seconds: leaseSeconds(body), Purge: body.OptionalBool("purge", false), MoverTime: body.OptionalInt("mover_time", 0), Mover: readMover(body),
+		KeepsLastCopies: body.OptionalBool("keeps_last_copies", false),
 	}
 	paused, ok := deletionsPaused(req)
 	if !ok {
 		return
 	}
-	c.Purge = c.Purge && !paused
+	if c.Purge = c.Purge && !paused; c.Purge && !addRetries(req, c) {
+		return
+	}
 	proposeTrash(req, body, command.TypeLeaseTrash, c, func(v state.View, leased *command.TrashJobs) (any, error) {
 		jobs, err := job.TrashJobs(v, leased, c.Mover)
 		if err != nil {
@@ -189,7 +205,7 @@ func leaseTrash(req *edge.Request) {
 				return nil, err
 			}
 			all[i].Lease, all[i].PFNs, all[i].TrashPFNs = j.Lease, append([]string{}, j.PFNs...), append([]string{}, j.TrashPFNs...)
-			all[i].Remaining = newRemainingResponse(j.Remaining)
+			all[i].Remaining, all[i].ExtraSeconds = newRemainingResponse(j.Remaining), (j.Until-leased.Until)/time.Second.Microseconds()
 		}
 		usages, err := trashUsages(v, "")
 		alarms := []trashUsage{}
@@ -200,6 +216,23 @@ func leaseTrash(req *edge.Request) {
 		}
 		return map[string]any{"jobs": all, "alarms": alarms}, err
 	})
+}
+
+// addRetries names, in a mover's request for purges, the kept entries that have new evidence. It returns false if it
+// has responded with an error.
+func addRetries(req *edge.Request, c *command.LeaseTrash) bool {
+	v, ok := req.View()
+	if !ok {
+		return false
+	}
+	defer v.Close()
+	// If the issuer or the expression is wrong, there are no RSEs, and apply gives the refusal.
+	elements, _, _ := rse.OfMover(v, req.Issuer(), "lease files of the trash", c.RseExpression)
+	var err error
+	if c.Retry, err = job.FindRetries(v, elements); err != nil {
+		req.Fail(err)
+	}
+	return err == nil
 }
 
 // trashReportItem is a mover's report on the outcome of its task for one trash entry.

@@ -196,6 +196,14 @@ func (r *Reading) Shows(d *did.DID, replica *did.Replica) bool {
 	return matches || first || r.Compared
 }
 
+// IsWeak reports whether the reading lacks the strongest checksum of the file d. It returns false below feature level 14.
+func (r *Reading) IsWeak(v kv.View, d *did.DID) (bool, error) {
+	if r.SHA256 != "" && d.SHA256 != "" || d.SHA256 == "" && (d.MD5 == "" || r.MD5 != "") {
+		return false, nil
+	}
+	return kv.Reached(v, kv.Level14)
+}
+
 // matchesStrongly reports whether the reading shares a checksum with the file record d that is hard to forge.
 func (r *Reading) matchesStrongly(d *did.DID) bool {
 	return d.MD5 != "" && r.MD5 != "" || d.SHA256 != "" && r.SHA256 != ""

@@ -61,18 +61,29 @@ type Entry struct {
 	Permanent bool
 	// Error is the reason why the last task failed.
 	Error string
+	// BadCopyOf is set if the stored file is a copy that was declared bad, since feature level 14. It is the log time
+	// at which its DID was created, which tells that DID from others with its name.
+	BadCopyOf int64
+	// Tried is the log time of the latest attempt to purge the file at an RSE that keeps last copies. Pause is set if an
+	// attempt has kept the file, and is the time between that attempt and the next one.
+	Tried, Pause int64
 }
 
 const (
 	entryFormat = 1
 	// entryFormatSHA256 ends with a SHA-256. It is used only for entries that have one.
 	entryFormatSHA256 = 2
+	// entryFormatKept appends BadCopyOf, Tried and Pause to that format. It is used only for entries that have one.
+	entryFormatKept = 3
 )
 
 // AppendEntry appends the stored encoding of a trash entry to b. ParseEntry decodes it.
 func AppendEntry(b []byte, e *Entry) []byte {
 	format := byte(entryFormat)
-	if e.SHA256 != "" {
+	switch {
+	case e.BadCopyOf != 0 || e.Tried != 0 || e.Pause != 0:
+		format = entryFormatKept
+	case e.SHA256 != "":
 		format = entryFormatSHA256
 	}
 	b = append(b, format, byte(e.Task))
@@ -86,22 +97,28 @@ func AppendEntry(b []byte, e *Entry) []byte {
 		b = binary.AppendVarint(b, t)
 	}
 	b = did.AppendRelease(kv.AppendBool(b, e.Permanent), e.Release)
-	if format == entryFormatSHA256 {
+	if format >= entryFormatSHA256 {
 		b = kv.AppendString(b, e.SHA256)
+	}
+	if format == entryFormatKept {
+		b = binary.AppendVarint(binary.AppendVarint(binary.AppendVarint(b, e.BadCopyOf), e.Tried), e.Pause)
 	}
 	return b
 }
 
 // ParseEntry decodes the stored encoding of the trash entry with the given id.
 func ParseEntry(id uint64, b []byte) (*Entry, error) {
-	r := kv.NewRecordReader(b, entryFormatSHA256)
+	r := kv.NewRecordReader(b, entryFormatKept)
 	e := &Entry{ID: id, Task: Task(r.Byte())}
 	e.RSE, e.File.Scope, e.Owner, e.Bytes, e.Lease = r.Uint32(), r.Uint32(), r.Uint32(), r.Uvarint(), r.Uvarint()
 	e.File.Name, e.Path, e.TrashPath, e.Adler32, e.MD5, e.Error = r.Text(), r.Text(), r.Text(), r.Text(), r.Text(), r.Text()
 	e.Deleted, e.MoverTime, e.Keep, e.Until = r.Varint(), r.Varint(), r.Varint(), r.Varint()
 	e.Permanent, e.Release = r.Bool(), did.ReadRelease(r)
-	if r.Err() == nil && b[0] == entryFormatSHA256 {
+	if r.Err() == nil && b[0] >= entryFormatSHA256 {
 		e.SHA256 = r.Text()
+	}
+	if r.Err() == nil && b[0] == entryFormatKept {
+		e.BadCopyOf, e.Tried, e.Pause = r.Varint(), r.Varint(), r.Varint()
 	}
 	if err := r.Done(); err != nil {
 		return nil, fmt.Errorf("entry %d of the trash: %w", id, err)
@@ -122,6 +139,9 @@ func (e *Entry) IsOutdatedAtPath() bool {
 
 // IsPurging reports whether movers are due to delete the file now.
 func (e *Entry) IsPurging() bool { return e.Task == TaskPurge || e.Task == TaskExpire }
+
+// IsKept reports whether the file is due, and a mover has not purged it because its RSE keeps last copies.
+func (e *Entry) IsKept() bool { return e.Pause != 0 }
 
 // Expires returns the log time from which the file may be purged.
 func (e *Entry) Expires() int64 { return e.Deleted + e.Keep }
@@ -162,7 +182,11 @@ func CheckOutside(v kv.View, path string) error {
 func (e *Entry) Count(size *rse.TrashSize, n int64) {
 	size.Files += uint64(n)
 	size.Bytes += uint64(n) * e.Bytes
-	if e.IsPurging() {
+	switch {
+	case e.IsKept():
+		size.KeptFiles += uint64(n)
+		size.KeptBytes += uint64(n) * e.Bytes
+	case e.IsPurging():
 		size.Purging += uint64(n) * e.Bytes
 	}
 	if e.IsOutdatedAtPath() && e.ID < size.CountedBelow {

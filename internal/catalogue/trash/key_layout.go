@@ -12,6 +12,9 @@ func duePrefix(element uint32, purge bool) []byte {
 	return kv.AppendBool(kv.IDKey(kv.TableTrashDue, element), purge)
 }
 
+// keptPrefix is the range of kept entries in the index by due time. It follows the two ranges of duePrefix.
+func keptPrefix(element uint32) []byte { return append(kv.IDKey(kv.TableTrashDue, element), 2) }
+
 func namePrefix(file kv.Ref) []byte { return kv.AppendRef0([]byte{kv.TableTrashName}, file) }
 
 func pathPrefix(element uint32, path string) []byte {
@@ -35,10 +38,14 @@ func (e *Entry) IndexKeys() [4][]byte {
 	if e.IsOutdatedAtPath() {
 		byPath = outdatedPrefix
 	}
+	byDue := duePrefix(e.RSE, e.Task == TaskNone || e.IsPurging())
+	if e.IsKept() {
+		byDue = keptPrefix(e.RSE)
+	}
 	return [...][]byte{
 		kv.AppendNumber(kv.IDKey(kv.TableTrashAge, e.RSE), e.ID),
 		kv.AppendNumber(namePrefix(e.File), e.ID),
 		kv.AppendNumber(byPath(e.RSE, e.Path), e.ID),
-		kv.AppendNumber(kv.AppendNumber(duePrefix(e.RSE, e.Task == TaskNone || e.IsPurging()), uint64(max(due, 0))), e.ID),
+		kv.AppendNumber(kv.AppendNumber(byDue, uint64(max(due, 0))), e.ID),
 	}
 }

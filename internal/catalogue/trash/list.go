@@ -103,6 +103,16 @@ func Due(v kv.View, element uint32, purge bool, now int64) iter.Seq2[*Entry, err
 	return entriesInRange(v, duePrefix(element, purge), kv.AppendNumber(duePrefix(element, purge), uint64(now+1)))
 }
 
+// NotYetDue returns the entries at an RSE whose purge is not due at a log time, the next one first. It omits kept entries.
+func NotYetDue(v kv.View, element uint32, now int64) iter.Seq2[*Entry, error] {
+	return entriesInRange(v, kv.AppendNumber(duePrefix(element, true), uint64(now+1)), keptPrefix(element))
+}
+
+// Kept returns the kept entries at an RSE whose pause or lease ends between two log times, both included. Due omits them.
+func Kept(v kv.View, element uint32, from, to int64) iter.Seq2[*Entry, error] {
+	return entriesInRange(v, kv.AppendNumber(keptPrefix(element), uint64(from)), kv.AppendNumber(keptPrefix(element), uint64(to+1)))
+}
+
 // RestoringBytes returns the total size of the replicas that movers are restoring at an RSE at a log time, keyed
 // by the account that registered each replica.
 func RestoringBytes(v kv.View, element uint32, now int64) (map[uint32]uint64, error) {

@@ -1,0 +1,209 @@
+package job
+
+import (
+	"slices"
+
+	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/internal/custody"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/catalogue/rule"
+	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
+)
+
+// This file finds the replicas that could replace a file in the trash of an RSE that keeps last copies. It only reads,
+// and apply does not use it.
+
+// retryLooks is the maximum number of kept entries that a node examines for new evidence when a mover asks for jobs.
+const retryLooks = 500
+
+// trashedCopy is a trash entry with the records that say which file it is a copy of.
+type trashedCopy struct {
+	*trash.Entry
+	// was is the file's record at the deletion, with only this replica. It is nil unless the entry is a replica.
+	was *did.DID
+	// file is the file under its present name, or nil.
+	file *presentFile
+}
+
+func loadTrashedCopy(v kv.View, e *trash.Entry) (c trashedCopy, err error) {
+	c.Entry = e
+	if e.IsReplica() {
+		s, err := trash.LoadSnapshot(v, e.ID)
+		if err != nil {
+			return c, err
+		}
+		c.was = s.DID
+	}
+	c.file, err = findPresentFile(v, e.File, c.fileCreated())
+	return c, err
+}
+
+// fileCreated returns the log time at which the entry's file was created, which tells it from other files with its
+// name. It is 0 if the stored file is not known to belong to any.
+func (c *trashedCopy) fileCreated() int64 {
+	if c.was != nil {
+		return c.was.Created
+	}
+	return c.BadCopyOf
+}
+
+// isSuperseded reports whether the trashed copy was declared bad, replaced or withdrawn, so that the recorded content
+// of c.file takes its place. c.file must then be the same file, and have a checksum.
+func (c *trashedCopy) isSuperseded() bool {
+	givenUp := c.BadCopyOf != 0 || c.Release.Cause == command.DeletedAsOutdated || c.was != nil && c.was.Withdrawn
+	switch f := c.file; {
+	case !givenUp || !f.HasChecksum():
+		return false
+	case f.former != nil:
+		sums := custody.ChecksumsOf(f.former)
+		return f.former.Bytes == f.Bytes && sums.Compares(f.DID) && !sums.Contradict(f.DID)
+	default:
+		return f.Created == c.fileCreated()
+	}
+}
+
+// mayEqualFile reports whether the records allow that the trashed copy has the content of c.file. A mover does not read
+// a copy on a tape, so there the records must show it.
+func (c *trashedCopy) mayEqualFile(onTape bool) bool {
+	sums := custody.Checksums{Adler32: c.Adler32, MD5: c.MD5, SHA256: c.SHA256}
+	if c.Bytes != c.file.Bytes || sums.Contradict(c.file.DID) {
+		return false
+	}
+	return !onTape || sums.Identifies(c.file.DID) && !c.was.Replicas[0].Changed
+}
+
+// findLastingCopies returns the good and lasting replicas whose recorded content may replace the trashed copy.
+func (c *trashedCopy) findLastingCopies(v kv.View, element *rse.RSE) (found []*did.Replica, _ error) {
+	if c.file == nil || !c.isSuperseded() && !c.mayEqualFile(element.Type == rse.TypeTape) {
+		return nil, nil
+	}
+	search := did.CopySearch{View: v, Since: c.Deleted, Trusts: did.Unsuspected, Looks: otherLooks}
+	for i := 0; i < len(c.file.Replicas) && len(found) < maxOthers; i++ {
+		r := &c.file.Replicas[i]
+		counts, err := search.IsGood(c.file.ref, r)
+		if counts {
+			counts, err = isLasting(v, c.file, r)
+		}
+		if err != nil {
+			return nil, err
+		}
+		if counts {
+			found = append(found, r)
+		}
+	}
+	return found, nil
+}
+
+// isLasting reports whether a replica stays until a person acts: its RSE keeps last copies or allows no deletions,
+// it is permanent, or a rule without a lifetime locks it.
+func isLasting(v kv.View, file *presentFile, r *did.Replica) (bool, error) {
+	element, err := rse.SharedByID(v, r.RSE)
+	if err != nil {
+		return false, err
+	}
+	if keeps, err := element.KeepsLastCopies(v); err != nil || keeps || !element.AvailableDelete {
+		return err == nil, err
+	}
+	if ends, err := hasLifetime(v, file.ref); err != nil || ends {
+		return false, err
+	}
+	if len(r.Locks) == 0 && r.Tombstone == 0 || r.Borrowed && r.Returns == 0 {
+		return true, nil
+	}
+	for _, number := range r.Locks {
+		holder, err := rule.MustLoad(v, number)
+		if err != nil {
+			return false, err
+		}
+		if holder.Expires != 0 || holder.Ending {
+			continue
+		}
+		if ends, err := hasLifetime(v, holder.DID); err != nil || !ends {
+			return err == nil, err
+		}
+	}
+	return false, nil
+}
+
+// hasLifetime reports whether a DID expires, or is gone already.
+func hasLifetime(v kv.View, ref kv.Ref) (bool, error) {
+	d, found, err := did.Load(v, ref)
+	if err != nil || !found {
+		return true, err
+	}
+	meta, err := did.LoadMetadata(v, ref, d)
+	if err != nil {
+		return true, err
+	}
+	_, ends, err := did.ExpiryOf(meta)
+	return ends, err
+}
+
+// describeLasting returns the terms for the purge of an entry at an RSE that keeps last copies.
+func (c *trashedCopy) describeLasting(v kv.View, element *rse.RSE) (*Remaining, error) {
+	copies, err := c.findLastingCopies(v, element)
+	if err != nil || len(copies) == 0 {
+		return &Remaining{KeepsLastCopies: true}, err
+	}
+	remaining, err := describeRemaining(v, c.file, copies)
+	if err != nil {
+		return nil, err
+	}
+	remaining.KeepsLastCopies, remaining.Superseded, remaining.OnTape = true, c.isSuperseded(), element.Type == rse.TypeTape
+	for i, r := range copies {
+		// A copy counts as verified when it arrives, although nobody has read it back.
+		remaining.Copies[i].Verified = c.file.HasChecksum() && r.Verified >= c.Expires() && r.Verified > r.WrittenAt()
+	}
+	return remaining, nil
+}
+
+// MayBeLastCopy reports whether a purge of a trash entry may destroy the last copy of its content: the catalogue knows
+// no good and lasting replica that replaces it, or a mover has kept the file.
+func MayBeLastCopy(v kv.View, e *trash.Entry, element *rse.RSE) (bool, error) {
+	if e.IsKept() {
+		return true, nil
+	}
+	c, err := loadTrashedCopy(v, e)
+	if err != nil {
+		return false, err
+	}
+	copies, err := c.findLastingCopies(v, element)
+	return len(copies) == 0, err
+}
+
+// FindRetries returns the ids of kept entries at some RSEs that need not wait for the end of their pause: a lasting
+// copy has arrived or was verified since the last attempt, or the RSE no longer keeps last copies.
+func FindRetries(v kv.View, elements []*rse.RSE) (ids []uint64, _ error) {
+	revision, now, err := kv.Clock(v)
+	if err != nil || len(elements) == 0 {
+		return nil, err
+	}
+	looks := retryLooks
+	for _, element := range rotateRSEs(kv.Stamp{Revision: revision}, elements) {
+		for e, err := range trash.Kept(v, element.ID, now+1, now+oneDay) {
+			if looks--; err != nil || looks < 0 {
+				return ids, err
+			}
+			if retry, err := hasNewEvidence(v, e, element); err != nil {
+				return nil, err
+			} else if retry && e.Lease == 0 {
+				ids = append(ids, e.ID)
+			}
+		}
+	}
+	return ids, nil
+}
+
+func hasNewEvidence(v kv.View, e *trash.Entry, element *rse.RSE) (bool, error) {
+	if keeps, err := element.KeepsLastCopies(v); err != nil || !keeps {
+		return err == nil, err
+	}
+	c, err := loadTrashedCopy(v, e)
+	if err != nil {
+		return false, err
+	}
+	copies, err := c.findLastingCopies(v, element)
+	return slices.ContainsFunc(copies, func(r *did.Replica) bool { return max(r.Created, r.Verified) > e.Tried }), err
+}

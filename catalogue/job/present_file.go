@@ -1,0 +1,108 @@
+package job
+
+import (
+	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/internal/metaindex"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
+)
+
+// A rename gives the old and the new name one GUID. This file finds the present name of a deleted copy's file by that
+// GUID. The search is not bounded tightly enough for apply, so only the node that responds to a request runs it.
+
+// guidLooks is the maximum number of files with one GUID that a search examines.
+const guidLooks = 1000
+
+// presentFile is the file whose copies may replace a deleted copy.
+type presentFile struct {
+	*did.DID
+	ref kv.Ref
+	// former is the last record of the file under its old name, or nil if the file was not renamed.
+	former *did.DID
+}
+
+// findPresentFile returns the file that has a name and was created at a log time, under its present name. If there is
+// none, it returns any file with that name, or nil.
+func findPresentFile(v kv.View, ref kv.Ref, created int64) (*presentFile, error) {
+	if ref.Name == "" {
+		return nil, nil
+	}
+	d, found, err := did.Load(v, ref)
+	if err != nil {
+		return nil, err
+	}
+	var named *presentFile
+	if found {
+		if named = (&presentFile{DID: d, ref: ref}); d.Created == created && isWanted(d) {
+			return named, nil
+		}
+	}
+	last, err := lastRecords(v, ref, d, created)
+	if err != nil || last == nil {
+		return named, err
+	}
+	if renamed, err := findRenamed(v, ref, last); err != nil || renamed != nil {
+		return renamed, err
+	}
+	return named, nil
+}
+
+// lastRecords returns the latest known record and metadata of the file that has a name and was created at a log time,
+// or nil. d is the file that has the name now, or nil. An entry from before a rename lacks the GUID, which the entries
+// of the rename have.
+func lastRecords(v kv.View, ref kv.Ref, d *did.DID, created int64) (last *trash.Snapshot, _ error) {
+	if d != nil && d.Created == created {
+		meta, err := did.LoadMetadata(v, ref, d)
+		return &trash.Snapshot{DID: d, Meta: meta}, err
+	}
+	looks := entriesPerFile
+	for e, err := range trash.Named(v, ref, 0) {
+		if looks--; err != nil || looks < 0 {
+			return last, err
+		}
+		if !e.IsReplica() {
+			continue
+		}
+		s, err := trash.LoadSnapshot(v, e.ID)
+		if err != nil {
+			return nil, err
+		}
+		if s.DID.Created == created {
+			last = s
+		}
+	}
+	return last, nil
+}
+
+// findRenamed returns a wanted file with another name than ref, and with the owner and the GUID of old, or nil.
+func findRenamed(v kv.View, ref kv.Ref, old *trash.Snapshot) (renamed *presentFile, _ error) {
+	guid, _ := did.FindMetadata(old.Meta, metaindex.GUID)
+	if guid == "" {
+		return nil, nil
+	}
+	if indexed, err := metaindex.Has(v, metaindex.GUID); err != nil || !indexed {
+		return nil, err
+	}
+	text, _ := did.TextOf(guid)
+	terms, low, looks := []metaindex.Term{did.SearchTerm(metaindex.GUID, text, command.TypeFile)}, []byte{kv.TableDID}, guidLooks
+	err := metaindex.Scan(v, terms, low, kv.PrefixEnd(low), func(key, record []byte) (bool, error) {
+		other, err := kv.ParseRef(key[1:])
+		if err != nil {
+			return false, err
+		}
+		d, err := did.ParseRecord(record)
+		if err != nil {
+			return false, err
+		}
+		if looks--; other == ref || d.Account != old.DID.Account || !isWanted(d) {
+			return looks > 0, nil
+		}
+		meta, err := did.LoadMetadata(v, other, d)
+		if has, _ := did.FindMetadata(meta, metaindex.GUID); has == guid {
+			renamed = &presentFile{d, other, old.DID}
+		}
+		return renamed == nil && looks > 0, err
+	})
+	return renamed, err
+}

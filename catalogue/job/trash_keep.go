@@ -1,0 +1,127 @@
+package job
+
+import (
+	"slices"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
+)
+
+// At an RSE that keeps last copies, apply only schedules purges. It leases every due entry, the node that responds
+// names the copies that could replace the file (lasting_copies.go), and the mover reads one. If the mover does not
+// purge the file, the entry is kept, and waits in an index range of its own, behind all other entries.
+
+const (
+	// slowestRead is the speed of reading for which the lease of a purge is long enough, in bytes per second.
+	slowestRead = 5 << 20
+	// awaitedReason is the error text of an outdated copy whose path waits for the file's new content.
+	awaitedReason = "not purged: it stays at its path until a mover has copied the new content there"
+)
+
+// keepEntry ends an attempt to purge an entry, and doubles the pause before the next one.
+func keepEntry(e *trash.Entry, now int64, reason string) {
+	e.Pause = min(max(2*e.Pause, deletionRetryDelay), oneDay)
+	e.Task, e.Lease, e.Until, e.Error = trash.TaskNone, 0, now+e.Pause, reason
+}
+
+// leaseAttempt leases a due entry at an RSE that keeps last copies, for long enough to read two copies. It reports
+// whether it has leased the entry.
+func (l *trashLease) leaseAttempt(e *trash.Entry) (bool, error) {
+	// An entry that a lack of space has made due stays due.
+	e.Keep, e.Tried = min(e.Keep, max(l.now-e.Deleted, 0)), l.now
+	other := e.Bytes
+	if e.File.Name != "" {
+		d, found, err := did.Load(l.tx, e.File)
+		if err != nil {
+			return false, err
+		}
+		if found && awaitsNewCopy(e, d) {
+			keepEntry(e, l.now, awaitedReason)
+			l.changed = append(l.changed, e)
+			return false, nil
+		}
+		if found {
+			other = max(other, d.Bytes)
+		}
+	}
+	l.leaseEntry(e, trash.TaskExpire)
+	reading := int64(min(e.Bytes/slowestRead+other/slowestRead, maxLeaseSeconds)) * time.Second.Microseconds()
+	e.Until = min(e.Until+reading, l.now+oneDay)
+	return true, nil
+}
+
+// attemptForSpace is purgeForSpace for an RSE that keeps last copies. It walks the entries that are not kept, in the
+// order of their expiry, because any number of kept ones may be older.
+func (l *trashLease) attemptForSpace(element *rse.RSE, excess uint64) error {
+	young := 0
+	return l.forEachReachable(element, trash.NotYetDue(l.tx, element.ID, l.now), func(e *trash.Entry) (bool, error) {
+		if e.Task != trash.TaskNone {
+			return true, nil
+		}
+		if min(l.now-e.Deleted, l.moverTime-e.MoverTime) < minTimeInTrash {
+			young++
+			return young < maxJobs, nil
+		}
+		taken, err := l.leaseAttempt(e)
+		if taken {
+			excess -= min(excess, e.Bytes)
+		}
+		return excess > 0, err
+	})
+}
+
+// leaseKept leases the kept entries of RSEs whose pause is over. It first ends the pause of the entries in retry.
+func (l *trashLease) leaseKept(elements []*rse.RSE, retry []uint64) error {
+	for _, id := range retry[:min(len(retry), retryLooks)] {
+		e, err := trash.Load(l.tx, id)
+		if err != nil {
+			return err
+		}
+		if e == nil || !e.IsKept() || e.Lease != 0 || !slices.ContainsFunc(elements, func(r *rse.RSE) bool { return r.ID == e.RSE }) {
+			continue
+		}
+		e.Until = min(e.Until, l.now)
+		if err := trash.Put(l.tx, e); err != nil {
+			return err
+		}
+	}
+	for _, element := range elements {
+		if err := l.forEachReachable(element, trash.Kept(l.tx, element.ID, 0, l.now), l.leaseExpired); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// noteDeclaredBad records in a new entry that its stored file is a copy of the file d that was declared bad. It does
+// not if an earlier entry claims the file at that path. Call it from feature level 14 on.
+func noteDeclaredBad(v kv.View, e *trash.Entry) error {
+	if cause := e.Release.Cause; cause != command.DeletedAsBad && cause != command.DeletedByRepair {
+		return nil
+	}
+	if bad, err := did.IsDeclaredBad(v, e.RSE, e.File); err != nil || !bad {
+		return err
+	}
+	if claimed, err := hasEntryAtPath(v, e.RSE, e.File, e.Path); err != nil || claimed {
+		return err
+	}
+	d, err := did.MustLoad(v, e.File)
+	if err == nil {
+		e.BadCopyOf = d.Created
+	}
+	return err
+}
+
+// hasEntryAtPath reports whether the stored file at the path of a file's replica belongs to a trash entry: it is an
+// outdated copy, or an earlier replica that its storage could not move.
+func hasEntryAtPath(v kv.View, element uint32, file kv.Ref, path string) (bool, error) {
+	if outdated, err := trash.OutdatedAt(v, element, path); err != nil || len(outdated) > 0 {
+		return err == nil, err
+	}
+	unmoved, err := findEntry(v, element, file, func(e *trash.Entry) bool { return e.TrashPath == path })
+	return unmoved != nil, err
+}

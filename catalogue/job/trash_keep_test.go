@@ -1,0 +1,228 @@
+package job_test
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/catalogue"
+	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/job"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/catalogue/rule"
+	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
+)
+
+const hereID = 1
+
+// timedView returns the catalogue with its log time, as a node reads it.
+func (s *store) timedView() kv.View {
+	v := s.tx.Clone()
+	kv.PutClock(v, s.revision, s.now)
+	return v
+}
+
+// leaseAsKeeper leases trash jobs as a node does for a mover that keeps last copies.
+func (s *store) leaseAsKeeper(limit uint32) *command.TrashJobs {
+	s.t.Helper()
+	elements, _, err := rse.OfMover(s.tx, "root", "test", "")
+	require.NoError(s.t, err)
+	c := &command.LeaseTrash{Limit: limit, Seconds: 60, Purge: true, MoverTime: s.now, KeepsLastCopies: true}
+	c.Retry, err = job.FindRetries(s.timedView(), elements)
+	require.NoError(s.t, err)
+	return s.trashJobs(done(s, job.LeaseTrash, c))
+}
+
+// termsOf returns the terms for the purge of the only leased entry.
+func (s *store) termsOf(leased *command.TrashJobs) *job.Remaining {
+	s.t.Helper()
+	jobs, err := job.TrashJobs(s.timedView(), leased, nil)
+	require.NoError(s.t, err)
+	require.Len(s.t, jobs, 1)
+	return jobs[0].Remaining
+}
+
+func (s *store) trashSize() rse.TrashSize {
+	size, err := rse.TrashSizeOf(s.tx, hereID)
+	require.NoError(s.t, err)
+	return size
+}
+
+// newKeepingStore returns a store whose RSE HERE keeps last copies, and the due entry of the file a.
+func newKeepingStore(t *testing.T, others ...string) (*store, uint64) {
+	s := newTrashStore(t, append(others, "a")...)
+	id := s.trashFile("a")
+	s.mark("HERE", rse.AttributeKeepLastCopies, "True")
+	s.now += 8 * day
+	return s, id
+}
+
+func TestKeepLastCopiesNeedsLevel14(t *testing.T) {
+	s := newTrashStore(t, "a")
+	unclear := &command.SetRSEAttribute{Rse: "THERE", Key: rse.AttributeKeepLastCopies, Value: "yes"}
+	refusedWith(t, command.CodeInvalidValue, "must be true or false")(try(s, rse.SetAttribute, unclear))
+	kv.PutFeatureLevel(s.tx, kv.Level13)
+	done(s, rse.SetAttribute, unclear)
+	s.mark("HERE", rse.AttributeKeepLastCopies, "true")
+	id := s.trashFile("a")
+	s.now += 8 * day
+	require.Equal(t, []uint64{id}, s.leaseTrash(s.now).Ids)
+}
+
+func TestEarlierMoversDestroyNothingWhereLastCopiesAreKept(t *testing.T) {
+	s, id := newKeepingStore(t, "b")
+	require.Empty(t, s.leaseTrash(s.now).Ids)
+	done(s, job.EmptyTrash, &command.EmptyTrash{Ids: []uint64{id}})
+	require.Empty(t, s.leaseTrash(s.now).Ids)
+	require.Nil(t, s.termsOf(s.leaseAsKeeper(10)), "a person has emptied it")
+
+	s.mark("HERE", rse.AttributeTrashDays, "0")
+	s.obsolete("HERE", "b")
+	require.Empty(t, s.doomed(&command.LeaseDeletions{}))
+	jobs := s.doomed(&command.LeaseDeletions{Mover: &command.Mover{Schemes: []string{"davs"}, Sha256: true}})
+	deletions, err := job.GuardedDeletions(s.tx, jobs, nil)
+	require.NoError(t, err)
+	require.False(t, deletions[0].Purge)
+	require.Zero(t, s.entry(s.discard(jobs[0])).Keep)
+}
+
+func TestPauseOfAKeptEntryDoublesUpToADay(t *testing.T) {
+	s, id := newKeepingStore(t)
+	for _, minutes := range []int64{10, 20, 40, 80, 160, 320, 640, 1280, 1440, 1440} {
+		leased := s.leaseAsKeeper(10)
+		require.Equal(t, &job.Remaining{KeepsLastCopies: true}, s.termsOf(leased))
+		s.reportTrash(leased, command.JobFailed)
+		require.EqualValues(t, 10, s.trashSize().KeptBytes)
+		s.now += (minutes*60 - 1) * second
+		require.Empty(t, s.leaseAsKeeper(10).Ids)
+		s.now += second
+	}
+	s.restore(id)
+	require.Zero(t, s.trashSize())
+}
+
+func TestNewCopyOrRemovedAttributeEndsThePause(t *testing.T) {
+	s, id := newKeepingStore(t)
+	s.reportTrash(s.leaseAsKeeper(10), command.JobFailed)
+	done(s, catalogue.AddReplicas, &command.AddReplicas{Rse: "THERE", Files: []*command.NewFile{{Scope: "s", Name: "a", Bytes: 10}}})
+	leased := s.leaseAsKeeper(10)
+	require.Len(t, s.termsOf(leased).Copies, 1)
+	s.reportTrash(leased, command.JobFailed)
+	require.Empty(t, s.leaseAsKeeper(10).Ids, "the copy is no longer new")
+
+	s.mark("HERE", rse.AttributeKeepLastCopies, "false")
+	require.False(t, s.termsOf(s.leaseAsKeeper(10)).KeepsLastCopies)
+	require.False(t, s.entry(id).IsKept())
+}
+
+func TestOnlyALastingReplicaReplacesAnEntry(t *testing.T) {
+	lock := func(lifetime *int64) func(*store) {
+		return func(s *store) { s.keep("a", &command.RuleOptions{RseExpression: "THERE", Lifetime: lifetime}) }
+	}
+	for name, c := range map[string]struct {
+		change func(*store)
+		lasts  bool
+	}{
+		"cached":    {func(*store) {}, false},
+		"rule":      {lock(nil), true},
+		"rule ends": {lock(new(int64(3600))), false},
+		"keeps":     {func(s *store) { s.mark("THERE", rse.AttributeKeepLastCopies, "true") }, true},
+		"suspect":   {func(s *store) { lock(nil)(s); s.suspect("a", "THERE", "wrong") }, false},
+		"no deletions": {func(s *store) {
+			done(s, rse.Update, &command.UpdateRSE{Name: "THERE", Settings: &command.RSESettings{AvailabilityDelete: new(false)}})
+		}, true},
+	} {
+		s, id := newKeepingStore(t)
+		s.cache("THERE", "a")
+		c.change(s)
+		element, err := rse.Get(s.tx, "HERE")
+		require.NoError(t, err)
+		last, err := job.MayBeLastCopy(s.timedView(), s.entry(id), element)
+		require.NoError(t, err)
+		require.Equal(t, c.lasts, !last, name)
+		require.Equal(t, c.lasts, len(s.termsOf(s.leaseAsKeeper(10)).Copies) == 1, name)
+	}
+}
+
+func TestLeaseOfAPurgeGrowsWithItsFile(t *testing.T) {
+	s, id := newKeepingStore(t)
+	for bytes, seconds := range map[uint64]int64{10: 60, 5 << 30: 60 + 2048, 1 << 50: day / second} {
+		e := s.entry(id)
+		e.Bytes, e.Until = bytes, 0
+		require.NoError(t, trash.Put(s.tx, e))
+		s.leaseAsKeeper(10)
+		require.Equal(t, s.now+seconds*second, s.entry(id).Until)
+	}
+}
+
+// There are more kept entries than a command examines, and all are older and due.
+func TestKeptEntriesDelayNoOtherDeletion(t *testing.T) {
+	s, expired := newKeepingStore(t)
+	add := func(age, pause int64) uint64 {
+		s.revision++
+		path := fmt.Sprint("dark/", s.revision)
+		require.NoError(t, trash.Put(s.tx, &trash.Entry{
+			ID: s.revision, RSE: hereID, Path: path, TrashPath: path, Bytes: 10, Release: did.Release{Cause: command.DeletedAsDark},
+			Deleted: s.now - age, MoverTime: s.now - age, Keep: 7 * day, Pause: pause,
+		}))
+		return s.revision
+	}
+	const kept = 5001
+	s.revision += 1_000_000
+	for range kept {
+		add(9*day, day)
+	}
+	old := add(2*day, 0)
+	add(day/2, 0)
+	s.cache("HERE", "cached")
+	s.limit("MaxSpaceAvailable", 10*kept+50)
+	s.limit("MinFreeSpace", 100)
+	require.Equal(t, []uint64{expired, old}, s.leaseAsKeeper(3).Ids[:2])
+	require.Equal(t, []string{"cached"}, names(s.doomed(&command.LeaseDeletions{KeepsLastCopies: true})), "kept files are no free space")
+}
+
+func TestPresentNameIsFoundAmongTheOwnersFiles(t *testing.T) {
+	for _, owner := range []string{"root", "joe"} {
+		s := newTrashStore(t, "a")
+		done(s, catalogue.AddReplicas, &command.AddReplicas{Rse: "THERE", Files: []*command.NewFile{{Scope: "s", Name: "a", Bytes: 10}}})
+		s.trashFile("a") // before the rename, so without a GUID
+		done(s, account.SetAttribute, &command.SetAccountAttribute{Account: "joe", Key: "admin", Value: "true"})
+		s.as(owner, func() {
+			done(s, catalogue.AddReplicas, &command.AddReplicas{Rse: "THERE", Files: []*command.NewFile{{Scope: "s", Name: "c", Bytes: 10}}})
+		})
+		guid := map[string]string{"guid": `"0123456789abcdef0123456789abcdef"`}
+		done(s, catalogue.SetMetadata, &command.SetMetadata{Dids: []*command.DIDMetadata{{Scope: "s", Name: "a", Set: guid}, {Scope: "s", Name: "c", Set: guid}}})
+		s.obsolete("THERE", "a")
+		s.discard(s.doomed(&command.LeaseDeletions{})[0])
+		s.now += 8 * day
+		if terms := s.termsOf(s.leaseAsKeeper(10)); owner == "root" {
+			require.Equal(t, "c", terms.Name.Name)
+			require.Len(t, terms.Copies, 1)
+		} else {
+			require.Nil(t, terms)
+		}
+	}
+}
+
+func TestDeletionSparesTheOutdatedCopyOfALostFile(t *testing.T) {
+	s := newCopiedStore(t)
+	s.mustRegister("HERE", s.newContent(25, newMD5))
+	s.issuer = "root"
+	done(s, catalogue.DeclareBad, &command.DeclareBad{Reason: "x", Replicas: []*command.ReplicaAt{{Scope: "s", Name: "f", Rse: "HERE"}}})
+	s.now += 30 * day
+	s.as("", func() { done(s, rule.LoseFiles, &command.LoseFiles{Limit: 10}) })
+	require.True(t, s.file("f").Lost)
+	s.now += 30 * day
+	deletions, err := job.GuardedDeletions(s.tx, s.doomed(&command.LeaseDeletions{Limit: 10, Greedy: true}), nil)
+	require.NoError(t, err)
+	shared := map[string]string{}
+	for _, d := range deletions {
+		shared[d.Job.Rse] = d.SharedWith
+		require.Equal(t, d.Job.Rse == "THERE", d.NeverArrived)
+	}
+	require.Equal(t, map[string]string{"HERE": "", "THERE": "the trash"}, shared)
+}

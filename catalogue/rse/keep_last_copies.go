@@ -1,0 +1,30 @@
+package rse
+
+import (
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/command"
+)
+
+// AttributeKeepLastCopies is the attribute of an RSE at which movers destroy a stored file only if an account has
+// emptied it from the trash, or if another copy has been read and found right.
+const AttributeKeepLastCopies = "keep_last_copies"
+
+// KeepsLastCopies reports whether the RSE has keep_last_copies=true. It returns false below feature level 14.
+func (r *RSE) KeepsLastCopies(v kv.View) (bool, error) {
+	if value, _ := r.Attribute(AttributeKeepLastCopies); value != "true" {
+		return false, nil
+	}
+	return kv.Reached(v, kv.Level14)
+}
+
+// checkKeepLastCopies refuses a value for keep_last_copies that looks like a protection and gives none, such as
+// "yes". Below feature level 14, it accepts any value.
+func checkKeepLastCopies(v kv.View, key, value string) error {
+	if key != AttributeKeepLastCopies || value == "true" || value == "false" {
+		return nil
+	}
+	if refuses, err := kv.Reached(v, kv.Level14); err != nil || !refuses {
+		return err
+	}
+	return command.Errorf(command.CodeInvalidValue, "%s is '%.64s', and must be true or false", key, value)
+}

@@ -142,5 +142,6 @@ nav:
           - Time comes with commands: adr/0009-time-comes-with-commands.md
           - The log is archived: adr/0010-the-log-is-archived.md
           - One gate and a trash: adr/0011-one-gate-and-a-trash.md
+          - Last copies by content: adr/0012-last-copies-by-content.md
   - Changelog: changelog.md
   - Reporting a vulnerability: reporting.md

@@ -11,6 +11,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/dustin/go-humanize"
+
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/files/checksum"
 	"github.com/dapple-catalogue/dapple/internal/files/watchdog"
@@ -60,6 +62,8 @@ type copyJob struct {
 	// md5OfSource is set if MD5 was computed from a source, and not taken from the catalogue. The source may be
 	// forged, so a mismatch with this MD5 does not prove that another file is damaged.
 	md5OfSource bool
+	// compared are the checksums that the transfer has compared.
+	compared checksum.Sums
 	// atSource is set while the transfer waits for data from its source. If the transfer stalls, this tells whether
 	// the source or the destination is at fault.
 	atSource atomic.Bool
@@ -101,10 +105,24 @@ func (c *copier) leaseCopies(ctx context.Context, limit int, except []string) (t
 			if err == nil {
 				c.copied.Add(1)
 			}
-			return source, err
+			return source, c.explainFull(ctx, one.RSE, err)
 		}
 	}
 	return tasks, leased.More, err
+}
+
+// explainFull names the last copies that an RSE keeps in its trash, if a copy to it has failed for lack of space.
+func (c *copier) explainFull(ctx context.Context, rse string, failure error) error {
+	if !storage.IsFull(failure) {
+		return failure
+	}
+	usage, _ := c.cfg.Client.TrashUsageAt(ctx, rse) // after an error, the failure needs no addition
+	if usage == nil || !usage.KeepsLastCopies || usage.Files == 0 {
+		return failure
+	}
+	// The catalogue stores only the beginning of a reason.
+	return fmt.Errorf("%s is full, and %s of the %s in its trash are kept as last copies; dapple trash empty --rse %[1]s destroys them: %[4]w",
+		rse, humanize.Bytes(usage.KeptBytes), humanize.Bytes(usage.Bytes), failure)
 }
 
 // makeCopy copies the job's file from the nearest source replica that works, and returns the RSE of that source.
@@ -181,6 +199,7 @@ func (c *copier) transferFile(ctx context.Context, from, to storage.Replica, job
 		for _, direct := range storage.ThirdParties(from, to) {
 			err := c.writeFile(ctx, from, to, direct.Write, job)
 			if err == nil {
+				job.compared = sumsOf(&job.DeletionJob).ToCheck(false) // servers know no stronger checksum
 				c.direct.Add(1)
 				log.Debug("copied directly", "way", direct.Way)
 				c.silentCopies.Delete(job.RSE)
@@ -226,6 +245,11 @@ func (c *copier) writeFile(ctx context.Context, from, to storage.Replica, write 
 		c.bytes.Add(n)
 		return moved()
 	}
+	want := strongestSums(&job.DeletionJob)
+	if c.cfg.CheckMD5 || job.md5OfSource {
+		want = sumsOf(&job.DeletionJob).ToCheck(!job.md5OfSource)
+	}
+	job.compared = want
 	job.atSource.Store(false)
 	open := func() (r io.ReadCloser, err error) {
 		err = waitForSource(&job.atSource, ctx.Err, func() error {
@@ -236,7 +260,6 @@ func (c *copier) writeFile(ctx context.Context, from, to storage.Replica, write 
 			return nil, err
 		}
 		source := watchdog.Observe(&sourceReader{r, &job.atSource, ctx.Err}, func(n int) error { return progress(int64(n)) })
-		want := sumsOf(&job.DeletionJob).ToCheck(c.cfg.CheckMD5 && !job.md5OfSource)
 		return struct {
 			io.Reader
 			io.Closer

@@ -152,7 +152,7 @@ func (c *copier) learnMD5(ctx context.Context, job *copyJob) string {
 func (job *copyJob) addChecksums(report *client.JobReport) {
 	sums := job.learned
 	if sums == (checksum.Sums{}) {
-		sums = comparedSums(&job.DeletionJob)
+		sums = toReported(job.compared)
 	}
 	report.Adler32, report.MD5, report.SHA256 = sums.Adler32, sums.MD5, sums.SHA256
 }

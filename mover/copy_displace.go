@@ -65,7 +65,7 @@ func (c *copier) displaceFile(ctx context.Context, job *copyJob, file storage.St
 	if err := c.checkNotModified(ctx, file, info); err != nil {
 		return err
 	}
-	return c.deleter.purgeFile(ctx, file)
+	return c.deleter.purgeFile(ctx, &purgeCandidate{file: file, others: entry.Remaining})
 }
 
 // recordDisplaced checks that a copy job may remove the existing file at its destination, and returns that file's
@@ -140,7 +140,7 @@ func (c *copier) checkContents(ctx context.Context, job *copyJob, file storage.S
 			return fmt.Errorf("the catalogue does not know it; move it away, or quarantine it with dapple check: %w", err)
 		}
 	}
-	// Before a repair, verify all checksums of the source, because the copy itself verifies only the Adler-32.
+	// Before a repair, verify all checksums of the source, because a direct copy verifies only the Adler-32.
 	if isRepair && job.Adler32 != "" && hasStrongChecksum(&job.DeletionJob) && !job.md5OfSource {
 		if _, err := c.readChecksums(ctx, from, &job.DeletionJob); err != nil {
 			return fmt.Errorf("the source must match all checksums: %w", err)

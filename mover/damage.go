@@ -79,10 +79,13 @@ func (scr *scrubber) examineFile(ctx context.Context, f *storedFile, batch *veri
 	if err != nil {
 		return err
 	}
-	sums := comparedSums(&f.DeletionJob)
-	if hasChecksum(&f.DeletionJob) {
+	sums := toReported(sumsOf(&f.DeletionJob))
+	switch {
+	case hasStrongChecksum(&f.DeletionJob):
+		_, err = scr.readChecksums(ctx, replica, &f.DeletionJob)
+	case hasChecksum(&f.DeletionJob):
 		err = scr.readWhole(ctx, replica, &f.DeletionJob)
-	} else {
+	default:
 		sums, err = scr.readFirstChecksums(ctx, f, replica)
 	}
 	switch {
@@ -215,7 +218,27 @@ func (scr *scrubber) proveDamage(ctx context.Context, f *storedFile, replica sto
 	if err := scr.confirmFinding(ctx, replica, shown); err != nil {
 		return err
 	}
+	if errors.Is(shown, errOnlyAdler32) {
+		if err := scr.confirmChecksum(ctx, f); err != nil {
+			return err
+		}
+	}
 	return scr.findIntactFile(ctx, f)
+}
+
+// confirmChecksum returns nil if another copy has the catalogue's MD5 or SHA-256, which f lacks although its Adler-32 is
+// right. Otherwise the catalogue may be wrong, as if it has an object's ETag for the MD5.
+func (scr *scrubber) confirmChecksum(ctx context.Context, f *storedFile) error {
+	others, err := scr.listVouchedCopies(ctx, f)
+	if err != nil {
+		return err
+	}
+	for i := range others {
+		if _, right := scr.readOtherCopy(ctx, &others[i]); right {
+			return nil
+		}
+	}
+	return errors.New("its Adler-32 is right, and no other copy shows that the catalogue's stronger checksum is; if that is wrong, correct it with dapple did meta")
 }
 
 // rememberIntact keeps the smallest intact file of each RSE, so that findIntactFile has little to read.

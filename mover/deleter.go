@@ -39,6 +39,8 @@ type deleter struct {
 	// extraLease is the time.Duration added to new leases of deletion jobs after a job has outlasted its lease, as
 	// can happen when a large file is moved to the trash by copying.
 	extraLease atomic.Int64
+	// mayBeDue is set once the mover has added a trash entry at an RSE that keeps last copies. It may be due at once.
+	mayBeDue atomic.Bool
 	// For progress reports, these count the files that were deleted, moved to the trash, restored from it and
 	// purged from it. abandoned counts the restores and the deletions of quarantined files that were given up.
 	deleted, trashed, restored, purged, abandoned atomic.Int64
@@ -107,7 +109,7 @@ func (del *deleter) leaseDeletions(ctx context.Context, limit int, except []stri
 	length := del.fixedLease()
 	end := time.Now().Round(0).Add(length)
 	request := del.newLeaseRequest(ctx, limit, except)
-	request.Seconds = int(length.Seconds())
+	request.Seconds, request.KeepsLastCopies = int(length.Seconds()), true
 	var leased struct {
 		Jobs    []deletionJob `json:"jobs"`
 		More    bool          `json:"more"`

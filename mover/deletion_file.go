@@ -87,27 +87,25 @@ func (del *deleter) chooseFate(ctx context.Context, d *deletion) (fate, error) {
 		return spared, fmt.Errorf("not deleted, because it is not the file that the catalogue knows; declare the replica bad "+
 			"to give the file up, or delete the replica from the catalogue to keep the file: %w", differenceError{err})
 	}
+	if d.NeverArrivedSince != 0 && d.hasTrash() {
+		switch err := del.checkLeftover(ctx, d); {
+		case errors.Is(err, errOtherContent), errors.Is(err, storage.ErrDamaged):
+			del.warnSpared(d, fmt.Errorf("the replica has never arrived: %w", err))
+			return spared, nil
+		case err != nil:
+			return spared, fmt.Errorf("not deleted, because the replica has never arrived, and the file at its path may be another one: %w", err)
+		}
+	}
 	switch {
 	case !d.isPurgeDue():
 		return trashed, nil
 	case !d.hasTrash():
 		return purged, nil
-	case d.doubt != nil:
-	case d.NeverArrivedSince != 0:
-		if d.doubt = del.checkLeftover(ctx, d); errors.Is(d.doubt, errOtherContent) || errors.Is(d.doubt, storage.ErrDamaged) {
-			del.warnSpared(d, fmt.Errorf("the replica has never arrived: %w", d.doubt))
-			return spared, nil
-		}
-	default:
+	case d.doubt == nil && d.NeverArrivedSince == 0:
 		d.doubt = del.checkUnedited(ctx, d)
 	}
 	switch {
 	case d.doubt == nil:
-		// If no other copy is in sight, the file goes to the trash even where the trash is off.
-		d.doubt = del.checkRemaining(ctx, purgeCandidate{d.Job, d.file, d.pfn}, d.Remaining)
-		if d.doubt != nil {
-			return trashed, nil
-		}
 		return purged, nil
 	case d.Trash == trashOn:
 		return trashed, nil
@@ -116,30 +114,28 @@ func (del *deleter) chooseFate(ctx context.Context, d *deletion) (fate, error) {
 }
 
 func (del *deleter) applyFate(ctx context.Context, d *deletion, chosen fate) error {
-	switch chosen {
-	case spared:
+	if chosen == spared {
 		return nil
-	case purged:
-		// Behind a redirector (a server that forwards requests to data servers), several data servers may have a
-		// file of this name. Delete only files that match d.info, the description of the file that was checked.
-		if !d.mayDiffer() {
-			ctx = storage.OnlyLike(ctx, d.info)
-		}
-		return del.purgeFile(ctx, d.file)
-	default:
-		entry, err := del.addTrash(ctx, trashRequest{Job: d.Job}, d.info)
-		if err != nil {
+	}
+	if chosen == purged {
+		err := del.purgeFile(ctx, &purgeCandidate{Job: d.Job, file: d.file, pfn: d.pfn, info: d.info, exact: !d.mayDiffer(), others: d.Remaining})
+		if _, kept := errors.AsType[*keptError](err); !kept {
 			return err
 		}
-		if entry.ID == 0 {
-			return cmp.Or(d.doubt, errors.New("not deleted yet: the trash is off, and the file had no other good copy when the job began"))
-		}
-		if d.doubt != nil && d.isPurgeDue() {
-			entry.reason = d.doubt.Error()
-			del.cfg.Logger.Warn("a file goes to the trash instead of being purged", "file", d.Scope+":"+d.Name, "rse", d.RSE, "reason", d.doubt)
-		}
-		return del.trashFile(ctx, entry, d.file, d.pfn, d.info, func() { del.unconfirmed.Store(d.Job, entry.newReport(true)) })
+		d.doubt = err // if no other copy is in sight, the file goes to the trash even where the trash is off
 	}
+	entry, err := del.addTrash(ctx, trashRequest{Job: d.Job}, d.info)
+	if err != nil {
+		return err
+	}
+	if entry.ID == 0 {
+		return cmp.Or(d.doubt, errors.New("not deleted yet: the trash is off, and the file had no other good copy when the job began"))
+	}
+	if d.doubt != nil && d.isPurgeDue() {
+		entry.reason = d.doubt.Error()
+		del.cfg.Logger.Warn("a file goes to the trash instead of being purged", "file", d.Scope+":"+d.Name, "rse", d.RSE, "reason", d.doubt)
+	}
+	return del.trashFile(ctx, entry, d.file, d.pfn, d.info, func() { del.unconfirmed.Store(d.Job, entry.newReport(true)) })
 }
 
 // checkKnown returns an error if the stored file that is to be deleted lacks the size or checksum that the
@@ -243,5 +239,5 @@ func (del *deleter) deleteLink(ctx context.Context, d *deletion) error {
 	if shared, err := del.findSharer(ctx, d); shared != "" || err != nil {
 		return err
 	}
-	return del.purgeFile(ctx, d.file)
+	return del.purgeFile(ctx, &purgeCandidate{file: d.file})
 }

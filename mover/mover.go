@@ -63,8 +63,8 @@ type Config struct {
 	FolderRSEs string
 	// OnlyToFolders lets the mover copy only into Folders. It may still read from servers.
 	OnlyToFolders bool
-	// CheckMD5 makes each copy verify the file's MD5 and SHA-256, if the catalogue has them, as well as its Adler-32.
-	// A small edit can leave the Adler-32 unchanged. The other checksums take several times as much processor time.
+	// CheckMD5 makes each copy verify the MD5 also of a file that has a SHA-256. Otherwise a copy verifies the Adler-32
+	// and the strongest checksum.
 	CheckMD5 bool
 	// Resumable makes each copy use a temporary name that a later run can find and clean up. It is for commands
 	// that a person runs again after a kill. See storage.Content.Resumable.
@@ -176,6 +176,10 @@ func (m *Mover) Run(ctx context.Context) error {
 		return err
 	}
 	err := m.repairOnce(ctx)
+	// Where last copies are kept, even a file that is due at once passes through the trash, whose queue may have ended first.
+	if err == nil && m.deleter.mayBeDue.Load() {
+		err = m.deleter.runTrashJobs(ctx, client.AttributeKeepLastCopies+"=true")
+	}
 	if m.copier.copied.Load() > 0 {
 		// Check the storages again, because a folder that has just received its first copy needs a marker file,
 		// which identifies the RSE's storage. If writing it fails, the next run writes it.
@@ -208,7 +212,7 @@ func (m *Mover) runAllWork(outer context.Context, stop func()) error {
 	if m.cfg.Scrub > 0 {
 		group.Go(func() error { return m.scrubber.scrubRepeatedly(ctx) })
 	}
-	group.Go(func() error { return m.deleter.runTrashJobs(ctx) })
+	group.Go(func() error { return m.deleter.runTrashJobs(ctx, "") })
 	if m.cfg.Quarantined > 0 {
 		group.Go(func() error { return m.deleter.emptyQuarantines(ctx) })
 	}

@@ -178,7 +178,7 @@ func (del *deleter) trashDarkFile(ctx context.Context, dark *client.QuarantinedF
 	}
 	// The cluster's feature level has no trash for deleted files yet, so delete the file permanently.
 	if entry.ID == 0 {
-		return true, del.purgeFile(ctx, file)
+		return true, del.purgeFile(ctx, &purgeCandidate{file: file, others: entry.Remaining})
 	}
 	moved, err := del.moveToTrash(ctx, entry, file, pfn, info)
 	if err != nil {
@@ -193,7 +193,7 @@ func (del *deleter) trashDarkFile(ctx context.Context, dark *client.QuarantinedF
 	case used || err != nil:
 		failed = del.renameFile(ctx, moved, file, info.Size)
 	case entry.Trash == trashOff:
-		failed = del.purgeFile(ctx, moved)
+		failed = del.purgeFile(ctx, &purgeCandidate{file: moved, others: entry.Remaining})
 	default:
 		stays = true
 	}

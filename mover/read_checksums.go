@@ -20,11 +20,18 @@ func hasChecksum(job *client.DeletionJob) bool { return sumsOf(job).HasChecksum(
 // hasStrongChecksum reports whether a file has a checksum that a stranger cannot forge.
 func hasStrongChecksum(job *client.DeletionJob) bool { return job.MD5 != "" || job.SHA256 != "" }
 
-// comparedSums returns the checksums against which the job's stored file is verified, in lower case: the
-// catalogue's Adler-32, or its MD5 and SHA-256 if there is no Adler-32.
-func comparedSums(job *client.DeletionJob) checksum.Sums {
-	checked := sumsOf(job).ToCheck(false)
-	return checksum.Sums{Adler32: strings.ToLower(checked.Adler32), MD5: strings.ToLower(checked.MD5), SHA256: strings.ToLower(checked.SHA256)}
+// strongestSums returns the checksums that copies and scrubs compare: the Adler-32, and the SHA-256 or else the MD5.
+func strongestSums(job *client.DeletionJob) checksum.Sums {
+	sums := sumsOf(job)
+	if sums.SHA256 != "" {
+		sums.MD5 = ""
+	}
+	return sums
+}
+
+// toReported returns checksums as a mover reports them, in lower case.
+func toReported(sums checksum.Sums) checksum.Sums {
+	return checksum.Sums{Adler32: strings.ToLower(sums.Adler32), MD5: strings.ToLower(sums.MD5), SHA256: strings.ToLower(sums.SHA256)}
 }
 
 // readWhole reads a file to its end, and passes its content to the writers. It returns storage.ErrDamaged if the
@@ -45,10 +52,13 @@ func (w *worker) readWhole(ctx context.Context, replica storage.Replica, job *cl
 }
 
 // readChecksums reads a whole file, compares it with the catalogue, and returns its Adler-32 and MD5. It
-// returns a SHA-256 only if the catalogue has one, because movers never add one. An MD5 takes several times as long as
-// an Adler-32, so use readChecksums only for files that have no checksum or may be forged, and before a deletion.
+// returns a SHA-256 only if the catalogue has one, because movers never add one.
 func (w *worker) readChecksums(ctx context.Context, replica storage.Replica, job *client.DeletionJob) (checksum.Sums, error) {
-	hasher := checksum.NewHasherExtending(sumsOf(job))
+	return w.readThrough(ctx, checksum.NewHasherExtending(sumsOf(job)), replica, job)
+}
+
+// readThrough reads a whole file into a hasher, which must compute all checksums that the catalogue has, and compares them.
+func (w *worker) readThrough(ctx context.Context, hasher *checksum.Hasher, replica storage.Replica, job *client.DeletionJob) (checksum.Sums, error) {
 	if err := w.readWhole(ctx, replica, job, hasher); err != nil {
 		return checksum.Sums{}, err
 	}

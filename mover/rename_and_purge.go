@@ -25,8 +25,16 @@ func (del *deleter) renameFile(ctx context.Context, file, to storage.Stored, siz
 	return del.changeStorage(ctx, longest, func(ctx context.Context) error { return file.Rename(ctx, to) }, file)
 }
 
-// purgeFile destroys a file. The catalogue decides when: the file's trash_days have passed, an account has emptied it from
-// the trash, or its RSE is short of space.
-func (del *deleter) purgeFile(ctx context.Context, file storage.Stored) error {
-	return del.changeStorage(ctx, del.cfg.Stall, file.Delete, file)
+// purgeFile destroys a file, if checkPurge allows it. The catalogue decides when to try: the file's trash_days have passed,
+// an account has emptied it from the trash, or its RSE is short of space.
+func (del *deleter) purgeFile(ctx context.Context, c *purgeCandidate) error {
+	if err := del.checkPurge(ctx, c); err != nil {
+		return err
+	}
+	// Behind a redirector (a server that forwards requests to data servers), several data servers may have a file of
+	// this name.
+	if c.exact {
+		ctx = storage.OnlyLike(ctx, c.info)
+	}
+	return del.changeStorage(ctx, del.cfg.Stall, c.file.Delete, c.file)
 }

@@ -68,6 +68,12 @@ func (sv *surveyor) findStorage(rse string) *knownStorage {
 	return sv.known[rse]
 }
 
+// hasMarker reports whether the mover can reach the storage of an RSE, and that RSE has a marker.
+func (sv *surveyor) hasMarker(rse string) bool {
+	s := sv.findStorage(rse)
+	return s != nil && s.Marker != ""
+}
+
 // noteAway records the error for a storage that lacks its marker file, or clears it if away is nil. It reports
 // whether the state has changed.
 func (sv *surveyor) noteAway(rse string, away error) bool {

@@ -49,6 +49,8 @@ type trashEntry struct {
 	// MayStay is set if the catalogue allows a deleted file to stay at its original path until it is purged, in
 	// case the storage cannot move it to the trash folder.
 	MayStay bool `json:"may_stay"`
+	// Remaining is set at an RSE that keeps last copies, and forbids a purge.
+	Remaining *remaining `json:"remaining"`
 	// reason says why the mover has not purged the file at once, although that was due.
 	reason string
 }
@@ -83,6 +85,9 @@ func (del *deleter) addTrash(ctx context.Context, r trashRequest, info storage.I
 	// Do not wrap the catalogue's error, so that callers do not mistake it for a fault of the storage.
 	if err != nil {
 		return entry, fmt.Errorf("the catalogue has not recorded the file for the trash: %s", err.Error())
+	}
+	if entry.Remaining.keepsLastCopies() {
+		del.mayBeDue.Store(true)
 	}
 	return entry, nil
 }
@@ -146,6 +151,10 @@ func (del *deleter) moveToTrash(ctx context.Context, entry trashEntry, file stor
 		case arrived == nil && storage.IsRefused(err):
 			del.halfMoved.Store(pfn, time.Now())
 		}
+	}
+	if entry.Remaining.keepsLastCopies() { // trash_days=0 would not help
+		return nil, fmt.Errorf("the file is not moved to the trash, although its RSE keeps last copies there; the mover needs space in %s, and the right to write: %w",
+			storage.TrashFolder, err)
 	}
 	if storage.IsRefused(err) || storage.IsFull(err) {
 		return nil, fmt.Errorf("the file is not moved to the trash; let the mover write to %s, or set trash_days to 0: %w", storage.TrashFolder, err)

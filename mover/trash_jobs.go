@@ -34,6 +34,10 @@ type trashJob struct {
 	Remaining *remaining `json:"remaining"`
 	// missing is set if the mover did not find the deleted file in the trash, where the catalogue expects it.
 	missing bool
+	// ExtraSeconds is the time by which the catalogue has extended the lease, so that the mover can read the file.
+	ExtraSeconds int `json:"extra_seconds"`
+	// outcome and reason, if set, are reported for a job that has neither failed nor purged its file.
+	outcome, reason string
 }
 
 // trashWork runs a mover's jobs on deleted files in the trash: confirming, restoring and purging them. In its
@@ -44,16 +48,18 @@ type trashWork struct {
 	jobs   sync.Map // the leased *trashJob values that are not reported yet, by serial number
 	serial uint64
 	alarms map[string]time.Time
+	// only, if set, is an RSE expression that narrows the mover's RSEs.
+	only string
 }
 
 // runTrashJobs runs the jobs on files in an RSE's trash: it restores them, confirms that they have arrived there,
 // or deletes them permanently (purges them). It runs until the context ends or, with Config.Once, until no job is
-// left. A mover that is not configured to delete files purges none.
-func (del *deleter) runTrashJobs(ctx context.Context) error {
+// left. A mover that is not configured to delete files purges none. only, if set, is an expression for the RSEs.
+func (del *deleter) runTrashJobs(ctx context.Context, only string) error {
 	if !del.cfg.Copy && !del.cfg.Delete && !del.cfg.Restore && del.cfg.Quarantined == 0 {
 		return nil
 	}
-	w := &trashWork{deleter: del, alarms: map[string]time.Time{}}
+	w := &trashWork{deleter: del, alarms: map[string]time.Time{}, only: only}
 	return del.newQueue(w.leaseJobs, nil, w.reportJobs).run(ctx)
 }
 
@@ -68,7 +74,10 @@ func (w *trashWork) leaseJobs(ctx context.Context, limit int, except []string) (
 		Purge     bool  `json:"purge"`
 		MoverTime int64 `json:"mover_time"`
 	}{w.newLeaseRequest(ctx, limit, except), !w.cfg.KeepTrash && (w.cfg.Delete || w.cfg.Quarantined > 0), now.UnixMicro()}
-	body.Greedy, body.Seconds = false, int(length.Seconds())
+	body.Greedy, body.Seconds, body.KeepsLastCopies = false, int(length.Seconds()), true
+	if w.only != "" {
+		body.RSEExpression = "(" + cmp.Or(body.RSEExpression, "*") + ")&" + w.only
+	}
 	err := callTrashRoute(ctx, w.cfg.Client.WithKey(uuid.NewString()), "trash/lease", body, &leased)
 	// If the catalogue refuses to lease trash jobs, keep the mover running. If the cause also affects copies or
 	// deletions, the queues for those jobs stop the mover.
@@ -83,21 +92,39 @@ func (w *trashWork) leaseJobs(ctx context.Context, limit int, except []string) (
 		w.serial++
 		w.jobs.Store(w.serial, job)
 		tasks[i].job = client.Job{Scope: job.Scope, Name: cmp.Or(job.Name, job.Path), RSE: job.RSE, Lease: w.serial}
-		tasks[i].do = func(running context.Context) (string, error) {
-			ctx, cancel := context.WithDeadlineCause(running, now.Add(length), errLeaseLost)
-			defer cancel()
-			err := w.adjustLease(job.Bytes, now.Add(length), w.runJob(ctx, job))
-			switch {
-			case job.State != client.TrashRestoring:
-			case err == nil:
-				w.restored.Add(1)
-			case running.Err() == nil && !errors.Is(err, errUnderWay):
-				w.abandoned.Add(1)
-			}
-			return "", err
-		}
+		tasks[i].do = func(ctx context.Context) (string, error) { return "", w.runLeased(ctx, job, now.Add(length)) }
 	}
 	return tasks, false, err
+}
+
+// runLeased runs a job within its lease, which the mover has asked for until the time end.
+func (w *trashWork) runLeased(running context.Context, job *trashJob, end time.Time) error {
+	size := job.Bytes
+	if job.Remaining != nil {
+		size = max(size, job.Remaining.Bytes)
+	}
+	// The job has waited behind long reads, and the rest of its lease may not suffice for its own.
+	if job.Remaining.keepsLastCopies() && time.Now().After(end) {
+		job.outcome = client.JobReturned
+		return nil
+	}
+	end = end.Add(time.Duration(job.ExtraSeconds) * time.Second)
+	ctx, cancel := context.WithDeadlineCause(running, end, errLeaseLost)
+	defer cancel()
+	err := w.adjustLease(size, end, w.runJob(ctx, job))
+	kept, _ := errors.AsType[*keptError](err)
+	switch {
+	case kept != nil && !kept.fault:
+		job.outcome, job.reason = client.JobFailed, kept.Error()
+		w.cfg.Logger.Debug("a file stays in the trash", "path", job.Path, "rse", job.RSE, "reason", kept)
+		return nil
+	case job.State != client.TrashRestoring:
+	case err == nil:
+		w.restored.Add(1)
+	case running.Err() == nil && !errors.Is(err, errUnderWay):
+		w.abandoned.Add(1)
+	}
+	return err
 }
 
 // logAlarms logs the catalogue's alarms about lack of space at the mover's RSEs, at most once per RSE and
@@ -122,7 +149,10 @@ func (w *trashWork) reportJobs(ctx context.Context, reports []client.JobReport) 
 			// A job that is missing from w.jobs was already reported by an earlier attempt to send these reports.
 			if known, found := w.jobs.Load(r.Lease); found {
 				job := known.(*trashJob)
-				all = append(all, trashReport{ID: job.ID, Lease: job.Lease, Outcome: r.Outcome, Reason: r.Reason, Missing: r.Outcome == client.JobDone && job.missing})
+				all = append(all, trashReport{
+					ID: job.ID, Lease: job.Lease, Outcome: cmp.Or(job.outcome, r.Outcome), Reason: cmp.Or(job.reason, r.Reason),
+					Missing: r.Outcome == client.JobDone && job.missing,
+				})
 			}
 		}
 		if err := w.reportTrash(ctx, all); err != nil {
@@ -214,7 +244,7 @@ func (w *trashWork) moveBack(ctx context.Context, f *trashedFile) error {
 		if failed != nil || storage.LeadsTo(f.place, f.file) || there.Size != f.info.Size || w.checkContained(ctx, f.file, f.place) != nil {
 			return errors.New("not restored: the path is in use by a file on the storage; move that file away")
 		}
-		err = w.purgeFile(ctx, f.file)
+		err = w.purgeFile(ctx, &purgeCandidate{file: f.file})
 	}
 	if err == nil {
 		w.removeFolders(ctx, f.file)
@@ -223,7 +253,7 @@ func (w *trashWork) moveBack(ctx context.Context, f *trashedFile) error {
 }
 
 // purgeEntry destroys the file of a trash entry, unless the file has been registered or written to since its
-// deletion, or may be the last copy of a wanted file.
+// deletion, or may be a last copy.
 func (w *trashWork) purgeEntry(ctx context.Context, f *trashedFile) error {
 	if !f.isUnmoved() && !inTrash(f.pfn) {
 		return fmt.Errorf("not purged: %s is not in a trash", f.pfn)
@@ -241,11 +271,11 @@ func (w *trashWork) purgeEntry(ctx context.Context, f *trashedFile) error {
 		w.cfg.Logger.Warn("a file is not purged, because it has been registered or written since its deletion", "pfn", f.pfn)
 		return nil
 	}
-	candidate := purgeCandidate{client.Job{Scope: f.Scope, Name: f.Name, RSE: f.RSE}, f.file, f.pfn}
-	if err := w.checkRemaining(ctx, candidate, f.Remaining); err != nil {
-		return err
+	candidate := &purgeCandidate{
+		Job: client.Job{Scope: f.Scope, Name: f.Name, RSE: f.RSE}, file: f.file, pfn: f.pfn, info: f.info,
+		exact: f.Remaining.keepsLastCopies() && !f.Remaining.Superseded, others: f.Remaining,
 	}
-	if err := w.purgeFile(ctx, f.file); err != nil {
+	if err := w.purgeFile(ctx, candidate); err != nil {
 		return err
 	}
 	w.purged.Add(1)

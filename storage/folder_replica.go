@@ -53,13 +53,16 @@ func Hangs(files ...Replica) bool {
 	})
 }
 
-func (r *folderReplica) Open(context.Context, bool) (io.ReadCloser, error) {
+func (r *folderReplica) Open(_ context.Context, exact bool) (io.ReadCloser, error) {
 	file, err := r.root.OpenFile(r.name, os.O_RDONLY, 0)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, missingError{err}
 	}
 	if err != nil {
 		return nil, r.explainLink(err)
+	}
+	if exact {
+		dropCache(file)
 	}
 	return file, nil
 }

@@ -17,7 +17,8 @@ import (
 // Replica is a file at the place that a PFN names.
 type Replica interface {
 	// Open reads the file. The error is ErrMissing if the storage says that there is none. With exact, it returns only that very file:
-	// not one to which a server redirects, such as the page of a login.
+	// not one to which a server redirects, such as the page of a login. On Linux, it then also reads a local file
+	// from its disk, and not from the page cache.
 	Open(ctx context.Context, exact bool) (io.ReadCloser, error)
 	// Write writes the file, completely or not at all. It overwrites an existing file, unless the callback
 	// c.Displace is set to move that file away first.

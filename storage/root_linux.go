@@ -58,3 +58,12 @@ func setModifiedAtOnce(file *os.File, modified time.Time) error {
 		return unix.UtimesNanoAt(fd, "", []unix.Timespec{{Nsec: unix.UTIME_OMIT}, spec}, unix.AT_EMPTY_PATH)
 	})
 }
+
+// dropCache makes the next read of a file come from its disk. It first writes the changed pages, which the kernel would
+// not drop. It ignores errors, because not every file system has a cache.
+func dropCache(file *os.File) {
+	_ = useDescriptor(file, func(fd int) error {
+		_ = unix.SyncFileRange(fd, 0, 0, unix.SYNC_FILE_RANGE_WRITE_AND_WAIT)
+		return unix.Fadvise(fd, 0, 0, unix.FADV_DONTNEED)
+	})
+}

@@ -20,3 +20,5 @@ func setModifiedAtOnce(*os.File, time.Time) error { return errors.ErrUnsupported
 func renameBetween(_, _ *os.File, _, _ string) error { return errors.ErrUnsupported }
 
 func renameExclusive(*os.Root, string, string) error { return errors.ErrUnsupported }
+
+func dropCache(*os.File) {}

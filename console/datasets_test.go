@@ -177,7 +177,7 @@ func TestCompleteness(t *testing.T) {
 	_, err := root.DeclareSuspiciousAt(ctx, "OTHER", []client.DIDName{did("h")}, "odd")
 	require.NoError(t, err)
 	shows("/ui/dids/s/h", "has no good copy")
-	shows("/ui/", "has bad replicas")
+	shows("/ui/", "has suspicious replicas")
 	require.NoError(t, root.SetAccountLimit(ctx, "root", "OTHER", -1))
 	rules, err := root.AddRules(ctx, []client.DIDName{did("one")}, client.NewRule{Copies: 1, RSEExpression: "OTHER"})
 	require.NoError(t, err)

@@ -37,81 +37,6 @@ type didLine struct {
 // Is returns the DID type in lower case.
 func (d didLine) Is() string { return strings.ToLower(cmp.Or(d.Type, d.Kind)) }
 
-// didList is the page that searches one scope for DIDs.
-type didList struct {
-	Scopes []string
-	// Scope, Name and Type are the search terms. Before the user searches, Scope is the first of Scopes.
-	Scope, Name, Type string
-	// Within is set if no name begins with the search text, so that the page lists the names that contain it.
-	Within bool
-	list[didLine]
-}
-
-// didTypes lists the DID types that a search can select.
-var didTypes = []string{"collection", "dataset", "container", "file", "all"}
-
-// Unknown reports whether the searched scope does not exist.
-func (l didList) Unknown() bool { return !slices.Contains(l.Scopes, l.Scope) }
-
-// Types returns the DID types that a search can select.
-func (didList) Types() []string { return didTypes }
-
-// showDIDs searches a scope for names. Without a name or a type, it shows the scope's folders.
-func showDIDs(p *page) (err error) {
-	p.Title, p.Section = "Data", "dids"
-	found := didList{Scope: p.Query("scope"), Name: strings.TrimSpace(p.Query("name")), Type: cmp.Or(p.Query("type"), didTypes[0])}
-	if scope, name, whole := strings.Cut(found.Name, ":"); whole { // users paste SCOPE:NAME
-		found.Scope, found.Name = scope, name
-	}
-	if found.Scope == "" && found.Name != "" {
-		return p.redirectTo(searchPath(found.Name))
-	}
-	p.Command = dappleCommand("did", "list")
-	if found.Scopes, err = getJSON[[]string](p, "/scopes"); err != nil || found.Scope == "" && len(found.Scopes) == 0 {
-		return p.renderUnless(err, "dids", found)
-	}
-	if found.Name == "" && p.Query("type") == "" && !found.Unknown() {
-		return showFolder(p)
-	}
-	if found.Scope == "" {
-		found.Scope = found.Scopes[0]
-	}
-	if err = found.searchNames(p, cmp.Or(found.Name, "*")); err == nil {
-		err = p.addPlaces(found.Items)
-	}
-	return p.renderUnless(err, "dids", found)
-}
-
-// searchNames lists the names that match a pattern. Text without wildcards matches as a prefix or, if
-// no name has that prefix, as a substring.
-func (l *didList) searchNames(p *page, pattern string) (err error) {
-	patterns := []string{pattern}
-	if !strings.ContainsAny(pattern, "*%") {
-		patterns = []string{pattern + "*", "*" + pattern + "*"}
-	}
-	const within = "within" // query parameter that marks the later pages of a substring search
-	if p.Query(within) != "" {
-		patterns = patterns[len(patterns)-1:]
-	}
-	for i, pattern := range patterns {
-		if i > 0 { // drop the page cursor "after", which belongs to the previous pattern
-			here := p.r.URL.Query()
-			here.Del("after")
-			p.r.URL.RawQuery = here.Encode()
-		}
-		p.Command = dappleCommand("did", "list", l.Scope+":"+pattern)
-		query := url.Values{"name": {pattern}, "type": {l.Type}, "long": {"current"}, "page_time": {searchTime.String()}}
-		if l.list, err = getList[didLine](p, apiPath("dids", l.Scope, "dids", "search"), query); err != nil || len(l.Items) > 0 || l.Next != "" {
-			l.Within = i > 0 || p.Query(within) != ""
-			if i > 0 && l.Next != "" {
-				l.Next += "&" + within + "=true"
-			}
-			return err
-		}
-	}
-	return nil
-}
-
 // didPage holds the data of the page about one file, dataset or container.
 type didPage struct {
 	Scope, Name string
@@ -143,6 +68,14 @@ const countedFiles = 20_000
 
 // shownParents is the maximum number of parent collections that the page of a DID shows.
 const shownParents = 20
+
+// Crumbs returns the scope, and the folders of a file.
+func (d didPage) Crumbs() []crumb {
+	if d.Type != "FILE" {
+		return crumbsOf(d.Scope, "")
+	}
+	return crumbsOf(d.Scope, d.Name)
+}
 
 // Located counts the RSEs that have at least one file of a dataset.
 func (d didPage) Located() (n int) {

@@ -32,6 +32,8 @@ type replica struct {
 	// file.
 	Since string
 	PFNs  []string
+	// Links has the address for a browser of each PFN that the page shows as a link.
+	Links map[string]string
 	// Readable is set if the API offers the replica to clients.
 	Readable bool
 	// Declared is the declaration, such as BAD or SUSPICIOUS, that still applies to the replica, or nil.
@@ -93,6 +95,9 @@ func (p *page) readReplicas(scope, name string) (l replicaList, err error) {
 		if len(pfns) > 0 {
 			l.Replicas = append(l.Replicas, replica{RSE: rse, State: "AVAILABLE", PFNs: pfns, Readable: true})
 		}
+	}
+	if err := l.addLinks(p, scope); err != nil {
+		return l, err
 	}
 	if err := l.addDeclarations(p, scope, name); err != nil {
 		return l, err

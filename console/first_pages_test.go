@@ -8,7 +8,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// The protection of a catalogued folder is no problem, and the page Data lists datasets before any search.
+// The protection of a catalogued folder is no problem, and the page Data lists files or datasets before any search.
 func TestPagesOfACataloguedFolder(t *testing.T) {
 	base, root := newCatalogue(t, "f")
 	ctx, off := t.Context(), false
@@ -30,5 +30,7 @@ func TestPagesOfACataloguedFolder(t *testing.T) {
 	}
 
 	_, page, _ := v.get("/ui/dids")
+	require.Contains(t, page, `href="/ui/dids/s/f"`)
+	_, page, _ = v.get("/ui/dids?type=collection")
 	require.Contains(t, page, `href="/ui/dids/s/first.dataset"`)
 }

@@ -111,6 +111,9 @@ func (a *actionPage) Wrong() []input {
 }
 
 func showAction(p *page) error {
+	if p.Reader {
+		return &apiError{Status: http.StatusForbidden, Message: p.Account + " is a reader, and can change nothing"}
+	}
 	page, err := actionOf(p)
 	if err != nil {
 		return err

@@ -23,7 +23,7 @@ func templateFuncs(a *assets) template.FuncMap {
 		"join":  func(words []string) string { return strings.Join(words, ", ") },
 		"clock": formatTimeOfDay,
 		"bar":   newBar, "tone": stateTone, "label": stateLabel, "name": nametext.Shown, "named": namedLink, "near": nearLink, "cut": nametext.Cut, "mark": nametext.Mark, "wbr": nametext.Breakable, "tail": nametext.Tail,
-		"did": didPath, "rse": rsePath, "rule": rulePath, "account": accountPath, "action": actionPath,
+		"did": didPath, "folder": folderPath, "rse": rsePath, "rule": rulePath, "account": accountPath, "action": actionPath,
 		"short": shortID,
 		"curl":  curlCommand, "entry": newMenuEntry, "timeline": timelinePath, "locations": locationsPath, "text": formatAny, "limit": formatLimit,
 		"copies": copiesPath, "causes": formatCauses, "command": dappleCommand,
@@ -225,6 +225,15 @@ func locationsPath(scope, name string) string {
 func rsePath(name string) string     { return Root + "rses" + apiPath(name) }
 func rulePath(id string) string      { return Root + "rules" + apiPath(id) }
 func accountPath(name string) string { return Root + "accounts" + apiPath(name) }
+
+// folderPath returns the URL of a folder of a scope. folder is "" for the top of the scope.
+func folderPath(scope, folder string) string {
+	query := url.Values{"scope": {scope}}
+	if folder != "" {
+		query.Set("prefix", folder)
+	}
+	return Root + "dids?" + query.Encode()
+}
 
 // actionPath returns the URL of an action's confirmation page. pairs alternates the names and values of prefilled fields.
 func actionPath(name string, pairs ...string) string {

@@ -19,9 +19,10 @@ type overview struct {
 	Metrics metrics
 	Stuck   []rule
 	// Bad counts the bad, suspect and changed replicas by RSE, the highest count first. MoreBad is set if Bad
-	// omits some, and hasSuspects if it includes suspect or changed replicas.
-	Bad                  []rseValue
-	MoreBad, hasSuspects bool
+	// omits some. Suspects counts only the suspect and changed ones.
+	Bad      []rseValue
+	MoreBad  bool
+	Suspects map[string]float64
 	// Uncounted is set if the search for bad replicas or for a lost file timed out.
 	Uncounted bool
 	// Backup is the time of the last backup, and Certificate the earliest expiry of the node's
@@ -171,6 +172,7 @@ func (o *overview) findDamage(p *page) (err error) {
 	})
 	o.MoreBad = nextDeclared != "" || nextReported != ""
 	counts := map[string]float64{}
+	o.Suspects = map[string]float64{}
 	for _, r := range declared {
 		counts[r.RSE]++
 	}
@@ -179,7 +181,7 @@ func (o *overview) findDamage(p *page) (err error) {
 	}
 	for _, r := range slices.CompactFunc(reported, func(a, b badReplica) bool { return a.RSE == b.RSE && a.Scope == b.Scope && a.Name == b.Name }) {
 		counts[r.RSE]++
-		o.hasSuspects = true
+		o.Suspects[r.RSE]++
 	}
 	for rse, n := range counts {
 		o.Bad = append(o.Bad, rseValue{rse, n})

@@ -84,19 +84,25 @@ func (o *overview) lostFiles() []concern {
 	}}
 }
 
-// badReplicas returns a concern per RSE that has bad replicas.
+// badReplicas returns a concern per RSE that has bad or suspicious replicas.
 func (o *overview) badReplicas() (found []concern) {
 	list := "bad?state=BAD&rse="
-	if o.hasSuspects {
+	if len(o.Suspects) > 0 {
 		list = "bad?rse="
 	}
-	label := " bad"
+	more := " "
 	if o.MoreBad {
-		label, o.More = " or more bad", true
+		more, o.More = " or more ", true
 	}
 	for _, rse := range limitConcerns(o, o.Bad) {
+		label, text := "bad", "has bad replicas"
+		if suspects := o.Suspects[rse.RSE]; suspects == rse.Value {
+			label, text = "suspicious", "has suspicious replicas"
+		} else if suspects > 0 {
+			label, text = "in doubt", "has bad and suspicious replicas"
+		}
 		found = append(found, concern{
-			Tone: toneNow, Label: formatCount(rse.Value) + label, Where: rse.RSE, Text: "has bad replicas",
+			Tone: toneNow, Label: formatCount(rse.Value) + more + label, Where: rse.RSE, Text: text,
 			Path: Root + list + url.QueryEscape(rse.RSE), Link: "Show files",
 		})
 	}

@@ -48,3 +48,12 @@ func TestLateBackup(t *testing.T) {
 	o.Metrics = metrics{metricBackup: &dto.MetricFamily{}}
 	require.Len(t, o.overdueMaintenance(), 1)
 }
+
+func TestOverviewCallsNoSuspiciousReplicaBad(t *testing.T) {
+	o := overview{Bad: []rseValue{{"A", 2}, {"B", 2}, {"C", 2}}, Suspects: map[string]float64{"B": 1, "C": 2}}
+	var labels []string
+	for _, c := range o.badReplicas() {
+		labels = append(labels, c.Label)
+	}
+	require.Equal(t, []string{"2 bad", "2 in doubt", "2 suspicious"}, labels)
+}

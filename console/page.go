@@ -21,9 +21,10 @@ type page struct {
 
 	// Title is the page's heading, and Section the menu entry that the page belongs to.
 	Title, Section string
-	// Account is the logged-in account; "" without a login. Admin is set for root and admins.
-	Account string
-	Admin   bool
+	// Account is the logged-in account; "" without a login. Admin is set for root and admins, and Reader for an account
+	// that can change nothing.
+	Account       string
+	Admin, Reader bool
 	// Calls are the API requests from which the page was built. Command is the equivalent shell command, and Also lists
 	// further commands for parts of the page.
 	Calls   []call
@@ -82,18 +83,21 @@ func (c *Console) loggedInHandler(h handler) http.HandlerFunc {
 	})
 }
 
-// identifyUser looks up the account of the user's login token, and whether it is an admin, and stores both in p.
+// identifyUser looks up the account of the user's login token, and whether it is an admin or a reader, and stores both in p.
 func (p *page) identifyUser() error {
 	got, err := p.callAPI(call{Method: http.MethodGet, Path: "/accounts/whoami"}, nil)
 	if err != nil {
 		return err
 	}
-	var who struct{ Account string }
+	var who struct {
+		Account string
+		Type    string `json:"account_type"`
+	}
 	if err := decodeResponse(got, &who); err != nil {
 		return err
 	}
-	p.Account, p.Admin = who.Account, who.Account == "root"
-	if p.Admin {
+	p.Account, p.Admin, p.Reader = who.Account, who.Account == "root", who.Type == "READER"
+	if p.Admin || p.Reader {
 		return nil
 	}
 	if got, err = p.callAPI(call{Method: http.MethodGet, Path: apiPath("accounts", who.Account, "attr")}, nil); err != nil {

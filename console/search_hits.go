@@ -153,11 +153,28 @@ func (s *searchPage) searchNames(p *page) error {
 		kind = s.Show
 	}
 	err := s.searchCollections(p, scopes, named, forCollections, until)
-	if err == nil && (s.Show == "file" || s.Show == "" && s.Found() == "") {
-		kind, err = "file", s.Files.searchScopes(p, scopes, named, "file", until)
-	}
 	p.Command = s.listCommand(pattern, "--type", kind)
+	if err == nil && (s.Show == "file" || s.Show == "" && s.Found() == "") {
+		p.Command = s.listCommand(pattern, "--type", "file")
+		return s.searchFiles(p, scopes, named, until)
+	}
 	return err
+}
+
+// searchFiles finds files by their names, or by the checksum that the text may be.
+func (s *searchPage) searchFiles(p *page, scopes []string, named url.Values, until time.Time) error {
+	for _, wanted := range withChecksum([]url.Values{named}, s.Text, "") {
+		if err := s.Files.searchScopes(p, scopes, wanted, "file", until); err != nil {
+			return err
+		}
+		if len(s.Files.Found) > 0 && isChecksumSearch(wanted) {
+			p.Command = searchCommand(s.Files.Found[0].Scope, wanted)
+		}
+		if len(s.Files.Found) > 0 || s.Files.isPartial() {
+			break
+		}
+	}
+	return nil
 }
 
 // searchCollections finds matching datasets and containers. If it finds too many, it searches again for only the
@@ -212,9 +229,8 @@ func (h *nameHits) searchScopes(p *page, scopes []string, wanted url.Values, kin
 			if left <= 0 {
 				return nil
 			}
-			query := url.Values{"type": {kind}, "long": {"current"}}
-			maps.Copy(query, wanted)
-			path := apiPath("dids", scope, "dids", "search") + "?" + query.Encode()
+			path, query := searchRequest(scope, kind, wanted)
+			path += "?" + query.Encode()
 			if i == 0 {
 				p.Calls = append(p.Calls, call{Method: http.MethodGet, Path: path})
 			}

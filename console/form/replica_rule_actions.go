@@ -18,6 +18,8 @@ var (
 
 const retryExplained = "Dapple requests the stuck copies again now, instead of at the next regular attempt."
 
+const lastCopiesExplained = "That includes the last copies of files, which this page does not look for. The command dapple rule delete warns of them."
+
 // dailyActions are the routine actions on replicas and rules, and the transfer of the cluster's leadership.
 var dailyActions = map[string]Action{
 	"lead": {
@@ -99,11 +101,11 @@ var dailyActions = map[string]Action{
 	},
 	"delete-rule": {
 		Title: "End a rule", Button: "End rule", Danger: true, Done: "rules",
-		Explain: "The rule ends within the hour. Copies that no other rule keeps may then be deleted from their storage.",
+		Explain: "The rule ends within the hour. Copies that no other rule keeps may then be deleted from their storage. " + lastCopiesExplained,
 		Said:    "The rule ends within the hour.",
 		Several: &Several{
 			Title: "End %d rules", Said: "%d rules end within the hour.",
-			Explain: "These rules end within the hour. Copies that no other rule keeps may then be deleted from their storage.",
+			Explain: "These rules end within the hour. Copies that no other rule keeps may then be deleted from their storage. " + lastCopiesExplained,
 		},
 		Fields:  []Field{ruleField},
 		Command: func(v url.Values) []string { return []string{"rule", "delete", v.Get("rule")} },

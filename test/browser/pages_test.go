@@ -71,6 +71,7 @@ func TestEveryPage(t *testing.T) {
 		{"scope", "/ui/dids?scope=mc23_13p6TeV&type=all"},
 		{"scopes", "/ui/dids"},
 		{"folder", "/ui/dids?scope=mc23_13p6TeV"},
+		{"folder-sorted", "/ui/dids?scope=mc23_13p6TeV&sort=-created_at"},
 		{"container", first("/ui/dids?scope=mc23_13p6TeV&type=container")},
 		{"dataset", dataset},
 		{"file", "/ui/dids/data26/run2.01.root"},

@@ -31,6 +31,7 @@ var consolePages = []string{
 	"", "dids", "dids?scope=s&name=f", "dids/s/d", "dids/s/f1", "search?q=f", "unread", "rules", "rules?state=STUCK&account=root", "rses",
 	"rses?expression=DISK", "rses/DISK", "requests", "copies", "copies?file=s:f1", "bad", "bad?state=BAD&rse=DISK", "accounts", "accounts/root",
 	"settings", "reports", "reports?show=growth", "reports?show=moved", "reports?show=datasets", "reports?show=space&by=account",
+	"dids?scope=s&sort=-bytes", "dids?scope=s&prefix=&type=all&name=00000001",
 }
 
 // consoleActions are the changes that the console makes, each twice: once for dapple, and once for curl. RULE1 and so

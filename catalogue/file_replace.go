@@ -50,10 +50,15 @@ func (c *planCheck) planNewContent(p *plannedFile, f *command.NewFile, path stri
 	if err := names.CheckChecksums(f); err != nil {
 		return err
 	}
+	level14, err := kv.Reached(c.v, kv.Level14)
+	if err != nil {
+		return err
+	}
 	switch {
-	case given.Strongest().Identifies(p.d) && f.Bytes == p.d.Bytes && !given.Contradict(p.d):
+	case isPresentContent(f, p.d):
+		p.rewrites = level14
 		return nil
-	case !given.Compares(p.d) && p.d.HasChecksum():
+	case !given.SharesKindWith(p.d) && p.d.HasChecksum():
 		return notReplaced(command.CodeInvalidValue, f, "the item has no checksum of a kind that the file has (%s)", custody.ChecksumsOf(p.d).Kinds())
 	case c.rules == nil:
 		return notReplaced(command.CodeInvalidValue, f, "only a registration of replicas can replace content")
@@ -70,8 +75,49 @@ func (c *planCheck) planNewContent(p *plannedFile, f *command.NewFile, path stri
 	}
 	p.former = new(*p.d)
 	p.d.Bytes, p.d.Adler32, p.d.MD5, p.d.SHA256 = f.Bytes, f.Adler32, f.Md5, f.Sha256
-	p.d.Replicas, p.d.Replaced, p.d.Updated = nil, c.at.Time, c.at.Time
+	p.d.Replicas, p.d.Replaced, p.d.Updated, p.replaces = nil, int64(c.at.Revision), c.at.Time, true
+	if !level14 {
+		// Level 13 is frozen with a fault: the rules miss a file's second replacement in one log entry.
+		p.d.Replaced, p.replaces = c.at.Time, p.former.Replaced != c.at.Time
+	}
 	return nil
+}
+
+// isPresentContent reports whether the size and the checksums of f show that it has the content of the file d.
+func isPresentContent(f *command.NewFile, d *did.DID) bool {
+	given := custody.ChecksumsIn(f)
+	return given.Strongest().HasStrongKindOf(d) && f.Bytes == d.Bytes && !given.Contradict(d)
+}
+
+// checkNamedReplica refuses an item that names a version of a replica that does not exist, since feature level 14. It
+// also compares the version for a withdrawn file, which planNewContent may not see.
+func (c *planCheck) checkNamedReplica(p *plannedFile, f *command.NewFile) error {
+	if f.IfVersion == 0 {
+		return nil
+	}
+	if _, there := p.d.Replica(c.plan.rse.ID); there && !p.d.Withdrawn {
+		return nil
+	}
+	level14, err := kv.Reached(c.v, kv.Level14)
+	if err != nil {
+		return err
+	}
+	if !level14 {
+		return nil
+	}
+	return c.checkVersion(p.d, f)
+}
+
+// checkVersion returns CodeVersionMismatch unless the replica of the file d has the version that f names.
+func (c *planCheck) checkVersion(d *did.DID, f *command.NewFile) error {
+	found := &command.VersionMismatch_Item{Scope: f.Scope, Name: f.Name, Wanted: f.IfVersion}
+	if i, there := d.Replica(c.plan.rse.ID); there {
+		found.Found = d.Replicas[i].Revision
+	}
+	if found.Found == found.Wanted {
+		return nil
+	}
+	return refuseVersionMismatch(c.plan.rse.Name, &command.VersionMismatch{Count: 1, Items: []*command.VersionMismatch_Item{found}})
 }
 
 // checkReplacement returns an error unless the issuer may give the file p the content f now.
@@ -91,14 +137,7 @@ func (c *planCheck) checkReplacement(p *plannedFile, f *command.NewFile) error {
 	if err := cmp.Or(c.checkDatasets(p, f), c.checkNoLease(p, f)); err != nil {
 		return err
 	}
-	found := &command.VersionMismatch_Item{Scope: f.Scope, Name: f.Name, Wanted: f.IfVersion}
-	if i, there := d.Replica(c.plan.rse.ID); there {
-		found.Found = d.Replicas[i].Revision
-	}
-	if found.Found == found.Wanted {
-		return nil
-	}
-	return refuseVersionMismatch(c.plan.rse.Name, &command.VersionMismatch{Count: 1, Items: []*command.VersionMismatch_Item{found}})
+	return c.checkVersion(d, f)
 }
 
 // restoreLooks is the number of a file's trash entries in which a replacement looks for a running restore. A restore
@@ -167,12 +206,12 @@ func (n replacedReplicas) AreOwnedBy(v kv.View, name string) (bool, error) {
 // checkDatasets refuses new content that a dataset of the file forbids, or cannot count. Datasets of other scopes forbid
 // nothing, because any account can attach the file to its own.
 func (c *planCheck) checkDatasets(p *plannedFile, f *command.NewFile) error {
-	datasets, err := did.FirstParents(c.v, p.ref, p.d, kv.Ref{}, trash.MaxDatasets+1)
+	datasets, limited, err := c.datasetsOf(p)
 	if err != nil {
 		return err
 	}
 	kv.CountObjects(c.v, len(datasets))
-	if len(datasets) > trash.MaxDatasets {
+	if limited > trash.MaxDatasets {
 		return notReplaced(command.CodeNotReplaceable, f, "it is in more than %d datasets", trash.MaxDatasets)
 	}
 	for _, ref := range datasets {
@@ -191,10 +230,30 @@ func (c *planCheck) checkDatasets(p *plannedFile, f *command.NewFile) error {
 	return nil
 }
 
+// datasetsOf returns the datasets of a file, and how many of them count against trash.MaxDatasets. Since feature level
+// 14, those are the datasets of the file's own scope. Only the limits on the command's cost then bound the others.
+func (c *planCheck) datasetsOf(p *plannedFile) (datasets []kv.Ref, limited int, err error) {
+	level14, err := kv.Reached(c.v, kv.Level14)
+	if err != nil {
+		return nil, 0, err
+	}
+	if !level14 {
+		datasets, err = did.FirstParents(c.v, p.ref, p.d, kv.Ref{}, trash.MaxDatasets+1)
+		return datasets, len(datasets), err
+	}
+	datasets, err = did.ListParents(c.v, p.ref, p.d)
+	for _, dataset := range datasets {
+		if dataset.Scope == p.ref.Scope {
+			limited++
+		}
+	}
+	return datasets, limited, err
+}
+
 // inheritOriginal lets the replica r of new content take the place of a former replica that was to stay for good. So an
 // administrator's replacement does not turn an application's original into a copy that movers may evict.
 func (p *plannedFile) inheritOriginal(r *did.Replica, f *command.NewFile) {
-	if p.former == nil || p.former.Replaced == p.d.Replaced {
+	if !p.replaces {
 		return
 	}
 	for i := range p.former.Replicas {
@@ -229,10 +288,37 @@ func (p *plannedFile) writeNewContent(tx changes.Tx, at kv.Stamp, issuer uint32)
 	return ReplaceContent(tx, at, p.ref, &rest, p.d)
 }
 
+// advanceRewritten gives a new version to each replica whose file was overwritten with its present content. Another
+// writer that has overwritten the file before then gets CodeVersionMismatch, and writes again. An account that cannot
+// vouch for the replica must not disturb the conditional writes of others, and a deletion's lease is the version.
+func (p *replicaPlan) advanceRewritten(tx changes.Tx, at kv.Stamp) error {
+	var edits *ReplicaEdits
+	for i := range p.files {
+		f := &p.files[i]
+		if !f.rewrites || !f.isKept || !f.vouches {
+			continue
+		}
+		if edits == nil {
+			edits = NewReplicaEdits(tx, at)
+		}
+		r, _, err := edits.FindRef(p.rse, f.ref)
+		if err != nil {
+			return err
+		}
+		if !r.Replica.HasReaper(at.Time) {
+			edits.Touch(r)
+		}
+	}
+	if edits == nil {
+		return nil
+	}
+	return edits.Write(tx)
+}
+
 // replacements returns the files to which the plan gives new content.
 func (p *replicaPlan) replacements() (files []Replacement) {
 	for i := range p.files {
-		if f := &p.files[i]; f.former != nil && f.former.Replaced != f.d.Replaced {
+		if f := &p.files[i]; f.replaces {
 			files = append(files, Replacement{f.ref, f.former})
 		}
 	}

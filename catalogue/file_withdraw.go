@@ -87,10 +87,10 @@ func IsReplaceable(v kv.View, d *did.DID) (bool, error) {
 	return true, nil
 }
 
-// planReplacement plans to replace a file's size and checksums with those in f. An administrator must first have
+// planWithdrawnFile plans to replace a file's size and checksums with those in f. An administrator must first have
 // withdrawn the file (released it from its rules), and now register it again at an RSE that has it. IsReplaceable
 // must also be true for the file.
-func (c *planCheck) planReplacement(p *plannedFile, f *command.NewFile) error {
+func (c *planCheck) planWithdrawnFile(p *plannedFile, f *command.NewFile) error {
 	if _, there := p.d.Replica(c.plan.rse.ID); !p.d.Withdrawn || !there || c.attached != nil {
 		return nil
 	}

@@ -142,7 +142,7 @@ func (c *planCheck) planOverwritten(p *plannedFile, f *command.NewFile, path str
 		return nil
 	}
 	if p.isKept {
-		if !p.vouches || p.pathKept || c.attached != nil || p.d.HasChecksum() && !custody.ChecksumsIn(f).Identifies(p.d) {
+		if !p.vouches || p.pathKept || c.attached != nil || p.d.HasChecksum() && !custody.ChecksumsIn(f).HasStrongKindOf(p.d) {
 			return nil // the request says nothing about the stored file
 		}
 		i, _ := p.d.Replica(c.plan.rse.ID)
@@ -179,7 +179,7 @@ func checkNotOutdated(f *command.NewFile, d *did.DID, adds bool) error {
 
 // checkIdentifies refuses f unless it has one of the strongest checksums of the file, or the file has none.
 func checkIdentifies(f *command.NewFile, d *did.DID) error {
-	if !d.HasChecksum() || custody.ChecksumsIn(f).Identifies(d) {
+	if !d.HasChecksum() || custody.ChecksumsIn(f).HasStrongKindOf(d) {
 		return nil
 	}
 	return command.Errorf(command.CodeFileMismatch, "%s:%s has had other content, and the item lacks its %s",

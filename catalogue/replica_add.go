@@ -34,12 +34,16 @@ func (r Registrar) Add(tx changes.Tx, at kv.Stamp, c *command.AddReplicas) ([]by
 	if err != nil {
 		return nil, err
 	}
-	return nil, r.write(tx, at, plan)
+	payload, err := ignoredBy(plan, c.Files).encode(tx)
+	if err != nil {
+		return nil, err
+	}
+	return payload, r.write(tx, at, plan)
 }
 
 // AddReporting executes command.AddReplicasReporting: it is like Add, but skips refused
 // files instead of failing. The result is a command.AddReport that lists the refused files, and the
-// files that keep a path, a state or metadata other than the given one.
+// files that keep a path, a state, a tombstone or metadata other than the given one.
 func (r Registrar) AddReporting(tx changes.Tx, at kv.Stamp, c *command.AddReplicasReporting) ([]byte, error) {
 	report := &refusals{}
 	plan, err := r.planReplicas(tx, at, c.Rse, c.Files, c.IgnoreAvailability, report)
@@ -50,6 +54,7 @@ func (r Registrar) AddReporting(tx changes.Tx, at kv.Stamp, c *command.AddReplic
 		return nil, err
 	}
 	report.recordKeptPaths(plan)
+	report.ignored = ignoredBy(plan, c.Files)
 	if err := report.recordKeptValues(tx, at, plan, c.Files); err != nil {
 		return nil, err
 	}
@@ -62,8 +67,14 @@ func (r Registrar) AddReporting(tx changes.Tx, at kv.Stamp, c *command.AddReplic
 
 func (r Registrar) write(tx changes.Tx, at kv.Stamp, plan *replicaPlan) error {
 	replaced := plan.replacements()
-	if err := plan.write(tx, at); err != nil || len(replaced) == 0 {
+	if err := plan.write(tx, at); err != nil {
 		return err
+	}
+	if err := plan.advanceRewritten(tx, at); err != nil {
+		return err
+	}
+	if len(replaced) == 0 {
+		return nil
 	}
 	return r.Rules.FollowReplacements(tx, at, replaced)
 }

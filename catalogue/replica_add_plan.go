@@ -15,6 +15,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/share"
 	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
 )
 
@@ -65,6 +66,10 @@ type plannedFile struct {
 	// former is the file's record from before this command, if the registration gives an existing file a new size
 	// and new checksums. Otherwise it is nil.
 	former *did.DID
+	// replaces is set if former is the result of NewFile.Replace, and not of a withdrawal.
+	replaces bool
+	// rewrites is set if NewFile.Replace names the present content. The replica then only gets a new version.
+	rewrites bool
 	// outdated are the RSEs whose copies lack the new content of the file, and become trash entries.
 	outdated []*rse.RSE
 	// overwritten has the ids of the trash entries whose outdated copies the registered file has overwritten.
@@ -113,6 +118,9 @@ func checkNewReplicas(v kv.View, at kv.Stamp, rse *rse.RSE, files []*command.New
 	if err != nil {
 		return nil, err
 	}
+	if err := c.foreseeAll(named); err != nil {
+		return nil, err
+	}
 	for i := range named {
 		if err := report.recordRefusal(named[i].item, c.planNextFile(i, named)); err != nil {
 			return nil, err
@@ -128,7 +136,10 @@ func (c *planCheck) planNextFile(i int, named []namedFile) error {
 	if i > 0 && named[i].ref == named[i-1].ref {
 		return command.Errorf(command.CodeInvalidValue, "File %s:%s is named twice", named[i].file.Scope, named[i].file.Name)
 	}
-	return c.skipBad(c.planFile(i, named[i]))
+	if err := c.planFile(i, named[i]); err != nil {
+		return c.skipBad(err)
+	}
+	return c.foreseePlanned(&c.plan.files[len(c.plan.files)-1], named[i].file)
 }
 
 type namedFile struct {
@@ -192,6 +203,8 @@ type planCheck struct {
 	skipped error
 	// rules is nil if the command cannot replace content.
 	rules Rules
+	// foreseen is the least cost that the command's replacements will still cause.
+	foreseen share.Cost
 }
 
 func (c *planCheck) planFile(i int, n namedFile) error {
@@ -261,10 +274,13 @@ func (c *planCheck) loadRecord(p *plannedFile) (bool, error) {
 }
 
 func (c *planCheck) planKnownFile(p *plannedFile, f *command.NewFile, path string) (err error) {
+	if err := c.checkNamedReplica(p, f); err != nil {
+		return err
+	}
 	if p.d.Type != command.TypeFile {
 		return command.Errorf(command.CodeDIDExists, "Data identifier '%s:%s' already exists as a %s", f.Scope, f.Name, p.d.Type)
 	}
-	if err := c.planReplacement(p, f); err != nil {
+	if err := c.planWithdrawnFile(p, f); err != nil {
 		return err
 	}
 	if err := c.planNewContent(p, f, path); err != nil {
@@ -295,6 +311,9 @@ func (c *planCheck) planKnownFile(p *plannedFile, f *command.NewFile, path strin
 }
 
 func (c *planCheck) planNewFile(p *plannedFile, f *command.NewFile, i int) (err error) {
+	if err := c.checkNamedReplica(p, f); err != nil {
+		return err
+	}
 	schema, err := c.paths.schemaIn(c.v, f.Scope)
 	if err != nil {
 		return err

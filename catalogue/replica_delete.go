@@ -23,12 +23,17 @@ func DeleteReplicas(tx changes.Tx, at kv.Stamp, c *command.DeleteReplicas) ([]by
 	if err != nil {
 		return nil, err
 	}
+	conditions := deletionConditions{v: tx, at: at, element: element, c: c}
 	for _, f := range files {
-		if err := f.checkNoReaper(at, element); err != nil {
+		if err := conditions.check(f); err != nil {
 			return nil, err
 		}
 	}
-	return nil, deleteReplicas(tx, at, element, files, false)
+	payload, err := conditions.ignored.encode(tx)
+	if err != nil {
+		return nil, err
+	}
+	return payload, deleteReplicas(tx, at, element, files, false)
 }
 
 // DeleteReaped removes replicas from the catalogue after a mover has deleted their files. An account that may act
@@ -83,15 +88,9 @@ func checkOpenForDeletion(v kv.View, at kv.Stamp, element *rse.RSE, ignore bool)
 
 // doomedFile is a file that loses a replica, with its record before the command.
 type doomedFile struct {
-	scope string
-	ref   kv.Ref
-	d     *did.DID
-}
-
-// checkNoReaper returns CodeReplicaLocked if a mover is deleting the file's replica at an RSE.
-func (f doomedFile) checkNoReaper(at kv.Stamp, element *rse.RSE) error {
-	i, _ := f.d.Replica(element.ID)
-	return f.d.Replicas[i].CheckNoReaper(at.Time, did.FullName{Scope: f.scope, Name: f.ref.Name}, element.Name)
+	item *command.ReplicaName
+	ref  kv.Ref
+	d    *did.DID
 }
 
 // checkDeletion returns the files whose replicas are to be deleted, in the order of their keys.
@@ -123,7 +122,7 @@ func checkDeletion(v kv.View, at kv.Stamp, rse *rse.RSE, names []*command.Replic
 		if err := d.CheckDeletable(v, at.Time, files[i].ref, rse, did.FullName{Scope: n.Scope, Name: n.Name}); err != nil {
 			return nil, err
 		}
-		files[i].scope, files[i].d = n.Scope, d
+		files[i].item, files[i].d = n, d
 	}
 	slices.SortFunc(files, func(a, b doomedFile) int { return did.CompareRefs(a.ref, b.ref) })
 	for i := 1; i < len(files); i++ {

@@ -23,8 +23,12 @@ func deleteReporting(tx changes.Tx, at kv.Stamp, c *command.DeleteReplicas, vers
 	}
 	var files []doomedFile
 	accepted := map[kv.Ref]bool{}
+	conditions := deletionConditions{v: tx, at: at, element: element, c: c}
 	for _, i := range permitted {
 		f, err := checkOneDeletion(tx, at, element, c.Files[i], versions[i])
+		if err == nil {
+			err = conditions.check(f)
+		}
 		if err == nil && accepted[f.ref] {
 			err = command.Errorf(command.CodeInvalidValue, "Replica of %s at %s is named twice", f.ref.Name, element.Name)
 		}
@@ -34,6 +38,7 @@ func deleteReporting(tx changes.Tx, at kv.Stamp, c *command.DeleteReplicas, vers
 			return nil, err
 		}
 	}
+	report.ignored = conditions.ignored
 	payload, err := report.encode(tx)
 	if err != nil {
 		return nil, err
@@ -67,7 +72,8 @@ func permittedDeletions(v kv.View, at kv.Stamp, c *command.DeleteReplicas, repor
 	return element, permitted, nil
 }
 
-// checkOneDeletion makes the checks of DeleteReplicasIf for one replica, apart from those of the permission and the RSE.
+// checkOneDeletion makes the checks of DeleteReplicasIf for one replica, apart from those of the permission, the RSE
+// and deletionConditions.
 func checkOneDeletion(v kv.View, at kv.Stamp, element *rse.RSE, name *command.ReplicaName, version uint64) (doomedFile, error) {
 	names := []*command.ReplicaName{name}
 	if err := checkVersions(v, func() (*rse.RSE, error) { return element, nil }, names, []uint64{version}); err != nil {
@@ -77,5 +83,5 @@ func checkOneDeletion(v kv.View, at kv.Stamp, element *rse.RSE, name *command.Re
 	if err != nil {
 		return doomedFile{}, err
 	}
-	return files[0], files[0].checkNoReaper(at, element)
+	return files[0], nil
 }

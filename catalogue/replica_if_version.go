@@ -101,6 +101,45 @@ func replicaVersion(v kv.View, scopes *did.ScopeIDs, d *did.DID, rse *rse.RSE, n
 	return 0, nil
 }
 
+// AppendVersions adds command.AddReport.Versions to the answer of a command that asks for them. Call it after rules
+// have followed the command, because they may change its replicas again.
+func AppendVersions(v kv.View, c proto.Message, answer []byte) ([]byte, error) {
+	if conditional, ok := c.(*command.UpdateReplicaStatesIf); ok {
+		c = conditional.Update
+	}
+	if asks, ok := c.(interface{ GetReportVersions() bool }); !ok || !asks.GetReportVersions() {
+		return answer, nil
+	}
+	switch c := c.(type) {
+	case *command.AddReplicas:
+		return appendVersionsOf(v, c.Rse, c.Files, answer)
+	case *command.AddReplicasReporting:
+		return appendVersionsOf(v, c.Rse, c.Files, answer)
+	case *command.UpdateReplicaStates:
+		return appendVersionsOf(v, c.Rse, c.Files, answer)
+	}
+	return answer, nil
+}
+
+func appendVersionsOf[F fileNamed](v kv.View, rseName string, files []F, answer []byte) ([]byte, error) {
+	element, err := rse.GetShared(v, rseName)
+	if err != nil {
+		return nil, err
+	}
+	var (
+		scopes did.ScopeIDs
+		d      did.DID
+	)
+	report := &command.AddReport{Versions: make([]uint64, len(files))}
+	for i, f := range files {
+		if report.Versions[i], err = replicaVersion(v, &scopes, &d, element, f); err != nil {
+			return nil, err
+		}
+	}
+	// A decoder merges messages that follow each other.
+	return proto.MarshalOptions{Deterministic: true}.MarshalAppend(answer, report)
+}
+
 // refuseVersionMismatch returns a CodeVersionMismatch error that lists the replicas whose version is not the one
 // that the client expected. It returns nil if that list (other) is empty.
 func refuseVersionMismatch(rse string, other *command.VersionMismatch) error {

@@ -26,8 +26,10 @@ type refusals struct {
 	// pathKept holds the positions in the request of replicas that were already registered with another path. They
 	// keep that path instead of the requested one.
 	pathKept []uint32
-	// stateKept and metaKept hold the positions of files that keep another state of their replica, or other metadata.
-	stateKept, metaKept []uint32
+	// stateKept, tombstoneKept and metaKept hold the positions of files that keep another state or tombstone of their
+	// replica, or other metadata.
+	stateKept, tombstoneKept, metaKept []uint32
+	ignored                            ignoredKeys
 }
 
 // recordRefusal records err as the refusal of one item and returns nil, so that the command continues. It returns err
@@ -45,14 +47,14 @@ func (r *refusals) recordRefusal(item int, err error) error {
 }
 
 func (r *refusals) encode(v kv.View) ([]byte, error) {
-	explains, err := kv.Reached(v, kv.Level12)
+	level, err := kv.FeatureLevel(v)
 	if err != nil {
 		return nil, err
 	}
 	slices.SortFunc(r.list, func(a, b *command.AddReport_Refusal) int { return cmp.Compare(a.Item, b.Item) })
 	for i, refusal := range r.list {
 		most := maxRefusalText
-		if explains && i < fullRefusals {
+		if level >= kv.Level12 && i < fullRefusals {
 			most = maxFullText
 		}
 		refusal.Message = strings.ToValidUTF8(refusal.Message[:min(len(refusal.Message), most)], "")
@@ -61,6 +63,10 @@ func (r *refusals) encode(v kv.View) ([]byte, error) {
 	slices.Sort(r.stateKept)
 	slices.Sort(r.metaKept)
 	report := &command.AddReport{Refused: r.list, PathKept: r.pathKept, StateKept: r.stateKept, MetaKept: r.metaKept}
+	if level >= kv.Level14 {
+		slices.Sort(r.tombstoneKept)
+		report.TombstoneKept, report.Ignored = r.tombstoneKept, r.ignored
+	}
 	return proto.MarshalOptions{Deterministic: true}.Marshal(report)
 }
 
@@ -74,8 +80,8 @@ func (r *refusals) recordKeptPaths(plan *replicaPlan) {
 	}
 }
 
-// recordKeptValues records, since feature level 13, which existing replicas keep a state other than the requested one,
-// and which existing files keep metadata other than the given metadata.
+// recordKeptValues records, since feature level 13, which existing replicas keep a state or a tombstone other than the
+// requested one, and which existing files keep metadata other than the given metadata.
 func (r *refusals) recordKeptValues(v kv.View, at kv.Stamp, plan *replicaPlan, files []*command.NewFile) error {
 	if tells, err := kv.Reached(v, kv.Level13); err != nil || !tells {
 		return err
@@ -89,6 +95,9 @@ func (r *refusals) recordKeptValues(v kv.View, at kv.Stamp, plan *replicaPlan, f
 		j, _ := p.d.Replica(plan.rse.ID)
 		if p.isKept && p.d.Replicas[j].State != cmp.Or(command.ReplicaState(f.State), command.StateAvailable) {
 			r.stateKept = append(r.stateKept, uint32(p.item))
+		}
+		if p.isKept && lastingTombstone(&p.d.Replicas[j]) != f.Tombstone {
+			r.tombstoneKept = append(r.tombstoneKept, uint32(p.item))
 		}
 		has, err := did.HasMetadataValues(v, at, p.ref, p.d, f.Meta)
 		if err != nil {

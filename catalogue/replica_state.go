@@ -27,12 +27,26 @@ func UpdateReplicaStates(tx changes.Tx, at kv.Stamp, c *command.UpdateReplicaSta
 	if err != nil {
 		return nil, err
 	}
+	compares, err := kv.Reached(tx, kv.Level14)
+	if err != nil {
+		return nil, err
+	}
+	var ignored ignoredKeys
 	for _, f := range c.Files {
+		if compares {
+			if err := compareChange(edits, rse, f, &ignored); err != nil {
+				return nil, err
+			}
+		}
 		if err = changeState(edits, &paths, &witness, f); err != nil {
 			return nil, err
 		}
 	}
-	return nil, edits.Write(tx)
+	payload, err := ignored.encode(tx)
+	if err != nil {
+		return nil, err
+	}
+	return payload, edits.Write(tx)
 }
 
 func changeState(edits *ReplicaEdits, paths *pathCheck, witness *custody.Witness, f *command.ReplicaChange) error {

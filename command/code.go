@@ -127,6 +127,8 @@ const (
 	CodeVersionMismatch Code = 195 // the replica's version differs from the one that the request expects
 	CodeAmbiguousPFN    Code = 196 // several RSEs have a replica with this PFN
 	CodeNotReplaceable  Code = 197 // the file cannot get new content
+	CodeLaterTombstone  Code = 198 // the request cannot postpone the replica's deletion
+	CodeTooFewCopies    Code = 199 // a deletion would leave fewer good copies than the request demands
 )
 
 // The change feed.

@@ -36,11 +36,42 @@ var newFields = map[protoreflect.FullName]uint64{
 	"dapple.command.LeaseDeletions.keeps_last_copies": 14,
 	"dapple.command.LeaseTrash.keeps_last_copies":     14,
 	"dapple.command.LeaseTrash.retry":                 14,
+
+	"dapple.command.AddReplicas.report_versions":          14,
+	"dapple.command.AddReplicasReporting.report_versions": 14,
+	"dapple.command.UpdateReplicaStates.report_versions":  14,
+	"dapple.command.ReplicaChange.bytes":                  14,
+	"dapple.command.ReplicaChange.pfn":                    14,
+	"dapple.command.ReplicaChange.tombstone":              14,
+	"dapple.command.ReplicaName.bytes":                    14,
+	"dapple.command.ReplicaName.adler32":                  14,
+	"dapple.command.ReplicaName.md5":                      14,
+	"dapple.command.ReplicaName.sha256":                   14,
+	"dapple.command.ReplicaName.pfn":                      14,
+	"dapple.command.DeleteReplicas.keep_copies":           14,
 }
 
 // FieldFeatures returns the feature level from which every member knows a field of a command, or 0 if the command
 // always had it.
 func FieldFeatures(field protoreflect.FullName) uint64 { return newFields[field] }
+
+// NeededLevel returns the highest feature level that a field of a command needs, at any depth.
+func NeededLevel(c protoreflect.Message) (level uint64) {
+	c.Range(func(field protoreflect.FieldDescriptor, value protoreflect.Value) bool {
+		level = max(level, newFields[field.FullName()])
+		switch {
+		case field.IsMap() || field.Kind() != protoreflect.MessageKind: // no command has a map whose values are messages
+		case field.IsList():
+			for i := range value.List().Len() {
+				level = max(level, NeededLevel(value.List().Get(i).Message()))
+			}
+		default:
+			level = max(level, NeededLevel(value.Message()))
+		}
+		return true
+	})
+	return level
+}
 
 // omittedFields maps optional new fields, including those of nested messages, to the feature level from which every
 // member knows them. An older member ignores such a field when it applies a command, but refuses the command if it is

@@ -163,6 +163,7 @@ type AddReplicas struct {
 	Rse                string                 `protobuf:"bytes,1,opt,name=rse,proto3" json:"rse,omitempty"`
 	Files              []*NewFile             `protobuf:"bytes,2,rep,name=files,proto3" json:"files,omitempty"`
 	IgnoreAvailability bool                   `protobuf:"varint,3,opt,name=ignore_availability,json=ignoreAvailability,proto3" json:"ignore_availability,omitempty"`
+	ReportVersions     bool                   `protobuf:"varint,4,opt,name=report_versions,json=reportVersions,proto3" json:"report_versions,omitempty"` // since feature level 14: answer with AddReport.versions
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -218,12 +219,20 @@ func (x *AddReplicas) GetIgnoreAvailability() bool {
 	return false
 }
 
+func (x *AddReplicas) GetReportVersions() bool {
+	if x != nil {
+		return x.ReportVersions
+	}
+	return false
+}
+
 // AddReplicasReporting registers the acceptable files at an RSE. Its answer is an AddReport of the refused files.
 type AddReplicasReporting struct {
 	state              protoimpl.MessageState `protogen:"open.v1"`
 	Rse                string                 `protobuf:"bytes,1,opt,name=rse,proto3" json:"rse,omitempty"`
 	Files              []*NewFile             `protobuf:"bytes,2,rep,name=files,proto3" json:"files,omitempty"`
 	IgnoreAvailability bool                   `protobuf:"varint,3,opt,name=ignore_availability,json=ignoreAvailability,proto3" json:"ignore_availability,omitempty"`
+	ReportVersions     bool                   `protobuf:"varint,4,opt,name=report_versions,json=reportVersions,proto3" json:"report_versions,omitempty"` // since feature level 14: answer with AddReport.versions
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -279,15 +288,27 @@ func (x *AddReplicasReporting) GetIgnoreAvailability() bool {
 	return false
 }
 
-// AddReport is the answer to AddReplicasReporting, and to a DeleteReplicas that asks for a report.
+func (x *AddReplicasReporting) GetReportVersions() bool {
+	if x != nil {
+		return x.ReportVersions
+	}
+	return false
+}
+
+// AddReport is the answer to AddReplicasReporting, and to a DeleteReplicas that asks for a report. Since feature level
+// 14, any command that registers, changes or deletes replicas can answer with the fields versions and ignored.
 type AddReport struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Refused  []*AddReport_Refusal   `protobuf:"bytes,1,rep,name=refused,proto3" json:"refused,omitempty"`                           // in the order of the items
 	PathKept []uint32               `protobuf:"varint,2,rep,packed,name=path_kept,json=pathKept,proto3" json:"path_kept,omitempty"` // ascending indexes of files whose existing replica keeps a path other than the requested one
 	// Since feature level 13: ascending indexes of files whose existing replica keeps a state other than the requested
 	// one, and of existing files that keep metadata other than the given metadata.
-	StateKept     []uint32 `protobuf:"varint,3,rep,packed,name=state_kept,json=stateKept,proto3" json:"state_kept,omitempty"`
-	MetaKept      []uint32 `protobuf:"varint,4,rep,packed,name=meta_kept,json=metaKept,proto3" json:"meta_kept,omitempty"`
+	StateKept []uint32 `protobuf:"varint,3,rep,packed,name=state_kept,json=stateKept,proto3" json:"state_kept,omitempty"`
+	MetaKept  []uint32 `protobuf:"varint,4,rep,packed,name=meta_kept,json=metaKept,proto3" json:"meta_kept,omitempty"`
+	// The following fields are set since feature level 14.
+	TombstoneKept []uint32 `protobuf:"varint,5,rep,packed,name=tombstone_kept,json=tombstoneKept,proto3" json:"tombstone_kept,omitempty"` // like state_kept, for the tombstone
+	Versions      []uint64 `protobuf:"varint,6,rep,packed,name=versions,proto3" json:"versions,omitempty"`                                // for each file, its replica's version after the command, or 0 if there is none
+	Ignored       []string `protobuf:"bytes,7,rep,name=ignored,proto3" json:"ignored,omitempty"`                                          // the keys of the REST API that had no effect in at least one item
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -350,6 +371,27 @@ func (x *AddReport) GetMetaKept() []uint32 {
 	return nil
 }
 
+func (x *AddReport) GetTombstoneKept() []uint32 {
+	if x != nil {
+		return x.TombstoneKept
+	}
+	return nil
+}
+
+func (x *AddReport) GetVersions() []uint64 {
+	if x != nil {
+		return x.Versions
+	}
+	return nil
+}
+
+func (x *AddReport) GetIgnored() []string {
+	if x != nil {
+		return x.Ignored
+	}
+	return nil
+}
+
 // ReplicaChange is the new state of one replica.
 type ReplicaChange struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -358,9 +400,13 @@ type ReplicaChange struct {
 	State uint32                 `protobuf:"varint,3,opt,name=state,proto3" json:"state,omitempty"` // the letter of the replica's new state
 	Path  string                 `protobuf:"bytes,4,opt,name=path,proto3" json:"path,omitempty"`    // new path at a non-deterministic RSE, empty to keep the old one
 	// The checksums of the uploaded file, in hexadecimal digits.
-	Adler32       string `protobuf:"bytes,5,opt,name=adler32,proto3" json:"adler32,omitempty"`
-	Md5           string `protobuf:"bytes,6,opt,name=md5,proto3" json:"md5,omitempty"`
-	Sha256        string `protobuf:"bytes,7,opt,name=sha256,proto3" json:"sha256,omitempty"`
+	Adler32 string `protobuf:"bytes,5,opt,name=adler32,proto3" json:"adler32,omitempty"`
+	Md5     string `protobuf:"bytes,6,opt,name=md5,proto3" json:"md5,omitempty"`
+	Sha256  string `protobuf:"bytes,7,opt,name=sha256,proto3" json:"sha256,omitempty"`
+	// The following fields need feature level 14. They change nothing, and are compared with the catalogue.
+	Bytes         *uint64 `protobuf:"varint,8,opt,name=bytes,proto3,oneof" json:"bytes,omitempty"`
+	Pfn           string  `protobuf:"bytes,9,opt,name=pfn,proto3" json:"pfn,omitempty"`
+	Tombstone     int64   `protobuf:"varint,10,opt,name=tombstone,proto3" json:"tombstone,omitempty"` // microseconds since 1970; 0 where not given
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -444,13 +490,35 @@ func (x *ReplicaChange) GetSha256() string {
 	return ""
 }
 
+func (x *ReplicaChange) GetBytes() uint64 {
+	if x != nil && x.Bytes != nil {
+		return *x.Bytes
+	}
+	return 0
+}
+
+func (x *ReplicaChange) GetPfn() string {
+	if x != nil {
+		return x.Pfn
+	}
+	return ""
+}
+
+func (x *ReplicaChange) GetTombstone() int64 {
+	if x != nil {
+		return x.Tombstone
+	}
+	return 0
+}
+
 // UpdateReplicaStates changes the states of replicas at an RSE.
 type UpdateReplicaStates struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Rse           string                 `protobuf:"bytes,1,opt,name=rse,proto3" json:"rse,omitempty"`
-	Files         []*ReplicaChange       `protobuf:"bytes,2,rep,name=files,proto3" json:"files,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Rse            string                 `protobuf:"bytes,1,opt,name=rse,proto3" json:"rse,omitempty"`
+	Files          []*ReplicaChange       `protobuf:"bytes,2,rep,name=files,proto3" json:"files,omitempty"`
+	ReportVersions bool                   `protobuf:"varint,3,opt,name=report_versions,json=reportVersions,proto3" json:"report_versions,omitempty"` // since feature level 14: answer with AddReport.versions
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *UpdateReplicaStates) Reset() {
@@ -497,11 +565,24 @@ func (x *UpdateReplicaStates) GetFiles() []*ReplicaChange {
 	return nil
 }
 
+func (x *UpdateReplicaStates) GetReportVersions() bool {
+	if x != nil {
+		return x.ReportVersions
+	}
+	return false
+}
+
 // ReplicaName names a replica by its file. The enclosing command names the RSE.
 type ReplicaName struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Scope         string                 `protobuf:"bytes,1,opt,name=scope,proto3" json:"scope,omitempty"`
-	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Scope string                 `protobuf:"bytes,1,opt,name=scope,proto3" json:"scope,omitempty"`
+	Name  string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	// The following fields need feature level 14. The replica is not deleted if one of them contradicts the catalogue.
+	Bytes         *uint64 `protobuf:"varint,3,opt,name=bytes,proto3,oneof" json:"bytes,omitempty"`
+	Adler32       string  `protobuf:"bytes,4,opt,name=adler32,proto3" json:"adler32,omitempty"`
+	Md5           string  `protobuf:"bytes,5,opt,name=md5,proto3" json:"md5,omitempty"`
+	Sha256        string  `protobuf:"bytes,6,opt,name=sha256,proto3" json:"sha256,omitempty"`
+	Pfn           string  `protobuf:"bytes,7,opt,name=pfn,proto3" json:"pfn,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -550,13 +631,49 @@ func (x *ReplicaName) GetName() string {
 	return ""
 }
 
+func (x *ReplicaName) GetBytes() uint64 {
+	if x != nil && x.Bytes != nil {
+		return *x.Bytes
+	}
+	return 0
+}
+
+func (x *ReplicaName) GetAdler32() string {
+	if x != nil {
+		return x.Adler32
+	}
+	return ""
+}
+
+func (x *ReplicaName) GetMd5() string {
+	if x != nil {
+		return x.Md5
+	}
+	return ""
+}
+
+func (x *ReplicaName) GetSha256() string {
+	if x != nil {
+		return x.Sha256
+	}
+	return ""
+}
+
+func (x *ReplicaName) GetPfn() string {
+	if x != nil {
+		return x.Pfn
+	}
+	return ""
+}
+
 // DeleteReplicas deletes replicas at an RSE.
 type DeleteReplicas struct {
 	state              protoimpl.MessageState `protogen:"open.v1"`
 	Rse                string                 `protobuf:"bytes,1,opt,name=rse,proto3" json:"rse,omitempty"`
 	Files              []*ReplicaName         `protobuf:"bytes,2,rep,name=files,proto3" json:"files,omitempty"`
 	IgnoreAvailability bool                   `protobuf:"varint,3,opt,name=ignore_availability,json=ignoreAvailability,proto3" json:"ignore_availability,omitempty"`
-	Report             bool                   `protobuf:"varint,4,opt,name=report,proto3" json:"report,omitempty"` // since feature level 13: skip the refused files, and list them in an AddReport
+	Report             bool                   `protobuf:"varint,4,opt,name=report,proto3" json:"report,omitempty"`                           // since feature level 13: skip the refused files, and list them in an AddReport
+	KeepCopies         uint32                 `protobuf:"varint,5,opt,name=keep_copies,json=keepCopies,proto3" json:"keep_copies,omitempty"` // since feature level 14: the number of good copies of each file that must remain
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -617,6 +734,13 @@ func (x *DeleteReplicas) GetReport() bool {
 		return x.Report
 	}
 	return false
+}
+
+func (x *DeleteReplicas) GetKeepCopies() uint32 {
+	if x != nil {
+		return x.KeepCopies
+	}
+	return 0
 }
 
 // UpdateReplicaStatesIf runs UpdateReplicaStates only if every replica has its expected version.
@@ -1818,25 +1942,30 @@ const file_replica_proto_rawDesc = "" +
 	"if_version\x18\f \x01(\x04R\tifVersion\x1a7\n" +
 	"\tMetaEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x7f\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xa8\x01\n" +
 	"\vAddReplicas\x12\x10\n" +
 	"\x03rse\x18\x01 \x01(\tR\x03rse\x12-\n" +
 	"\x05files\x18\x02 \x03(\v2\x17.dapple.command.NewFileR\x05files\x12/\n" +
-	"\x13ignore_availability\x18\x03 \x01(\bR\x12ignoreAvailability\"\x88\x01\n" +
+	"\x13ignore_availability\x18\x03 \x01(\bR\x12ignoreAvailability\x12'\n" +
+	"\x0freport_versions\x18\x04 \x01(\bR\x0ereportVersions\"\xb1\x01\n" +
 	"\x14AddReplicasReporting\x12\x10\n" +
 	"\x03rse\x18\x01 \x01(\tR\x03rse\x12-\n" +
 	"\x05files\x18\x02 \x03(\v2\x17.dapple.command.NewFileR\x05files\x12/\n" +
-	"\x13ignore_availability\x18\x03 \x01(\bR\x12ignoreAvailability\"\xee\x01\n" +
+	"\x13ignore_availability\x18\x03 \x01(\bR\x12ignoreAvailability\x12'\n" +
+	"\x0freport_versions\x18\x04 \x01(\bR\x0ereportVersions\"\xcb\x02\n" +
 	"\tAddReport\x12;\n" +
 	"\arefused\x18\x01 \x03(\v2!.dapple.command.AddReport.RefusalR\arefused\x12\x1b\n" +
 	"\tpath_kept\x18\x02 \x03(\rR\bpathKept\x12\x1d\n" +
 	"\n" +
 	"state_kept\x18\x03 \x03(\rR\tstateKept\x12\x1b\n" +
-	"\tmeta_kept\x18\x04 \x03(\rR\bmetaKept\x1aK\n" +
+	"\tmeta_kept\x18\x04 \x03(\rR\bmetaKept\x12%\n" +
+	"\x0etombstone_kept\x18\x05 \x03(\rR\rtombstoneKept\x12\x1a\n" +
+	"\bversions\x18\x06 \x03(\x04R\bversions\x12\x18\n" +
+	"\aignored\x18\a \x03(\tR\aignored\x1aK\n" +
 	"\aRefusal\x12\x12\n" +
 	"\x04item\x18\x01 \x01(\rR\x04item\x12\x12\n" +
 	"\x04code\x18\x02 \x01(\rR\x04code\x12\x18\n" +
-	"\amessage\x18\x03 \x01(\tR\amessage\"\xa7\x01\n" +
+	"\amessage\x18\x03 \x01(\tR\amessage\"\xfc\x01\n" +
 	"\rReplicaChange\x12\x14\n" +
 	"\x05scope\x18\x01 \x01(\tR\x05scope\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -1844,18 +1973,32 @@ const file_replica_proto_rawDesc = "" +
 	"\x04path\x18\x04 \x01(\tR\x04path\x12\x18\n" +
 	"\aadler32\x18\x05 \x01(\tR\aadler32\x12\x10\n" +
 	"\x03md5\x18\x06 \x01(\tR\x03md5\x12\x16\n" +
-	"\x06sha256\x18\a \x01(\tR\x06sha256\"\\\n" +
+	"\x06sha256\x18\a \x01(\tR\x06sha256\x12\x19\n" +
+	"\x05bytes\x18\b \x01(\x04H\x00R\x05bytes\x88\x01\x01\x12\x10\n" +
+	"\x03pfn\x18\t \x01(\tR\x03pfn\x12\x1c\n" +
+	"\ttombstone\x18\n" +
+	" \x01(\x03R\ttombstoneB\b\n" +
+	"\x06_bytes\"\x85\x01\n" +
 	"\x13UpdateReplicaStates\x12\x10\n" +
 	"\x03rse\x18\x01 \x01(\tR\x03rse\x123\n" +
-	"\x05files\x18\x02 \x03(\v2\x1d.dapple.command.ReplicaChangeR\x05files\"7\n" +
+	"\x05files\x18\x02 \x03(\v2\x1d.dapple.command.ReplicaChangeR\x05files\x12'\n" +
+	"\x0freport_versions\x18\x03 \x01(\bR\x0ereportVersions\"\xb2\x01\n" +
 	"\vReplicaName\x12\x14\n" +
 	"\x05scope\x18\x01 \x01(\tR\x05scope\x12\x12\n" +
-	"\x04name\x18\x02 \x01(\tR\x04name\"\x9e\x01\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x19\n" +
+	"\x05bytes\x18\x03 \x01(\x04H\x00R\x05bytes\x88\x01\x01\x12\x18\n" +
+	"\aadler32\x18\x04 \x01(\tR\aadler32\x12\x10\n" +
+	"\x03md5\x18\x05 \x01(\tR\x03md5\x12\x16\n" +
+	"\x06sha256\x18\x06 \x01(\tR\x06sha256\x12\x10\n" +
+	"\x03pfn\x18\a \x01(\tR\x03pfnB\b\n" +
+	"\x06_bytes\"\xbf\x01\n" +
 	"\x0eDeleteReplicas\x12\x10\n" +
 	"\x03rse\x18\x01 \x01(\tR\x03rse\x121\n" +
 	"\x05files\x18\x02 \x03(\v2\x1b.dapple.command.ReplicaNameR\x05files\x12/\n" +
 	"\x13ignore_availability\x18\x03 \x01(\bR\x12ignoreAvailability\x12\x16\n" +
-	"\x06report\x18\x04 \x01(\bR\x06report\"p\n" +
+	"\x06report\x18\x04 \x01(\bR\x06report\x12\x1f\n" +
+	"\vkeep_copies\x18\x05 \x01(\rR\n" +
+	"keepCopies\"p\n" +
 	"\x15UpdateReplicaStatesIf\x12;\n" +
 	"\x06update\x18\x01 \x01(\v2#.dapple.command.UpdateReplicaStatesR\x06update\x12\x1a\n" +
 	"\bversions\x18\x02 \x03(\x04R\bversions\"j\n" +
@@ -2001,6 +2144,8 @@ func file_replica_proto_init() {
 	if File_replica_proto != nil {
 		return
 	}
+	file_replica_proto_msgTypes[4].OneofWrappers = []any{}
+	file_replica_proto_msgTypes[6].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

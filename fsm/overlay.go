@@ -6,6 +6,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/share"
 
 	"github.com/cockroachdb/pebble/v2"
 )
@@ -133,6 +134,20 @@ func (o *overlay) CountObjects(n int) {
 	if o.cost.rate > 0 {
 		_ = o.cost.chargeRecords(0) // the cost keeps the refusal
 	}
+}
+
+// Foresee implements share.Foresee.
+func (o *overlay) Foresee(estimate func() (share.Cost, error)) error {
+	spent := o.cost
+	more, err := estimate()
+	if o.cost = spent; err != nil {
+		return err
+	}
+	spent.objects += more.Objects
+	spent.work += more.Records
+	spent.chargeWrite(0, more.Bytes)
+	o.cost.exceeded = spent.exceeded
+	return o.cost.exceeded
 }
 
 // ExemptBytes stops counting written bytes against the limit on how much one command of an account may write, until

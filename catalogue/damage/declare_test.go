@@ -36,6 +36,20 @@ func TestDeclare(t *testing.T) {
 	require.Equal(t, command.StateAvailable, s.replica("b", "THERE").State, "the other copy is damaged")
 }
 
+func TestTwoReportsInOneEntryLeaveOneCopy(t *testing.T) {
+	s := newStore(t)
+	s.inOneEntry(func() {
+		for _, element := range []string{"HERE", "THERE"} {
+			done(s, catalogue.AddReplicas, &command.AddReplicas{Rse: element, Files: []*command.NewFile{{Scope: "s", Name: "a", Bytes: 10}}})
+		}
+		for _, element := range []string{"HERE", "THERE"} {
+			done(s, damage.Declare, &command.DeclareDamaged{Rse: element, Scope: "s", Name: "a", Reason: "9 bytes"})
+		}
+	})
+	require.Equal(t, command.StateBad, s.replica("a", "HERE").State)
+	require.Equal(t, command.StateAvailable, s.replica("a", "THERE").State)
+}
+
 // A replica is not declared if it has changed since it was read, or if the account lacks permission.
 func TestRefusals(t *testing.T) {
 	s := newStore(t, "a")

@@ -27,6 +27,8 @@ type store struct {
 	revision uint64
 	now      int64
 	issuer   string
+	// sharesTime is set while commands get the same log time, as those of one log entry do.
+	sharesTime bool
 }
 
 // newStore returns a catalogue with the RSEs HERE and THERE, which both have the files.
@@ -55,10 +57,20 @@ func (s *store) register(rse string, files ...string) {
 	done(s, catalogue.AddReplicas, c)
 }
 
+// inOneEntry runs the commands of do at one log time.
+func (s *store) inOneEntry(do func()) {
+	s.now += second
+	s.sharesTime = true
+	defer func() { s.sharesTime = false }()
+	do()
+}
+
 func try[C any](s *store, run func(changes.Tx, kv.Stamp, C) ([]byte, error), c C) ([]byte, error) {
 	s.t.Helper()
 	s.revision += 1_000_000
-	s.now += second
+	if !s.sharesTime {
+		s.now += second
+	}
 	at := kv.Stamp{Revision: s.revision, Time: s.now, Issuer: s.issuer}
 	if _, first := any(c).(*command.Genesis); first {
 		at.Issuer = ""

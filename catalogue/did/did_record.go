@@ -64,7 +64,8 @@ type DID struct {
 	// Withdrawn is set for a file whose content is being replaced. The file stays in its datasets, but no
 	// replication rule applies to it meanwhile.
 	Withdrawn bool
-	// Replaced is the log time at which a registration last gave the file new content, or 0, since feature level 13.
+	// Replaced identifies the registration that last gave the file new content, or is 0, since feature level 13. It is
+	// that command's revision. Level 13 stores the log time instead, which all commands of a log entry share.
 	// Sizes and checksums alone cannot tell two contents apart, because these may have checksums of different kinds.
 	Replaced int64
 	// Accessed is the time at which a collection, or one of its files, was last read, or 0.

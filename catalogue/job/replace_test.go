@@ -78,12 +78,88 @@ func TestReplacedFileKeepsItsDatasetAndRule(t *testing.T) {
 
 	version := s.replica("f", "HERE").Revision
 	s.mustRegister("HERE", item)
-	require.Equal(t, version, s.replica("f", "HERE").Revision, "a retry changes nothing")
+	require.Greater(t, s.replica("f", "HERE").Revision, version, "a retry only advances the version")
+	require.Equal(t, r, s.rule(1))
 
 	s.mustRegister("HERE", s.newContent(30, thirdMD5))
 	require.Equal(t, entries, s.allEntries(), "the second content never arrived at THERE")
 	s.finishCopies()
 	require.Equal(t, command.RuleOK, s.rule(1).State)
+}
+
+// Two writers have read one version. The first stores new content, and the second then stores the present content again.
+func TestSecondWriterLearnsOfAnOverwriteWithEqualContent(t *testing.T) {
+	s := newCopiedStore(t)
+	first, second := s.newContent(25, newMD5), s.newContent(10, oldMD5)
+	other := s.replica("f", "THERE")
+	s.mustRegister("HERE", second)
+	code, _ := s.register("HERE", first)
+	require.Equal(t, command.CodeVersionMismatch, code)
+	require.Equal(t, other, s.replica("f", "THERE"))
+}
+
+func TestStrangerAdvancesNoVersion(t *testing.T) {
+	s := newCopiedStore(t)
+	item := s.newContent(10, oldMD5)
+	s.as("root", func() {
+		done(s, catalogue.SetSetting, &command.SetSetting{Setting: &command.Setting{Name: "permission/add_replicas", Value: "anyone"}})
+	})
+	s.as("joe", func() { s.mustRegister("HERE", item) })
+	require.Equal(t, item.IfVersion, s.replica("f", "HERE").Revision)
+}
+
+func TestReplacementRevivesNoDeletedReplica(t *testing.T) {
+	s := newApplicationStore(t)
+	s.mustRegister("THERE", &command.NewFile{Scope: "s", Name: "f", Bytes: 10, Md5: oldMD5})
+	items := []*command.NewFile{s.newContent(10, oldMD5), s.newContent(25, newMD5)}
+	for _, element := range []string{"HERE", "THERE"} { // first the replica is gone, and then the file
+		done(s, catalogue.DeleteReplicas, &command.DeleteReplicas{Rse: element, Files: []*command.ReplicaName{{Scope: "s", Name: "f"}}})
+		for _, item := range items {
+			code, _ := s.register("HERE", item)
+			require.Equal(t, command.CodeVersionMismatch, code)
+		}
+	}
+	items[1].IfVersion = 0
+	s.mustRegister("HERE", items[1])
+}
+
+func TestTwoReplacementsInOneEntry(t *testing.T) {
+	s := newCopiedStore(t)
+	s.inOneEntry(func() {
+		s.mustRegister("HERE", s.newContent(25, newMD5))
+		s.mustRegister("HERE", s.newContent(30, thirdMD5))
+	})
+	require.Equal(t, []rule.Held{{RSE: 1, Files: 1, Bytes: 30}, {RSE: 2, Files: 1, Bytes: 30}}, s.rule(1).Held)
+	require.True(t, s.replica("f", "HERE").Original)
+	s.finishCopies()
+	require.Equal(t, command.RuleOK, s.rule(1).State)
+}
+
+// All contents have one size and one log time, and the outdated one has no kind of checksum in common with the last.
+func TestOutdatedCopyIsNotRestoredAsAnotherContentOfItsEntry(t *testing.T) {
+	sha := func(digit string) string { return strings.Repeat(digit, 64) }
+	replace := func(s *store, f *command.NewFile) {
+		f.Scope, f.Name, f.Bytes, f.Replace, f.IfVersion = "s", "g", 10, true, s.replica("g", "HERE").Revision
+		s.mustRegister("HERE", f)
+	}
+	for _, again := range []bool{false, true} {
+		s := newApplicationStore(t)
+		s.inOneEntry(func() {
+			s.mustRegister("HERE", &command.NewFile{Scope: "s", Name: "g", Bytes: 10, Md5: oldMD5})
+			if !again {
+				replace(s, &command.NewFile{Md5: newMD5})
+			}
+			s.mustRegister("THERE", &command.NewFile{Scope: "s", Name: "g", Bytes: 10, Md5: s.file("g").MD5})
+			replace(s, &command.NewFile{Md5: thirdMD5, Sha256: sha("a")})
+			replace(s, &command.NewFile{Sha256: sha("b")})
+			if again {
+				done(s, catalogue.DeleteReplicas, &command.DeleteReplicas{Rse: "HERE", Files: []*command.ReplicaName{{Scope: "s", Name: "g"}}})
+				s.mustRegister("HERE", &command.NewFile{Scope: "s", Name: "g", Bytes: 10, Sha256: sha("b")})
+			}
+		})
+		_, err := try(s, job.RestoreTrash, &command.RestoreTrash{Ids: []uint64{s.allEntries()[0].ID}})
+		require.ErrorContains(t, err, "not restored")
+	}
 }
 
 func TestRuleOnTheFileItselfLocksNewContent(t *testing.T) {

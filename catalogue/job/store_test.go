@@ -29,6 +29,8 @@ type store struct {
 	now      int64
 	issuer   string
 	ids      byte
+	// sharesTime is set while commands get the same log time, as those of one log entry do.
+	sharesTime bool
 }
 
 // newStore returns a catalogue with the scope s, the RSEs HERE and THERE, and files at HERE.
@@ -56,7 +58,9 @@ func newStore(t *testing.T, files ...string) *store {
 func try[C any](s *store, run func(changes.Tx, kv.Stamp, C) ([]byte, error), c C) ([]byte, error) {
 	s.t.Helper()
 	s.revision += 1_000_000
-	s.now++
+	if !s.sharesTime {
+		s.now++
+	}
 	at := kv.Stamp{Revision: s.revision, Time: s.now, Issuer: s.issuer}
 	switch any(c).(type) {
 	case *command.Genesis, *command.CarryOutRules:
@@ -71,6 +75,14 @@ func try[C any](s *store, run func(changes.Tx, kv.Stamp, C) ([]byte, error), c C
 	}
 	require.NoError(s.t, invariants.Check(s.tx))
 	return answer, err
+}
+
+// inOneEntry runs the commands of do at one log time.
+func (s *store) inOneEntry(do func()) {
+	s.now++
+	s.sharesTime = true
+	defer func() { s.sharesTime = false }()
+	do()
 }
 
 func done[C any](s *store, run func(changes.Tx, kv.Stamp, C) ([]byte, error), c C) []byte {

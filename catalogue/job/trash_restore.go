@@ -88,7 +88,11 @@ func (p *restore) checkName(v kv.View, now int64) error {
 		if p.snapshot, err = trash.LoadSnapshot(v, p.ID); err != nil {
 			return err
 		}
-		if p.file != nil && !isSameFile(p.file, p.snapshot.DID) {
+		other, err := p.hasOtherContent(v)
+		if err != nil {
+			return err
+		}
+		if other {
 			if p.replaces, err = catalogue.IsReplaceable(v, p.file); !p.replaces {
 				return cmp.Or[error](err, command.Errorf(command.CodeDIDExists, "entry %d is not restored: the name %s is in use by another DID", p.ID, name))
 			}
@@ -101,6 +105,23 @@ func (p *restore) checkName(v kv.View, now int64) error {
 		return nil
 	}
 	return p.checkVacant(v, now, name)
+}
+
+// hasOtherContent reports whether the name of a trashed replica now belongs to another file, or to other content.
+func (p *restore) hasOtherContent(v kv.View) (bool, error) {
+	was := p.snapshot.DID
+	switch {
+	case p.file == nil:
+		return false, nil
+	case !isSameFile(p.file, was):
+		return true, nil
+	case p.Release.Cause != command.DeletedAsOutdated || !was.HasChecksum():
+		return false, nil
+	}
+	// One log entry can create a file, replace it, delete it, and create another with its name and its time of
+	// creation. So since feature level 14, a checksum must show that an outdated copy has the file's content.
+	level14, err := kv.Reached(v, kv.Level14)
+	return level14 && !custody.ChecksumsOf(p.file).HasStrongKindOf(was), err
 }
 
 // checkVacant refuses the restore if the file has a replica at the RSE. Since feature level 12, it accepts a replica

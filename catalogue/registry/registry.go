@@ -154,6 +154,9 @@ func newCommand[M any, P interface {
 			if err == nil {
 				err = subscription.Follow(tx, at)
 			}
+			if err == nil {
+				answer, err = catalogue.AppendVersions(tx, message, answer)
+			}
 			return answer, err
 		},
 	}

@@ -63,10 +63,12 @@ func TestRulesAgreeWithModel(t *testing.T) {
 		}
 		steps := []func(*rapid.T){m.register, m.collect, m.attachSome, m.attachSome, m.detachOne, m.want, m.want, m.endOne, m.change, m.change, m.declare, m.deleteOne, m.wait}
 		for range rapid.IntRange(5, 40).Draw(t, "steps") {
+			m.sharesTime = rapid.Bool().Draw(t, "in the entry of the last step")
 			steps[rapid.IntRange(0, len(steps)-1).Draw(t, "step")](t)
 			m.carryOut(0)
 			m.check()
 		}
+		m.sharesTime = false
 		m.supply(t)
 	})
 }

@@ -27,6 +27,8 @@ type store struct {
 	now      int64
 	ids      byte
 	loose    bool // turns may be missing, or left over
+	// sharesTime is set while commands get the same log time, as those of one log entry do.
+	sharesTime bool
 }
 
 // newStore returns a catalogue with the scope s and the RSEs ONE, TWO and THREE, where root may keep
@@ -61,7 +63,9 @@ func try[C any](s *store, run func(changes.Tx, kv.Stamp, C) ([]byte, error), c C
 func tryAs[C any](s *store, issuer string, run func(changes.Tx, kv.Stamp, C) ([]byte, error), c C) error {
 	s.t.Helper()
 	s.revision += 1_000_000
-	s.now += 1000
+	if !s.sharesTime {
+		s.now += 1000
+	}
 	at := kv.Stamp{Revision: s.revision, Time: s.now, Issuer: issuer}
 	switch any(c).(type) {
 	case *command.Genesis, *command.CarryOutRules, *command.ExpireDIDs, *command.LoseFiles, *command.RaiseFeatures, *command.ExpireUnavailable:

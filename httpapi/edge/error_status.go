@@ -120,6 +120,8 @@ var errorRows = [...]errorRow{
 	{code: command.CodeVersionMismatch, status: 412, class: "PreconditionFailed"},
 	{code: command.CodeAmbiguousPFN, status: 409, class: "RucioException"},
 	{code: command.CodeNotReplaceable, status: 409, class: classUnsupported},
+	{code: command.CodeLaterTombstone, status: 409, class: classUnsupported},
+	{code: command.CodeTooFewCopies, status: 412, class: "PreconditionFailed"},
 
 	{code: command.CodeChangesGone, status: 410, class: "ChangesGone"},
 

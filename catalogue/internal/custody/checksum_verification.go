@@ -37,8 +37,8 @@ func (c Checksums) Contradict(d *did.DID) bool {
 	return differs(d.Adler32, c.Adler32) || differs(d.MD5, c.MD5) || differs(d.SHA256, c.SHA256)
 }
 
-// Compares reports whether c has a checksum of a kind that the catalogue has for the file.
-func (c Checksums) Compares(d *did.DID) bool { return c.Missing(d) != c }
+// SharesKindWith reports whether c has a checksum of a kind that the catalogue has for the file.
+func (c Checksums) SharesKindWith(d *did.DID) bool { return c.Missing(d) != c }
 
 // Strongest returns c without its Adler-32, unless that is its only checksum. Small files of one size often have
 // the same Adler-32, so it cannot tell two contents of a file apart.
@@ -49,8 +49,9 @@ func (c Checksums) Strongest() Checksums {
 	return c
 }
 
-// Identifies reports whether c has one of the strongest checksums that the catalogue has for the file.
-func (c Checksums) Identifies(d *did.DID) bool {
+// HasStrongKindOf reports whether c has a checksum of one of the strongest kinds that the catalogue has for the
+// file. It compares no values.
+func (c Checksums) HasStrongKindOf(d *did.DID) bool {
 	known := ChecksumsOf(d).Strongest()
 	return c.Adler32 != "" && known.Adler32 != "" || c.MD5 != "" && known.MD5 != "" || c.SHA256 != "" && known.SHA256 != ""
 }

@@ -21,14 +21,22 @@ func (req *Request) Supported(t command.Type) error {
 	return err
 }
 
-// omitNewerFields clears the optional fields of a command that the cluster's feature level lacks,
-// because an older leader would refuse them.
-func (req *Request) omitNewerFields(message proto.Message) error {
+// fitToLevel clears the optional fields of a command that the cluster's feature level lacks. It returns CodeNotReady
+// if another field needs a higher level, because an older leader would call that command malformed.
+func (req *Request) fitToLevel(t command.Type, message proto.Message) error {
 	level, err := req.FeatureLevel()
-	if err == nil && level < kv.NewestFeatureLevel {
-		command.LeaveOutNewer(message.ProtoReflect(), level)
+	if err != nil {
+		return err
 	}
-	return err
+	if level == kv.NewestFeatureLevel {
+		return nil
+	}
+	command.LeaveOutNewer(message.ProtoReflect(), level)
+	if needed := command.NeededLevel(message.ProtoReflect()); level < needed {
+		return command.Errorf(command.CodeNotReady, "%s needs feature level %d, and the cluster has %d until every member runs a version that knows it",
+			t, max(needed, t.Features()), level)
+	}
+	return nil
 }
 
 // FeatureLevel returns the cluster's feature level as this node has applied it. The level never decreases.

@@ -65,7 +65,7 @@ func (req *Request) proposeCommand(t command.Type, message proto.Message) (resul
 	if err := req.checkItems(message); err != nil {
 		return result, err
 	}
-	if err := req.omitNewerFields(message); err != nil {
+	if err := req.fitToLevel(t, message); err != nil {
 		return result, err
 	}
 	// Keep the command's own type for the audit log. If the request has an idempotency key, t is replaced below by

@@ -209,8 +209,8 @@ components:
             properties:
               scope: {type: string}
               name: {type: string}
-              if_version: {type: integer}
-              version: {type: [integer, 'null'], description: 'The current version, or null if the replica does not exist.'}
+              if_version: {type: integer, format: int64}
+              version: {type: [integer, 'null'], format: int64, description: 'The current version, or null if the replica does not exist.'}
             additionalProperties: false
       additionalProperties: false
     DIDName:

@@ -58,7 +58,7 @@ paths:
               type: object
               required: [ids]
               properties:
-                ids: {type: array, maxItems: 1000, items: {type: integer, minimum: 0}}
+                ids: {type: array, maxItems: 1000, items: {type: integer, format: int64, minimum: 0}}
       responses: &done
         '200': {description: The request is recorded.}
         <<: &refusals
@@ -98,7 +98,7 @@ paths:
                 rse: {type: string}
                 scope: {type: string}
                 name: {type: string}
-                lease: {type: integer, minimum: 0, description: The lease of the deletion or the copy.}
+                lease: {type: integer, format: int64, minimum: 0, description: The lease of the deletion or the copy.}
                 repair: {type: boolean, default: false, description: Set this if the lease belongs to a copy that replaces the file.}
                 path: {type: string, description: 'A quarantined path, instead of scope, name and lease.'}
                 bytes: {type: integer, minimum: 0, description: The size of the file on the storage.}
@@ -116,8 +116,8 @@ paths:
                 required: [trash]
                 properties:
                   trash: {type: string, enum: ['on', 'off', unsupported], description: 'Whether the RSE has a trash. Below feature level 10, the value is `unsupported`.'}
-                  id: {type: integer}
-                  lease: {type: integer}
+                  id: {type: integer, format: int64}
+                  lease: {type: integer, format: int64}
                   path: {type: string, description: The file's path below the prefix of the RSE.}
                   trash_path: {type: string, description: The file's path in the trash.}
                   remaining: {$ref: '#/components/schemas/RemainingCopies'}
@@ -180,8 +180,8 @@ paths:
                     type: object
                     required: [id, lease, outcome]
                     properties:
-                      id: {type: integer, minimum: 0}
-                      lease: {type: integer, minimum: 0}
+                      id: {type: integer, format: int64, minimum: 0}
+                      lease: {type: integer, format: int64, minimum: 0}
                       outcome: {type: string, enum: [done, failed, returned]}
                       reason: {type: string, description: 'Why the job failed or, for a new entry, why its file was not purged at once. The first 250 bytes are stored.'}
                       missing: {type: boolean, description: 'The file of a `MOVING` entry never reached the trash, so the catalogue removes the entry.'}
@@ -239,7 +239,7 @@ components:
       type: object
       required: [id, scope, name, rse, bytes, path, trash_path, trash_pfns, deleted_at, expires_at, deleted_by, cause, reason, replica, state]
       properties:
-        id: {type: integer}
+        id: {type: integer, format: int64}
         scope: {type: [string, 'null'], description: Null for a quarantined file.}
         name: {type: [string, 'null']}
         rse: {type: string}
@@ -261,7 +261,7 @@ components:
         error: {type: [string, 'null'], description: 'Why the last restore or purge failed, or why a file that is due stays.'}
         last_copy: {type: boolean, description: 'Only in a list: the file may be the last copy of its content. No good and lasting replica replaces it, or a mover has kept it.'}
         extra_seconds: {type: integer, description: 'Only in a lease: the time by which this entry''s lease is longer, so that the mover can read two copies.'}
-        lease: {type: integer, description: Only in a lease.}
+        lease: {type: integer, format: int64, description: Only in a lease.}
         pfns: {type: array, items: {type: string}, description: 'Only in a lease: the URLs of `path`, in the order of `trash_pfns`.'}
         remaining: {$ref: '#/components/schemas/RemainingCopies'}
     RemainingCopies:

@@ -7,7 +7,6 @@ import (
 
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
-	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 )
 
 // wantsReport reports whether a write to replicas should skip refused items, and respond with the outcome of each item.
@@ -19,52 +18,22 @@ func wantsReport(req *edge.Request) (bool, error) {
 	return mode == "report", nil
 }
 
-// itemResponse is the outcome of one item of a registration or deletion: the status that the item would have
+// itemResponse is the outcome of one item of a write to replicas: the status that the item would have
 // received in a request of its own.
 type itemResponse struct {
 	Scope  string `json:"scope"`
 	Name   string `json:"name"`
 	Status int    `json:"status"`
-	// PathKept, StateKept and MetaKept are set if the catalogue keeps a path, a state or metadata that differs from
-	// the request.
-	PathKept  bool   `json:"path_kept,omitempty"`
-	StateKept bool   `json:"state_kept,omitempty"`
-	MetaKept  bool   `json:"meta_kept,omitempty"`
-	Class     string `json:"ExceptionClass,omitempty"`
-	Message   string `json:"ExceptionMessage,omitempty"`
-}
-
-// addReporting registers the valid files, and responds with the outcome of each file.
-func addReporting(req *edge.Request) {
-	var files []*command.NewFile
-	result, ok := req.ProposeBody(func(body rucio.Object, limit int) (command.Type, proto.Message, error) {
-		add, err := rucio.ReadRegistration(body, limit)
-		files = add.GetFiles()
-		return command.TypeAddReplicasReporting, &command.AddReplicasReporting{
-			Rse: add.GetRse(), Files: files, IgnoreAvailability: add.GetIgnoreAvailability(),
-		}, err
-	})
-	if ok {
-		writeReport(req, &command.AddReplicasReporting{}, files, result, http.StatusCreated)
-	}
-}
-
-// deleteReporting deletes the replicas that can be deleted, and responds with the outcome of each file.
-func deleteReporting(req *edge.Request) {
-	var files []*command.ReplicaName
-	result, ok := req.ProposeBody(func(body rucio.Object, limit int) (command.Type, proto.Message, error) {
-		t, message, err := rucio.PathScopes(req.HasPathNames).ReadDeleteReplicas(body, limit)
-		switch c := message.(type) {
-		case *command.DeleteReplicas:
-			c.Report, files = true, c.Files
-		case *command.DeleteReplicasIf:
-			c.Deletion.Report, files = true, c.Deletion.Files
-		}
-		return t, message, err
-	})
-	if ok {
-		writeReport(req, &command.DeleteReplicas{}, files, result, http.StatusOK)
-	}
+	// Version is the replica's version after the write, if the request asks for it.
+	Version uint64 `json:"version,omitempty"`
+	// PathKept, StateKept, TombstoneKept and MetaKept are set if the catalogue keeps a path, a state, a tombstone or
+	// metadata that differs from the request.
+	PathKept      bool   `json:"path_kept,omitempty"`
+	StateKept     bool   `json:"state_kept,omitempty"`
+	TombstoneKept bool   `json:"tombstone_kept,omitempty"`
+	MetaKept      bool   `json:"meta_kept,omitempty"`
+	Class         string `json:"ExceptionClass,omitempty"`
+	Message       string `json:"ExceptionMessage,omitempty"`
 }
 
 // namedFile is an item of a command that names a file.
@@ -74,16 +43,17 @@ type namedFile interface {
 }
 
 // writeReport responds with the outcome of each file, in the order of the request. The status is success if the command
-// has refused no file, and otherwise 207. kind is an empty command of the type that has run.
-func writeReport[F namedFile](req *edge.Request, kind proto.Message, files []F, result command.Result, success int) {
-	var report command.AddReport
-	if err := proto.Unmarshal(result.Payload, &report); err != nil {
-		req.Fail(err)
-		return
-	}
+// has refused no file, and otherwise 207. c is the command that has run.
+func writeReport[F namedFile](req *edge.Request, c proto.Message, files []F, report *command.AddReport, success int) {
 	answers := make([]itemResponse, len(files))
 	for i, f := range files {
 		answers[i] = itemResponse{Scope: f.GetScope(), Name: f.GetName(), Status: success}
+	}
+	for item, version := range report.Versions {
+		answers[item].Version = version
+	}
+	for _, item := range report.TombstoneKept {
+		answers[item].TombstoneKept = true
 	}
 	for _, item := range report.PathKept {
 		answers[item].PathKept = true
@@ -98,8 +68,9 @@ func writeReport[F namedFile](req *edge.Request, kind proto.Message, files []F, 
 	for _, refusal := range report.Refused {
 		status = http.StatusMultiStatus
 		a := &answers[refusal.Item]
+		a.Version, a.TombstoneKept = 0, false
 		a.Status, a.Class = req.StatusOf(command.Code(refusal.Code))
-		a.Message = edge.WithAdvice(kind, command.Code(refusal.Code), refusal.Message)
+		a.Message = edge.WithAdvice(c, command.Code(refusal.Code), refusal.Message)
 	}
 	req.WriteJSON(status, answers)
 }

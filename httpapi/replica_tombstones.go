@@ -1,6 +1,8 @@
 package httpapi
 
 import (
+	"time"
+
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
@@ -37,8 +39,19 @@ func readTombstones(req *edge.Request, timed bool) *command.SetTombstones {
 				at = did.Obsolete
 			}
 			message.Times = append(message.Times, at)
+		} else if item.Has("tombstone") {
+			body.Check(refuseFutureTombstone(item))
+			req.IgnoreKeys("tombstone")
 		}
 		body.Check(replica.Err)
 	}
 	return message
+}
+
+// refuseFutureTombstone refuses an item that asks for a later deletion, in a request that deletes at once.
+func refuseFutureTombstone(item rucio.Object) error {
+	if (&rucio.Fields{Object: item}).OptionalTime("tombstone") <= time.Now().UnixMicro() {
+		return nil
+	}
+	return command.Errorf(command.CodeInvalidValue, "POST /replicas/tombstone marks replicas for deletion at once: to give a time, send PUT /replicas/tombstone")
 }

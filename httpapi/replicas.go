@@ -26,45 +26,6 @@ func unnamedDID(req *edge.Request) {
 	req.Fail(command.Errorf(command.CodeUnparsablePath, "Could not parse '/%s' into scope and name.", req.Param("scope")))
 }
 
-// addReplicas registers replicas of files at an RSE, all or none. With ?on_error=report, it registers
-// the valid ones and reports the others.
-func addReplicas(req *edge.Request) {
-	switch report, err := wantsReport(req); {
-	case err != nil:
-		req.Fail(err)
-	case report:
-		addReporting(req)
-	default:
-		if _, ok := req.ProposeBody(rucio.ReadAddReplicas); ok {
-			req.WriteCreated()
-		}
-	}
-}
-
-// updateReplicaStates changes the states of replicas at an RSE. If an item of the request has the field if_version,
-// the request fails unless that replica's current version number equals it.
-func updateReplicaStates(req *edge.Request) {
-	if _, ok := req.ProposeBody(rucio.ReadUpdateReplicaStates); ok {
-		req.WriteEmpty()
-	}
-}
-
-// deleteReplicas deletes replicas at an RSE. If an item of the request has the field if_version, the request fails
-// unless that replica's current version number equals it. With ?on_error=report, it deletes those that it can, and
-// reports the others.
-func deleteReplicas(req *edge.Request) {
-	switch report, err := wantsReport(req); {
-	case err != nil:
-		req.Fail(err)
-	case report:
-		deleteReporting(req)
-	default:
-		if _, ok := req.ProposeBody(rucio.PathScopes(req.HasPathNames).ReadDeleteReplicas); ok {
-			req.WriteEmpty()
-		}
-	}
-}
-
 // didsOfPFNs lists the file that each PFN belongs to.
 func didsOfPFNs(req *edge.Request) {
 	if _, ok := req.Negotiate(edge.TypeLines); !ok {

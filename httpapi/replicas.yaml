@@ -19,7 +19,9 @@ paths:
         All replicas are at one RSE. Unknown files get a DID. With `on_error=report`, the valid items are registered in one atomic write.
 
         Registering an existing replica gets 201 and changes nothing. At a non-deterministic RSE, the replica keeps its path even if you
-        send another PFN. To change the path, send PUT `/replicas` with `path`.
+        send another PFN. To change the path, send PUT `/replicas` with `path`. To change the tombstone, send PUT `/replicas/tombstone`.
+
+        The header `X-Dapple-Ignored-Parameters` names each key that had no effect in at least one item.
       parameters:
         - {$ref: '#/components/parameters/IdempotencyKey'}
         - name: on_error
@@ -27,6 +29,10 @@ paths:
           schema: {type: string}
           description: With `fail`, either all files are registered or none. With `report`, the valid files are registered, and the response has a status for
             each file.
+        - name: versions
+          in: query
+          schema: {type: boolean}
+          description: If true, the response lists each item with the version that its replica has after the write. It needs feature level 14.
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/NewReplicas'}}}
@@ -46,6 +52,7 @@ paths:
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
         '409': {$ref: '#/components/responses/Conflict'}
+        '412': {$ref: '#/components/responses/OtherVersions'}
         '413': {$ref: '#/components/responses/TooLarge'}
         '422': {$ref: '#/components/responses/Unprocessable'}
         '500': {$ref: '#/components/responses/Unsupported'}
@@ -55,12 +62,25 @@ paths:
     put:
       tags: [replicas]
       summary: Change the states of replicas.
-      parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
+      description: |-
+        From feature level 14, a change to `AVAILABLE` gets 409 if its size, checksum or PFN contradicts the catalogue. A change to another
+        state ignores these. The header `X-Dapple-Ignored-Parameters` names each key that had no effect in at least one item.
+      parameters:
+        - {$ref: '#/components/parameters/IdempotencyKey'}
+        - name: versions
+          in: query
+          schema: {type: boolean}
+          description: If true, the response lists each item with the version that its replica has after the write. It needs feature level 14.
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/ReplicaStateChanges'}}}
       responses:
-        '200': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
+        '200':
+          description: The request succeeded.
+          content:
+            text/html: {schema: {type: string}}
+            application/json:
+              schema: {type: array, items: {$ref: '#/components/schemas/AddedReplica'}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -74,8 +94,15 @@ paths:
     delete:
       tags: [replicas]
       summary: Delete replicas from the catalogue.
+      description: |-
+        From feature level 14, an item gets 409 if its size, checksum or PFN contradicts the catalogue.
+        The header `X-Dapple-Ignored-Parameters` names each key that had no effect in at least one item.
       parameters:
         - {$ref: '#/components/parameters/IdempotencyKey'}
+        - name: keep_copies
+          in: query
+          schema: {type: integer, minimum: 0, maximum: 1000}
+          description: An item gets 412 unless this many RSEs will still have a good copy of its file. It needs feature level 14.
         - name: on_error
           in: query
           schema: {type: string}
@@ -110,6 +137,7 @@ paths:
     post:
       tags: [replicas]
       summary: Mark replicas for deletion.
+      description: Movers may delete them at once. An item with a `tombstone` in the future gets 400, because only PUT sets a time.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
         required: true
@@ -129,7 +157,9 @@ paths:
     put:
       tags: [replicas]
       summary: Set or remove the tombstone of unlocked replicas, which is the earliest time at which they may be deleted.
-      description: For administrators who copy a catalogue. It needs feature level 10.
+      description: |-
+        Administrators can send it from feature level 10. From feature level 14, an application can change the tombstones of its scopes'
+        replicas. It can postpone or remove a tombstone only if it has registered the replica.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
         required: true
@@ -243,16 +273,17 @@ components:
         rules: {type: array, items: {type: object}, description: 'It has no effect, as in Rucio.'}
         tombstone:
           type: [string, 'null']
-          description: When the replica may be deleted.
+          description: When a new replica may be deleted. An existing replica keeps its tombstone.
         replace:
           type: boolean
           description: The RSE now holds new content under this name. The file gets the size and the checksums of the item, and its other replicas become
-            trash entries. If the file is new, or has this content already, the item is an ordinary registration. It needs feature level 13.
+            trash entries. If the file has this content already, the replica only gets a new version. It needs feature level 13.
         if_version:
           type: integer
+          format: int64
           minimum: 1
-          description: With `replace`, the version that the replica at this RSE had before you overwrote its file. If it has another version now, the
-            request gets 412.
+          description: With `replace`, the version that the replica at this RSE had before you overwrote its file. The request gets 412 if the replica no
+            longer exists, or if it has another version and other content.
       dependentRequired: {if_version: [replace]}
       additionalProperties: false
     NewReplicas:
@@ -264,12 +295,14 @@ components:
         ignore_availability: {type: boolean}
     AddedReplica:
       type: object
-      description: The result for one item of a registration or deletion.
+      description: The result for one item of a write to replicas.
       required: [scope, name, status]
       properties:
         scope: {type: string}
         name: {type: string}
         status: {type: integer, description: The status that a request with only this item would have received.}
+        version: {type: integer, format: int64, description: 'With `versions`, the version of the replica after the write. A refused item has none.'}
+        tombstone_kept: {type: boolean, description: 'Present if the replica already existed, and kept a tombstone other than the requested one. The default is none.'}
         path_kept: {type: boolean, description: 'Present if the replica already existed, and kept its path instead of taking the PFN''s path.'}
         state_kept: {type: boolean, description: 'Present from feature level 13 if the replica already existed, and kept a state other than the requested one. The default is `AVAILABLE`.'}
         meta_kept: {type: boolean, description: 'Present from feature level 13 if the file already existed, and lacks a value of `meta`. A registration does not change its metadata.'}
@@ -291,13 +324,14 @@ components:
               name: {type: string}
               state: {$ref: '#/components/schemas/StateName'}
               path: {type: string, description: "At a non-deterministic RSE, the replica's new path: the part of its URL after the protocol's prefix. A whole URL is refused."}
-              pfn: {type: string, description: 'It has no effect. To change the URL, send `path`.'}
-              bytes: {type: integer, minimum: 0, description: It has no effect.}
+              pfn: {type: string, description: 'It is compared like `adler32`, with the old and the new path. To change the URL, send `path`.'}
+              bytes: {type: integer, minimum: 0, description: It is compared like `adler32`.}
+              tombstone: {type: [string, 'null'], description: "It changes nothing, and is refused if it is later than the replica's. Use PUT `/replicas/tombstone`."}
               meta: {type: object, description: It has no effect.}
               adler32: {type: string, pattern: '^[a-fA-F0-9]{8}$', description: A checksum of the stored file. A change to `AVAILABLE` is refused if it differs from the registered one.}
               md5: {type: string, pattern: '^[a-fA-F0-9]{32}$', description: It is compared like `adler32`.}
               sha256: {type: string, pattern: '^[a-fA-F0-9]{64}$', description: It is compared like `adler32`.}
-              if_version: {type: integer, minimum: 1, description: The version that the replica must have.}
+              if_version: {type: integer, format: int64, minimum: 1, description: The version that the replica must have.}
             additionalProperties: false
     ReplicaNames:
       type: object
@@ -312,7 +346,12 @@ components:
             properties:
               scope: {type: string}
               name: {type: string}
-              if_version: {type: integer, minimum: 1, description: The version that the replica must have.}
+              bytes: {type: integer, minimum: 0, description: The replica is not deleted if the file has another size.}
+              adler32: {$ref: '#/components/schemas/Adler32'}
+              md5: {$ref: '#/components/schemas/MD5'}
+              sha256: {$ref: '#/components/schemas/SHA256'}
+              pfn: {type: string, description: The replica is not deleted if it has another URL.}
+              if_version: {type: integer, format: int64, minimum: 1, description: The version that the replica must have.}
             additionalProperties: false
         ignore_availability: {type: boolean}
     PFNs:

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// HeaderIgnored is the response header that lists the query parameters which a request has ignored. A parameter counts
-// as ignored unless the handler has asked for it, so a new route needs no list of its parameters.
+// HeaderIgnored is the response header that lists the query parameters and keys which a request has ignored. A parameter
+// counts as ignored unless the handler has asked for it, so a new route needs no list of its parameters.
 const HeaderIgnored = "X-Dapple-Ignored-Parameters"
 
 // The header has at most maxIgnored names of maxIgnoredName bytes, because proxies refuse long response headers.
@@ -16,6 +16,9 @@ const maxIgnored, maxIgnoredName = 16, 40
 
 // IgnoreQuery reports a query parameter as ignored, although the handler has read it.
 func (req *Request) IgnoreQuery(key string) { delete(req.usedValues, key) }
+
+// IgnoreKeys reports keys of the body, or of its items, as ignored.
+func (req *Request) IgnoreKeys(keys ...string) { req.ignoredKeys = append(req.ignoredKeys, keys...) }
 
 // useQuery records that the first value of each of the query parameters takes effect.
 func (req *Request) useQuery(keys ...string) {
@@ -34,18 +37,22 @@ func (req *Request) setUsed(key string, n int) {
 
 // reportIgnored sets HeaderIgnored for a successful request. It skips logins, whose whole query may be a secret.
 func (req *Request) reportIgnored(status int) {
-	if len(req.query) == 0 || status >= http.StatusBadRequest || req.firstSegment() == "auth" && !req.writes() {
+	if len(req.query)+len(req.ignoredKeys) == 0 || status >= http.StatusBadRequest || req.firstSegment() == "auth" && !req.writes() {
 		return
 	}
-	var names []string
+	names := slices.Clone(req.ignoredKeys)
 	for key, values := range req.query {
 		used := req.usedValues[key]
 		if used == 0 || slices.ContainsFunc(values[used:], func(value string) bool { return value != values[0] }) {
-			names = append(names, url.QueryEscape(key[:min(len(key), maxIgnoredName)]))
+			names = append(names, key)
 		}
+	}
+	for i, name := range names {
+		names[i] = url.QueryEscape(name[:min(len(name), maxIgnoredName)])
 	}
 	if names != nil {
 		slices.Sort(names)
+		names = slices.Compact(names)
 		req.Tell(HeaderIgnored, strings.Join(names[:min(len(names), maxIgnored)], ", "))
 	}
 }

@@ -23,6 +23,10 @@ var adviceRows = [...]struct {
 	{command.CodeFileMismatch, "has had other content", "Add that checksum, which shows that this copy has the present content."},
 	{command.CodeFileMismatch, "an outdated copy", "Write the present content there, register it with POST /replicas, and then set the state."},
 	{command.CodeReplicaLocked, "a mover holds a lease", "The mover may still change the stored file. Wait until it has finished, read the version again, write again, and repeat the request."},
+	{command.CodeLaterTombstone, "is being deleted", "Unless a mover has begun, a change to AVAILABLE with PUT /replicas stops that. Then set the tombstone."},
+	{command.CodeLaterTombstone, "", "To change a tombstone, send PUT /replicas/tombstone."},
+	{command.CodeTooFewCopies, "", `Make another copy first. POST /replicas/list with "verdicts": true says why a replica is no good copy.`},
+	{command.CodeAccessDenied, "can not postpone the deletion", "To keep the replica, add a rule for it."},
 	{command.CodeAccessDenied, "of another account keeps it", "Ask that account to end its rule, or an administrator to replace the file."},
 	{command.CodeDIDExists, "is not restored: the name", "The name has other content now. To get the old content, copy it from its `trash_pfns` in `dapple trash list --json`."},
 	{command.CodeNotReplaceable, "which is a catalogued folder", "Change the file in that folder, and run `dapple add --accept`."},
@@ -50,6 +54,17 @@ func adviceFor(refused proto.Message, code command.Code, text string) string {
 	case *command.AddReplicas, *command.AddReplicasReporting:
 		if code == command.CodeFileMismatch && strings.Contains(text, "is known with") && !strings.Contains(text, "It is lost") {
 			return `A program that has overwritten the file can send "replace": true with the replica's if_version`
+		}
+	case *command.UpdateReplicaStates, *command.UpdateReplicaStatesIf:
+		if code == command.CodeFileMismatch && strings.Contains(text, "is known with") {
+			return `If the stored file is right, register its content with POST /replicas, "replace": true and the replica's if_version`
+		}
+		if code == command.CodeFileMismatch && strings.Contains(text, "and not the URL") {
+			return "To change the URL at a non-deterministic RSE, send 'path': the part after the RSE's prefix"
+		}
+	case *command.DeleteReplicas, *command.DeleteReplicasIf:
+		if code == command.CodeFileMismatch {
+			return "Nothing is deleted for this item. To delete the replica anyway, send only its scope and name"
 		}
 	}
 	return ""

@@ -5,165 +5,14 @@ import (
 	"strconv"
 	"strings"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// itemChunk is the maximum number of file structs that are allocated together while a request is decoded. The
-// first ones are allocated singly, because most registrations have only one file.
-const itemChunk = 128
-
-// ReadAddReplicas builds the command that registers at most limit files at an RSE.
-func ReadAddReplicas(fields Object, limit int) (command.Type, proto.Message, error) {
-	add, err := ReadRegistration(fields, limit)
-	return command.TypeAddReplicas, add, err
-}
-
-// ReadRegistration reads the body of a request that registers replicas. On an error, the command is nil.
-func ReadRegistration(fields Object, limit int) (*command.AddReplicas, error) {
-	rse, raw, err := filesAtRSE(fields)
-	if err != nil {
-		return nil, err
-	}
-	files, err := ReadNewFiles(raw, limit)
-	if err != nil {
-		return nil, err
-	}
-	ignore, err := fields.FlexibleBool("ignore_availability", false)
-	if err != nil {
-		return nil, err
-	}
-	return &command.AddReplicas{Rse: rse, Files: files, IgnoreAvailability: ignore}, nil
-}
-
-// ReadUpdateReplicaStates builds the command that changes the states of at most limit replicas at an RSE. The
-// command is conditional if any file has if_version.
-func ReadUpdateReplicaStates(fields Object, limit int) (command.Type, proto.Message, error) {
-	rse, raw, err := filesAtRSE(fields)
-	if err != nil {
-		return 0, nil, err
-	}
-	files, versions, err := ReadStateChanges(raw, limit)
-	update := &command.UpdateReplicaStates{Rse: rse, Files: files}
-	if versions != nil {
-		return command.TypeUpdateReplicaStatesIf, &command.UpdateReplicaStatesIf{Update: update, Versions: versions}, err
-	}
-	return command.TypeUpdateReplicaStates, update, err
-}
-
-// ReadDeleteReplicas builds the command that deletes at most limit replicas at an RSE. The command is
-// conditional if any file has if_version.
-func ReadDeleteReplicas(fields Object, limit int) (command.Type, proto.Message, error) {
-	return PathScopes(nil).ReadDeleteReplicas(fields, limit)
-}
-
-// ReadDeleteReplicas builds the command that deletes at most limit replicas at an RSE. A DID name normally needs a
-// letter or digit. This method waives that in the scopes that p selects, whose DIDs are named by file paths.
-func (p PathScopes) ReadDeleteReplicas(fields Object, limit int) (command.Type, proto.Message, error) {
-	rse, raw, err := filesAtRSE(fields)
-	if err != nil {
-		return 0, nil, err
-	}
-	files, versions, err := p.readDeletions(raw, limit)
-	if err != nil {
-		return 0, nil, err
-	}
-	ignore, err := fields.FlexibleBool("ignore_availability", false)
-	deletion := &command.DeleteReplicas{Rse: rse, Files: files, IgnoreAvailability: ignore}
-	if versions != nil {
-		return command.TypeDeleteReplicasIf, &command.DeleteReplicasIf{Deletion: deletion, Versions: versions}, err
-	}
-	return command.TypeDeleteReplicas, deletion, err
-}
-
-// filesAtRSE returns the required fields "rse" and "files" of a write to replicas.
-func filesAtRSE(fields Object) (rse string, files json.RawMessage, err error) {
-	if rse, err = fields.RequiredString("rse"); err != nil {
-		return "", nil, err
-	}
-	files, err = fields.Required("files")
-	return rse, files, err
-}
-
-// ReadNewFiles decodes the list of at most limit files in a request that registers replicas.
-func ReadNewFiles(raw json.RawMessage, limit int) ([]*command.NewFile, error) {
-	var (
-		files   []*command.NewFile
-		chunk   []fileItem
-		scanner = itemScanner{jsonScanner: jsonScanner{b: raw}, key: "files", what: "dids", conditional: true, replaces: true}
-	)
-	next := func(int) *fileItem {
-		if len(chunk) == 0 {
-			chunk = make([]fileItem, min(max(1, len(files)), itemChunk))
-		}
-		item := &chunk[0]
-		chunk = chunk[1:]
-		return item
-	}
-	err := scanner.scanList(limit, next, func(i int, item *fileItem) error {
-		if item.given&fieldBytes == 0 {
-			return scanner.invalidItemError(i, "'bytes' is a required property")
-		}
-		if item.IfVersion = item.version; item.IfVersion != 0 && !item.Replace {
-			return scanner.invalidItemError(i, "'if_version' is allowed only with \"replace\": true")
-		}
-		files = append(files, &item.NewFile)
-		return nil
-	})
-	if err == nil && len(files) == 0 {
-		err = command.Errorf(command.CodeInvalidObject, "Problem validating dids: [] is too short")
-	}
-	return files, err
-}
-
-// ReadStateChanges reads the files of a request that changes replica states. It also returns each file's if_version:
-// the version that its replica must still have for the change to apply. The versions are nil if no file has
-// if_version.
-func ReadStateChanges(raw json.RawMessage, limit int) ([]*command.ReplicaChange, []uint64, error) {
-	var (
-		files    []*command.ReplicaChange
-		versions versionList
-	)
-	scanner := itemScanner{jsonScanner: jsonScanner{b: raw}, key: "files", what: "dids", conditional: true}
-	err := scanner.scanList(limit, newItem, func(i int, item *fileItem) error {
-		if item.given&fieldState == 0 {
-			return scanner.invalidItemError(i, "'state' is a required property")
-		}
-		files = append(files, &command.ReplicaChange{
-			Scope: item.Scope, Name: item.Name, State: item.State, Path: item.path, Adler32: item.Adler32, Md5: item.Md5, Sha256: item.Sha256,
-		})
-		versions.add(i, item)
-		return nil
-	})
-	return files, versions, err
-}
-
-// ReadDeletions reads the files of a request that deletes replicas. It also returns each file's if_version: the
-// version that its replica must still have to be deleted. The versions are nil if no file has if_version.
-func ReadDeletions(raw json.RawMessage, limit int) ([]*command.ReplicaName, []uint64, error) {
-	return PathScopes(nil).readDeletions(raw, limit)
-}
-
 // PathScopes reports whether the DIDs in a scope are named by file paths. Unlike other DID names, such a name need
 // not contain a letter or digit.
 type PathScopes func(scope string) bool
-
-func (p PathScopes) readDeletions(raw json.RawMessage, limit int) ([]*command.ReplicaName, []uint64, error) {
-	var (
-		files    []*command.ReplicaName
-		versions versionList
-	)
-	scanner := itemScanner{jsonScanner: jsonScanner{b: raw}, key: "files", what: "r_dids", loose: true, conditional: true, pathScopes: p}
-	err := scanner.scanList(limit, newItem, func(i int, item *fileItem) error {
-		files = append(files, &command.ReplicaName{Scope: item.Scope, Name: item.Name})
-		versions.add(i, item)
-		return nil
-	})
-	return files, versions, err
-}
 
 // ReadLooseDIDs returns at most limit DIDs from the list "dids", or nil if the key is missing. The DIDs are
 // only looked up, so it accepts any scope and name that contain a letter or digit.
@@ -189,20 +38,6 @@ func (p PathScopes) ReadLooseDIDs(body Object, limit int) ([]did.FullName, error
 
 func newItem(int) *fileItem { return &fileItem{} }
 
-// versionList collects the if_version of each file in a request: the version that its replica must have, or 0 if the
-// file gives none. The list stays nil if no file gives one.
-type versionList []uint64
-
-func (l *versionList) add(i int, item *fileItem) {
-	if *l == nil && item.given&fieldVersion == 0 {
-		return
-	}
-	for len(*l) < i {
-		*l = append(*l, 0)
-	}
-	*l = append(*l, item.version)
-}
-
 // itemFields is a bit set of the keys that were read for an item in a list of DIDs.
 type itemFields uint
 
@@ -212,7 +47,6 @@ const (
 	fieldBytes
 	fieldState
 	fieldVersion
-	// The following bits are used only for lists of DIDs to attach to a collection (childScanner).
 	fieldAdler32
 	fieldMD5
 	fieldSHA256
@@ -220,6 +54,11 @@ const (
 	fieldType
 	fieldMeta
 	fieldRules
+	fieldPath
+	fieldTombstone
+	fieldErrorMessage
+	fieldBrokenRule
+	fieldBrokenMessage
 )
 
 // fileItem is one item of a list of files or DIDs. given records which keys it had.
@@ -300,26 +139,35 @@ func (s *itemScanner) readField(i int, item *fileItem, key []byte) error {
 	case "state":
 		return s.stateField(i, item)
 	case "adler32":
+		item.given |= fieldAdler32
 		return s.hexField(i, "adler32", 8, &item.Adler32)
 	case "md5":
+		item.given |= fieldMD5
 		return s.hexField(i, "md5", 32, &item.Md5)
 	case "sha256":
+		item.given |= fieldSHA256
 		return s.hexField(i, "sha256", 64, &item.Sha256)
 	case "pfn":
+		item.given |= fieldPFN
 		return s.stringField(i, "pfn", &item.Pfn)
 	case "path":
+		item.given |= fieldPath
 		return s.stringField(i, "path", &item.path)
 	case "meta":
+		item.given |= fieldMeta
 		return s.metaField(i, item)
 	case "tombstone":
+		item.given |= fieldTombstone
 		return s.tombstoneField(i, item)
 	case "if_version":
 		return s.versionField(i, item)
 	case "replace":
 		return s.replaceField(i, item)
 	case "type":
+		item.given |= fieldType
 		return s.typeField(i)
 	case "rules", "error_message", "broken_rule_id", "broken_message":
+		item.given |= ignorableKeys[string(key)]
 		return s.skipValue()
 	default:
 		return s.invalidItemError(i, "Additional properties are not allowed ('"+Abridge(key)+"' was unexpected)")

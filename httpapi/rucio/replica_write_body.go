@@ -1,0 +1,271 @@
+package rucio
+
+import (
+	"encoding/json"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"github.com/dapple-catalogue/dapple/command"
+)
+
+// itemChunk is the maximum number of file structs that are allocated together while a request is decoded. The
+// first ones are allocated singly, because most registrations have only one file.
+const itemChunk = 128
+
+// ignorableKeys are the keys of an item that POST, PUT or DELETE /replicas accepts and may not use. It is never modified.
+var ignorableKeys = map[string]itemFields{
+	"bytes": fieldBytes, "state": fieldState, "adler32": fieldAdler32, "md5": fieldMD5, "sha256": fieldSHA256, "pfn": fieldPFN,
+	"type": fieldType, "meta": fieldMeta, "rules": fieldRules, "path": fieldPath, "tombstone": fieldTombstone,
+	"error_message": fieldErrorMessage, "broken_rule_id": fieldBrokenRule, "broken_message": fieldBrokenMessage,
+}
+
+// factFields describe the stored file.
+const factFields = fieldBytes | fieldAdler32 | fieldMD5 | fieldSHA256 | fieldPFN
+
+// ReplicaWrite reads the body of one request that registers, changes or deletes replicas, and records the keys that
+// its command does not use. The zero value is ready to use.
+type ReplicaWrite struct {
+	PathScopes PathScopes
+	// Compares is set if the cluster compares the size, the URL and the tombstone of an item with the catalogue, as it
+	// does since feature level 14. Otherwise they are left out of a change or a deletion.
+	Compares bool
+
+	unusedFields itemFields
+	unusedKeys   []string
+}
+
+// Ignored returns the keys of the body, and of its items, that the command does not use.
+func (w *ReplicaWrite) Ignored() []string {
+	if w.unusedFields == 0 {
+		return w.unusedKeys
+	}
+	keys := slices.Clone(w.unusedKeys)
+	for key, field := range ignorableKeys {
+		if w.unusedFields&field != 0 {
+			keys = append(keys, key)
+		}
+	}
+	slices.Sort(keys)
+	return keys
+}
+
+// use records that the command uses only the given fields of an item, besides its name and its version.
+func (w *ReplicaWrite) use(item *fileItem, used itemFields) {
+	w.unusedFields |= item.given &^ (used | fieldScope | fieldName | fieldVersion)
+}
+
+// filesAtRSE returns the required fields "rse" and "files". others are the further keys that the caller reads.
+func (w *ReplicaWrite) filesAtRSE(fields Object, others ...string) (rse string, files json.RawMessage, err error) {
+	if fields.Has("keep_copies") {
+		return "", nil, command.Errorf(command.CodeInvalidValue, "'keep_copies' is no key of the body: send DELETE /replicas?keep_copies=N")
+	}
+	for key := range fields {
+		if key != "rse" && key != "files" && !slices.Contains(others, key) {
+			w.unusedKeys = append(w.unusedKeys, key)
+		}
+	}
+	if rse, err = fields.RequiredString("rse"); err != nil {
+		return "", nil, err
+	}
+	files, err = fields.Required("files")
+	return rse, files, err
+}
+
+// Registration reads a request that registers at most limit files at an RSE. On an error, the command is nil.
+func (w *ReplicaWrite) Registration(fields Object, limit int) (*command.AddReplicas, error) {
+	rse, raw, err := w.filesAtRSE(fields, "ignore_availability")
+	if err != nil {
+		return nil, err
+	}
+	files, err := w.readNewFiles(raw, limit)
+	if err != nil {
+		return nil, err
+	}
+	ignore, err := fields.FlexibleBool("ignore_availability", false)
+	if err != nil {
+		return nil, err
+	}
+	return &command.AddReplicas{Rse: rse, Files: files, IgnoreAvailability: ignore}, nil
+}
+
+func (w *ReplicaWrite) readNewFiles(raw json.RawMessage, limit int) ([]*command.NewFile, error) {
+	var (
+		files   []*command.NewFile
+		chunk   []fileItem
+		scanner = itemScanner{jsonScanner: jsonScanner{b: raw}, key: "files", what: "dids", conditional: true, replaces: true}
+	)
+	next := func(int) *fileItem {
+		if len(chunk) == 0 {
+			chunk = make([]fileItem, min(max(1, len(files)), itemChunk))
+		}
+		item := &chunk[0]
+		chunk = chunk[1:]
+		return item
+	}
+	err := scanner.scanList(limit, next, func(i int, item *fileItem) error {
+		if item.given&fieldBytes == 0 {
+			return scanner.invalidItemError(i, "'bytes' is a required property")
+		}
+		if item.IfVersion = item.version; item.IfVersion != 0 && !item.Replace {
+			return scanner.invalidItemError(i, "'if_version' is allowed only with \"replace\": true")
+		}
+		w.use(item, factFields|fieldState|fieldMeta|fieldTombstone)
+		files = append(files, &item.NewFile)
+		return nil
+	})
+	if err == nil && len(files) == 0 {
+		err = command.Errorf(command.CodeInvalidObject, "Problem validating dids: [] is too short")
+	}
+	return files, err
+}
+
+// StateChanges builds the command that changes the states of at most limit replicas at an RSE. The command is
+// conditional if any file has if_version.
+func (w *ReplicaWrite) StateChanges(fields Object, limit int) (command.Type, proto.Message, error) {
+	rse, raw, err := w.filesAtRSE(fields)
+	if err != nil {
+		return 0, nil, err
+	}
+	files, versions, err := w.readStateChanges(raw, limit)
+	update := &command.UpdateReplicaStates{Rse: rse, Files: files}
+	if versions != nil {
+		return command.TypeUpdateReplicaStatesIf, &command.UpdateReplicaStatesIf{Update: update, Versions: versions}, err
+	}
+	return command.TypeUpdateReplicaStates, update, err
+}
+
+func (w *ReplicaWrite) readStateChanges(raw json.RawMessage, limit int) ([]*command.ReplicaChange, []uint64, error) {
+	var (
+		files    []*command.ReplicaChange
+		versions versionList
+	)
+	scanner := itemScanner{jsonScanner: jsonScanner{b: raw}, key: "files", what: "dids", conditional: true}
+	err := scanner.scanList(limit, newItem, func(i int, item *fileItem) error {
+		if item.given&fieldState == 0 {
+			return scanner.invalidItemError(i, "'state' is a required property")
+		}
+		change := &command.ReplicaChange{
+			Scope: item.Scope, Name: item.Name, State: item.State, Path: item.path, Adler32: item.Adler32, Md5: item.Md5, Sha256: item.Sha256,
+		}
+		// A tombstone is refused or has no effect, so it never counts as used.
+		used := fieldState | fieldPath
+		if w.Compares {
+			change.Tombstone = item.Tombstone
+		}
+		// A report of damage has the facts of the damaged file, so only a change to AVAILABLE compares them.
+		if w.Compares && command.ReplicaState(item.State) == command.StateAvailable {
+			change.Bytes, change.Pfn = item.givenBytes(), item.Pfn
+			used |= factFields
+		}
+		w.use(item, used)
+		files = append(files, change)
+		versions.add(i, item)
+		return nil
+	})
+	return files, versions, err
+}
+
+// Deletion builds the command that deletes at most limit replicas at an RSE. The command is conditional if any file has
+// if_version.
+func (w *ReplicaWrite) Deletion(fields Object, limit int) (command.Type, proto.Message, error) {
+	rse, raw, err := w.filesAtRSE(fields, "ignore_availability")
+	if err != nil {
+		return 0, nil, err
+	}
+	files, versions, err := w.readDeletions(raw, limit)
+	if err != nil {
+		return 0, nil, err
+	}
+	ignore, err := fields.FlexibleBool("ignore_availability", false)
+	deletion := &command.DeleteReplicas{Rse: rse, Files: files, IgnoreAvailability: ignore}
+	if versions != nil {
+		return command.TypeDeleteReplicasIf, &command.DeleteReplicasIf{Deletion: deletion, Versions: versions}, err
+	}
+	return command.TypeDeleteReplicas, deletion, err
+}
+
+func (w *ReplicaWrite) readDeletions(raw json.RawMessage, limit int) ([]*command.ReplicaName, []uint64, error) {
+	var (
+		files    []*command.ReplicaName
+		versions versionList
+	)
+	scanner := itemScanner{jsonScanner: jsonScanner{b: raw}, key: "files", what: "r_dids", loose: true, conditional: true, pathScopes: w.PathScopes}
+	err := scanner.scanList(limit, newItem, func(i int, item *fileItem) error {
+		name := &command.ReplicaName{Scope: item.Scope, Name: item.Name}
+		var used itemFields
+		if w.Compares {
+			name.Bytes, name.Adler32, name.Md5, name.Sha256, name.Pfn = item.givenBytes(), item.Adler32, item.Md5, item.Sha256, item.Pfn
+			used = factFields
+		}
+		w.use(item, used)
+		files = append(files, name)
+		versions.add(i, item)
+		return nil
+	})
+	return files, versions, err
+}
+
+// givenBytes returns the item's size, or nil if it has none.
+func (item *fileItem) givenBytes() *uint64 {
+	if item.given&fieldBytes == 0 {
+		return nil
+	}
+	return new(item.Bytes)
+}
+
+// versionList collects the if_version of each file in a request: the version that its replica must have, or 0 if the
+// file gives none. The list stays nil if no file gives one.
+type versionList []uint64
+
+func (l *versionList) add(i int, item *fileItem) {
+	if *l == nil && item.given&fieldVersion == 0 {
+		return
+	}
+	for len(*l) < i {
+		*l = append(*l, 0)
+	}
+	*l = append(*l, item.version)
+}
+
+// ReadAddReplicas is ReadRegistration as a CommandReader.
+func ReadAddReplicas(fields Object, limit int) (command.Type, proto.Message, error) {
+	add, err := ReadRegistration(fields, limit)
+	return command.TypeAddReplicas, add, err
+}
+
+// ReadRegistration calls Registration of a zero ReplicaWrite.
+func ReadRegistration(fields Object, limit int) (*command.AddReplicas, error) {
+	return new(ReplicaWrite).Registration(fields, limit)
+}
+
+// ReadUpdateReplicaStates calls StateChanges of a zero ReplicaWrite.
+func ReadUpdateReplicaStates(fields Object, limit int) (command.Type, proto.Message, error) {
+	return new(ReplicaWrite).StateChanges(fields, limit)
+}
+
+// ReadDeleteReplicas calls Deletion of a zero ReplicaWrite.
+func ReadDeleteReplicas(fields Object, limit int) (command.Type, proto.Message, error) {
+	return PathScopes(nil).ReadDeleteReplicas(fields, limit)
+}
+
+// ReadDeleteReplicas calls Deletion of a ReplicaWrite with these PathScopes.
+func (p PathScopes) ReadDeleteReplicas(fields Object, limit int) (command.Type, proto.Message, error) {
+	return (&ReplicaWrite{PathScopes: p}).Deletion(fields, limit)
+}
+
+// ReadNewFiles decodes the list of at most limit files in a request that registers replicas.
+func ReadNewFiles(raw json.RawMessage, limit int) ([]*command.NewFile, error) {
+	return new(ReplicaWrite).readNewFiles(raw, limit)
+}
+
+// ReadStateChanges reads the files of a request that changes replica states, and the if_version of each. The versions
+// are nil if no file has if_version.
+func ReadStateChanges(raw json.RawMessage, limit int) ([]*command.ReplicaChange, []uint64, error) {
+	return new(ReplicaWrite).readStateChanges(raw, limit)
+}
+
+// ReadDeletions is like ReadStateChanges, for a request that deletes replicas.
+func ReadDeletions(raw json.RawMessage, limit int) ([]*command.ReplicaName, []uint64, error) {
+	return new(ReplicaWrite).readDeletions(raw, limit)
+}

@@ -126,14 +126,19 @@ func (c *replicaStateCmd) Run(ctx context.Context, s *Streams) error {
 }
 
 type replicaDeleteCmd struct {
-	Session `embed:""`
-	RSE     string    `arg:"" name:"rse" help:"RSE of the replicas." predictor:"rse"`
-	DIDs    []didName `arg:"" name:"scope:name" help:"The files."`
+	Session    `embed:""`
+	KeepCopies uint      `env:"-" help:"Delete nothing unless each file keeps this many good copies." placeholder:"N"`
+	RSE        string    `arg:"" name:"rse" help:"RSE of the replicas." predictor:"rse"`
+	DIDs       []didName `arg:"" name:"scope:name" help:"The files."`
 }
 
 // Run deletes the replicas from the catalogue, atomically.
 func (d *replicaDeleteCmd) Run(ctx context.Context, s *Streams) error {
 	return d.Do(s, func(api *client.Client) error {
-		return s.confirmSuccess(api.DeleteReplicas(ctx, d.RSE, clientNames(d.DIDs)), "deleted %s at %s from the catalogue", describeDIDs(d.DIDs), d.RSE)
+		files := make([]client.Versioned, len(d.DIDs))
+		for i, name := range d.DIDs {
+			files[i] = client.Versioned{Scope: name.Scope, Name: name.Name}
+		}
+		return s.confirmSuccess(api.DeleteReplicasKeeping(ctx, d.RSE, files, d.KeepCopies), "deleted %s at %s from the catalogue", describeDIDs(d.DIDs), d.RSE)
 	})
 }

@@ -70,7 +70,7 @@ var (
 	// ErrBlocked means that the operation is disabled at an RSE. Retries fail until it is enabled
 	// again.
 	ErrBlocked = errors.New("blocked")
-	// ErrVersion means that a conditional write found a different version, and changed nothing.
+	// ErrVersion means that a conditional write found a different version, or too few good copies, and changed nothing.
 	ErrVersion = errors.New("another version")
 	// ErrChangesGone means that the requested changes have been trimmed from the feed.
 	ErrChangesGone = errors.New("changes are gone")

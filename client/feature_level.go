@@ -17,6 +17,9 @@ const (
 	DropSHA256Level = 14
 )
 
+// conditionsLevel is the feature level from which a deletion can keep copies, and a write can return versions.
+const conditionsLevel = 14
+
 // lastUntoldLevel is the highest feature level of the releases that tell the level only to admins.
 const lastUntoldLevel = 11
 

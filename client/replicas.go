@@ -53,6 +53,8 @@ type Added struct {
 	// if the file already existed, and its metadata differs from the given metadata. Both need feature level 13.
 	StateKept bool `json:"state_kept,omitempty"`
 	MetaKept  bool `json:"meta_kept,omitempty"`
+	// TombstoneKept is set if the replica already existed, and kept a tombstone other than the requested one.
+	TombstoneKept bool `json:"tombstone_kept,omitempty"`
 }
 
 // AddReplicasReporting registers the valid files, and returns a result for each file in the given

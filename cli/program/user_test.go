@@ -266,6 +266,7 @@ func TestDIDsAndReplicas(t *testing.T) {
 	var line struct{ States map[string]string }
 	require.NoError(t, json.Unmarshal([]byte(u.prints("replica list s:f2 --all-states --json")), &line))
 	require.Equal(t, map[string]string{"DISK": "BAD"}, line.States)
+	u.fails(cli.ExitConflict, "keep_copies is 1", "replica delete DISK s:f2 --keep-copies 1")
 	u.prints("replica delete DISK s:f2")
 	require.Equal(t, "s:f1\ns:f2\n", u.prints("did list s --type file --where availability=LOST -o {{.scope}}:{{.name}}"))
 	u.fails(cli.ExitConflict, "known with", "replica add DISK s:f2 7")

@@ -1,0 +1,69 @@
+package client
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strconv"
+)
+
+// DeleteReplicasKeeping atomically deletes replicas at an RSE from the catalogue, if each file then still has the given
+// number of good copies. Otherwise it deletes nothing and returns ErrVersion, as it does if an IfVersion other than 0
+// does not match. Unless copies is 0, it returns ErrNeedsUpgrade below feature level 14.
+func (c *Client) DeleteReplicasKeeping(ctx context.Context, rse string, files []Versioned, copies uint) error {
+	type item struct {
+		Scope     string `json:"scope"`
+		Name      string `json:"name"`
+		IfVersion uint64 `json:"if_version,omitempty"`
+	}
+	items := make([]item, len(files))
+	for i, f := range files {
+		items[i] = item(f)
+	}
+	r := request{method: http.MethodDelete, path: "/replicas", body: map[string]any{"rse": rse, "files": items}}
+	if copies > 0 {
+		// An earlier release would ignore the parameter and delete. Ask each time, because the cluster behind the URLs
+		// may have been rolled back.
+		if err := c.RequireFeatureLevel(ctx, conditionsLevel, "keeping copies in a deletion"); err != nil {
+			return err
+		}
+		r.query = url.Values{"keep_copies": {strconv.FormatUint(uint64(copies), 10)}}
+	}
+	return c.callJSON(ctx, r, nil)
+}
+
+// AddReplicasVersioned is like AddReplicas, and returns the version that each replica has after the write, in the given
+// order. Below feature level 14, it returns ErrNeedsUpgrade.
+func (c *Client) AddReplicasVersioned(ctx context.Context, rse string, files []NewFile) ([]uint64, error) {
+	return c.writeForVersions(ctx, http.MethodPost, newFiles{RSE: rse, Files: files}, len(files))
+}
+
+// UpdateStatesVersioned is like UpdateStates, and returns the version that each replica has after the write, in the
+// given order. Below feature level 14, it returns ErrNeedsUpgrade.
+func (c *Client) UpdateStatesVersioned(ctx context.Context, rse string, states []NewState) ([]uint64, error) {
+	return c.writeForVersions(ctx, http.MethodPut, map[string]any{"rse": rse, "files": states}, len(states))
+}
+
+func (c *Client) writeForVersions(ctx context.Context, method string, body any, items int) ([]uint64, error) {
+	if !c.tellsVersions.Load() {
+		if err := c.RequireFeatureLevel(ctx, conditionsLevel, "returning versions from a write"); err != nil {
+			return nil, err
+		}
+		c.tellsVersions.Store(true)
+	}
+	var results []struct {
+		Version uint64 `json:"version"`
+	}
+	if err := c.callJSON(ctx, request{method: method, path: "/replicas", query: url.Values{"versions": {"true"}}, body: body}, &results); err != nil {
+		return nil, err
+	}
+	if len(results) != items {
+		return nil, fmt.Errorf("%s /replicas: the write has succeeded, but the response has %d versions for %d replicas", method, len(results), items)
+	}
+	versions := make([]uint64, items)
+	for i, result := range results {
+		versions[i] = result.Version
+	}
+	return versions, nil
+}

@@ -38,7 +38,13 @@ type replica struct {
 	Readable bool
 	// Declared is the declaration, such as BAD or SUSPICIOUS, that still applies to the replica, or nil.
 	Declared *badReplica
+	// Tombstone is the time from which movers may delete the replica once no rule locks it, or "".
+	Tombstone string
+	Locked    bool
 }
+
+// GoesAtOnce reports whether the replica's tombstone demands its deletion even if the RSE has enough free space.
+func (r replica) GoesAtOnce() bool { return r.Tombstone == "1970-01-01T00:00:00.000000" }
 
 // replicaUrgency lists the states that need attention, the most urgent first.
 var replicaUrgency = []string{"BAD", "UNAVAILABLE", "TEMPORARY_UNAVAILABLE", stateNotCopied, "COPYING"}
@@ -102,10 +108,32 @@ func (p *page) readReplicas(scope, name string) (l replicaList, err error) {
 	if err := l.addDeclarations(p, scope, name); err != nil {
 		return l, err
 	}
+	if err := l.addTombstones(p, file); err != nil {
+		return l, err
+	}
 	slices.SortFunc(l.Replicas, func(a, b replica) int {
 		return cmp.Or(cmp.Compare(a.urgencyRank(), b.urgencyRank()), cmp.Compare(a.RSE, b.RSE))
 	})
 	return l, nil
+}
+
+// addTombstones attaches its tombstone to each of a file's own replicas. file is the list with that file's name.
+func (l *replicaList) addTombstones(p *page, file []any) error {
+	type existence struct {
+		Replicas []struct {
+			RSE, Tombstone, Returns string
+			Locked                  bool
+		}
+	}
+	files, err := postAll[existence](p, "/replicas/exists", map[string]any{"dids": file, "details": true})
+	for _, f := range files {
+		for _, one := range f.Replicas {
+			if at := slices.IndexFunc(l.Replicas, func(r replica) bool { return r.RSE == one.RSE && r.Since != "" }); at >= 0 {
+				l.Replicas[at].Tombstone, l.Replicas[at].Locked = cmp.Or(one.Tombstone, one.Returns), one.Locked
+			}
+		}
+	}
+	return err
 }
 
 // listReplicas reads the replicas of one file. If noted is set, it adds the request to the page's list of the API

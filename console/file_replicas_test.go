@@ -10,6 +10,22 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
+func TestPageOfAFileShowsTombstones(t *testing.T) {
+	base, root := newCatalogue(t, "kept")
+	require.NoError(t, root.AddReplicas(t.Context(), "DISK", []client.NewFile{
+		{Scope: "s", Name: "cached", Bytes: 1, Tombstone: "2099-01-31T06:00:00"},
+		{Scope: "s", Name: "obsolete", Bytes: 1, Tombstone: "1970-01-01T00:00:00"},
+	}))
+	v := newVisitor(t, base)
+	v.logIn("")
+	_, page, _ := v.get("/ui/dids/s/cached")
+	require.Contains(t, page, `Tombstone</span> From <time datetime="2099-01-31T06:00:00Z"`)
+	_, page, _ = v.get("/ui/dids/s/obsolete")
+	require.Contains(t, page, "Movers may delete this replica at once.")
+	_, page, _ = v.get("/ui/dids/s/kept")
+	require.NotContains(t, page, "Tombstone</span>")
+}
+
 // TestReplicasInAllStates looks at a file whose copies are in every state.
 func TestReplicasInAllStates(t *testing.T) {
 	base, root := newCatalogue(t, "f")

@@ -23,13 +23,16 @@ func TestHistoryOfProcesses(t *testing.T) {
 	c.start()
 	root := login(t, c.nodes[0])
 	c.waitVoters(root, 3)
-	h, stop := startHistory(t, []*client{root.at(c.nodes[0]), root.at(c.nodes[1]), root.at(c.nodes[2])})
+	nodes := []*client{root.at(c.nodes[0]), root.at(c.nodes[1]), root.at(c.nodes[2])}
+	h, stop := startHistory(t, nodes)
+	files := startFileHistory(t, nodes)
 	h.awaitMore(t, 5*operationsBetween)
 	require.Zero(t, h.fellBack.Load(), "on a healthy cluster")
 
 	leader := c.leader(root, c.nodes...)
 	leader.kill()
 	c.leader(root, c.others(leader)...)
+	files.revokeNext()
 	h.awaitMore(t, operationsBetween)
 	for _, p := range c.others(leader) {
 		require.Zero(t, p.metric(fallbacksMetric), "%s, during the election", p.name)
@@ -40,6 +43,7 @@ func TestHistoryOfProcesses(t *testing.T) {
 	for _, p := range []*process{c.leader(root, c.nodes...), leader} {
 		resume := p.pause()
 		c.leader(root, c.others(p)...)
+		files.revokeNext()
 		h.awaitMore(t, pauseRounds)
 		resume()
 		c.waitReady(p)
@@ -47,6 +51,7 @@ func TestHistoryOfProcesses(t *testing.T) {
 	}
 	stop()
 	h.requireLinearizable(t)
+	files.finish()
 
 	last := c.nodes[0]
 	for _, p := range c.others(last) {

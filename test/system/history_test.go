@@ -85,7 +85,7 @@ func (h *history) count() int {
 	return len(h.all)
 }
 
-// TestHistoryIsLinearizable writes and reads a few registers on all nodes while nodes are cut off, and looks for an order of all that
+// TestHistoryIsLinearizable writes and reads a few registers and files on all nodes while nodes are cut off, and looks for an order of all that
 // each client was told. A write of unknown outcome may take effect at any time after it was sent, or never.
 func TestHistoryIsLinearizable(t *testing.T) {
 	t.Parallel()
@@ -95,6 +95,7 @@ func TestHistoryIsLinearizable(t *testing.T) {
 		cuts = 2
 	}
 	h, stop := startHistory(t, c.nodes)
+	files := startFileHistory(t, c.nodes)
 	for i := range cuts {
 		leader, follower := c.leader()
 		if i%3 == 2 {
@@ -102,6 +103,7 @@ func TestHistoryIsLinearizable(t *testing.T) {
 		}
 		before := h.gaveUp.Load()
 		c.isolate(leader, func() {
+			files.revokeNext()
 			if i%2 == 0 { // a client has given up, or none was waiting for the leader when it was cut off
 				enough := h.count() + operationsBetween
 				require.Eventually(t, func() bool { return h.gaveUp.Load() > before || h.count() >= enough }, patience, 5*time.Millisecond, "the clients stand still")
@@ -111,6 +113,7 @@ func TestHistoryIsLinearizable(t *testing.T) {
 	}
 	stop()
 	h.requireLinearizable(t)
+	files.finish()
 }
 
 // startHistory runs clients that write and read a few registers at random nodes, until stop is called or the test

@@ -126,3 +126,18 @@ func TestEveryCommandIsBelowCLI(t *testing.T) {
 	}))
 	require.Greater(t, found, 20)
 }
+
+// go mod tidy downloads the modules that a dependency and its tests import. So a test of the client that needs a node
+// belongs in test/goclient.
+func TestClientAndItsTestsImportNoServer(t *testing.T) {
+	allowed := []string{
+		goList(t, "-m")[0] + "/client", "github.com/google/uuid", "google.golang.org/protobuf", "github.com/stretchr/testify", "go.uber.org/goleak",
+	}
+	const withTests = `{{join .Imports " "}} {{join .TestImports " "}} {{join .XTestImports " "}}`
+	for _, imported := range goList(t, "-f", withTests, "./client/...") {
+		host, _, _ := strings.Cut(imported, "/")
+		if strings.Contains(host, ".") && !slices.ContainsFunc(allowed, func(pkg string) bool { return within(imported, pkg) }) {
+			t.Errorf("client or its tests import %s: move a test that needs a node to test/goclient", imported)
+		}
+	}
+}

@@ -1,10 +1,7 @@
-package client_test
+package goclient
 
 import (
-	"context"
 	"encoding/json"
-	"errors"
-	"fmt"
 	"testing"
 	"time"
 
@@ -144,23 +141,4 @@ func all[T any](list func(func(T, error) bool)) (values []T, err error) {
 		values = append(values, value)
 	}
 	return values, nil
-}
-
-func ExampleClient_ListReplicas() {
-	c, err := client.New(client.Config{URLs: []string{"http://node1:8080", "http://node2:8080"}, User: "joe", Password: "secret"})
-	if err != nil {
-		panic(err)
-	}
-	defer c.Close()
-	query := client.ReplicaQuery{DIDs: []client.DIDName{{Scope: "user.joe", Name: "dataset"}}}
-	for file, err := range c.ListReplicas(context.Background(), query) {
-		if errors.Is(err, client.ErrNotFound) {
-			fmt.Println("there is no such dataset")
-			return
-		}
-		if err != nil {
-			panic(err)
-		}
-		fmt.Println(file.Name, file.RSEs)
-	}
 }

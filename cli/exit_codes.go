@@ -84,6 +84,9 @@ func explainError(err error, nodes ...string) error {
 	if errors.As(err, &explained) {
 		return err
 	}
+	if errors.Is(err, client.ErrUnknownOutcome) { // not ExitBusy, whose advice is to repeat the command
+		return &exitError{ExitFailure, err}
+	}
 	if !errors.As(err, &answered) {
 		return explainUnreachable(err, nodes)
 	}

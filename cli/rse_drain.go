@@ -260,7 +260,7 @@ func (d *drain) moveRule(ctx context.Context, r *client.Rule) (moves bool, err e
 	}
 	moved.Successor, err = d.api.MoveRule(ctx, r.ID, expression)
 	if err != nil {
-		if errors.As(err, &refused) && !errors.Is(err, client.ErrNotFound) && !errors.Is(err, client.ErrBusy) {
+		if errors.As(err, &refused) && !errors.Is(err, client.ErrNotFound) && !errors.Is(err, client.ErrBusy) && !errors.Is(err, client.ErrUnknownOutcome) {
 			if refused.Class == "RuleReplaceFailed" { // a concurrent drain has just moved the rule
 				return true, nil
 			}

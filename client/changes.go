@@ -85,6 +85,7 @@ func (c *Client) Changes(ctx context.Context, q ChangeQuery) iter.Seq2[Change, e
 				return
 			}
 			c.next.Add(1) // retry at the next node
+			c.Close()     // and at a new connection, in case a balancer chooses the node
 			if f.query.Since != before {
 				attempt = 0
 			}

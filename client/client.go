@@ -38,7 +38,7 @@ type Config struct {
 	// attempt also asks each other node.
 	Attempts int
 	// Timeout limits how long each attempt waits for the response to begin. The default is 30 s.
-	// Use the context to limit the total time.
+	// Use the context to limit the total time. A read leaves a frozen node after 2 s if another node is untried.
 	Timeout time.Duration
 	// Wait, if set, is called before each attempt. If it returns an error, the request fails. It
 	// can be the Wait method of a rate limiter.
@@ -53,8 +53,8 @@ type Config struct {
 type Client struct {
 	*connection
 	reads Reads
-	// key is the Idempotency-Key for this Client's writes. If it is "", each write gets a new key.
-	key string
+	// write is the one write of a Client that WithKey has returned. If it is nil, each write gets a new key.
+	write *pendingWrite
 }
 
 // connection holds the node URLs, login token and session cookie. A Client shares them with the Clients that its
@@ -110,9 +110,15 @@ const dialTimeout = 5 * time.Second
 func (c *Client) Close() { c.http.CloseIdleConnections() }
 
 // WithKey returns a Client that sends key as its Idempotency-Key. Use it for one write only. If
-// that write fails, repeat it unchanged with the same Client, and it takes effect once. The
-// returned Client shares its nodes, token and session with c.
-func (c *Client) WithKey(key string) *Client { return &Client{c.connection, c.reads, key} }
+// that write fails, repeat it unchanged with the same Client, and it takes effect once. After
+// ErrUnknownOutcome, that Client reports no refusal unless the cluster has stored it under the key.
+// The returned Client shares its nodes, token and session with c.
+func (c *Client) WithKey(key string) *Client {
+	if key == "" {
+		return &Client{c.connection, c.reads, nil}
+	}
+	return &Client{c.connection, c.reads, &pendingWrite{key: key}}
+}
 
 // URLs returns the base URLs of the nodes.
 func (c *Client) URLs() []string { return slices.Clone(c.nodes) }

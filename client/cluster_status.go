@@ -6,8 +6,6 @@ import (
 	"io"
 	"net/http"
 	"time"
-
-	"github.com/google/uuid"
 )
 
 // ClusterStatus is one node's view of its cluster, as /cluster/status returns it.
@@ -158,7 +156,7 @@ func (c *Client) ClusterStatus(ctx context.Context) (ClusterStatus, error) {
 // statusOf requests the cluster's status from one node.
 func (c *Client) statusOf(ctx context.Context, node string, r request) (status ClusterStatus, err error) {
 	r.whole = true
-	response, err := c.sendToNode(ctx, node, uuid.NewString(), &r, nil)
+	response, err := c.sendToNode(ctx, node, &r, nil)
 	if err != nil {
 		return status, err
 	}

@@ -19,5 +19,6 @@
 //
 // A Client always retries reads, and writes that certainly had no effect. Once a Dapple server has
 // responded, it retries other writes too. That is safe because all attempts of a write carry the
-// same Idempotency-Key, and Dapple applies them only once.
+// same Idempotency-Key, and Dapple applies them only once. If an attempt may have taken effect and no
+// later attempt gets its stored response, the write fails with [ErrUnknownOutcome].
 package client

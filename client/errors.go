@@ -32,6 +32,7 @@ type Error struct {
 	Accounts []string
 
 	fallback *fallback // nil unless the response is a fallback
+	stored   bool      // the cluster gives this response to every attempt of the write
 }
 
 // OtherVersion is a replica whose version did not match in a conditional write. Version is 0 if the
@@ -75,7 +76,8 @@ var (
 	// ErrChangesGone means that the requested changes have been trimmed from the feed.
 	ErrChangesGone = errors.New("changes are gone")
 	// ErrUnknownOutcome means that the write may or may not have taken effect. Check before sending
-	// it again.
+	// it again. A write fails with it if any attempt got 502, 504 or no response, unless a later attempt
+	// got the response that the cluster has stored for the write.
 	ErrUnknownOutcome = errors.New("outcome unknown")
 	// ErrNeedsUpgrade means that the node or the cluster is too old for the request.
 	ErrNeedsUpgrade = errors.New("upgrade all nodes of the cluster first")
@@ -157,7 +159,7 @@ func errorOf(response *http.Response) *Error {
 	e := &Error{
 		Status: response.StatusCode, Class: response.Header.Get("ExceptionClass"),
 		Message: response.Header.Get("ExceptionMessage"), Node: response.Header.Get("X-Dapple-Node"),
-		fallback: fallbackOf(response.Header),
+		fallback: fallbackOf(response.Header), stored: isStored(response),
 	}
 	if seconds, err := strconv.Atoi(response.Header.Get("Retry-After")); err == nil && seconds > 0 {
 		e.RetryAfter = time.Duration(seconds) * time.Second

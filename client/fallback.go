@@ -103,7 +103,7 @@ func (c *Client) sendWithin(ctx context.Context, limit time.Duration, node int, 
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	timer := time.AfterFunc(limit, cancel)
-	response, err := c.sendToNode(ctx, c.nodes[node], "", r, body)
+	response, err := c.sendToNode(ctx, c.nodes[node], r, body)
 	timer.Stop()
 	if err != nil {
 		cancel()

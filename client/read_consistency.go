@@ -36,7 +36,7 @@ type Reads struct {
 
 // Reading returns a Client that reads with the given consistency. It shares its nodes, token and
 // session with c.
-func (c *Client) Reading(r Reads) *Client { return &Client{c.connection, r, c.key} }
+func (c *Client) Reading(r Reads) *Client { return &Client{c.connection, r, c.write} }
 
 // Index returns the log index of this Client's latest write, or 0 if it has not written.
 func (c *Client) Index() uint64 {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -24,10 +25,36 @@ type request struct {
 	header http.Header
 	// whole makes each attempt read the entire response body, so that the request is also retried if the body breaks off.
 	whole bool
+	// write is shared by the attempts of a write. It is nil for a read.
+	write *pendingWrite
+	// endWatch, if set, is called when a frozen node is no longer a reason to cancel the attempt.
+	endWatch func()
 }
 
 // isReadOnly reports whether the request may be sent again after any failure.
 func (r *request) isReadOnly() bool { return r.reads || r.method == http.MethodGet }
+
+func (r *request) stopWatching() {
+	if r.endWatch != nil {
+		r.endWatch()
+	}
+}
+
+// explain returns the error to report for a request whose last attempt has failed with last.
+func (r *request) explain(last error) error {
+	if r.isReadOnly() {
+		return last
+	}
+	return r.write.explain(last)
+}
+
+// interrupted returns the error to report for a request whose next attempt the caller has prevented with cause.
+func (r *request) interrupted(cause error) error {
+	if err := r.explain(cause); errors.Is(err, ErrUnknownOutcome) {
+		return fmt.Errorf("%w (%w)", cause, err)
+	}
+	return cause
+}
 
 // followsFeed reports whether the request follows the change feed. Such a reader misses nothing by a fallback: it
 // gets the events later.
@@ -74,7 +101,7 @@ func encodeBody(body any) ([]byte, error) {
 }
 
 // sendToNode sends a request to one node.
-func (c *Client) sendToNode(ctx context.Context, node, id string, r *request, body []byte) (*http.Response, error) {
+func (c *Client) sendToNode(ctx context.Context, node string, r *request, body []byte) (*http.Response, error) {
 	address := node + r.path
 	if len(r.query) > 0 {
 		address += "?" + r.query.Encode()
@@ -85,9 +112,6 @@ func (c *Client) sendToNode(ctx context.Context, node, id string, r *request, bo
 	}
 	for key, values := range r.header {
 		out.Header[key] = values
-	}
-	if !r.isReadOnly() {
-		out.Header.Set("Idempotency-Key", id)
 	}
 	if r.body != nil {
 		out.Header.Set("Content-Type", "application/json")
@@ -108,7 +132,24 @@ func (c *Client) sendToNode(ctx context.Context, node, id string, r *request, bo
 			out.Header.Set(headerAccount, c.cfg.Account)
 		}
 	}
+	if r.isReadOnly() {
+		return c.exchange(out, r)
+	}
+	r.stopWatching()
+	if ctx.Err() != nil {
+		return nil, notSent{context.Cause(ctx)}
+	}
+	out.Header.Set("Idempotency-Key", r.write.key)
+	var sent deliveries
+	response, err := c.exchange(out.WithContext(sent.trace(ctx)), r)
+	r.write.record(err, &sent)
+	return response, err
+}
+
+// exchange sends the HTTP request of r, and converts an unsuccessful response to an error.
+func (c *Client) exchange(out *http.Request, r *request) (*http.Response, error) {
 	response, err := c.doHTTP(out)
+	r.stopWatching()
 	if err != nil {
 		return nil, err
 	}
@@ -127,6 +168,9 @@ func (c *Client) doHTTP(out *http.Request) (*http.Response, error) {
 	response, err := c.http.Do(out)
 	if err == nil && response.Header.Get("X-Dapple-Node") != "" {
 		c.keepsKeys.Store(true)
+		if response.Close { // the node lets its clients go, and behind a balancer, idle connections would lead to it again
+			c.Close()
+		}
 	}
 	return response, err
 }

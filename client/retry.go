@@ -1,7 +1,6 @@
 package client
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -21,30 +20,27 @@ func (c *Client) sendWithRetries(ctx context.Context, r request) (*http.Response
 		return nil, err
 	}
 	// Every attempt has the same key, so that Dapple applies a write only once.
-	id := cmp.Or(c.key, uuid.NewString())
+	if r.write = c.write; r.write == nil && !r.isReadOnly() {
+		r.write = &pendingWrite{key: uuid.NewString()}
+	}
 	first, renewed := c.next.Load(), false
 	var last error
 	for attempt := range c.cfg.Attempts {
 		if c.cfg.Wait != nil {
 			if err := c.cfg.Wait(ctx); err != nil {
-				return nil, fmt.Errorf("%s %s: %w", r.method, r.path, err)
+				return nil, fmt.Errorf("%s %s: %w", r.method, r.path, r.interrupted(err))
 			}
 		}
-		began, got := time.Now(), outcome{node: (int(first) + attempt) % len(c.nodes)}
-		got.response, got.err = c.sendToNode(ctx, c.nodes[got.node], id, &r, body)
-		if got.fallback() != nil && (r.isReadOnly() || !neverSent(got.err)) {
-			r.reads = true // only reads fall back, apart from the login before a write
-			got = c.findFresh(ctx, &r, body, got, time.Since(began), attempt+len(c.nodes) >= c.cfg.Attempts)
-		}
+		got := c.sendAttempt(ctx, &r, body, int(first), attempt)
 		err := got.err
 		if err == nil {
 			c.settle(ctx, &r, got)
 			return got.response, nil
 		}
-		last = err
+		last = r.explain(err)
 		switch {
 		case ctx.Err() != nil:
-			return nil, fmt.Errorf("%s %s: %w (%w)", r.method, r.path, ctx.Err(), err)
+			return nil, fmt.Errorf("%s %s: %w (%w)", r.method, r.path, ctx.Err(), last)
 		case !r.public && !renewed && errors.Is(err, ErrUnauthenticated) && !neverSent(err) && c.canLogIn():
 			c.tokens.drop()
 			renewed = true
@@ -53,7 +49,7 @@ func (c *Client) sendWithRetries(ctx context.Context, r request) (*http.Response
 			if r.isReadOnly() {
 				c.settle(ctx, &r, got)
 			}
-			return nil, fmt.Errorf("%s %s: %w", r.method, r.path, err)
+			return nil, fmt.Errorf("%s %s: %w", r.method, r.path, last)
 		}
 		renewed = false // the new token can expire too while the cluster is unavailable
 		if !waitBeforeRetry(ctx, attempt, err) {
@@ -61,6 +57,22 @@ func (c *Client) sendWithRetries(ctx context.Context, r request) (*http.Response
 		}
 	}
 	return nil, fmt.Errorf("%s %s: %w", r.method, r.path, last)
+}
+
+// sendAttempt makes one attempt of a request that began at the node first.
+func (c *Client) sendAttempt(ctx context.Context, r *request, body []byte, first, attempt int) outcome {
+	began, got := time.Now(), outcome{node: (first + attempt) % len(c.nodes)}
+	// At the last untried node, the client keeps waiting: its own link may be the slow part.
+	if attempt+1 < min(len(c.nodes), c.cfg.Attempts) {
+		got.response, got.err = c.sendUnlessFrozen(ctx, got.node, r, body)
+	} else {
+		got.response, got.err = c.sendToNode(ctx, c.nodes[got.node], r, body)
+	}
+	if got.fallback() != nil && (r.isReadOnly() || !neverSent(got.err)) {
+		r.reads = true // only reads fall back, apart from the login before a write
+		got = c.findFresh(ctx, r, body, got, time.Since(began), attempt+len(c.nodes) >= c.cfg.Attempts)
+	}
+	return got
 }
 
 // notSent wraps an error that occurred before the request was sent.

@@ -229,3 +229,38 @@ func TestSilentSearchIsNotRetried(t *testing.T) {
 		require.EqualValues(t, 1, searches.Load())
 	})
 }
+
+// The first attempt of a write may have taken effect, and every retry is refused. The client must not get that refusal.
+func TestRefusedRetryStaysUnknown(t *testing.T) {
+	withEachBalancer(t, func(t *testing.T, balancer string) {
+		var attempted sync.Map
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.Method != http.MethodPost {
+				return
+			}
+			statuses := strings.Split(r.URL.Path, "/")[1:] // of the first attempt, and of the others
+			if _, again := attempted.LoadOrStore(r.URL.Path, true); again {
+				statuses = statuses[1:]
+			}
+			status, err := strconv.Atoi(statuses[0])
+			if err != nil {
+				panic(http.ErrAbortHandler)
+			}
+			w.WriteHeader(status)
+		}))
+		t.Cleanup(server.Close)
+		address := server.Listener.Addr().String()
+		c := plainCaller(t, balancer, []string{address, address, address}, "")
+		c.want(t, 201, "POST /lost/201", "{}")
+		c.want(t, 409, "POST /lost/409", "{}")
+		c.want(t, 201, "POST /503/201", "{}")
+		c.want(t, 429, "POST /429/201", "{}")
+		for _, path := range []string{"/504/503", "/504/429", "/lost/503", "/lost/429", "/lost/507"} {
+			status, _, err := c.try(http.MethodPost, path, "{}")
+			if balancer != "haproxy" || !errors.Is(err, io.EOF) { // HAProxy may close the connection instead
+				require.NoError(t, err, path)
+				require.Equal(t, http.StatusGatewayTimeout, status, path)
+			}
+		}
+	})
+}

@@ -50,7 +50,30 @@ type Restored struct {
 // cluster. The folder must be missing or empty. If Restore fails, it is empty again. The errors of
 // a damaged backup are those of package backup.
 func Restore(ctx context.Context, from io.Reader, dataDir, nodeID string) (Restored, error) {
-	return restoreFolder(ctx, from, dataDir, nodeID, func(r *Restored, _ *fsm.Machine) error {
+	return Restorer{}.Restore(ctx, from, dataDir, nodeID)
+}
+
+// Restorer restores backups, and checks the host's clock against them.
+type Restorer struct {
+	// Now is the host's clock. A restore fails if CheckClock refuses its time. If Now is nil, nothing is checked.
+	Now func() time.Time
+}
+
+// ErrClockBehind is returned if the host's clock is earlier than the last write of the data to restore.
+var ErrClockBehind = errors.New("the clock of this host is earlier than the last write")
+
+// CheckClock returns ErrClockBehind if now is over a minute before the last write of a cluster. The change feed of a
+// new cluster begins at the clock's time, so it could repeat revisions that readers have seen.
+func CheckClock(now, written time.Time) error {
+	if written.Sub(now) <= time.Minute {
+		return nil
+	}
+	return fmt.Errorf("%w: it shows %s, and that write has the date %s", ErrClockBehind, now.UTC().Format(time.RFC3339), written.UTC().Format(time.RFC3339))
+}
+
+// Restore is the function Restore, with the check of the clock.
+func (o Restorer) Restore(ctx context.Context, from io.Reader, dataDir, nodeID string) (Restored, error) {
+	return o.restoreFolder(ctx, from, dataDir, nodeID, func(r *Restored, _ *fsm.Machine) error {
 		r.Index, r.Written, r.Digest = r.Backup.Header.Index, r.Backup.Header.Written, r.Backup.Trailer.Digest
 		return nil
 	})
@@ -58,7 +81,7 @@ func Restore(ctx context.Context, from io.Reader, dataDir, nodeID string) (Resto
 
 // restoreFolder makes a data folder from a backup, for the first node of a new cluster. It calls finish on the
 // restored state before it initializes that cluster.
-func restoreFolder(ctx context.Context, from io.Reader, dataDir, nodeID string, finish func(*Restored, *fsm.Machine) error) (r Restored, err error) {
+func (o Restorer) restoreFolder(ctx context.Context, from io.Reader, dataDir, nodeID string, finish func(*Restored, *fsm.Machine) error) (r Restored, err error) {
 	if err := nodefile.ValidateName(nodeID); err != nil {
 		return r, err
 	}
@@ -74,6 +97,11 @@ func restoreFolder(ctx context.Context, from io.Reader, dataDir, nodeID string, 
 		r.Backup = b.Summary()
 		if err := finish(&r, m); err != nil {
 			return err
+		}
+		if o.Now != nil {
+			if err := CheckClock(o.Now(), r.Written); err != nil {
+				return err
+			}
 		}
 		r.Cluster, err = recovery.Found(ctx, dataDir, m)
 		return err

@@ -50,6 +50,11 @@ var ErrNotArchived = errors.New("the archive does not have this state")
 // it. If the point is a time after the archive's end, the result is the state at that end, because there may
 // have been no writes since. progress receives the fraction of the log that is applied.
 func RestoreTo(ctx context.Context, place storage.Place, name string, to Point, dataDir, nodeID string, progress func(part float64)) (r Restored, err error) {
+	return Restorer{}.RestoreTo(ctx, place, name, to, dataDir, nodeID, progress)
+}
+
+// RestoreTo is the function RestoreTo, with the check of the clock.
+func (o Restorer) RestoreTo(ctx context.Context, place storage.Place, name string, to Point, dataDir, nodeID string, progress func(part float64)) (r Restored, err error) {
 	names, err := place.List(ctx)
 	if err != nil {
 		return r, err
@@ -67,7 +72,7 @@ func RestoreTo(ctx context.Context, place storage.Place, name string, to Point, 
 		return r, err
 	}
 	defer from.Close()
-	r, err = restoreFolder(ctx, from, dataDir, nodeID, func(r *Restored, m *fsm.Machine) error {
+	r, err = o.restoreFolder(ctx, from, dataDir, nodeID, func(r *Restored, m *fsm.Machine) error {
 		if err := replay.replayLog(ctx, m); err != nil {
 			return err
 		}
@@ -112,7 +117,8 @@ func chooseBackup(ctx context.Context, place storage.Place, names []string, name
 	if name == "" {
 		clusters := backup.Clusters(names)
 		if len(clusters) > 1 {
-			return b, fmt.Errorf("%s has backups of the clusters %s: name a backup of the one that you want", place.Locate(""), strings.Join(clusters, ", "))
+			return b, fmt.Errorf("%s has backups of the clusters %s: name a backup of the one that you want; the newest are %s",
+				place.Locate(""), strings.Join(clusters, ", "), strings.Join(newestBackups(place, names), ", "))
 		}
 		for _, id := range clusters {
 			for _, found := range slices.Backward(backup.Of(id, names)) {
@@ -142,6 +148,15 @@ func chooseBackup(ctx context.Context, place storage.Place, names []string, name
 	}
 	return b, fmt.Errorf("%w: %s is after %s: it has index %d, written at %s", ErrNotArchived,
 		place.Locate(b.name), to, b.header.Index, b.header.Written.Format(time.RFC3339Nano))
+}
+
+// newestBackups returns the location of each cluster's newest backup.
+func newestBackups(place storage.Place, names []string) (newest []string) {
+	for _, id := range backup.Clusters(names) {
+		all := backup.Of(id, names)
+		newest = append(newest, place.Locate(all[len(all)-1].Name))
+	}
+	return newest
 }
 
 func peekBackup(ctx context.Context, place storage.Place, name string) (baseBackup, error) {

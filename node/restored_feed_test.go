@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -60,4 +61,18 @@ func TestEarlierPositionsOfTheFeedAreGone(t *testing.T) {
 		require.Equal(t, 3, strings.Count(events, "scope.added"), events)
 		require.Equal(t, 3, strings.Count(events, fmt.Sprint(`"new`, round)), events)
 	}
+}
+
+func TestRestoreRefusesAClockBeforeTheLastWrite(t *testing.T) {
+	t.Parallel()
+	c := &client{t: t, base: testcluster.Start(t, 1).URLs()[0]}
+	c.login()
+	backup, dir := c.must(http.MethodGet, "/cluster/backup", nil), t.TempDir()
+	restoreWith := func(offset time.Duration) error {
+		restorer := node.Restorer{Now: func() time.Time { return time.Now().Add(offset) }}
+		_, err := restorer.Restore(t.Context(), strings.NewReader(backup), dir, "node1")
+		return err
+	}
+	require.ErrorIs(t, restoreWith(-365*24*time.Hour), node.ErrClockBehind)
+	require.NoError(t, restoreWith(-30*time.Second), "the refusal has left the folder empty, and clocks may differ a little")
 }

@@ -56,6 +56,9 @@ func (r *clusterRecoverCmd) Run(ctx context.Context, s *cli.Streams) error {
 	if r.ResetTime {
 		cluster, err = node.RecoverAt(ctx, r.DataDir, r.Force, now)
 	} else {
+		if err := node.CheckClock(now, left.Written); err != nil {
+			return fmt.Errorf("nothing was changed: %w; correct the clock, or give --reset-time if that date is wrong", err)
+		}
 		cluster, err = node.Recover(ctx, r.DataDir, r.Force)
 	}
 	if errors.Is(err, recovery.ErrOthersRun) {

@@ -5,6 +5,7 @@ package program
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"time"
@@ -23,6 +24,7 @@ type clusterRestoreCmd struct {
 	NodeID     string     `required:"" help:"Name of that node: its --node-id when you start it."`
 	ToTime     time.Time  `xor:"point" help:"Apply the archived log up to this time, such as 2026-03-01T09:12:00Z." placeholder:"TIME"`
 	ToIndex    uint64     `xor:"point" help:"Apply the archived log up to this index." placeholder:"INDEX"`
+	FutureLog  bool       `help:"Restore even if the last write is dated after the clock of this host. Use this only if that date is wrong, and the clock is right."`
 	Store      storage.S3 `embed:""`
 }
 
@@ -30,6 +32,9 @@ type clusterRestoreCmd struct {
 func (r *clusterRestoreCmd) Run(ctx context.Context, s *cli.Streams) error {
 	s = r.Text(s)
 	made, err := r.restoreFolder(ctx, s)
+	if errors.Is(err, node.ErrClockBehind) {
+		err = fmt.Errorf("%w; correct the clock, or give --future-log if that date is wrong", err)
+	}
 	if err != nil {
 		return fmt.Errorf("restore %s: %w", r.File, err)
 	}
@@ -55,13 +60,17 @@ func (r *clusterRestoreCmd) Run(ctx context.Context, s *cli.Streams) error {
 
 func (r *clusterRestoreCmd) restoreFolder(ctx context.Context, s *cli.Streams) (made node.Restored, err error) {
 	to := node.Point{Index: r.ToIndex, Time: r.ToTime}
+	restorer := node.Restorer{Now: time.Now}
+	if r.FutureLog {
+		restorer.Now = nil
+	}
 	if to == (node.Point{}) {
 		from, err := openBackup(ctx, r.Store, r.File)
 		if err != nil {
 			return made, err
 		}
 		defer from.Close()
-		return node.Restore(ctx, from, r.DataDir, r.NodeID)
+		return restorer.Restore(ctx, from, r.DataDir, r.NodeID)
 	}
 	at, name := storage.Split(r.File)
 	place, err := storage.Open(at, r.Store)
@@ -70,7 +79,7 @@ func (r *clusterRestoreCmd) restoreFolder(ctx context.Context, s *cli.Streams) (
 	}
 	show, done := startProgress(s.Err)
 	defer done()
-	return node.RestoreTo(ctx, place, name, to, r.DataDir, r.NodeID, func(part float64) {
+	return restorer.RestoreTo(ctx, place, name, to, r.DataDir, r.NodeID, func(part float64) {
 		if show != nil {
 			show("log", part)
 		}

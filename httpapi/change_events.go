@@ -131,6 +131,11 @@ func (f *feedReader) checkRetained(v state.View) error {
 		f.since.Store(feed.Through)
 		return nil
 	}
+	return f.gone(v, feed.Through)
+}
+
+// gone returns the goneError for the reader's position. oldest is the oldest revision from which a reader can resume.
+func (f *feedReader) gone(v state.View, oldest uint64) error {
 	index, found, err := changes.FeedOldest(v)
 	if err != nil {
 		return err
@@ -138,13 +143,17 @@ func (f *feedReader) checkRetained(v state.View) error {
 	if !found {
 		index = v.Index()
 	}
-	return &goneError{since: f.since.Load(), oldest: feed.Through, index: index}
+	return &goneError{since: f.since.Load(), oldest: oldest, index: index}
 }
 
-// goneError reports that the events after a reader's position have been trimmed from the feed.
+// goneError reports that the events after a reader's position have been trimmed, or that the position is unknown.
 type goneError struct{ since, oldest, index uint64 }
 
 func (e *goneError) Error() string {
+	if e.since > e.oldest {
+		return "this cluster has not reached revision " + strconv.FormatUint(e.since, 10) + ", which may be from before a restore; " +
+			"the oldest revision to go on from is " + strconv.FormatUint(e.oldest, 10)
+	}
 	return "the changes after revision " + strconv.FormatUint(e.since, 10) + " are gone; the oldest revision to go on from is " +
 		strconv.FormatUint(e.oldest, 10)
 }

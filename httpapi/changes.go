@@ -2,13 +2,14 @@ package httpapi
 
 import (
 	"context"
+	"errors"
 	"strconv"
 	"time"
 
+	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
-	"github.com/dapple-catalogue/dapple/httpapi/state"
 )
 
 func (f *feeds) routes() []edge.Route { return []edge.Route{edge.Get("/changes", f.getChanges)} }
@@ -21,10 +22,12 @@ const (
 	heartbeatLeast, heartbeatMost = time.Second, 5 * time.Minute
 	// reauthInterval is the maximum time that a feed may continue after its token was revoked.
 	reauthInterval = 5 * time.Second
-	// leaderPatience is the time without a leader after which a following feed ends, so that its reader moves to
-	// another node. It is longer than an election.
-	leaderPatience = 5 * time.Second
+	// shortestFeed is how long a following feed lasts at a node that cannot catch up. Without it, readers would
+	// reconnect without a pause while no node has a leader.
+	shortestFeed = 5 * time.Second
 )
+
+var errCannotCatchUp = errors.New("this node cannot catch up")
 
 // getChanges streams the change feed: first the stored events after the requested revision, then new events as
 // they occur. It keeps no view of the store open while it writes to the client.
@@ -43,9 +46,9 @@ func (f *feeds) getChanges(req *edge.Request) {
 		return
 	}
 	defer f.removeReader(r)
-	ctx, cancel := context.WithCancel(req.Context())
-	defer cancel()
-	defer context.AfterFunc(f.ctx, cancel)()
+	ctx, cancel := context.WithCancelCause(req.Context())
+	defer cancel(nil)
+	defer context.AfterFunc(f.ctx, func() { cancel(nil) })()
 	r.ctx = ctx
 	if err := r.findStart(); err != nil {
 		req.Fail(err)
@@ -53,6 +56,11 @@ func (f *feeds) getChanges(req *edge.Request) {
 	}
 	req.Header("Cache-Control", "no-store")
 	req.Header("X-Accel-Buffering", "no") // or nginx would hold events back
+	if r.follow {
+		// Such a feed ends when its reader should move, and a reused connection would lead to this node again.
+		req.Header("Connection", "close")
+		defer r.endWithoutCatchUp(cancel)()
+	}
 	st := req.Stream(contentType)
 	if r.follow && f.readers.Load() > compressedReaders {
 		st.Uncompressed()
@@ -118,15 +126,40 @@ func readHeartbeat(text string) (time.Duration, error) {
 func (f *feedReader) findStart() error {
 	ctx, cancel := context.WithTimeout(f.ctx, f.req.Limits().Wait)
 	defer cancel()
+	behind, err := f.checkPosition()
+	if err != nil || !behind {
+		return err
+	}
+	// A node that has caught up has every revision that any node of its cluster has sent.
+	fresh := f.req.Node.CatchUp(ctx) == nil
 	for {
-		behind, err := f.checkPosition()
-		if err != nil || !behind || f.follow {
+		if behind, err = f.checkPosition(); err != nil || !behind {
 			return err
+		}
+		if fresh {
+			return f.unknownPosition()
+		}
+		if f.follow {
+			return nil
 		}
 		if err := f.feeds.reader.WaitApplied(ctx, f.index+1); err != nil {
 			return command.Errorf(command.CodeNotReady, "this node has not come to revision %d in time", f.since.Load())
 		}
 	}
+}
+
+// unknownPosition returns the error for a position that the cluster has never reached.
+func (f *feedReader) unknownPosition() error {
+	v, err := f.feeds.reader.View()
+	if err != nil {
+		return err
+	}
+	defer v.Close()
+	feed, err := changes.GetFeed(v)
+	if err != nil {
+		return err
+	}
+	return f.gone(v, feed.Through)
 }
 
 // checkPosition checks that the feed still has the events after the reader's position. behind is true
@@ -178,8 +211,7 @@ func (f *feedReader) streamFeed(st *edge.Stream) error {
 		if err := st.Push(b); err != nil {
 			return err
 		}
-		// A new feed lasts for a while too. Otherwise readers would reconnect without a pause while no node has a leader.
-		if tail && (!f.follow || now.Sub(began) >= leaderPatience && f.hasLostLeader()) {
+		if tail && !f.follow {
 			return nil
 		}
 		if tail {
@@ -194,20 +226,20 @@ func (f *feedReader) streamFeed(st *edge.Stream) error {
 	}
 }
 
-// hasLostLeader reports whether the node has not heard from a leader for leaderPatience, so that it gets no new events.
-func (f *feedReader) hasLostLeader() bool {
-	cluster := f.req.Node.Freshness()
-	if age, known := cluster.LeaderContact(); known && age < leaderPatience {
-		return false
-	}
-	single, ok := cluster.(state.SingleServer)
-	return !ok || !single.IsSingleServer()
+// endWithoutCatchUp calls end once the feed has lasted for shortestFeed and the node cannot catch up, so that the
+// reader moves to another node. The returned function cancels that.
+func (f *feedReader) endWithoutCatchUp(end context.CancelCauseFunc) (stop func() bool) {
+	ctx, keepingUp := f.ctx, &f.req.Node.KeepingUp
+	return time.AfterFunc(shortestFeed, func() {
+		forget := context.AfterFunc(keepingUp.Context(), func() { end(errCannotCatchUp) })
+		context.AfterFunc(ctx, func() { forget() })
+	}).Stop
 }
 
 // awaitEntry waits until the node applies another log entry, or until the deadline.
 func (f *feedReader) awaitEntry(until time.Time) error {
 	if f.feeds.reader.AppliedIndex() > f.index {
-		return nil
+		return f.ctx.Err()
 	}
 	ctx, cancel := context.WithDeadline(f.ctx, until)
 	defer cancel()
@@ -219,13 +251,14 @@ func (f *feedReader) awaitEntry(until time.Time) error {
 }
 
 // finalError converts the error that stopped a feed into the error to pass to Stream.Finish. A feed that follows
-// new events ends cleanly if the server stops or the token becomes invalid. A feed that only lists past events
-// fails in those cases, because the client would mistake a clean end for a complete list.
+// new events ends cleanly if the server stops or cannot catch up, or the token becomes invalid. A feed that only lists
+// past events fails instead, because the client would mistake a clean end for a complete list.
 func (f *feedReader) finalError(st *edge.Stream, err error) error {
 	switch {
 	case f.req.Context().Err() != nil:
 		return st.Flush()
-	case f.follow && (f.feeds.ctx.Err() != nil || edge.CodeOf(err) == command.CodeCannotAuthenticate):
+	case f.follow && (f.feeds.ctx.Err() != nil || errors.Is(context.Cause(f.ctx), errCannotCatchUp) ||
+		edge.CodeOf(err) == command.CodeCannotAuthenticate):
 		return nil
 	default:
 		return err

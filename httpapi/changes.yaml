@@ -38,7 +38,7 @@ paths:
         '406': {$ref: '#/components/responses/NotAcceptable'}
         '409': {$ref: '#/components/responses/Conflict'}
         '410':
-          description: The events after that revision have been trimmed from the feed.
+          description: The events after that revision have been trimmed from the feed, or the revision is not of this cluster.
           headers: {ExceptionClass: {schema: {type: string}}, ExceptionMessage: {schema: {type: string}}}
           content: {application/octet-stream: {schema: {$ref: '#/components/schemas/ChangesGone'}}}
         '503': {$ref: '#/components/responses/Busy'}

@@ -175,6 +175,11 @@ func TestChangesRefuse(t *testing.T) {
 	}
 	ts.Do("GET", "/changes?since=0&follow=false", "", apitest.Header(headerLastEvent, "x")).Want(t, 400, "ValueError")
 	ts.Do("GET", "/changes", "", apitest.Header("Accept", "text/html")).Want(t, 406, "UnsupportedRequestedContentType")
+	for _, follow := range []string{"true", "false"} {
+		require.Contains(t, ts.Do("GET", "/changes?since=99999&follow="+follow, "").Want(t, 410, "ChangesGone").Body.String(), "has not reached revision 99999")
+	}
+	defer func() { require.NoError(t, ts.Shutdown(t.Context())) }()
+	ts.loseLeader() // the node cannot tell whether the cluster has that revision
 	ts.Do("GET", "/changes?since=99999&follow=false", "").Want(t, 503, "ResourceTemporaryUnavailable")
 	ts.Do("GET", "/changes", "", apitest.Header(rucio.HeaderToken, "none")).Want(t, 401, "CannotAuthenticate")
 }

@@ -76,17 +76,21 @@ func TestFreshnessOfRoutes(t *testing.T) {
 	}
 }
 
-func TestFollowingFeedEndsWithoutALeader(t *testing.T) {
+func TestFollowingFeedEndsAtANodeThatCannotCatchUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ts := newReplicaServer(t)
 		defer func() { require.NoError(t, ts.Shutdown(t.Context())) }()
 		lasts := func() time.Duration {
 			began := time.Now()
-			ts.Do("GET", "/changes", "").Want(t, 200, "")
+			require.Equal(t, "close", ts.Do("GET", "/changes", "").Want(t, 200, "").Header().Get("Connection"))
 			return time.Since(began)
 		}
-		time.AfterFunc(time.Hour+time.Second, ts.loseLeader)
-		require.InDelta(t, time.Hour+time.Second, lasts(), float64(reauthInterval), "a feed with a leader goes on")
-		require.Equal(t, leaderPatience, lasts(), "a reader that reconnects must not spin")
+		failIn := func(d time.Duration, failing bool) { time.AfterFunc(d, func() { ts.KeepingUp.SetFailing(failing) }) }
+		failIn(time.Hour+time.Second, true)
+		require.Equal(t, time.Hour+time.Second, lasts(), "the feed of a healthy node continues")
+		require.Equal(t, shortestFeed, lasts(), "a reader that reconnects must not spin")
+		failIn(time.Second, false)
+		failIn(time.Minute, true)
+		require.Equal(t, time.Minute, lasts(), "a node that recovers in time keeps a new feed")
 	})
 }

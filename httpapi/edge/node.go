@@ -32,6 +32,8 @@ type Node struct {
 	ExplainQuota func(v state.View, issuer string, refused proto.Message, code command.Code) (string, error)
 	// Metrics counts all requests.
 	Metrics *Metrics
+	// KeepingUp says whether the node can catch up with the cluster.
+	KeepingUp KeepingUp
 
 	clusterID func() ([16]byte, bool)
 	proposer  state.Proposer

@@ -83,8 +83,8 @@ func (s *Server) dispatchRequest(req *edge.Request) {
 	// Reset the status: the gin router presets 404 for a path that it cannot match, but this package's own router
 	// may still find a route.
 	req.Status(http.StatusOK)
-	s.setSecurityHeaders(req.Writer.Header())
 	err := s.prepareRequest(req)
+	s.setSecurityHeaders(req.Writer.Header()) // after the wait, during which the node may have failed to catch up
 	s.setNodeHeaders(req)
 	if err != nil {
 		req.Fail(err)

@@ -68,7 +68,7 @@ func newFreshReads(node *edge.Node) (*freshReads, error) {
 		slots: edge.NewShares(int64(max(1, node.Limits().Connections/2))),
 		fallbacks: prometheus.NewCounter(prometheus.CounterOpts{
 			Namespace: "dapple", Name: "read_fallbacks_total",
-			Help: "Reads without a consistency level that may have missed writes because the node knew no leader, and logins at a node that could not catch up.",
+			Help: "Reads without a consistency level that may have missed writes because the node knew no leader. Logins do not count.",
 		}),
 	}
 	if single, ok := node.Freshness().(state.SingleServer); ok {
@@ -76,7 +76,7 @@ func newFreshReads(node *edge.Node) (*freshReads, error) {
 	}
 	f.member, _ = node.Freshness().(state.Member)
 	f.serving, f.stop = context.WithCancel(context.Background())
-	return f, node.Registry().Register(f.fallbacks)
+	return f, errors.Join(node.Registry().Register(f.fallbacks), node.Registry().Register(newCatchUpGauge(node)))
 }
 
 // await waits for up to Limits.Wait until the node's state has every write that was acknowledged before the request.
@@ -103,7 +103,9 @@ func (f *freshReads) await(req *edge.Request) (err error) {
 		return err
 	}
 	if err != nil || mode == modeFallBack {
-		f.fallbacks.Inc()
+		if req.Route.Freshness != edge.FreshIfPossible {
+			f.fallbacks.Inc()
+		}
 		req.FellBack = true
 		req.Tell(headerFallback, "true")
 	}
@@ -118,7 +120,20 @@ func (f *freshReads) chooseMode(client string) (readMode, error) {
 	if mode := f.mode.Load(); mode != modeWait && mode == f.modeAfterFailure() {
 		return mode, nil
 	}
-	ctx, cancel := context.WithTimeout(f.serving, f.node.Limits().Wait)
+	mode, err := f.tryCatchUp(f.serving, client)
+	if mode == modeWait {
+		return mode, err
+	}
+	if f.node.RequireCluster() == nil { // a node that is still joining has no fault to report
+		f.setMode(mode, err)
+	}
+	return mode, nil
+}
+
+// tryCatchUp waits for up to Limits.Wait until the node has caught up, and then returns modeWait. So it does with
+// errNoSlot. Otherwise it returns what to do with a read, and why the node has not caught up.
+func (f *freshReads) tryCatchUp(ctx context.Context, client string) (readMode, error) {
+	ctx, cancel := context.WithTimeout(ctx, f.node.Limits().Wait)
 	defer cancel()
 	for {
 		err := f.catchUp(ctx, client)
@@ -126,14 +141,9 @@ func (f *freshReads) chooseMode(client string) (readMode, error) {
 			return modeWait, err
 		}
 		// A node that has just found or lost its leader fails at once, so retry before refusing.
-		mode := f.modeAfterFailure()
-		if mode == modeRefuse && timing.Sleep(ctx, recoveryPause) == nil {
-			continue
+		if mode := f.modeAfterFailure(); mode != modeRefuse || timing.Sleep(ctx, recoveryPause) != nil {
+			return mode, err
 		}
-		if f.node.RequireCluster() == nil { // a node that is still joining has no fault to report
-			f.setMode(mode, err)
-		}
-		return mode, nil
 	}
 }
 

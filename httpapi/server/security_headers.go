@@ -9,14 +9,15 @@ var (
 	connectionClose = []string{"close"}
 )
 
-// setSecurityHeaders sets the security headers of every response. While the node is leaving, it also closes the connection.
+// setSecurityHeaders sets the security headers of every response. While the node is leaving or cannot catch up, it
+// also closes the connection.
 func (s *Server) setSecurityHeaders(header http.Header) {
 	header["X-Content-Type-Options"] = noSniffing
 	if s.tlsFiles != nil {
 		header["Strict-Transport-Security"] = httpsOnly
 	}
-	// The node is shutting down. Make clients reconnect to another node before this one closes its port.
-	if s.Leaving() {
+	// Make clients reconnect: a balancer of connections moves no open connection to another node.
+	if s.Leaving() || s.KeepingUp.Failing() {
 		header["Connection"] = connectionClose
 	}
 }

@@ -155,7 +155,11 @@ func (s *Server) Handler() http.Handler {
 }
 
 // Serve serves requests on the listener until Shutdown, and then returns nil. It closes the listener.
+// Meanwhile, it watches whether the node can catch up with the cluster.
 func (s *Server) Serve(listener net.Listener) error {
+	ctx, cancel := context.WithCancel(s.fresh.serving)
+	defer cancel()
+	go s.fresh.watch(ctx)
 	return s.serveListener(s.limitListener(listener, s.Limits().Connections, s.Limits().ConnectionsPerSource))
 }
 

@@ -1,0 +1,69 @@
+package server
+
+import (
+	"testing"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus/testutil"
+	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/testkit/apitest"
+)
+
+// wantClosing checks after a time whether the node closes connections, and that its gauge agrees.
+func (ts *routeServer) wantClosing(t *testing.T, after time.Duration, closing bool) {
+	t.Helper()
+	time.Sleep(after)
+	got := ts.Do("GET", "/r?consistency=local", "").Want(t, 200, "")
+	require.Equal(t, closing, got.Header().Get("Connection") == "close")
+	require.Equal(t, closing, testutil.ToFloat64(newCatchUpGauge(ts.Node)) == 1)
+}
+
+func TestNodeClosesConnectionsWhileItCannotCatchUp(t *testing.T) {
+	for _, level := range []consistencyLevel{levelFresh, levelLinearizable, levelSession} {
+		behindLeader(t, func(t *testing.T, ts *routeServer) {
+			go ts.fresh.watch(t.Context())
+			ts.wantClosing(t, watchPause+indexTimeout-time.Millisecond, false)
+			ts.wantClosing(t, 2*time.Millisecond, true)
+			ts.wantClosing(t, time.Minute, true)
+			ts.Store.Advance(9)
+			ts.wantClosing(t, 2*recoveryPause, false)
+
+			ts.leaderFails(apitest.Fault(command.CodeNoLeader))
+			ts.wantClosing(t, watchPause, true)
+			ts.leaderFails(nil)
+			ts.wantClosing(t, 2*recoveryPause, false)
+
+			// The test is no read: nothing is reported or counted as a fallback.
+			require.NotContains(t, ts.Logs.String(), "level=WARN")
+			require.Zero(t, testutil.ToFloat64(ts.fresh.fallbacks))
+		}, defaultOf(level))
+	}
+}
+
+func TestNodeKeepsConnectionsThroughAShortFaultAndAsASingleServer(t *testing.T) {
+	behindLeader(t, func(t *testing.T, ts *routeServer) {
+		go ts.fresh.watch(t.Context())
+		time.AfterFunc(indexTimeout, func() { ts.Store.Advance(9) })
+		for range 100 {
+			ts.wantClosing(t, 100*time.Millisecond, false)
+		}
+	})
+	behindLeader(t, func(t *testing.T, ts *routeServer) {
+		ts.fresh.isSingle = func() bool { return true }
+		go ts.fresh.watch(t.Context())
+		ts.wantClosing(t, time.Minute, false)
+	})
+}
+
+func TestLoginsAreNotCountedAsFallbacks(t *testing.T) {
+	behindLeader(t, func(t *testing.T, ts *routeServer) {
+		ts.leaderFails(apitest.Fault(command.CodeNoLeader))
+		ts.wantFallback(t, "/auth/userpass", "", 0)
+		ts.wantFallback(t, "/auth/validate", levelLocal, 0)
+		require.Zero(t, testutil.ToFloat64(ts.fresh.fallbacks))
+		ts.wantFallback(t, "/r", levelLocal, 0)
+		require.EqualValues(t, 1, testutil.ToFloat64(ts.fresh.fallbacks))
+	})
+}

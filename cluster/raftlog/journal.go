@@ -367,6 +367,7 @@ func (s *Store) takeJournal() error {
 	if err := s.loadJournal(); err != nil || s.journal == nil {
 		return err
 	}
+	s.Crashed = true
 	f, err := os.OpenFile(s.journalPath(), os.O_RDWR, 0)
 	if err != nil {
 		return halt.Classify(err)

@@ -39,6 +39,8 @@ type Store struct {
 	seconds prometheus.Observer
 	// Damage describes any corruption found in the journal (the write-ahead file) when the store was opened.
 	Damage JournalDamage
+	// Crashed is set if Open has found a journal, which only a process that did not close the store leaves behind.
+	Crashed bool
 	// WriteFailed, if set, gets the error of each failed write. The node must stop if that is ErrMustRestart.
 	WriteFailed func(error)
 	// RefuseAppend makes appends fail or wait in tests; nil otherwise.

@@ -23,9 +23,23 @@ groups:
           summary: "{{ $labels.instance }} does not answer."
           runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/exit-codes.md
 
-      # A service manager restarts a node too quickly for DappleNodeDown.
+      # DappleNodeDown misses a node whose target has left service discovery, such as a pod that cannot be scheduled.
+      - alert: DappleMemberUnreachable
+        expr: max by (job, peer) (dapple_cluster_peer_reachable == 0 and on (job, instance) dapple_raft_is_leader == 1)
+        for: 90s
+        labels: {severity: warning}
+        # Start the node, or repair its network. If it is gone for good, see docs/operate/members.md#remove-a-node.
+        annotations:
+          summary: "The leader of {{ $labels.job }} cannot reach the member {{ $labels.peer }}."
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/operate/members.md#remove-a-node
+
+      # A service manager restarts a node too quickly for DappleNodeDown. A restart without a crash may be planned, but
+      # a node also stops in order after some faults, so ten restarts count in any case.
       - alert: DappleNodeRestarts
-        expr: changes(process_start_time_seconds{job="dapple"}[1h]) > 3
+        expr: |
+          changes(process_start_time_seconds{job="dapple"}[1h]) > 3
+          unless on (job, instance) last_over_time(dapple_raft_started_after_crash[1h]) == 0
+          or changes(process_start_time_seconds{job="dapple"}[1h]) >= 10
         labels: {severity: warning}
         # Read the node's log. If it has no error, see docs/operate/troubleshooting.md#a-node-runs-out-of-memory.
         annotations:
@@ -53,7 +67,7 @@ groups:
         expr: sum by (job, instance) (rate(dapple_read_fallbacks_total[5m])) > 0
         for: 10m
         labels: {severity: warning}
-        # The node knows no leader, or it lags and clients log in there. See docs/use/consistency.md#when-reads-fall-back.
+        # The node knows no leader. See docs/use/consistency.md#when-reads-fall-back.
         annotations:
           summary: "{{ $labels.instance }} keeps serving reads that may miss recent writes."
           runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/use/consistency.md#when-reads-fall-back
@@ -147,13 +161,18 @@ groups:
           summary: The state machine of {{ $labels.instance }} has stopped.
           runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/exit-codes.md
 
+      # A node without a leader has its own alert. Nodes up to version 0.6.0 lack the first metric, so entries count too.
       - alert: DappleNodeBehind
-        expr: max by (job) (dapple_raft_commit_index) - on (job) group_right () dapple_fsm_applied_index > 10000
-        for: 2m
+        expr: |
+          max by (job, instance) (
+            dapple_read_catch_up_failing == 1 unless on (job, instance) dapple_cluster_writes_refused{cause=~"no_leader|no_majority"} == 1
+            or max by (job) (dapple_raft_commit_index) - on (job) group_right () dapple_fsm_applied_index > 10000
+          )
+        for: 1m
         labels: {severity: warning}
-        # Check the node's disk and CPU. A new node catches up by itself.
+        # Check the node's disk, its CPU and its link to the leader. A new node catches up by itself.
         annotations:
-          summary: "{{ $labels.instance }} is {{ $value }} log entries behind, so its answers are old."
+          summary: "{{ $labels.instance }} does not keep up with the leader, so it cannot serve fresh reads."
           runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
 
       - alert: DappleLeaderChanges

@@ -169,7 +169,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: dapple, instance: b}
             exp_annotations:
-              summary: "b is 30000 log entries behind, so its answers are old."
+              summary: "b does not keep up with the leader, so it cannot serve fresh reads."
               runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
       - alertname: DappleLeaderChanges
         eval_time: 5m
@@ -447,3 +447,64 @@ tests:
             exp_annotations:
               summary: "Rules for DISK stay stuck."
               runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/use/rules.md#fix-a-stuck-rule
+
+  - name: b lags by a few entries, c has no leader, and d needs half a minute to catch up
+    interval: 15s
+    input_series:
+      - {series: 'dapple_raft_commit_index{job="dapple",instance="a"}', values: "1500x20"}
+      - {series: 'dapple_fsm_applied_index{job="dapple",instance="b"}', values: "0x20"}
+      - {series: 'dapple_read_catch_up_failing{job="dapple",instance="a"}', values: "0x20"}
+      - {series: 'dapple_read_catch_up_failing{job="dapple",instance="b"}', values: "0 1x19"}
+      - {series: 'dapple_read_catch_up_failing{job="dapple",instance="c"}', values: "0 1x19"}
+      - {series: 'dapple_read_catch_up_failing{job="dapple",instance="d"}', values: "0x5 1 1 1 0x12"}
+      - {series: 'dapple_cluster_writes_refused{job="dapple",instance="b",cause="no_leader"}', values: "0x20"}
+      - {series: 'dapple_cluster_writes_refused{job="dapple",instance="c",cause="no_leader"}', values: "0 1x19"}
+    alert_rule_test:
+      - alertname: DappleNodeBehind
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {job: dapple, severity: warning, instance: b}
+            exp_annotations:
+              summary: "b does not keep up with the leader, so it cannot serve fresh reads."
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
+
+  - name: the target of n5 disappears, n4 restarts, and a follower cannot reach n3
+    interval: 1m
+    input_series:
+      - {series: 'up{job="dapple",instance="e"}', values: "1 1 stale"}
+      - {series: 'dapple_raft_is_leader{job="dapple",instance="a"}', values: "1x10"}
+      - {series: 'dapple_raft_is_leader{job="dapple",instance="b"}', values: "0x10"}
+      - {series: 'dapple_cluster_peer_reachable{job="dapple",instance="a",peer="n5"}', values: "1 1 0x8"}
+      - {series: 'dapple_cluster_peer_reachable{job="dapple",instance="a",peer="n4"}', values: "1 1 1 0 0 1x5"}
+      - {series: 'dapple_cluster_peer_reachable{job="dapple",instance="b",peer="n3"}', values: "0x10"}
+    alert_rule_test:
+      - {alertname: DappleNodeDown, eval_time: 4m}
+      - alertname: DappleMemberUnreachable
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: {job: dapple, severity: warning, peer: n5}
+            exp_annotations:
+              summary: "The leader of dapple cannot reach the member n5."
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/operate/members.md#remove-a-node
+
+  - name: a has four planned restarts after an old crash and is down for the fifth, b crashes four times, and c keeps stopping
+    interval: 1m
+    input_series:
+      - {series: 'process_start_time_seconds{job="dapple",instance="a"}', values: "0+60x4 240x4 stale"}
+      - {series: 'dapple_raft_started_after_crash{job="dapple",instance="a"}', values: "1 0x8 stale"}
+      - {series: 'process_start_time_seconds{job="dapple",instance="b"}', values: "0+60x4 240x9"}
+      - {series: 'dapple_raft_started_after_crash{job="dapple",instance="b"}', values: "0 1x13"}
+      - {series: 'process_start_time_seconds{job="dapple",instance="c"}', values: "0+60x14"}
+      - {series: 'dapple_raft_started_after_crash{job="dapple",instance="c"}', values: "0x14"}
+    alert_rule_test:
+      - alertname: DappleNodeRestarts
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {job: dapple, severity: warning, instance: b}
+            exp_annotations:
+              summary: "b has restarted 4 times within an hour."
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/operate/troubleshooting.md#a-node-runs-out-of-memory
+          - exp_labels: {job: dapple, severity: warning, instance: c}
+            exp_annotations:
+              summary: "c has restarted 12 times within an hour."
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/operate/troubleshooting.md#a-node-runs-out-of-memory

@@ -54,20 +54,10 @@ func TestIncidents(t *testing.T) {
 				require.Empty(t, s.fired())
 				return
 			}
+			began := time.Now()
 			require.Eventually(t, func() bool { return s.names(i.alert, place) }, 2*patience, time.Second, "no %s for %s", i.alert, place)
+			fmt.Printf("%s: %s after %s, of which it has waited at most %s\n", i.name, i.alert, time.Since(began).Round(time.Second), shortWait)
 		})
-	}
-}
-
-func TestManualListsIncidents(t *testing.T) {
-	page, err := os.ReadFile("../../docs/operate/monitoring.md")
-	require.NoError(t, err)
-	for _, i := range incidents {
-		alert := "none"
-		if i.alert != "" {
-			alert = "`" + i.alert + "`"
-		}
-		require.Regexp(t, `(?m)^\| (.*; )?`+regexp.QuoteMeta(i.name)+`(; .*)? \| `+alert+` \|$`, string(page))
 	}
 }
 

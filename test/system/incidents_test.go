@@ -17,7 +17,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcert"
 )
 
-// incidents are the rows of the table in docs/operate/monitoring.md. In clusters, n1 leads at first.
+// incidents are the faults that scripts/incidents stages, each with the alert that must name it. In clusters, n1 leads at first.
 var incidents = []incident{
 	{"rolling restart", "", func(s *scene) string {
 		c := s.cluster(3)
@@ -27,6 +27,34 @@ var incidents = []incident{
 			c.waitReady(c.nodes...)
 		}
 		return ""
+	}},
+	{"four planned restarts", "", func(s *scene) string {
+		c := s.cluster(3)
+		for range 4 {
+			for _, p := range c.nodes {
+				p.terminate()
+				p.start()
+				c.waitReady(c.nodes...)
+			}
+			time.Sleep(7 * time.Second) // so that Prometheus sees each start
+		}
+		return ""
+	}},
+	{"lagging read replica", "DappleNodeBehind", func(s *scene) string {
+		l := newLAN(s.t, 4, "--heartbeat-timeout", "2s")
+		l.lead(l.root, l.nodes[0])
+		dapple(s.t, "cluster", "demote", "n4", "--url", l.nodes[0].url(), "--user", rootUser)
+		s.watch(l.cluster)
+		l.slowDown(l.nodes[3], l.root)
+		return "n4"
+	}},
+	{"member without a target", "DappleMemberUnreachable", func(s *scene) string {
+		c := newCluster(s.t, 3, "--heartbeat-timeout", "2s")
+		c.start()
+		waitWriting(s.t, login(s.t, c.nodes[0]), 3)
+		s.watch(&cluster{t: s.t, nodes: c.nodes[:2]})
+		c.nodes[2].kill()
+		return "n3"
 	}},
 	{"followers cut from each other", "DappleLinkBroken", func(s *scene) string {
 		l := s.lan()

@@ -56,6 +56,7 @@ nav:
       - Migrate back to Rucio: tools/migrating-back.md
   - Operate:
       - Install: operate/install.md
+      - Kubernetes: operate/kubernetes.md
       - Configure: operate/configuration.md
       - Security: operate/security.md
       - Authentication: operate/authentication.md

@@ -12,6 +12,7 @@ spec:
   selector: {app: dapple}
   ports:
     - {name: cluster, port: 7080}
+    - {name: http, port: 8080} # for reads without a majority
 ---
 apiVersion: v1
 kind: Service
@@ -31,6 +32,17 @@ spec:
   maxUnavailable: 1
   selector:
     matchLabels: {app: dapple}
+---
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata:
+  name: dapple-backups
+spec:
+  # Any node can become the leader, which makes the backups. docs/operate/kubernetes.md shows how to use an object store instead.
+  accessModes: [ReadWriteMany]
+  # storageClassName: NAME
+  resources:
+    requests: {storage: 200Gi}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -80,10 +92,15 @@ spec:
             - {name: DAPPLE_JOIN, value: "dns+dapple-nodes:7080"}
             - {name: DAPPLE_BOOTSTRAP_EXPECT, value: "3"}
             - {name: DAPPLE_CLUSTER_KEY_FILE, value: /secret/cluster-key}
+            - {name: DAPPLE_BACKUP_TO, value: /backups}
+            - {name: DAPPLE_BACKUP_INTERVAL, value: 24h}
+            - {name: DAPPLE_BACKUP_KEEP, value: "14"}
+            - {name: DAPPLE_ARCHIVE, value: "true"}
+            - {name: HOME, value: /tmp} # for `dapple login` in a pod
             - {name: DAPPLE_ROOT_USER, value: admin}
             - name: DAPPLE_ROOT_PASSWORD
               valueFrom: {secretKeyRef: {name: dapple, key: root-password}}
-            # Only for a pod that has lost its volume: add the key to the secret, and delete that pod.
+            # Only for a pod that joins with an empty volume: add the key to the secret, and delete that pod.
             - name: DAPPLE_JOIN_TOKEN
               valueFrom: {secretKeyRef: {name: dapple, key: join-token, optional: true}}
           lifecycle:
@@ -108,10 +125,12 @@ spec:
             capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: data, mountPath: /data}
+            - {name: backups, mountPath: /backups}
             - {name: secret, mountPath: /secret, readOnly: true}
             - {name: tmp, mountPath: /tmp}
       volumes:
         - {name: tmp, emptyDir: {}}
+        - {name: backups, persistentVolumeClaim: {claimName: dapple-backups}}
         - name: secret
           secret:
             secretName: dapple

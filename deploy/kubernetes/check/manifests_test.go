@@ -5,6 +5,7 @@ package check
 import (
 	"bytes"
 	"os"
+	"reflect"
 	"slices"
 	"testing"
 
@@ -19,6 +20,8 @@ import (
 // kinds has a new object of each kind that the manifests may use.
 var kinds = map[string]func() any{
 	"v1/Service":                          func() any { return &core.Service{} },
+	"v1/Pod":                              func() any { return &core.Pod{} },
+	"v1/PersistentVolumeClaim":            func() any { return &core.PersistentVolumeClaim{} },
 	"apps/v1/StatefulSet":                 func() any { return &apps.StatefulSet{} },
 	"policy/v1/PodDisruptionBudget":       func() any { return &policy.PodDisruptionBudget{} },
 	"monitoring.coreos.com/v1/PodMonitor": func() any { return &monitoring.PodMonitor{} },
@@ -34,7 +37,7 @@ func isOptionalToken(v core.EnvVar) bool {
 
 func TestManifests(t *testing.T) {
 	objects := map[string]any{}
-	for _, name := range []string{"../dapple.yaml", "../monitoring.yaml"} {
+	for _, name := range []string{"../dapple.yaml", "../monitoring.yaml", "../maintenance.yaml"} {
 		text, err := os.ReadFile(name)
 		if err != nil {
 			t.Fatal(err)
@@ -82,8 +85,28 @@ func TestManifests(t *testing.T) {
 	if !slices.ContainsFunc(node.Containers[0].VolumeMounts, func(m core.VolumeMount) bool { return m.MountPath == "/tmp" && !m.ReadOnly }) {
 		t.Errorf("a pod has no temporary folder")
 	}
+	checkMaintenance(t, objects["v1/Pod"].(*core.Pod), set, objects["v1/PersistentVolumeClaim"].(*core.PersistentVolumeClaim).Name)
 	monitor := objects["monitoring.coreos.com/v1/PodMonitor"].(*monitoring.PodMonitor)
 	if job := pods[monitor.Spec.JobLabel]; job != "dapple" {
 		t.Errorf("the monitor's job is %q, the alerts expect dapple", job)
+	}
+}
+
+// checkMaintenance checks that the maintenance pod sees the first node's files and the backups as that node does.
+func checkMaintenance(t *testing.T, pod *core.Pod, set *apps.StatefulSet, backups string) {
+	node := set.Spec.Template.Spec
+	if !reflect.DeepEqual(pod.Spec.SecurityContext, node.SecurityContext) || pod.Spec.Containers[0].Image != node.Containers[0].Image {
+		t.Errorf("the maintenance pod has another user or image than the nodes")
+	}
+	if len(pod.Labels) > 0 {
+		t.Errorf("a service or the disruption budget could take the maintenance pod for a node")
+	}
+	mounts := func(spec core.PodSpec, claim string) bool {
+		return slices.ContainsFunc(spec.Volumes, func(v core.Volume) bool {
+			return v.PersistentVolumeClaim != nil && v.PersistentVolumeClaim.ClaimName == claim
+		})
+	}
+	if !mounts(node, backups) || !mounts(pod.Spec, backups) || !mounts(pod.Spec, set.Spec.VolumeClaimTemplates[0].Name+"-"+set.Name+"-0") {
+		t.Errorf("the nodes or the maintenance pod lack a volume")
 	}
 }

@@ -70,12 +70,14 @@ type Replica struct {
 	Borrowed bool
 	Returns  int64
 	// Original is set, since feature level 13, for a Borrowed replica that only rules of its Registrant lock.
-	// That account is an application, which keeps its rights over the replica.
+	// That account is an application, which keeps its rights over the replica. Since feature level 14, rules that have
+	// the right to give the replica up may lock it too.
 	Original bool
 	// Registrant is the number of the unprivileged account that registered the replica. While no rule locks the
 	// replica, it counts against that account's quota. The field is cleared when the replica is locked by a rule
 	// whose removal may cause its deletion. If that rule belongs to the untrusted account in Claimant, the field is
 	// cleared only when the rule's lock is removed. Since feature level 13, an application's own rule leaves it set.
+	// Since feature level 14, every rule leaves it set for an application.
 	Registrant uint32
 }
 

@@ -105,6 +105,33 @@ func TestOriginalOutlivesItsRule(t *testing.T) {
 			s.endNow(id)
 		}, true},
 		"the successor keeps it, and ends": {func(s *store) { s.endNow(reduce(s, "THERE")) }, true},
+		"an administrator's rule ends":     {func(s *store) { s.as("root", func() { s.endNow(s.keep("f", here())) }) }, true},
+		"an administrator's rule ends between its own": {func(s *store) {
+			own := s.keep("f", here())
+			var roots []byte
+			s.as("root", func() { roots = s.keep("f", here()) })
+			s.endNow(own)
+			s.endNow(roots)
+			s.endNow(s.keep("f", here()))
+		}, true},
+		"its dataset is deleted": {func(s *store) {
+			s.keepDataset(here())
+			s.attach("f")
+			s.expire("set")
+		}, true},
+		"moved to an RSE of no application": {func(s *store) {
+			s.as("root", func() {
+				done(s, rse.DeleteAttribute, &command.DeleteRSEAttribute{Rse: "THERE", Key: account.AttributeApplicationAccounts})
+				move(s, s.keep("f", here()), "THERE")
+			})
+			s.finishCopies()
+		}, true},
+		"a stranger's rule is moved": {func(s *store) {
+			var strangers []byte
+			s.as("joe", func() { strangers = s.keep("f", here()) })
+			s.as("root", func() { move(s, strangers, "THERE") })
+			s.finishCopies()
+		}, true},
 
 		"reduced": {func(s *store) { reduce(s, "HERE") }, false},
 		"moved": {func(s *store) {
@@ -114,7 +141,24 @@ func TestOriginalOutlivesItsRule(t *testing.T) {
 		"purged": {func(s *store) {
 			s.endNow(s.keep("f", &command.RuleOptions{RseExpression: "HERE", PurgeReplicas: true}))
 		}, false},
-		"an administrator's rule ends": {func(s *store) { s.as("root", func() { s.endNow(s.keep("f", here())) }) }, false},
+		"an administrator's rule purges": {func(s *store) {
+			s.as("root", func() { s.endNow(s.keep("f", &command.RuleOptions{RseExpression: "HERE", PurgeReplicas: true})) })
+		}, false},
+		"the dataset of a rule that purges is deleted": {func(s *store) {
+			s.keepDataset(&command.RuleOptions{RseExpression: "HERE", PurgeReplicas: true})
+			s.attach("f")
+			s.expire("set")
+		}, false},
+		"an administrator's rule ends at level 13": {func(s *store) {
+			kv.PutFeatureLevel(s.tx, kv.Level13)
+			s.as("root", func() { s.endNow(s.keep("f", here())) })
+		}, false},
+		"its dataset is deleted at level 13": {func(s *store) {
+			kv.PutFeatureLevel(s.tx, kv.Level13)
+			s.keepDataset(here())
+			s.attach("f")
+			s.expire("set")
+		}, false},
 		"locked at level 12": {func(s *store) {
 			kv.PutFeatureLevel(s.tx, kv.Level12)
 			id := s.keep("f", here())
@@ -133,6 +177,48 @@ func TestOriginalOutlivesItsRule(t *testing.T) {
 	}
 }
 
+func TestMovedRulePassesTheOriginalOn(t *testing.T) {
+	for _, holder := range []string{"app", "root"} {
+		t.Run(holder, func(t *testing.T) {
+			s := newApplicationStore(t)
+			s.issuer = holder
+			id := s.keep("f", &command.RuleOptions{RseExpression: "HERE"})
+			for i, way := range [][2]string{{"HERE", "THERE"}, {"THERE", "HERE"}, {"HERE", "THERE"}} {
+				id = done(s, rule.Move, &command.MoveRule{Id: id, RseExpression: way[1], NewId: txtest.UUID(byte(90 + i))})
+				s.finishCopies()
+				require.NotZero(t, s.replica("f", way[0]).Tombstone)
+				require.True(t, s.replica("f", way[1]).Original)
+			}
+			s.endNow(id)
+			require.Zero(t, s.replica("f", "THERE").Tombstone)
+			require.NotZero(t, s.replica("f", "THERE").Registrant)
+		})
+	}
+}
+
+// The rules' other copies go with the dataset, also if the leader needs several commands for that.
+func TestDeletedDatasetPurgesOnlyCopies(t *testing.T) {
+	s := newApplicationStore(t)
+	s.keepDataset(&command.RuleOptions{RseExpression: "HERE|THERE", Copies: 2})
+	s.attach("f")
+	s.finishCopies()
+	s.expire("set")
+	require.Zero(t, s.replica("f", "HERE").Tombstone)
+	require.EqualValues(t, did.Obsolete, s.replica("f", "THERE").Tombstone)
+
+	stored, err := rule.ParseRecord(1, rule.AppendRecord(nil, &rule.Rule{PurgeReplicas: true, SparesOriginals: true}))
+	require.NoError(t, err)
+	require.True(t, stored.SparesOriginals)
+}
+
+// expire ends the lifetime of a DID, and removes the DID.
+func (s *store) expire(name string) {
+	s.t.Helper()
+	done(s, catalogue.SetMetadata, &command.SetMetadata{Dids: []*command.DIDMetadata{{Scope: "s", Name: name, Set: map[string]string{"lifetime": "0"}}}})
+	s.now += second
+	s.as("", func() { done(s, catalogue.ExpireDIDs, &command.ExpireDIDs{Limit: 100}) })
+}
+
 func TestApplicationKeepsItsRightsUnderItsOwnRule(t *testing.T) {
 	s := newApplicationStore(t)
 	s.keep("f", &command.RuleOptions{RseExpression: "HERE"})
@@ -142,8 +228,17 @@ func TestApplicationKeepsItsRightsUnderItsOwnRule(t *testing.T) {
 	s.as("joe", func() { strangers = s.keep("f", &command.RuleOptions{RseExpression: "HERE"}) })
 	_, err := try(s, catalogue.UpdateReplicaStates, pause)
 	require.Equal(t, command.CodeAccessDenied, command.CodeOf(err))
+	s.as("root", func() { s.keep("f", &command.RuleOptions{RseExpression: "HERE"}) })
 	s.endNow(strangers)
 	done(s, catalogue.UpdateReplicaStates, pause)
+}
+
+func TestApplicationKeepsItsRightsUnderAnAdministratorsRule(t *testing.T) {
+	s := newApplicationStore(t)
+	s.as("root", func() { s.keep("f", &command.RuleOptions{RseExpression: "HERE"}) })
+	done(s, catalogue.UpdateReplicaStates, &command.UpdateReplicaStates{
+		Rse: "HERE", Files: []*command.ReplicaChange{{Scope: "s", Name: "f", State: uint32(command.StateTemporarilyUnavailable)}},
+	})
 }
 
 // keepDataset adds the empty dataset s:set with a rule of the issuer, and returns the rule's id.

@@ -50,7 +50,7 @@ func (f *lockedFile) saveTombstone(r *Rule, replica *did.Replica) error {
 // giveUpBorrowed runs before a rule removes its lock from a replica. A replica that existed before it was locked
 // may have a saved tombstone (earliest deletion time), which it gets back after its last lock. If this rule has the
 // right to make the replica deletable, the saved tombstone becomes the time of its last access or creation.
-// An application's rule gives up the application's own replica only if it purges replicas, or was moved or reduced.
+// An application's original is the exception: see sparesOriginal.
 func (f *lockedFile) giveUpBorrowed(r *Rule, replica *did.Replica) error {
 	f.countClaim(replica, -1)
 	defer f.countClaim(replica, 1)
@@ -60,32 +60,16 @@ func (f *lockedFile) giveUpBorrowed(r *Rule, replica *did.Replica) error {
 	if r == nil || !replica.Borrowed {
 		return nil
 	}
-	lock := f.custodyLock(r, replica)
-	// A successor that locks the replica too has not taken its place.
-	if movesAway := r.Succeeded && len(replica.Locks) == 1; !r.PurgeReplicas && !movesAway {
-		if own, err := custody.IsOwnOriginal(f.tx, lock); err != nil || own {
-			return err
-		}
+	switch spares, err := f.sparesOriginal(r, replica); {
+	case err != nil:
+		return err
+	case spares:
+		return nil
 	}
-	may, err := f.rights.MayGiveUp(f.tx, lock)
+	may, err := f.rights.MayGiveUp(f.tx, f.custodyLock(r, replica))
 	if may {
 		replica.Returns, replica.Registrant = max(replica.Created, replica.Accessed), 0
 	}
-	return err
-}
-
-// returnRights marks an application's replica as its original again, if only its own rules still lock the replica.
-func (f *lockedFile) returnRights(replica *did.Replica) (err error) {
-	if !f.level13 || !replica.Borrowed || replica.Original || replica.Registrant == 0 {
-		return nil
-	}
-	var own *Rule
-	for _, number := range replica.Locks {
-		if own, err = f.loadRule(number); err != nil || own == nil || own.Account != replica.Registrant {
-			return err
-		}
-	}
-	replica.Original, err = custody.IsOwnOriginal(f.tx, f.custodyLock(own, replica))
 	return err
 }
 
@@ -114,7 +98,8 @@ func (f *lockedFile) restoreBorrowed(i int, was *did.Replica, r *Rule, next comm
 		next = was.State
 	}
 	replica.Tombstone = was.Returns
-	if was.Returns != 0 && r != nil && r.PurgeReplicas {
+	// An original that the rule has given up has no Registrant any more.
+	if was.Returns != 0 && r != nil && r.PurgeReplicas && (!r.SparesOriginals || was.Registrant == 0) {
 		if may, err := f.rights.MayGiveUp(f.tx, f.custodyLock(r, replica)); err != nil {
 			return false, err
 		} else if may {

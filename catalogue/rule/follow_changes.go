@@ -261,14 +261,16 @@ func (s *settler) followDeletion(ref kv.Ref) error {
 }
 
 // endRulesOn starts to remove all rules on a DID. If purge is set, replicas that only these rules locked may be
-// deleted at once.
+// deleted at once. Since feature level 14, that spares applications' originals, unless the DID is the file itself.
 func (s *settler) endRulesOn(ref kv.Ref, purge bool) error {
 	rules, err := s.rulesOn(ref, command.TypeFile)
 	if err != nil {
 		return err
 	}
 	for _, r := range rules {
-		r.PurgeReplicas = r.PurgeReplicas || purge
+		if purge && !r.PurgeReplicas {
+			r.PurgeReplicas, r.SparesOriginals = true, s.level14 && r.Type != command.TypeFile
+		}
 		if err := s.endRule(r); err != nil {
 			return err
 		}

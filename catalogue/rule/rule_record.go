@@ -42,6 +42,9 @@ type Rule struct {
 	Surplus bool
 	// Succeeded is set, since feature level 13, if the rule ends because the rule that replaces it is satisfied.
 	Succeeded bool
+	// SparesOriginals is set, since feature level 14, if only the deletion of the rule's collection has set
+	// PurgeReplicas. That option then does not apply to the originals of applications.
+	SparesOriginals bool
 	// Lacks is the size in bytes of the smallest file or dataset that the rule could not lock for lack of quota, or
 	// 0. It is meaningful only while the rule is stuck and locks no more files until its next retry (Halted).
 	Lacks uint64
@@ -90,8 +93,8 @@ type Held struct {
 const ruleFormat = 1
 
 // These are the flag bits of a stored rule above those of flagFields. ruleLacks says that the record ends with the
-// optional field Rule.Lacks (a size that exceeded the quota). The others store Rule.Surplus and Rule.Succeeded.
-const ruleLacks, ruleSurplus, ruleSucceeded = 1 << 9, 1 << 10, 1 << 11
+// optional field Rule.Lacks (a size that exceeded the quota). The others store the fields of their names.
+const ruleLacks, ruleSurplus, ruleSucceeded, ruleSparesOriginals = 1 << 9, 1 << 10, 1 << 11, 1 << 12
 
 func (r *Rule) flagFields() [9]*bool {
 	return [...]*bool{
@@ -136,6 +139,9 @@ func AppendRecord(b []byte, r *Rule) []byte {
 	if r.Succeeded {
 		flags |= ruleSucceeded
 	}
+	if r.SparesOriginals {
+		flags |= ruleSparesOriginals
+	}
 	b = binary.AppendUvarint(b, flags)
 	for _, field := range r.timeFields() {
 		b = binary.AppendVarint(b, *field)
@@ -177,7 +183,7 @@ func ParseRecord(number uint64, b []byte) (*Rule, error) {
 	r.DID = kv.Ref{Scope: d.Uint32(), Name: d.Text()}
 	r.Account = d.Uint32()
 	flags := d.Uvarint()
-	r.Surplus, r.Succeeded = flags&ruleSurplus != 0, flags&ruleSucceeded != 0
+	r.Surplus, r.Succeeded, r.SparesOriginals = flags&ruleSurplus != 0, flags&ruleSucceeded != 0, flags&ruleSparesOriginals != 0
 	for i, field := range r.flagFields() {
 		*field = flags&(1<<i) != 0
 	}

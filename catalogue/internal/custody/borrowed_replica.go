@@ -108,28 +108,6 @@ func IsStrangers(r *did.Replica) bool {
 	return r.Claimant == 0 && r.Registrant != 0 && len(r.Locks) > 0 && !r.Borrowed
 }
 
-// IsOwnOriginal reports whether a lock is that of an application's rule on a replica that the application has
-// registered itself, and that no rule has given up. It is false below feature level 13. Such a rule only borrows the
-// replica: otherwise, a file that had a rule for a while would be less safe than a file that never had one.
-func IsOwnOriginal(v kv.View, l *Lock) (bool, error) {
-	r := l.Replica
-	if r.Registrant != l.Account || r.Claimant != 0 || !r.Borrowed && (len(r.Locks) > 0 || r.Tombstone == did.Obsolete) {
-		return false, nil
-	}
-	if reached, err := kv.Reached(v, kv.Level13); err != nil || !reached || r.Original {
-		return reached, err
-	}
-	name, err := kv.AccountName(v, l.Account)
-	if err != nil {
-		return false, err
-	}
-	element, err := rse.SharedByID(v, r.RSE)
-	if err != nil {
-		return false, err
-	}
-	return element.HasApplication(v, name)
-}
-
 // Borrow keeps a rule from causing the deletion of an existing replica that it has no right to delete. Call it
 // before the rule locks the replica, and only from feature level 10 on. If removing the rule must not delete the
 // replica, Borrow marks it as Borrowed and saves the tombstone (earliest deletion time) that it gets when its last
@@ -140,8 +118,8 @@ func (r *Rights) Borrow(v kv.View, l *Lock, first uint32) error {
 		return err
 	}
 	replica, cache := l.Replica, max(l.Replica.Created, l.Replica.Accessed)
-	if own, err := IsOwnOriginal(v, l); err != nil || own && may {
-		if own && !replica.Borrowed {
+	if original, err := OnlyBorrows(v, l); err != nil || original && may {
+		if original && !replica.Borrowed {
 			replica.Borrowed, replica.Original, replica.Returns = true, true, replica.Tombstone
 		}
 		return err

@@ -1,0 +1,76 @@
+package custody
+
+import (
+	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
+)
+
+// An original is a replica that an application has registered itself, and that no rule has given up. Rules only borrow
+// it: otherwise, a file that had a rule for a while would be less safe than a file that never had one. At feature
+// level 13, that holds for the application's own rules. Since feature level 14, it holds for all rules.
+
+// IsOriginal reports whether a replica is an application's original. It is false below feature level 13.
+func IsOriginal(v kv.View, r *did.Replica) (bool, error) {
+	if r.Registrant == 0 || r.Claimant != 0 || !r.Borrowed && (len(r.Locks) > 0 || r.Tombstone == did.Obsolete) {
+		return false, nil
+	}
+	if reached, err := kv.Reached(v, kv.Level13); err != nil || !reached || r.Original {
+		return reached, err
+	}
+	return isApplicationAt(v, r.Registrant, r.RSE)
+}
+
+func isApplicationAt(v kv.View, account, at uint32) (bool, error) {
+	name, err := kv.AccountName(v, account)
+	if err != nil {
+		return false, err
+	}
+	element, err := rse.SharedByID(v, at)
+	if err != nil {
+		return false, err
+	}
+	return element.HasApplication(v, name)
+}
+
+// OnlyBorrows reports whether a lock is on an application's original that outlives the lock's rule.
+func OnlyBorrows(v kv.View, l *Lock) (bool, error) {
+	if l.Replica.Registrant == 0 {
+		return false, nil
+	}
+	if l.Replica.Registrant != l.Account {
+		switch reached, err := kv.Reached(v, kv.Level14); {
+		case err != nil:
+			return false, err
+		case !reached:
+			return false, nil
+		}
+	}
+	return IsOriginal(v, l.Replica)
+}
+
+// MaySucceed reports whether a replica of a file may take the place of an original at the log time now. It must be a
+// good copy at another RSE of the same application, and no other account may have registered it.
+func MaySucceed(v kv.View, now int64, file kv.Ref, original, heir *did.Replica) (bool, error) {
+	if heir.RSE == original.RSE || heir.Registrant != 0 && heir.Registrant != original.Registrant {
+		return false, nil
+	}
+	switch listed, err := isApplicationAt(v, original.Registrant, heir.RSE); {
+	case err != nil:
+		return false, err
+	case !listed:
+		return false, nil
+	}
+	const looks = 100
+	copies := did.CopySearch{View: v, Now: now, Trusts: did.Unsuspected, Looks: looks}
+	return copies.IsGood(file, heir)
+}
+
+// Succeed makes the locked replica heir an original in the place of another, which must be locked too. If heir has a
+// saved tombstone of its own, it keeps the later of the two.
+func Succeed(original, heir *did.Replica) {
+	if !heir.Borrowed || original.Returns == 0 || heir.Returns != 0 && heir.Returns < original.Returns {
+		heir.Returns = original.Returns
+	}
+	heir.Borrowed, heir.Registrant = true, original.Registrant
+}

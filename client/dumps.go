@@ -63,6 +63,12 @@ func (c *Client) DumpReplicaPage(ctx context.Context, expression, after string, 
 	return c.openDump(ctx, r, false)
 }
 
+// DumpReplicasAtPath is like DumpReplicas, but returns only the replicas that have a path at a non-deterministic RSE,
+// or lie in that folder. Nodes of 0.6.0 and earlier return all replicas of the RSE.
+func (c *Client) DumpReplicasAtPath(ctx context.Context, rse, path string) (*Dump, error) {
+	return c.openDump(ctx, request{path: "/dumps/replicas", query: url.Values{"rse_expression": {rse}, "path": {path}}}, false)
+}
+
 func (c *Client) openDump(ctx context.Context, r request, acceptsPartial bool) (*Dump, error) {
 	r.method = http.MethodGet
 	// A dump is long, and compressing it would cost the node more than sending it.

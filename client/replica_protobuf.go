@@ -81,6 +81,9 @@ func (r *replicaReader) decodeFile(f *Replicas) error {
 			f.Parents = append(f.Parents, all.text)
 		case 9:
 			f.SHA256 = all.text
+		case 10:
+			f.Keepers = &Keepers{}
+			all.err = f.Keepers.decode(all.nestedFields())
 		}
 	}
 	return all.err

@@ -154,6 +154,8 @@ type ReplicaQuery struct {
 	Versions  bool      `json:"versions,omitempty"`
 	// Verdicts requests Replicas.Verdicts, which says for each replica whether it is a good copy.
 	Verdicts bool `json:"verdicts,omitempty"`
+	// Keepers requests Replicas.Keepers, which says which rules keep the copies, and until when.
+	Keepers bool `json:"keepers,omitempty"`
 	// IgnoreAvailability also lists replicas at RSEs that are closed for reading.
 	IgnoreAvailability bool `json:"ignore_availability,omitempty"`
 	// Parents also lists the collections above each file, at any level.
@@ -209,6 +211,8 @@ type Replicas struct {
 	// Verdicts says for each RSE whether its replica is a good copy. It is set only with ReplicaQuery.Verdicts. Nodes of
 	// 0.3.0 and earlier send none.
 	Verdicts map[string]Verdict `json:"verdicts,omitempty"`
+	// Keepers is set only with ReplicaQuery.Keepers. It is nil at nodes of 0.6.0 and earlier, which do not send it.
+	Keepers *Keepers `json:"keepers,omitempty"`
 	// Parents are the collections above the file as SCOPE:NAME, if the query requested them.
 	Parents []string `json:"parents"`
 }

@@ -102,6 +102,9 @@ func (r *replicaLists) listReplicas(req *edge.Request) {
 	l := replicaListing{contentType: contentType, glfn: "generic"}
 	body := req.Fields()
 	l.readBody(body, req.Limits().Items, req.HasPathNames)
+	if body.FlexibleBool("keepers", false) {
+		l.query.KeepersFor = req.Issuer()
+	}
 	body.Check(l.readQuery(req, body.OptionalString("sort")))
 	if body.Err != nil {
 		req.Fail(body.Err)

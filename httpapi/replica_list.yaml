@@ -127,6 +127,7 @@ components:
         resolve_parents: {type: [boolean, 'null'], description: Adds the collections above each file.}
         versions: {type: [boolean, 'null'], description: Adds the versions of the replicas.}
         verdicts: {type: [boolean, 'null'], description: Adds whether each replica is a good copy.}
+        keepers: {type: [boolean, 'null'], description: 'Adds which rules keep the copies of each file, and until when. A metalink lacks them.'}
         times: {type: [boolean, 'null'], description: Adds the time of each replica's last change.}
         updated_after:
           type: [string, number, 'null']
@@ -181,6 +182,32 @@ components:
           type: object
           additionalProperties: {type: string, enum: [good, unvouched, unavailable, changed, closed, away, suspect]}
           description: Whether the replica at each RSE is a good copy, or else why not, if the request asked for `verdicts`.
+        keepers:
+          type: object
+          description: What keeps the copies of the file, if the request asked for `keepers`.
+          required: [rules, originals]
+          properties:
+            rules:
+              type: array
+              description: The rules that cover the file or lock one of its replicas, the oldest first.
+              items:
+                type: object
+                required: [id, account, state, copies, rses, trusted, until]
+                properties:
+                  id: {type: string}
+                  account: {type: string}
+                  state: {type: string}
+                  copies: {type: integer}
+                  rses: {type: array, items: {type: string}, description: 'The RSEs at which the rule locks a replica of the file, in any state.'}
+                  trusted: {type: boolean, description: 'Whether the rule belongs to you, to an administrator, or to the owner of the file or its scope.'}
+                  until:
+                    type: [string, 'null']
+                    description: The time from which the rule may stop keeping the file, or null for never. The lifetimes of the rule,
+                      of the file, and of the collections between them all count.
+            originals:
+              type: object
+              additionalProperties: {type: string}
+              description: The application whose original each RSE has. Originals with a tombstone or without data are left out.
         updated_at:
           type: object
           additionalProperties: {type: string, description: 'A time such as `Sat, 01 Jan 2026 10:00:00 UTC`.'}

@@ -1,7 +1,9 @@
 package did
 
 import (
+	"bytes"
 	"cmp"
+	"slices"
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
@@ -77,6 +79,47 @@ func filesAtPath(v kv.View, element uint32, path string, visit func(kv.Ref) (mor
 		file, err := kv.ParseRef(key[len(prefix):])
 		return err == nil && visit(file), err
 	})
+}
+
+// ScanPathsWithin visits once each file whose normalized path at a non-deterministic RSE is top, or lies in that
+// folder. It stops if visit returns false.
+func ScanPathsWithin(v kv.View, element uint32, top string, visit func(kv.Ref) (more bool, err error)) error {
+	top = names.PlainPath(top)
+	folder, more := strings.TrimSuffix(top, "/")+"/", true
+	scan := func(low, high []byte) error {
+		if !more {
+			return nil
+		}
+		return v.Scan(low, high, func(key, value []byte) (bool, error) {
+			_, rest, err := kv.ParseID(key[1:])
+			if err != nil {
+				return false, err
+			}
+			if key[0] == kv.TablePlainPath {
+				_, value, _ = bytes.Cut(rest, []byte{0})
+			} else if names.PlainPath(string(rest)) != string(rest) {
+				return true, nil // kv.TablePlainPath has this file
+			}
+			file, err := kv.ParseRef(value)
+			if err != nil {
+				return false, err
+			}
+			more, err = visit(file)
+			return more, err
+		})
+	}
+	for _, table := range [...]byte{kv.TableRSEPath, kv.TablePlainPath} {
+		exact, below := append(kv.IDKey(table, element), top...), append(kv.IDKey(table, element), folder...)
+		if top != folder {
+			if err := scan(exact, append(slices.Clip(exact), 1)); err != nil {
+				return err
+			}
+		}
+		if err := scan(below, kv.PrefixEnd(below)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func visitAtPath(v kv.View, element uint32, path string, visit func(kv.Ref) bool) (more bool, err error) {

@@ -38,6 +38,8 @@ type ReplicaQuery struct {
 	ResolveParents bool
 	// Verdicts adds to each replica whether it is a good copy, or why not.
 	Verdicts bool
+	// KeepersFor, if set, adds what keeps the copies of each file. It is the account that asks.
+	KeepersFor string
 }
 
 // ListedFile is a file with its replicas. It and its slices are valid until the next iteration.
@@ -54,7 +56,9 @@ type ListedFile struct {
 	// Multirange is set if one of the file's replicas is at an RSE whose storage cannot serve several byte ranges
 	// in one response (AttributeMultirange).
 	Multirange bool
-	ref        ListedRef
+	// Keepers is nil unless ReplicaQuery.KeepersFor is set.
+	Keepers *Keepers
+	ref     ListedRef
 }
 
 // AttributeMultirange marks an RSE whose storage cannot serve several byte ranges in one response. Its value is the
@@ -112,6 +116,7 @@ type ReplicaList struct {
 	paths           rse.PathBuilder
 	texts           kv.TextArena
 	loader          did.Loader
+	keepers         *keeperSearch // nil unless the query asks for keepers
 }
 
 // replicaLists is a pool of closed lists. Most lists have one file, for which allocating the maps would take
@@ -147,6 +152,9 @@ func (l *ReplicaList) Close() {
 func NewReplicaList(v kv.View, q ReplicaQuery) (*ReplicaList, error) {
 	l := replicaLists.Get().(*ReplicaList)
 	l.v, l.q, l.lineage = v, q, did.Ancestors{View: v}
+	if q.KeepersFor != "" {
+		l.keepers = newKeeperSearch(v, q.KeepersFor)
+	}
 	if q.Expression != "" {
 		rses, err := rse.ResolveExpression(v, q.Expression)
 		if err != nil {
@@ -336,6 +344,11 @@ func (l *ReplicaList) resetRow(f ListedRef) error {
 
 func (l *ReplicaList) yieldRow(ref kv.Ref, yield func(*ListedFile) bool) (more bool, err error) {
 	sortPFNs(l.row.PFNs)
+	if l.keepers != nil {
+		if l.row.Keepers, err = l.keepers.findKeepers(ref, &l.d); err != nil {
+			return false, err
+		}
+	}
 	if l.q.ResolveParents {
 		parents, err := l.lineage.Above(ref, &l.d)
 		if err != nil {

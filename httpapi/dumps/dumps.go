@@ -73,7 +73,7 @@ func mayDumpFiles(req *edge.Request) (onlyScopes []string, err error) {
 }
 
 func dumpReplicas(req *edge.Request) {
-	expression := req.Query("rse_expression")
+	expression, path := req.Query("rse_expression"), req.Query("path")
 	onlyScopes, ok := mayDumpReplicas(req, expression)
 	if !ok {
 		return
@@ -84,7 +84,7 @@ func dumpReplicas(req *edge.Request) {
 	// End each page well within the query timeout, which is about how long clients wait for a response to start.
 	pageTime := req.Limits().Query / 4
 	streamDump(req, typeReplicas, true, func(v state.View, st *edge.Stream) error {
-		return sendReplicas(v, st, expression, onlyScopes, pageTime)
+		return sendReplicas(v, st, expression, path, onlyScopes, pageTime)
 	})
 }
 

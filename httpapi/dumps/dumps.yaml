@@ -24,6 +24,8 @@ paths:
         even if more pages follow. Tabs separate the columns, which are RSE, scope, name, Adler-32, size, creation date, path, update date and
         state letter. An application gets the replicas of its own scopes, and the response header `X-Dapple-Partial`.
       parameters: [{name: rse_expression, in: query, schema: {type: string}, description: An RSE expression. The default is all RSEs.},
+        {name: path, in: query, schema: {type: string}, description: 'Selects the replicas that have this path, or lie in this folder.
+          It needs one non-deterministic RSE, and cannot be combined with pages.'},
         {$ref: '#/components/parameters/PageSize'}, {$ref: '#/components/parameters/After'},
         {$ref: '#/components/parameters/Consistency'}, {$ref: '#/components/parameters/ConsistencyHeader'},
         {$ref: '#/components/parameters/MaxStale'}, {$ref: '#/components/parameters/MaxStaleHeader'}, {$ref: '#/components/parameters/MinIndex'}]

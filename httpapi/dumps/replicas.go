@@ -7,6 +7,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/query"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/dump"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/state"
@@ -14,15 +15,21 @@ import (
 
 // sendReplicas sends the replicas at the RSEs of an expression, or at all RSEs for "", file by file. A page ends
 // after pageTime even if it is empty, because the scan may read many files without a match while the index by RSE is
-// being built. Unless onlyScopes is nil, it leaves out the files of other scopes.
-func sendReplicas(v state.View, st *edge.Stream, expression string, onlyScopes map[string]bool, pageTime time.Duration) error {
+// being built. Unless onlyScopes is nil, it leaves out the files of other scopes. Unless path is "", it sends only
+// the replicas that have this path, or lie in this folder.
+func sendReplicas(v state.View, st *edge.Stream, expression, path string, onlyScopes map[string]bool, pageTime time.Duration) error {
 	rses, err := findDumpRSEs(v, expression)
 	if err != nil {
 		return err
 	}
 	files := query.AllFiles(v)
-	if expression != "" {
-		files = query.FilesAtRSEs(v, slices.Sorted(maps.Keys(rses)))
+	switch ids := slices.Sorted(maps.Keys(rses)); {
+	case path != "" && (len(ids) != 1 || rses[ids[0]].Deterministic || st.IsPage()):
+		return command.Errorf(command.CodeInvalidValue, "'path' needs an rse_expression that selects one non-deterministic RSE, and cannot be read in pages")
+	case path != "":
+		files = query.FilesAtPath(v, ids[0], path)
+	case expression != "":
+		files = query.FilesAtRSEs(v, ids)
 	}
 	var (
 		paths rse.PathBuilder

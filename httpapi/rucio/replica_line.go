@@ -117,6 +117,9 @@ func (e *ReplicaEncoder) AppendFile(b []byte, f *query.ListedFile) []byte {
 			return strconv.AppendInt(b, did.EditsCountFrom(r.RSE, r.Written, e.Upgraded), 10)
 		})
 	}
+	if f.Keepers != nil {
+		b = appendKeepers(b, f.Keepers)
+	}
 	if e.parents {
 		b = append(b, `, "parents": [`...)
 		for i, parent := range f.Parents {

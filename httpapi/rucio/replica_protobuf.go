@@ -44,6 +44,9 @@ func (e *ProtobufEncoder) AppendFile(b []byte, f *query.ListedFile) []byte {
 		m = appendText(m, fileParent, parent.String())
 	}
 	m = appendText(m, fileSHA256, f.SHA256)
+	if f.Keepers != nil {
+		m = encodeKeepers(m, f.Keepers)
+	}
 	e.file = m
 	return protowire.AppendBytes(b, m)
 }

@@ -24,7 +24,7 @@ var imports = map[string][]string{
 	"catalogue/exchange": {"catalogue/kv", "catalogue/changes", "catalogue/account", "catalogue/rse", "command"},
 	"catalogue/did":      {"catalogue/internal/metaindex", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "command"},
 	"catalogue":          {"catalogue/internal/metaindex", "catalogue/internal/graph", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/limit", "catalogue/transfer", "catalogue/internal/custody", "command", "internal/catalogue/share", "internal/catalogue/trash"},
-	"catalogue/query":    {"internal/catalogue/rseindex", "catalogue/internal/metaindex", "catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
+	"catalogue/query":    {"catalogue/rule", "catalogue/internal/custody", "internal/catalogue/rseindex", "catalogue/internal/metaindex", "catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
 
 	"catalogue/internal/custody": {
 		"catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/limit", "command",
@@ -209,7 +209,7 @@ var imports = map[string][]string{
 	"console/internal/nametext": {},
 
 	"cli/internal/renaming": {
-		"client", "importer", "mover", "internal/cmdline/locations", "cli/internal/progress", "cli/internal/removal", "internal/files/checksum", "internal/files/marker",
+		"client", "importer", "mover", "storage", "internal/cmdline/locations", "cli/internal/progress", "cli/internal/removal", "internal/files/checksum", "internal/files/marker",
 	},
 
 	"cmd/dapple": {"cli/program"},

@@ -1,0 +1,246 @@
+package query
+
+import (
+	"maps"
+	"math"
+	"slices"
+
+	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/internal/custody"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/catalogue/rule"
+	"github.com/dapple-catalogue/dapple/command"
+)
+
+// Keepers says what keeps the copies of a file. It is the only definition of that: the commands that remove or give up
+// copies all use it.
+type Keepers struct {
+	// Rules are the rules that cover the file or lock one of its replicas, the oldest first.
+	Rules []KeepingRule
+	// Originals are the stored replicas that applications have registered, and that get no tombstone after their rules.
+	Originals []Original
+}
+
+// KeepingRule is a rule as it concerns one file.
+type KeepingRule struct {
+	ID, Account string
+	State       command.RuleState
+	Copies      uint32
+	// RSEs are the RSEs at which the rule locks a replica of the file, in any state.
+	RSEs []string
+	// Until is the log time from which the rule may stop keeping the file, or 0 for never. It takes into account the
+	// lifetimes of the rule, of the file, and of the collections through which the rule covers the file.
+	Until int64
+	// Trusted is set if the rule's account asks the question, is an administrator, or owns the file or its scope. Any
+	// other account could end its rule without their notice.
+	Trusted bool
+}
+
+// Original is the RSE of an application's original, with that application's account.
+type Original struct{ RSE, Account string }
+
+// never is the end of a rule or DID that has no lifetime.
+const never = math.MaxInt64
+
+// ruleEnds has, by rule number, the log time until which each rule covers a DID.
+type ruleEnds map[uint64]int64
+
+// maxCachedRules bounds the memory of a keeperSearch, which drops its caches once they have this many entries.
+const maxCachedRules = 100_000
+
+// keeperSearch finds the Keepers of the files of one list.
+type keeperSearch struct {
+	v     kv.View
+	asker string
+	names *rule.Names
+	rules map[uint64]*rule.Rule
+	// collections caches the result of findEnds. cached counts its entries and their rules.
+	collections map[kv.Ref]ruleEnds
+	cached      int
+	// managers caches the result of managesScope.
+	managers map[[2]string]bool
+}
+
+func newKeeperSearch(v kv.View, asker string) *keeperSearch {
+	return &keeperSearch{
+		v: v, asker: asker, names: rule.NewNames(v),
+		rules: map[uint64]*rule.Rule{}, collections: map[kv.Ref]ruleEnds{}, managers: map[[2]string]bool{},
+	}
+}
+
+func (s *keeperSearch) findKeepers(ref kv.Ref, d *did.DID) (*Keepers, error) {
+	if s.cached+len(s.rules) > maxCachedRules {
+		*s = *newKeeperSearch(s.v, s.asker)
+	}
+	ends, err := s.findEnds(ref, d)
+	if err != nil {
+		return nil, err
+	}
+	_, now, err := kv.Clock(s.v)
+	if err != nil {
+		return nil, err
+	}
+	found, lockedAt := &Keepers{}, map[uint64][]string{}
+	for i := range d.Replicas {
+		r := &d.Replicas[i]
+		element, err := rse.SharedByID(s.v, r.RSE)
+		if err != nil {
+			return nil, err
+		}
+		for _, number := range r.Locks {
+			lockedAt[number] = append(lockedAt[number], element.Name)
+			if _, covers := ends[number]; !covers { // the leader has yet to remove the lock
+				ends[number] = now
+			}
+		}
+		application, err := s.findApplication(r)
+		if err != nil {
+			return nil, err
+		}
+		if application != "" {
+			found.Originals = append(found.Originals, Original{element.Name, application})
+		}
+	}
+	for _, number := range slices.Sorted(maps.Keys(ends)) {
+		one, err := s.describeRule(number, ref, d)
+		if err != nil {
+			return nil, err
+		}
+		if one.RSEs = lockedAt[number]; ends[number] != never {
+			one.Until = max(ends[number], now)
+		}
+		found.Rules = append(found.Rules, one)
+	}
+	return found, nil
+}
+
+// findEnds returns the rules of a DID and of the collections above it, except those that are being removed. If a rule
+// covers the DID by several ways, the longest-lasting way counts.
+func (s *keeperSearch) findEnds(ref kv.Ref, d *did.DID) (ruleEnds, error) {
+	ends, err := s.findOwnEnds(ref, d)
+	if err != nil {
+		return nil, err
+	}
+	parents, err := did.ListParents(s.v, ref, d)
+	if err != nil {
+		return nil, err
+	}
+	for _, parent := range parents {
+		above, err := s.findCollectionEnds(parent)
+		if err != nil {
+			return nil, err
+		}
+		for number, end := range above {
+			ends[number] = max(ends[number], end)
+		}
+	}
+	if len(ends) == 0 {
+		return ends, nil
+	}
+	meta, err := did.LoadMetadata(s.v, ref, d)
+	if err != nil {
+		return nil, err
+	}
+	expiry, expires, err := did.ExpiryOf(meta)
+	if expires {
+		for number, end := range ends {
+			ends[number] = min(end, expiry)
+		}
+	}
+	return ends, err
+}
+
+// findOwnEnds returns the rules of a DID itself, with their own expiry times.
+func (s *keeperSearch) findOwnEnds(ref kv.Ref, d *did.DID) (ruleEnds, error) {
+	ends := ruleEnds{}
+	if !d.Ruled {
+		return ends, nil
+	}
+	for r, err := range rule.OfDID(s.v, ref) {
+		if err != nil {
+			return nil, err
+		}
+		switch s.rules[r.Number] = r; {
+		case r.Ending:
+		case r.Expires == 0:
+			ends[r.Number] = never
+		default:
+			ends[r.Number] = r.Expires
+		}
+	}
+	return ends, nil
+}
+
+func (s *keeperSearch) findCollectionEnds(ref kv.Ref) (ruleEnds, error) {
+	if ends, known := s.collections[ref]; known {
+		return ends, nil
+	}
+	d, found, err := did.Load(s.v, ref)
+	if err != nil {
+		return nil, err
+	}
+	ends := ruleEnds{}
+	if found && !d.Hidden {
+		if ends, err = s.findEnds(ref, d); err != nil {
+			return nil, err
+		}
+	}
+	s.collections[ref] = ends
+	s.cached += 1 + len(ends)
+	return ends, nil
+}
+
+// findApplication returns the account whose original a replica is, or "". It leaves out an original that has no data,
+// or has a tombstone.
+func (s *keeperSearch) findApplication(r *did.Replica) (string, error) {
+	if !r.IsPresent() || r.Tombstone != 0 || r.Returns != 0 {
+		return "", nil
+	}
+	switch original, err := custody.IsOriginal(s.v, r); {
+	case err != nil:
+		return "", err
+	case !original:
+		return "", nil
+	}
+	return s.names.Account(r.Registrant)
+}
+
+// describeRule returns the fields of a KeepingRule except RSEs and Until.
+func (s *keeperSearch) describeRule(number uint64, file kv.Ref, d *did.DID) (one KeepingRule, err error) {
+	r := s.rules[number]
+	if r == nil {
+		if r, err = rule.MustLoad(s.v, number); err != nil {
+			return one, err
+		}
+		s.rules[number] = r
+	}
+	one = KeepingRule{ID: r.IDString(), State: r.State, Copies: r.Copies}
+	if one.Account, err = s.names.Account(r.Account); err != nil {
+		return one, err
+	}
+	if one.Trusted = one.Account == s.asker || r.Account == d.Account; !one.Trusted {
+		one.Trusted, err = s.managesScope(one.Account, file.Scope)
+	}
+	return one, err
+}
+
+// managesScope reports whether an account is an administrator, or owns a scope.
+func (s *keeperSearch) managesScope(name string, id uint32) (bool, error) {
+	scope, err := s.names.Scope(id)
+	if err != nil {
+		return false, err
+	}
+	key := [2]string{name, scope}
+	if manages, known := s.managers[key]; known {
+		return manages, nil
+	}
+	admin, err := account.IsAdmin(s.v, name)
+	if err != nil {
+		return false, err
+	}
+	owns, err := account.OwnsScope(s.v, name, scope)
+	s.managers[key] = admin || owns
+	return admin || owns, err
+}

@@ -93,7 +93,7 @@ func (r *folderReplica) Write(ctx context.Context, c Content) error {
 	}
 	// On a disk that ignores case, refuse an existing folder whose name differs in case: a storage check would list the
 	// file under a path that no replica has.
-	if err := r.checkSpelling(folder, errors.New("not written")); err != nil {
+	if err := r.respellEmptyFolders(ctx, folder); err != nil {
 		return err
 	}
 	if c.Resumable {

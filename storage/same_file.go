@@ -166,6 +166,27 @@ func CheckSpelling(file Replica) error {
 	return r.checkSpelling(r.name, ErrShared)
 }
 
+// respellEmptyFolders returns an error if a component of the path folder exists on the disk in different case, and has
+// files. If it has none, as after a rename, respellEmptyFolders makes it again with the right spelling.
+func (r *folderReplica) respellEmptyFolders(ctx context.Context, folder string) error {
+	refusal := errors.New("not written")
+	err := r.checkSpelling(folder, refusal)
+	if !errors.Is(err, refusal) {
+		return err
+	}
+	outermost := *r
+	for outermost.name = folder; r.checkSpelling(path.Dir(outermost.name), refusal) != nil; {
+		outermost.name = path.Dir(outermost.name)
+	}
+	if !outermost.removeEmptyFolders(ctx) {
+		return err
+	}
+	if err := r.root.MkdirAll(folder, folderMode); err != nil {
+		return err
+	}
+	return r.checkSpelling(folder, refusal)
+}
+
 // checkSpelling returns an error that wraps refusal if a component of the path at exists on the disk in different
 // case. It lists folders only on a disk that ignores case.
 func (r *folderReplica) checkSpelling(at string, refusal error) error {

@@ -156,6 +156,9 @@ func (r *run) inspectServers(ctx context.Context) ([]string, error) {
 	if r.owners, err = readOwners(ctx, r.source); err != nil {
 		return nil, sourceError(err)
 	}
+	if err := r.warnOfOriginals(ctx); err != nil {
+		return nil, sourceError(err)
+	}
 	if err := r.readSourceAccounts(ctx); err != nil {
 		return nil, err
 	}

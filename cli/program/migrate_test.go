@@ -50,6 +50,10 @@ func TestMigrate(t *testing.T) {
 	require.Equal(t, migration.Difference{Kind: "RSE attribute", Item: "DISK tier", Change: migration.Remove}, d)
 	u.prints(migrate + " --skip-verify")
 
+	require.NotContains(t, u.prints(migrate), "originals")
+	u.prints("account add-application app DISK" + at(source))
+	require.Contains(t, u.prints(migrate), "hint: the originals of the application app at DISK lose their protection")
+
 	u.fails(exitUsage, "--from-token-file", "migrate --from "+source+at(target))
 	u.prints(migrate + " --scope data")
 	u.fails(exitUsage, "the source has no scope gone", migrate+" --scope data,gone")

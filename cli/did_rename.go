@@ -45,7 +45,7 @@ func (c *didRenameCmd) Run(ctx context.Context, s *Streams) error {
 		}
 		printRenamePlan(s, plan)
 		var trashing []string
-		if len(plan.With(renaming.Renamed, renaming.Waits)) > 0 {
+		if len(plan.With(renaming.Renamed, renaming.Waits, renaming.Blocked)) > 0 {
 			if err := c.confirm(ctx, s); err != nil {
 				return err
 			}
@@ -74,12 +74,16 @@ func printRenamePlan(s *Streams, plan *renaming.Plan) {
 		if f.Fate != renaming.Renamed {
 			fmt.Fprintln(s.Err, escapeControls(fmt.Sprintf("keep %s: %s", renaming.Text(f.Old), f.Reason)))
 		}
+		if f.Fate == renaming.Renamed && f.OtherOwner {
+			fmt.Fprintln(s.Err, escapeControls(fmt.Sprintf("warning: %s has another owner than %s, so movers purge its copies like those of a deleted file",
+				renaming.Text(f.Old), renaming.Text(f.New))))
+		}
 		if f.Fate != renaming.Left && len(f.Overruled) > 0 {
 			fmt.Fprintln(s.Err, escapeControls(fmt.Sprintf("%s keeps its own metadata instead of %s", renaming.Text(f.New), strings.Join(f.Overruled, ", "))))
 		}
 	}
 	fmt.Fprintf(s.Err, "plan: %d to rename, %d to wait for copies, %d to leave\n",
-		len(plan.With(renaming.Renamed)), len(plan.With(renaming.Waits)), len(plan.With(renaming.Left, renaming.Freed)))
+		len(plan.With(renaming.Renamed)), len(plan.With(renaming.Waits)), len(plan.With(renaming.Blocked, renaming.Left, renaming.Freed)))
 }
 
 func (c *didRenameCmd) confirm(ctx context.Context, s *Streams) error {
@@ -95,7 +99,7 @@ func reportRename(s *Streams, plan *renaming.Plan, trashing []string) error {
 	if len(trashing) > 0 {
 		fmt.Fprintln(s.Err, "an old name stays in use until a mover has moved its copies to the trash, at", strings.Join(trashing, ", "))
 	}
-	if left := len(plan.With(renaming.Left)); left > 0 {
+	if left := len(plan.With(renaming.Blocked, renaming.Left)); left > 0 {
 		return fmt.Errorf("%d of the old names must stay, for the reasons above", left+len(plan.With(renaming.Waits)))
 	}
 	if waiting := len(plan.With(renaming.Waits)); waiting > 0 {

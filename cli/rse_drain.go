@@ -310,14 +310,17 @@ func (d *drain) reportOutcome(ctx context.Context, files int64) error {
 			}
 		}
 	}
-	one, n, err := d.countLastCopies(ctx, others, trashed)
+	left, err := d.findLeftovers(ctx, others, trashed)
 	if err != nil {
 		return fmt.Errorf("no rule needs %s, but it may have the last copies of files: %w", d.RSE, err)
 	}
-	if n > 0 {
+	if left.originals > 0 {
+		return d.explainOriginals(ctx, left)
+	}
+	if left.lastCopies > 0 {
 		return fmt.Errorf("no rule needs %s, but it has the last good copies of %d files, such as %s: other copies are missing, suspicious or cannot be read, "+
 			"or lack an edit. Add rules for those that you want to keep, and delete the others. To keep an edit, use dapple add --accept. "+
-			"For those in its trash, use dapple trash restore or dapple trash empty", d.RSE, n, one)
+			"For those in its trash, use dapple trash restore or dapple trash empty", d.RSE, left.lastCopies, left.lastCopy)
 	}
 	for _, rse := range slices.Sorted(maps.Keys(others.unseenFiles)) {
 		fmt.Fprintf(d.progress, "%d files rely on %s unseen, because this command can read no marker there: check their copies with dapple verify\n",

@@ -11,26 +11,41 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/dapple-catalogue/dapple/cli/internal/removal"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
 )
 
-// countLastCopies returns the number of files that have no good copy at another RSE, and the name
-// of one such file. It includes temporarily unavailable replicas, because sites are often drained
-// while they are down, and trashed copies of files that are still in the catalogue.
-func (d *drain) countLastCopies(ctx context.Context, others *otherStorages, trashed map[client.DIDName]bool) (one string, n int, err error) {
+// leftovers counts the files for which a drained RSE is still needed, and names one of each kind.
+type leftovers struct {
+	// lastCopies are the files that have no good copy at another RSE.
+	lastCopies int
+	lastCopy   string
+	// originals are the files whose original the RSE has. application has registered the named one.
+	originals             int
+	original, application string
+}
+
+// findLeftovers examines the files of the RSE. It includes temporarily unavailable replicas, because sites are often
+// drained while they are down, and trashed copies of files that are still in the catalogue.
+func (d *drain) findLeftovers(ctx context.Context, others *otherStorages, trashed map[client.DIDName]bool) (*leftovers, error) {
+	applications, err := d.applicationsAt(ctx, d.RSE)
+	if err != nil {
+		return nil, err
+	}
 	dump, err := d.api.DumpReplicas(ctx, d.RSE)
 	if err != nil {
-		return "", 0, err
+		return nil, err
 	}
 	defer dump.Close()
+	left := &leftovers{}
 	const atOnce = 1000
 	files := slices.Collect(maps.Keys(trashed))
 	lines := bufio.NewReader(dump)
 	for more := true; more; {
 		line, err := lines.ReadString('\n')
 		if more = err == nil; !more && !errors.Is(err, io.EOF) {
-			return "", 0, err
+			return nil, err
 		}
 		// A line of the replica dump begins with RSE, scope and name.
 		if columns := strings.Split(line, "\t"); len(columns) > 2 && !trashed[client.DIDName{Scope: columns[1], Name: columns[2]}] {
@@ -40,22 +55,35 @@ func (d *drain) countLastCopies(ctx context.Context, others *otherStorages, tras
 			continue
 		}
 		for some := range slices.Chunk(files, atOnce) {
-			for file, err := range d.api.ListReplicas(ctx, client.ReplicaQuery{DIDs: some, AllStates: true, IgnoreAvailability: true, Verdicts: true}) {
-				switch {
-				case errors.Is(err, client.ErrNotFound): // all these files have been deleted
-				case err != nil:
-					return "", 0, err
-				case len(file.Verdicts) < len(file.States):
-					return "", 0, fmt.Errorf("the nodes do not say which copies are good: %w", client.ErrNeedsUpgrade)
-				case d.hasLastCopy(others, &file, trashed[client.DIDName{Scope: file.Scope, Name: file.Name}]):
-					one = file.Scope + ":" + file.Name
-					n++
-				}
+			query := client.ReplicaQuery{DIDs: some, AllStates: true, IgnoreAvailability: true, Verdicts: true, Keepers: len(applications) > 0}
+			if err := d.countLeftovers(ctx, query, others, trashed, left); err != nil {
+				return nil, err
 			}
 		}
 		files = files[:0]
 	}
-	return one, n, nil
+	return left, nil
+}
+
+func (d *drain) countLeftovers(ctx context.Context, query client.ReplicaQuery, others *otherStorages, trashed map[client.DIDName]bool, left *leftovers) error {
+	for file, err := range d.api.ListReplicas(ctx, query) {
+		switch {
+		case errors.Is(err, client.ErrNotFound): // all these files have been deleted
+		case err != nil:
+			return err
+		case len(file.Verdicts) < len(file.States):
+			return fmt.Errorf("the nodes do not say which copies are good: %w", client.ErrNeedsUpgrade)
+		case query.Keepers && file.Keepers == nil:
+			return removal.ErrNoKeepers
+		case query.Keepers && file.Keepers.Originals[d.RSE] != "":
+			left.original, left.application = file.Scope+":"+file.Name, file.Keepers.Originals[d.RSE]
+			left.originals++
+		case d.hasLastCopy(others, &file, trashed[client.DIDName{Scope: file.Scope, Name: file.Name}]):
+			left.lastCopy = file.Scope + ":" + file.Name
+			left.lastCopies++
+		}
+	}
+	return nil
 }
 
 // hasLastCopy reports whether the RSE has a copy of a file, and no other RSE has a good one on a storage that works.

@@ -161,7 +161,7 @@ func (u *ruleUpdateCmd) Run(ctx context.Context, s *Streams) error {
 			update.PurgeReplicas = new(false)
 		}
 		if u.bringsEnd(ctx, api, id) {
-			freshHost(s, api).WarnOfRuleEnd(ctx, id)
+			freshHost(s, api).WarnOfRuleEnd(ctx, id, false)
 		}
 		return s.confirmSuccess(api.UpdateRule(ctx, id, update), "changed the rule %s", u.ID)
 	})
@@ -241,7 +241,7 @@ type ruleDeleteCmd struct {
 // scripts parse standard output.
 func (d *ruleDeleteCmd) Run(ctx context.Context, s *Streams) error {
 	return d.doRule(ctx, s, func(api *client.Client, id string) error {
-		freshHost(s, api).WarnOfRuleEnd(ctx, id)
+		freshHost(s, api).WarnOfRuleEnd(ctx, id, d.Purge)
 		err := api.DeleteRule(ctx, id, d.Purge)
 		if err == nil {
 			fmt.Fprintf(s.Err, "the rule ends within the hour, and works until then. To end it now: dapple rule update %s --lifetime 1s\n", d.ID)

@@ -43,14 +43,16 @@ func TestAddWarnsOfFilesThatItMayNeverAdd(t *testing.T) {
 
 func TestAddSuggestsRenames(t *testing.T) {
 	l := newLaboratory(t, map[string]string{
-		"day2/sub/a": "1", "day2/b": "1", "day3/moved": "2", "day3/stays": "3", "typo": "4", "deleted": "3", "empty": "",
+		"day2/sub/a": "1", "day2/b": "5", "s1/settings": "6", "s2/settings": "6", "s2/result": "7", "twice": "8",
+		"day3/moved": "2", "day3/stays": "3", "typo": "4", "deleted": "3", "empty": "",
 	})
 	l.prints("add data lab:all")
 	require.NoError(t, os.Mkdir("data/day4", 0o755))
-	for from, to := range map[string]string{"day2": "tuesday", "day3/moved": "day4/moved", "typo": "it's right", "empty": "void"} {
+	for from, to := range map[string]string{"day2": "tuesday", "day3/moved": "day4/moved", "typo": "it's right", "empty": "void", "s1": "t1", "s2": "t2", "twice": "one"} {
 		require.NoError(t, os.Rename("data/"+from, "data/"+to))
 	}
 	require.NoError(t, os.Remove("data/deleted"))
+	l.write("data", map[string]string{"other": "8"})
 	code, _, said := l.run("add data lab:all")
 	require.Equal(t, exitFindings, code)
 	var advice []string
@@ -59,7 +61,8 @@ func TestAddSuggestsRenames(t *testing.T) {
 			advice = append(advice, strings.TrimSpace(names))
 		}
 	}
-	require.Equal(t, []string{"lab:day2 lab:tuesday", "lab:day3/moved lab:day4/moved", `lab:typo 'lab:it'\''s right'`}, advice)
+	require.Equal(t, []string{"lab:day2 lab:tuesday", "lab:day3/moved lab:day4/moved", "lab:s2 lab:t2", `lab:typo 'lab:it'\''s right'`}, advice)
+	require.NotContains(t, said, "--accept")
 }
 
 func (l *laboratory) rootClient() *client.Client {

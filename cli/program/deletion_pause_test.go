@@ -5,6 +5,7 @@ package program
 import (
 	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -87,4 +88,31 @@ func TestNewClusterFromOldStatePausesDeletions(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The steps of "Resume deletions" in backup-and-restore.md save the files that were freed after the backup.
+func TestStepsAfterARestoreKeepFreedFiles(t *testing.T) {
+	testrun.Slow(t)
+	l, _ := newKeptElsewhere(t, map[string]string{"edited": "old"})
+	l.prints("cluster backup saved")
+	l.write("data", map[string]string{"added": "later"})
+	l.writeAt("data/edited", "new content", time.Minute)
+	for _, words := range []string{"add data lab:all --accept --yes", "rule wait lab:all", "free data --yes", "cluster restore saved --data-dir new --node-id node1"} {
+		l.prints(words)
+	}
+	l.logIn(testcluster.Start(t, 1, func(cfg *node.Config) { cfg.DataDir = filepath.Join(l.top, "new") }).URLs(), "")
+	l.prints("rse add DISK2 backup") // names the folder for the new address of the server
+	want := map[string]string{"added": "later", "edited": "new content"}
+
+	l.expect("check --rse DISK2 --min-age 0s", 0, "1 dark")
+	l.write("data", map[string]string{"added": want["added"]})
+	l.expect("add data lab:all", exitFindings, "added 1 file")
+	l.expect("verify lab:all", exitFindings, "1 changed")
+	l.writeAt("data/edited", want["edited"], time.Minute)
+	l.expect("add data lab:all", exitFindings, "1 changed")
+	l.prints("cluster setting --reset pause-deletions")
+	l.prints("add data lab:all --accept --yes edited")
+	l.prints("rule wait lab:all")
+	l.prints("verify lab:all")
+	require.Equal(t, want, l.stored("backup/lab"))
 }

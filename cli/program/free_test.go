@@ -3,7 +3,9 @@
 package program
 
 import (
+	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"os"
 	"runtime"
@@ -103,7 +105,7 @@ func TestFreeNeedsALastingRuleOfATrustedAccount(t *testing.T) {
 	testrun.Slow(t)
 	const ending = "only through a dataset or container that has an end"
 	for name, c := range map[string]struct{ commands, reason string }{
-		"no rule":           {"did show lab:all", "no rule keeps a copy elsewhere"},
+		"no rule":           {"did show lab:all", "no rule keeps a copy elsewhere; first run: dapple rule add lab:all 1 "},
 		"no copy yet":       {"rule add lab:all 1 DISK2", "does not exist yet; first run: dapple rule wait"},
 		"rule ends":         {"rule add lab:all 1 DISK2 --lifetime 30d --wait", "has an end, or is not active"},
 		"dataset ends":      {"rule add lab:all 1 DISK2 --wait; did meta lab:all lifetime=864000", ending},
@@ -238,4 +240,46 @@ func TestFreeNamesAnAsideWithoutAReplica(t *testing.T) {
 	l.write("data", map[string]string{".dapple_free.b": "2"})
 	l.expect("free data --yes", exitFindings, "give it its name back")
 	require.Equal(t, map[string]string{".dapple_free.b": "2"}, l.disk("data"))
+}
+
+func TestFreeRespectsTheNumberOfCopies(t *testing.T) {
+	l := newLaboratory(t, map[string]string{"both": "1", "removed": "2"})
+	for _, words := range []string{"add data lab:all", "rse add DISK2 backup", "rse add DISK3 third", "rule add lab:all 2 DISK2|DISK3 --wait"} {
+		l.prints(words)
+	}
+	require.NoError(t, os.Remove("third/lab/removed"))
+	l.write("data", map[string]string{"late": "3"})
+	l.prints("add data lab:all")
+	l.prints("mover --once --folder data --folder backup --rses DISK2")
+
+	code, out, said := l.run("free data --yes")
+	require.Equal(t, exitFindings, code, said)
+	require.Contains(t, out, "kept: late: it has only 1 of the 2 copies that its rule asks for: its copy at DISK3 does not exist yet")
+	require.Contains(t, out, "kept: removed: it has only 1 of the 2 copies that its rule asks for: its copy at DISK3 is missing")
+	require.Equal(t, map[string]string{"late": "3", "removed": "2"}, l.disk("data"))
+}
+
+func TestFreeAsksOnlyForItsFiles(t *testing.T) {
+	files := map[string]string{"day1/a": "1", "day1/100%25": "2", "day10/a": "3", "day1.txt": "4", "day2/b": "5"}
+	l, _ := newKeptElsewhere(t, files)
+	root := l.rootClient()
+	for top, want := range map[string]int{"/": 5, "/day1": 2, "day1/": 2, "/day1/100%25": 1, "/day1.txt": 1, "/day": 0} {
+		list, err := root.DumpReplicasAtPath(t.Context(), "DATA", top)
+		require.NoError(t, err)
+		lines, err := io.ReadAll(list)
+		require.NoError(t, errors.Join(err, list.Close()))
+		require.Equal(t, want, strings.Count(string(lines), "\n"), top)
+	}
+	_, err := root.DumpReplicasAtPath(t.Context(), "DISK2", "/lab")
+	require.ErrorContains(t, err, "one non-deterministic RSE")
+
+	var whole atomic.Int32
+	l.throughProxy(func(r *http.Request) {
+		if r.URL.Path == "/dumps/replicas" && r.URL.Query().Get("path") != "/day1" || strings.HasSuffix(r.URL.Path, "/locks") {
+			whole.Add(1)
+		}
+	})
+	l.prints("rse add DISK2 backup") // names the folder for this address of the server
+	l.expect("free data/day1/a data/day1 --yes", 0, "freed 2 files")
+	require.Zero(t, whole.Load())
 }

@@ -111,3 +111,22 @@ func TestDrainCountsAnEditAsALastCopy(t *testing.T) {
 	l.fails(0, "since the last dapple add have no other copy\nDATA may be switched off", "rse drain DATA")
 	require.Equal(t, l.disk("data"), l.stored("backup/lab"))
 }
+
+func TestDamagedOriginalIsNoOriginal(t *testing.T) {
+	l := newBackedUp(t, map[string]string{"rotten": "1", "fine": "2"})
+	l.saysNothingOfLastCopies("did meta lab:all lifetime=7d")
+	l.write("data", map[string]string{"rotten": "X"})
+	l.expect("verify lab:all", exitFindings, "1 damaged")
+	l.fails(0, "no original of lab:rotten "+lastCopiesWarning, "did delete lab:all --after 7d")
+	l.fails(0, "no original of lab:rotten remains", "did delete lab:rotten")
+}
+
+func TestRuleOfAnAdministratorSilencesTheWarning(t *testing.T) {
+	l, rule := newWithoutOriginals(t)
+	for _, words := range []string{"account add ann", "account quota ann DISK2=unlimited", "rule add lab:all 1 DISK2 --owner ann --wait"} {
+		l.prints(words)
+	}
+	l.fails(0, lastCopiesWarning, "rule delete "+rule)
+	require.NoError(t, l.rootClient().Call(t.Context(), http.MethodPost, []string{"accounts", "ann", "attr", "admin"}, map[string]string{"value": "true"}, nil))
+	l.saysNothingOfLastCopies("rule delete " + rule)
+}

@@ -18,6 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/cli"
+	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
@@ -268,4 +269,109 @@ func TestLinksAreNoCopies(t *testing.T) {
 	require.Equal(t, "renamed 0 of 2 files\n", out, said)
 	l.expect("free data/new/soft --yes", exitFindings, "only a link")
 	require.Equal(t, map[string]string{"new/hard": "1", "new/soft": "2"}, l.disk("data"))
+}
+
+func (l *laboratory) guidOf(name string) string {
+	l.t.Helper()
+	meta, err := l.rootClient().Metadata(l.t.Context(), client.DIDName{Scope: "lab", Name: name})
+	require.NoError(l.t, err)
+	require.NotNil(l.t, meta["guid"], name)
+	return meta["guid"].(string)
+}
+
+func TestRenameGivesAllNamesOfAChainOneGUID(t *testing.T) {
+	l, _ := newKeptElsewhere(t, map[string]string{"a": "1", "x": "2"})
+	l.renameOnDisk("a", "b")
+	l.fails(exitFailure, "0 of 1 copies", "did rename lab:a lab:b --yes")
+	guid := l.guidOf("a")
+	require.Equal(t, guid, l.guidOf("b"))
+	l.moveOnce()
+	l.prints("did rename lab:a lab:b --yes")
+	l.renameOnDisk("b", "c")
+	l.moveOnce()
+	l.prints("free data/c --yes") // its copy is enough
+	l.prints("did rename lab:b lab:c --yes")
+	require.Equal(t, guid, l.guidOf("c"))
+
+	l.renameOnDisk("x", "y")
+	l.prints("did meta lab:y guid=0123456789abcdef0123456789abcdef")
+	l.fails(exitFailure, "0 of 1 copies", "did rename lab:x lab:y --yes")
+	require.Equal(t, "0123456789abcdef0123456789abcdef", l.guidOf("x"))
+}
+
+// newServerThatRewrites returns a laboratory whose files have their only copies on a server that changes each path
+// before it looks it up.
+func newServerThatRewrites(t *testing.T, files map[string]string, rewrite func(string) string) *laboratory {
+	t.Helper()
+	l := newLaboratory(t, files)
+	l.prints("add data lab:all")
+	l.addNAS(func(_ http.ResponseWriter, r *http.Request) bool {
+		r.URL.Path, r.URL.RawPath = rewrite(r.URL.Path), ""
+		if to := r.Header.Get("Destination"); to != "" {
+			r.Header.Set("Destination", rewrite(to))
+		}
+		return false
+	})
+	return l
+}
+
+func TestRenameOfTheCaseAlone(t *testing.T) {
+	files := map[string]string{"day1/a": "1", "b": "2"}
+	renames := []string{"did rename lab:day1 lab:Day1 --yes", "did rename lab:b lab:B --yes"}
+	begin := func(t *testing.T, rewrite func(string) string) *laboratory {
+		t.Helper()
+		l := newServerThatRewrites(t, files, rewrite)
+		l.renameOnDisk("day1", "Day1")
+		l.renameOnDisk("b", "B")
+		l.moveOnce()
+		return l
+	}
+	t.Run("ends where the case counts", func(t *testing.T) {
+		l := begin(t, strings.Clone)
+		for _, words := range renames {
+			l.prints(words)
+		}
+		l.moveOnce()
+		require.Equal(t, []string{"B", "Day1/a"}, l.names("lab:all"))
+		l.prints("verify lab:all")
+	})
+	t.Run("names a way out where it does not", func(t *testing.T) {
+		l := begin(t, strings.ToLower)
+		for _, words := range renames {
+			l.fails(exitFailure, "for the same stored file, as if it ignores case", words)
+		}
+		l.moveOnce()
+		l.prints("verify lab:all --rses NAS")
+
+		l.renameOnDisk("Day1", "other")
+		l.moveOnce()
+		l.prints("did rename lab:day1 lab:other --yes")
+		l.moveOnce()
+		l.prints("did rename lab:Day1 lab:other --yes")
+		l.moveOnce()
+		l.renameOnDisk("other", "Day1")
+		l.moveOnce()
+		l.prints("did rename lab:other lab:Day1 --yes")
+		l.moveOnce()
+		require.Equal(t, []string{"B", "Day1/a", "b"}, l.names("lab:all"))
+		l.prints("verify lab:Day1/a")
+	})
+}
+
+func TestRenameSeesAFolderThatAServerLinks(t *testing.T) {
+	l := newServerThatRewrites(t, map[string]string{"old/a": "1"}, strings.NewReplacer("/lab/new", "/lab/old").Replace)
+	l.renameOnDisk("old", "new")
+	l.moveOnce()
+	l.fails(exitFailure, "or follows a link", followRename)
+	l.moveOnce()
+	l.prints("verify lab:all --rses NAS")
+}
+
+func TestRenameToAFolderOfItsOwnNameNamesAWayOut(t *testing.T) {
+	l, _ := newKeptElsewhere(t, map[string]string{"run": "1"})
+	require.NoError(t, os.Remove("data/run"))
+	l.write("data", map[string]string{"run/a": "1"})
+	l.run("add data lab:all")
+	l.run(moverOnce)
+	l.fails(exitFailure, "is in its way, rename it on the disk to a quite different name", "did rename lab:run lab:run/a --yes")
 }

@@ -95,11 +95,12 @@ func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 				findings.Number(n, "file/files"))
 		}
 		r.uncopied.warn(s.Err)
+		renamed := false
 		if result.Added > 0 && !r.dryRun {
 			r.adviseWait(ctx, s)
-			r.adviseRename(ctx, s.Err)
+			renamed = r.adviseRename(ctx, s.Err)
 		}
-		return result.exitError()
+		return result.exitError(renamed)
 	})
 }
 
@@ -218,10 +219,13 @@ func (s *summary) String() string {
 	return text
 }
 
-func (s *summary) exitError() error {
+// exitError returns the error of a run. renamed is set if the run has suggested renames.
+func (s *summary) exitError(renamed bool) error {
 	switch {
 	case s.NotAdded > 0:
 		return fmt.Errorf("%s could not be added; correct the causes, and run the command again", findings.Number(s.NotAdded, "file or folder/files or folders"))
+	case renamed:
+		return cli.WithCode(findings.ExitCode, errors.New("some files are changed or missing; first finish the renames above, and then run the command again"))
 	case s.Changed+s.Missing > 0:
 		advice := ""
 		if s.Missing > 0 {

@@ -23,14 +23,17 @@ const renamesInAdvice = 10
 // renames collects the missing and the new files of a run, to find those that the user has renamed.
 type renames struct {
 	mu sync.Mutex
-	// missing has each missing file under two keys: with its base name, and without.
+	// missing has each missing file by its content, or nil for a content that several of them have.
 	missing map[contentKey]*file
 	// added has the keys of the new files' DIDs.
 	added keys
 }
 
 // contentKey finds a file by its MD5, which every file has once dapple add has read it.
-type contentKey struct{ md5, base string }
+type contentKey struct {
+	md5   string
+	bytes uint64
+}
 
 func keyOfDID(did client.DIDName) key { return keyOf(did.Scope + ":" + did.Name) }
 
@@ -43,8 +46,12 @@ func (n *renames) addMissing(f *file) {
 	if n.missing == nil {
 		n.missing = map[contentKey]*file{}
 	}
-	kept := *f
-	n.missing[contentKey{f.MD5, ""}], n.missing[contentKey{f.MD5, path.Base(f.Path)}] = &kept, &kept
+	content := contentKey{f.MD5, f.Bytes}
+	if _, ambiguous := n.missing[content]; ambiguous {
+		n.missing[content] = nil
+	} else {
+		n.missing[content] = new(*f)
+	}
 }
 
 func (n *renames) addNew(files []client.DIDName) {
@@ -56,28 +63,33 @@ func (n *renames) addNew(files []client.DIDName) {
 }
 
 // adviseRename prints a dapple did rename command for each missing file or folder whose content this run has added
-// under another name. It lists the dataset again, so that the run need not hold the checksums of all new files.
-func (r *run) adviseRename(ctx context.Context, to io.Writer) {
+// under another name. It uses only content that exactly one missing and one new file have, because equal settings or
+// licences say nothing about which folder became which. It reports whether it has printed a command.
+func (r *run) adviseRename(ctx context.Context, to io.Writer) bool {
 	n, commands := &r.renames, map[string]bool{}
 	if len(n.missing) == 0 {
-		return
+		return false
 	}
 	n.added.sort()
+	// List the dataset again, so that the run need not hold the checksums of all new files.
+	successors := map[*file][]client.DIDName{}
 	for f, err := range r.listReplicas(ctx, []client.DIDName{r.dataset}) {
-		if err != nil || len(commands) == renamesInAdvice {
-			break
+		if err != nil {
+			return false
 		}
-		old := n.missing[contentKey{f.MD5, path.Base(f.Path)}]
-		if old == nil {
-			old = n.missing[contentKey{f.MD5, ""}]
-		}
-		if old != nil && n.added.has(keyOfDID(f.DID)) && f.Bytes == old.Bytes {
-			commands[r.renameCommand(old, f.DID)] = true
+		if old := n.missing[contentKey{f.MD5, f.Bytes}]; old != nil && n.added.has(keyOfDID(f.DID)) {
+			successors[old] = append(successors[old], f.DID)
 		}
 	}
-	for _, command := range slices.Sorted(maps.Keys(commands)) {
+	for old, names := range successors {
+		if len(names) == 1 {
+			commands[r.renameCommand(old, names[0])] = true
+		}
+	}
+	for _, command := range slices.Sorted(maps.Keys(commands))[:min(len(commands), renamesInAdvice)] {
 		fmt.Fprintln(to, "new files equal missing ones; if you have renamed them, run this once their copies exist:", filetree.PrintableLine(command))
 	}
+	return len(commands) > 0
 }
 
 // renameCommand returns the command for a file that has a new name. It names the outermost folder that is gone, if

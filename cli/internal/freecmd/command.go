@@ -24,6 +24,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/cli/internal/findings"
+	"github.com/dapple-catalogue/dapple/cli/internal/keeping"
 	"github.com/dapple-catalogue/dapple/cli/internal/progress"
 	"github.com/dapple-catalogue/dapple/cli/internal/removal"
 	"github.com/dapple-catalogue/dapple/cli/internal/storageflags"
@@ -45,8 +46,7 @@ type Command struct {
 // run holds the state of one run of dapple free.
 type run struct {
 	removal.Host
-	stall   time.Duration
-	account string
+	stall time.Duration
 	// place is the RSE of the catalogued folder, and root is that folder.
 	place locations.Place
 	root  *os.Root
@@ -58,8 +58,8 @@ type run struct {
 	// command cannot read a storage.
 	folders   []string
 	unreached map[string]error
-	// locks caches, by rule id, the RSEs at which the rule locks each of the files.
-	locks map[string]map[client.DIDName][]string
+	// flaws caches the result of describeEnd, by rule id.
+	flaws map[string]string
 
 	report       *findings.Report
 	line         *progress.Line
@@ -88,7 +88,7 @@ func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 	return c.DoFresh(s, func(api *client.Client) error {
 		r := &run{
 			Host:  removal.Host{API: api, Servers: locations.Servers{Web: web, Hosts: c.Storage.Hosts}, Err: s.Err},
-			stall: c.Stall, files: map[client.DIDName]*original{}, locks: map[string]map[client.DIDName][]string{},
+			stall: c.Stall, files: map[client.DIDName]*original{}, flaws: map[string]string{},
 		}
 		paths, err := r.findFolder(ctx, c.Paths)
 		if err == nil {
@@ -139,7 +139,6 @@ func (r *run) checkAllowed(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	r.account = me.Account
 	may, err := r.API.May(ctx, me.Account, "delete_replicas", r.place.Name)
 	if err != nil {
 		return err
@@ -168,9 +167,13 @@ func (r *run) makePlan(ctx context.Context, paths []string) (planned []*original
 		if err != nil {
 			return nil, err
 		}
+		expiring, err := keeping.Expiring(ctx, r.API, namesOf(some)) // names the cause if the file itself ends
+		if err != nil {
+			return nil, err
+		}
 		for _, f := range some {
-			if f.keptAt = all[f.did].rses; len(f.keptAt) == 0 {
-				r.keep(f, all[f.did].whyNone)
+			if f.kept = all[f.did]; len(f.kept.rses) == 0 {
+				r.keep(f, cmp.Or(expiring[f.did], f.kept.whyNone))
 			} else {
 				planned = append(planned, f)
 			}
@@ -186,7 +189,7 @@ func (r *run) printPlan(planned []*original) {
 		if !f.isGone {
 			present, bytes = present+1, bytes+f.Bytes
 		}
-		for _, rse := range f.keptAt {
+		for _, rse := range f.kept.rses {
 			rses[rse] = true
 		}
 	}

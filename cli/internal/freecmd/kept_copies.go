@@ -1,10 +1,10 @@
 package freecmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"time"
 
@@ -72,46 +72,44 @@ func (r *run) findLockedHere(ctx context.Context, files []client.DIDName) (locke
 	return locked, nil
 }
 
-// keptCopies names the other RSEs at which a lasting rule keeps a good copy of a file, or says why there are none.
+// keptCopies names the other RSEs at which lasting rules keep a good copy of a file. If these are too few, it names
+// none, and says why.
 type keptCopies struct {
-	rses    []string
+	rses []string
+	// needed is the largest number of copies that one of these rules asks for.
+	needed  int
 	whyNone error
 }
 
-// findKeptCopies asks the catalogue for the copies on which the removal of each file may rely. Apart from the
-// places of the rules' locks, it reuses nothing from earlier calls, so a call just before an unlink is current.
+// findKeptCopies asks the catalogue for the copies on which the removal of each file may rely. It reuses nothing from
+// earlier calls, so a call just before an unlink is current.
 func (r *run) findKeptCopies(ctx context.Context, files []*original) (map[client.DIDName]keptCopies, error) {
 	names, all := namesOf(files), map[client.DIDName]keptCopies{}
-	listed, err := client.Collect(r.API.ListReplicas(ctx, client.ReplicaQuery{DIDs: names, Domain: "all", AllStates: true, IgnoreAvailability: true, Verdicts: true, OnlyOwn: true}))
-	if err != nil {
-		return nil, err
-	}
-	held, err := locations.Replicas(ctx, r.API, names)
-	if err != nil {
-		return nil, err
-	}
-	expiring, err := keeping.Expiring(ctx, r.API, names)
+	listed, err := client.Collect(r.API.ListReplicas(ctx, client.ReplicaQuery{
+		DIDs: names, Domain: "all", AllStates: true, IgnoreAvailability: true, Verdicts: true, Keepers: true, Parents: true, OnlyOwn: true,
+	}))
 	if err != nil {
 		return nil, err
 	}
 	for _, did := range names {
-		all[did] = keptCopies{whyNone: errors.New("it has just left the catalogue; first run: " + r.addCommand())}
+		all[did] = keptCopies{whyNone: errors.New("it has just left the catalogue; " + addFirst)}
 	}
-	keepers := &keepers{run: r, trusted: map[string]bool{r.account: true, "root": true}, above: map[client.DIDName][]client.DIDName{}, ends: map[client.DIDName]bool{}}
+	locksHere := func(rule client.KeepingRule) bool { return slices.Contains(rule.RSEs, r.place.Name) }
 	for i := range listed {
 		now, did := &listed[i], removal.NameOf(&listed[i])
-		f, found := r.files[did], keptCopies{whyNone: expiring[did]}
+		f, found := r.files[did], keptCopies{}
 		switch {
-		case found.whyNone != nil:
+		case now.Keepers == nil:
+			return nil, removal.ErrNoKeepers
 		case locations.SumsOf(now) != f.Sums, !slices.Equal(now.RSEs[r.place.Name], f.pfns[r.place.Name]):
 			found.whyNone = errors.New("its record has just changed; run the command again")
 		case now.States[r.place.Name] != "AVAILABLE":
 			found.whyNone = errors.New("its replica here is not available; to see why, run: dapple verify " + f.quotedDID())
-		case held[did][r.place.Name].Locked:
+		case slices.ContainsFunc(now.Keepers.Rules, locksHere):
 			found.whyNone = errors.New("a rule locks it here; to find the rule, run: dapple rule list --keeps " + f.quotedDID())
 		default:
-			if found, err = keepers.chooseCopies(ctx, f, now, held[did]); err != nil {
-				return nil, err
+			if found = chooseCopies(f, now); found.needed == 0 {
+				found.whyNone = r.explainNoRule(ctx, now)
 			}
 		}
 		all[did] = found
@@ -119,120 +117,60 @@ func (r *run) findKeptCopies(ctx context.Context, files []*original) (map[client
 	return all, nil
 }
 
-// keepers finds the rules that keep files for good. It caches the responses for one call of findKeptCopies.
-type keepers struct {
-	*run
-	// trusted says whether an account is the caller or an administrator.
-	trusted map[string]bool
-	// above has the parents of DIDs, and ends says whether a collection has a lifetime.
-	above map[client.DIDName][]client.DIDName
-	ends  map[client.DIDName]bool
-}
-
-func (k *keepers) chooseCopies(ctx context.Context, f *original, now *client.Replicas, held map[string]locations.Replica) (found keptCopies, _ error) {
-	rules, err := client.Collect(k.API.RulesKeeping(ctx, f.did))
-	if err != nil {
-		return found, err
-	}
-	found.whyNone = fmt.Errorf("no rule keeps a copy elsewhere; first run: dapple rule add SCOPE:DATASET 1 %s --wait", locations.Quote(`*\`+locations.InPlace))
-	for i := range rules {
-		rule := &rules[i]
-		flaw, err := k.findFlaw(ctx, rule, f.did)
-		if err != nil {
-			return found, err
-		}
-		if flaw != "" {
-			found.whyNone = fmt.Errorf("the rule %s %s; first add a rule without an end, on a dataset without one: dapple rule add", rule.ID, flaw)
+// chooseCopies returns the good copies that lasting and trusted rules keep. needed is 0 if there is no such rule.
+func chooseCopies(f *original, now *client.Replicas) (found keptCopies) {
+	var largest string
+	var lack error
+	for _, rule := range now.Keepers.Rules {
+		if !rule.Lasts() || !rule.Trusted {
 			continue
 		}
-		rses, err := k.lockedAt(ctx, rule.ID, f.did)
-		if err != nil {
-			return found, err
+		if rule.Copies > found.needed {
+			found.needed, largest = rule.Copies, rule.ID
 		}
-		for _, rse := range rses {
+		for _, rse := range rule.RSEs {
 			switch verdict := now.Verdicts[rse]; {
-			case rse == k.place.Name || !held[rse].Locked || slices.Contains(found.rses, rse):
 			case verdict == client.VerdictGood:
 				found.rses = append(found.rses, rse)
 			case now.States[rse] != "AVAILABLE":
-				found.whyNone = fmt.Errorf("its copy at %s does not exist yet; first run: dapple rule wait %s", rse, rule.ID)
+				lack = fmt.Errorf("its copy at %s does not exist yet; first run: dapple rule wait %s", rse, rule.ID)
 			default:
-				found.whyNone = fmt.Errorf("its copy at %s is %s; first run: dapple verify %s", rse, verdict, f.quotedDID())
+				lack = fmt.Errorf("its copy at %s is %s; first run: dapple verify %s", rse, verdict, f.quotedDID())
 			}
 		}
 	}
 	slices.Sort(found.rses)
-	return found, nil
+	if found.rses = slices.Compact(found.rses); len(found.rses) >= found.needed {
+		return found
+	}
+	lack = cmp.Or(lack, fmt.Errorf("a rule has no place for its copy yet; to see why, run: dapple rule show %s", largest))
+	if len(found.rses) > 0 {
+		lack = fmt.Errorf("it has only %d of the %d copies that its rule asks for: %w", len(found.rses), found.needed, lack)
+	}
+	return keptCopies{needed: found.needed, whyNone: lack}
 }
 
-// findFlaw says why a rule may stop keeping a file without the user's doing, or returns "".
-func (k *keepers) findFlaw(ctx context.Context, rule *client.Rule, file client.DIDName) (string, error) {
-	if !keeping.Lasts(rule) || rule.ChildID != nil {
-		return "has an end, or is not active", nil
+// explainNoRule says why none of a file's rules is one to rely on.
+func (r *run) explainNoRule(ctx context.Context, now *client.Replicas) error {
+	if len(now.Keepers.Rules) == 0 {
+		nearest := append(now.Parents, now.Scope+":"+now.Name)[0]
+		return fmt.Errorf("no rule keeps a copy elsewhere; first run: dapple rule add %s 1 %s --wait", locations.Quote(nearest), locations.Quote(`*\`+locations.InPlace))
 	}
-	if trusted, err := k.isTrusted(ctx, rule.Account); err != nil || !trusted {
-		return "belongs to " + rule.Account + ", who is neither you nor an administrator", err
+	rule := now.Keepers.Rules[len(now.Keepers.Rules)-1]
+	flaw := "belongs to " + rule.Account + ", who is neither you, nor the file's owner, nor an administrator"
+	if !rule.Lasts() {
+		flaw = r.describeEnd(ctx, rule.ID)
 	}
-	if lasts, err := k.liesLastinglyIn(ctx, file, client.DIDName{Scope: rule.Scope, Name: rule.Name}); err != nil || !lasts {
-		return "keeps it only through a dataset or container that has an end", err
-	}
-	return "", nil
+	return fmt.Errorf("the rule %s %s; first add a rule without an end, on a dataset without one: dapple rule add", rule.ID, flaw)
 }
 
-func (k *keepers) isTrusted(ctx context.Context, account string) (bool, error) {
-	if _, known := k.trusted[account]; !known {
-		var admin struct{ Value any }
-		err := k.API.Call(ctx, http.MethodGet, []string{"accounts", account, "attr", "admin"}, nil, &admin)
-		if err != nil && !errors.Is(err, client.ErrNotFound) && !errors.Is(err, client.ErrDenied) {
-			return false, err
-		}
-		k.trusted[account] = err == nil && admin.Value != false
-	}
-	return k.trusted[account], nil
-}
-
-// liesLastinglyIn reports whether a DID is top, or lies below top by way of collections of which none has a
-// lifetime, including top.
-func (k *keepers) liesLastinglyIn(ctx context.Context, did, top client.DIDName) (lasts bool, err error) {
-	if did == top {
-		return true, nil
-	}
-	if _, known := k.above[did]; !known {
-		if k.above[did], err = client.Collect(locations.Parents(ctx, k.API, did)); err != nil {
-			return false, err
+// describeEnd says whether a rule that does not last ends itself, or with a collection.
+func (r *run) describeEnd(ctx context.Context, id string) string {
+	if r.flaws[id] == "" {
+		r.flaws[id] = "has an end, or is not active"
+		if rule, err := r.API.GetRule(ctx, id); err == nil && keeping.Lasts(&rule) {
+			r.flaws[id] = "keeps it only through a dataset or container that has an end"
 		}
 	}
-	for _, parent := range k.above[did] {
-		if _, known := k.ends[parent]; !known {
-			collection, err := k.API.GetDID(ctx, parent)
-			if err != nil {
-				return false, err
-			}
-			k.ends[parent] = collection.ExpiredAt != nil
-		}
-		if k.ends[parent] {
-			continue
-		}
-		if lasts, err = k.liesLastinglyIn(ctx, parent, top); lasts || err != nil {
-			return lasts, err
-		}
-	}
-	return false, nil
-}
-
-// lockedAt returns the RSEs at which a rule locks a file. It lists a rule's locks only once per run.
-func (r *run) lockedAt(ctx context.Context, rule string, file client.DIDName) ([]string, error) {
-	if r.locks[rule] == nil {
-		byFile := map[client.DIDName][]string{}
-		for lock, err := range r.API.LocksOf(ctx, rule) {
-			if err != nil {
-				return nil, err
-			}
-			if did := (client.DIDName{Scope: lock.Scope, Name: lock.Name}); r.files[did] != nil {
-				byFile[did] = append(byFile[did], lock.RSE)
-			}
-		}
-		r.locks[rule] = byFile
-	}
-	return r.locks[rule][file], nil
+	return r.flaws[id]
 }

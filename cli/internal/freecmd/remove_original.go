@@ -26,6 +26,7 @@ import (
 var (
 	errOpen       = errors.New("another program has it open; run the command again when that program has finished")
 	errModified   = errors.New("it was modified during the check; run the command again when its writer has finished")
+	errChanged    = errors.New("it differs from the catalogue; if you have edited it, first run dapple add with --accept")
 	errNotRegular = errors.New("it is no longer a regular file; put the file back, or run dapple did delete")
 	errStalled    = errors.New("its storage sends no data")
 	// errCatalogue marks a failed request to the catalogue, which ends the run.
@@ -81,12 +82,17 @@ func (r *run) freeAll(ctx context.Context, files []*original) error {
 // the file. No program can then open it by its name, and a copy that is only another way to this file is missing.
 func (m *remover) removeOriginal(ctx context.Context, f *original) error {
 	aside := originals.Aside(f.path)
-	if err := storage.RenameNew(m.root, f.path, aside); err != nil {
+	if err := m.renameUnlessTaken(f.path, aside); storage.IsFull(err) {
+		return errors.New("its folder has no space for the longer name that it gets for the check; free or delete any other file first")
+	} else if err != nil {
 		return fmt.Errorf("it cannot be renamed for the check: %w", err)
 	}
 	err := m.checkAside(ctx, f)
 	if err == nil {
 		err = m.root.Remove(aside)
+	}
+	if errors.Is(err, errOpen) && m.renameUnlessTaken(aside, f.path) == nil {
+		return err
 	}
 	if err != nil {
 		if failure := m.renameBack(f); failure != nil {
@@ -96,6 +102,18 @@ func (m *remover) removeOriginal(ctx context.Context, f *original) error {
 	}
 	m.bytes.Add(int64(f.Bytes))
 	return nil
+}
+
+// renameUnlessTaken renames a file so that the programs that have it open follow it. storage.RenameNew does not do
+// that on NFS and FUSE, where it makes a hard link, and the search for writers would then miss them.
+func (r *run) renameUnlessTaken(from, to string) error {
+	switch _, err := r.root.Lstat(to); {
+	case err == nil:
+		return storage.ErrExists
+	case !errors.Is(err, fs.ErrNotExist):
+		return err
+	}
+	return r.root.Rename(from, to)
 }
 
 // renameBack gives a file that lies aside its name back. It overwrites no other file.
@@ -138,7 +156,7 @@ func (m *remover) checkAside(ctx context.Context, f *original) error {
 		return file, err
 	})
 	if errors.Is(err, storage.ErrDamaged) {
-		return m.explainChanged()
+		return errChanged
 	} else if err != nil {
 		return filetree.Cause(err)
 	}
@@ -160,32 +178,50 @@ func (m *remover) checkAside(ctx context.Context, f *original) error {
 	return ctx.Err()
 }
 
-// confirmCopy returns nil if it has read a copy that is intact, and that a rule still keeps after the read. own is
-// nil if the original is gone already.
+// confirmCopy returns nil if it has read a copy that is intact, and if rules still keep it and enough others after
+// the read. It tries to read as many copies as the rules ask for. A copy that is out of reach counts on the catalogue's
+// word, and one that it finds faulty does not. own is nil if the original is gone already.
 func (m *remover) confirmCopy(ctx context.Context, f *original, own *inspected) error {
-	var faults []string
-	for _, rse := range f.keptAt {
-		if err := m.readCopy(ctx, f, rse, own); err != nil {
-			faults = append(faults, explainFault(f, rse, err))
+	var intact, faulty, faults []string
+	for _, rse := range f.kept.rses {
+		if len(intact) == f.kept.needed {
+			break
+		}
+		err := m.readCopy(ctx, f, rse, own)
+		if err == nil {
+			intact = append(intact, rse)
 			continue
 		}
-		now, err := m.findKeptCopies(ctx, []*original{f})
-		if err != nil {
-			return fmt.Errorf("%w: %w", errCatalogue, err)
+		if faults = append(faults, explainFault(f, rse, err)); isFaulty(err) {
+			faulty = append(faulty, rse)
 		}
-		if len(now[f.did].rses) == 0 {
-			return now[f.did].whyNone
-		}
-		if !slices.Contains(now[f.did].rses, rse) {
-			faults = append(faults, "its copy at "+rse+" has just stopped counting; run the command again")
-			continue
-		}
-		for _, fault := range faults {
-			m.printMessage("warning: %s is intact at %s, but %s", f.path, rse, fault)
-		}
-		return nil
 	}
-	return errors.New(strings.Join(faults, "\n"))
+	if len(intact) == 0 {
+		return errors.New(strings.Join(faults, "\n"))
+	}
+	all, err := m.findKeptCopies(ctx, []*original{f})
+	if err != nil {
+		return fmt.Errorf("%w: %w", errCatalogue, err)
+	}
+	now := all[f.did]
+	counting := slices.DeleteFunc(now.rses, func(rse string) bool { return slices.Contains(faulty, rse) })
+	switch {
+	case now.whyNone != nil:
+		return now.whyNone
+	case !slices.ContainsFunc(intact, func(rse string) bool { return slices.Contains(counting, rse) }):
+		return errors.New("its copy at " + intact[0] + " has just stopped counting; run the command again")
+	case len(counting) < now.needed:
+		return fmt.Errorf("it has only %d of the %d copies that its rule asks for: %s", len(counting), now.needed, strings.Join(faults, "\n"))
+	}
+	for _, fault := range faults {
+		m.printMessage("warning: %s is intact at %s, but %s", f.path, intact[0], fault)
+	}
+	return nil
+}
+
+// isFaulty reports whether a failed read has shown that a copy is none.
+func isFaulty(err error) bool {
+	return errors.Is(err, storage.ErrShared) || errors.Is(err, removal.ErrLink) || errors.Is(err, storage.ErrDamaged) || errors.Is(err, storage.ErrMissing)
 }
 
 func explainFault(f *original, rse string, err error) string {
@@ -228,7 +264,11 @@ func (m *remover) readCopy(ctx context.Context, f *original, rse string, own *in
 			if info, err := file.Stat(); err != nil || os.SameFile(info, own.info) {
 				return nil, cmp.Or(err, file.Close(), storage.ErrShared)
 			}
-			storage.SyncNames([]storage.Replica{replica}) // a power cut must not undo a copy that was just made
+			// A power cut must not undo a copy that was just made, and the read must show what the disk has.
+			if err := originals.FlushToDisk(file); err != nil {
+				return nil, errors.Join(err, file.Close())
+			}
+			storage.SyncNames([]storage.Replica{replica})
 		}
 		return body, err
 	})

@@ -32,8 +32,8 @@ type original struct {
 	pfns map[string][]string
 	// isGone is set if the folder lacks the file, as after a run that was killed just after the unlink.
 	isGone bool
-	// keptAt are the other RSEs at which a lasting rule keeps a good copy.
-	keptAt []string
+	// kept are the copies that the plan relies on.
+	kept keptCopies
 }
 
 func (f *original) quotedDID() string { return locations.Quote(f.did.Scope + ":" + f.did.Name) }
@@ -41,10 +41,9 @@ func (f *original) quotedDID() string { return locations.Quote(f.did.Scope + ":"
 // localPath returns the absolute name of a path in the catalogued folder.
 func (r *run) localPath(name string) string { return path.Join(r.place.RealFolder(), name) }
 
-// addCommand returns the command that catalogues the folder's new files.
-func (r *run) addCommand() string {
-	return "dapple add " + locations.Quote(r.place.RealFolder()) + " SCOPE:DATASET"
-}
+// addFirst is the advice for a file that the catalogue lacks. It is no complete command, because only the user knows
+// the dataset that such a file belongs in.
+const addFirst = "first run dapple add on its folder"
 
 // findFolder finds the catalogued folder that contains all arguments, and returns their paths within it.
 func (r *run) findFolder(ctx context.Context, arguments []string) (paths []string, _ error) {
@@ -136,9 +135,6 @@ func (r *run) selectFiles(ctx context.Context, paths []string) (files []*origina
 	return files, ctx.Err()
 }
 
-// replicasAtOnce is the number of lines in one page of a replica dump.
-const replicasAtOnce = 10_000
-
 // listReplicas fills r.files with the replicas at or below the paths, and returns them by path. It asks the catalogue
 // and not the disk, which lacks the files that a killed run has unlinked.
 func (r *run) listReplicas(ctx context.Context, paths []string) (map[string][]*original, error) {
@@ -146,20 +142,30 @@ func (r *run) listReplicas(ctx context.Context, paths []string) (map[string][]*o
 	for _, top := range paths {
 		matched[top] = false
 	}
-	err := locations.EachReplica(ctx, r.API, r.place.Name, replicasAtOnce, func(replica dump.Replica) error {
-		f := &original{did: client.DIDName{Scope: replica.Scope, Name: replica.Name}, path: path.Clean("/" + replica.Path)[1:]}
-		for top, inside := f.path, f.path != ""; inside; top, inside = path.Dir(top), top != "." {
-			if _, selected := matched[top]; !selected {
-				continue
+	// selecting returns the arguments that name a path, or a folder above it.
+	selecting := func(name string) (tops []string) {
+		for top, inside := name, name != ""; inside; top, inside = path.Dir(top), top != "." {
+			if _, selected := matched[top]; selected {
+				tops = append(tops, top)
 			}
+		}
+		return tops
+	}
+	take := func(replica dump.Replica) {
+		f := &original{did: client.DIDName{Scope: replica.Scope, Name: replica.Name}, path: path.Clean("/" + replica.Path)[1:]}
+		for _, top := range selecting(f.path) {
 			if matched[top] = true; r.files[f.did] == nil {
 				r.files[f.did], byPath[f.path] = f, append(byPath[f.path], f)
 			}
 		}
-		return nil
-	})
-	if err != nil {
-		return nil, err
+	}
+	for _, top := range paths {
+		if matched[top] || len(selecting(top)) > 1 { // the response for another argument covers it
+			continue
+		}
+		if err := r.eachReplicaAt(ctx, top, take); err != nil {
+			return nil, err
+		}
 	}
 	for _, top := range paths {
 		if _, err := r.root.Lstat(top); errors.Is(err, fs.ErrNotExist) && !matched[top] {
@@ -167,6 +173,26 @@ func (r *run) listReplicas(ctx context.Context, paths []string) (map[string][]*o
 		}
 	}
 	return byPath, nil
+}
+
+// eachReplicaAt calls take for at least the replicas at or below a path of the catalogued folder.
+func (r *run) eachReplicaAt(ctx context.Context, top string, take func(dump.Replica)) error {
+	top = path.Join("/", top)
+	if r.place.Deterministic { // the catalogue has no index of its paths
+		top = ""
+	}
+	list, err := r.API.DumpReplicasAtPath(ctx, r.place.Name, top)
+	if err != nil {
+		return err
+	}
+	defer list.Close()
+	return dump.EachLine("replicas at "+r.place.Name, list, func(_ int, line []byte) error {
+		replica, err := dump.ParseReplica(string(line))
+		if err == nil {
+			take(replica)
+		}
+		return err
+	})
 }
 
 // examineFile returns the reason why a file must stay, as far as its folder shows one. If a killed run has left the
@@ -190,7 +216,7 @@ func (r *run) examineFile(f *original) error {
 	case !info.Mode().IsRegular():
 		return errNotRegular
 	case uint64(info.Size()) != f.Bytes:
-		return r.explainChanged()
+		return errChanged
 	}
 	return nil
 }
@@ -198,10 +224,6 @@ func (r *run) examineFile(f *original) error {
 func isBehindLink(folder string) bool {
 	resolved, err := filepath.EvalSymlinks(folder)
 	return err == nil && filepath.ToSlash(resolved) != folder
-}
-
-func (r *run) explainChanged() error {
-	return fmt.Errorf("it differs from the catalogue; if you have edited it, first run: %s --accept", r.addCommand())
 }
 
 // reportOthers reports the files at or below top that are not in seen, and adds them to it. Like dapple add, it
@@ -213,7 +235,7 @@ func (r *run) reportOthers(ctx context.Context, top string, seen map[string]bool
 			r.report.Add(findings.Finding{Result: kept, Path: name, Reason: why})
 		}
 	}
-	isNew := "it is not catalogued at " + r.place.Name + "; first run: " + r.addCommand()
+	isNew := "it is not catalogued at " + r.place.Name + "; " + addFirst
 	switch info, err := r.root.Lstat(top); {
 	case errors.Is(err, fs.ErrNotExist):
 		return

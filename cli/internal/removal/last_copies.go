@@ -4,23 +4,34 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
-	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
 	"github.com/dapple-catalogue/dapple/internal/files/filetree"
 )
 
-// maxLastCopies is the number of files at which a warning stops counting. Each of these files costs a request.
+// maxLastCopies is the number of files at which a warning stops counting.
 const maxLastCopies = 1000
+
+// originalsLevel is the feature level from which an application's original outlives the rules of all accounts.
+const originalsLevel = 14
+
+// ruleEnd describes the rules that will no longer apply to some files.
+type ruleEnd struct {
+	// rules are these rules, by id.
+	rules map[string]client.Rule
+	// sparesOriginals is set if the cluster has originalsLevel.
+	sparesOriginals bool
+	// siblings has the ids of other rules that cover all the files, and have all their copies.
+	siblings map[string]bool
+}
 
 // WarnOfLeaving prints a warning if the rules of the collections, and of those above them, keep the last copies of
 // files in dids. Call it before these DIDs leave the collections, or before the collections are deleted. It reports
 // whether it has warned.
 func (h Host) WarnOfLeaving(ctx context.Context, collections, dids []client.DIDName) bool {
-	ancestry, ending := locations.NewAncestry(h.API), map[string]string{}
+	ancestry, end := locations.NewAncestry(h.API), &ruleEnd{rules: map[string]client.Rule{}}
 	for _, collection := range collections {
 		above, err := ancestry.SelfAndAbove(ctx, collection)
 		if err != nil {
@@ -31,20 +42,31 @@ func (h Host) WarnOfLeaving(ctx context.Context, collections, dids []client.DIDN
 				if err != nil {
 					return h.warnUnchecked(err)
 				}
-				ending[rule.ID] = rule.Account
+				end.rules[rule.ID] = rule
 			}
 		}
 	}
-	return len(ending) > 0 && h.warnOfUnkept(ctx, ending, dids)
+	return len(end.rules) > 0 && h.warnOfUnkept(ctx, end, dids)
 }
 
-// WarnOfRuleEnd prints a warning if a rule keeps the last copies of files.
-func (h Host) WarnOfRuleEnd(ctx context.Context, id string) {
-	if rule, err := h.API.GetRule(ctx, id); err != nil {
+// WarnOfRuleEnd prints a warning if a rule keeps the last copies of files. Set purges if the rule is about to get the
+// option purge_replicas.
+func (h Host) WarnOfRuleEnd(ctx context.Context, id string, purges bool) {
+	rule, err := h.API.GetRule(ctx, id)
+	if err != nil {
 		h.warnUnchecked(err)
-	} else {
-		h.warnOfUnkept(ctx, map[string]string{rule.ID: rule.Account}, []client.DIDName{{Scope: rule.Scope, Name: rule.Name}})
+		return
 	}
+	rule.PurgeReplicas = rule.PurgeReplicas || purges
+	did, end := client.DIDName{Scope: rule.Scope, Name: rule.Name}, &ruleEnd{rules: map[string]client.Rule{rule.ID: rule}, siblings: map[string]bool{}}
+	for other, err := range h.API.RulesOf(ctx, did) {
+		if err != nil {
+			h.warnUnchecked(err)
+			return
+		}
+		end.siblings[other.ID] = other.State == "OK"
+	}
+	h.warnOfUnkept(ctx, end, []client.DIDName{did})
 }
 
 // warnUnchecked warns that the search for last copies has failed. It says nothing about a DID or rule that does not
@@ -58,9 +80,8 @@ func (h Host) warnUnchecked(cause error) bool {
 }
 
 // warnOfUnkept warns of the files in dids that have no original, and that no rule keeps apart from the ending ones.
-func (h Host) warnOfUnkept(ctx context.Context, ending map[string]string, dids []client.DIDName) bool {
-	k := keepers{api: h.API, ending: ending, collections: map[string]bool{}}
-	unkept, err := h.findUnkept(ctx, &k, dids)
+func (h Host) warnOfUnkept(ctx context.Context, end *ruleEnd, dids []client.DIDName) bool {
+	unkept, err := h.findUnkept(ctx, end, dids)
 	if err != nil {
 		return h.warnUnchecked(err)
 	}
@@ -77,7 +98,7 @@ func (h Host) warnOfUnkept(ctx context.Context, ending map[string]string, dids [
 	return true
 }
 
-func (h Host) findUnkept(ctx context.Context, k *keepers, dids []client.DIDName) (unkept []string, _ error) {
+func (h Host) findUnkept(ctx context.Context, end *ruleEnd, dids []client.DIDName) (unkept []string, _ error) {
 	named, err := locations.Named(h.API)
 	if err != nil {
 		return nil, err
@@ -86,23 +107,24 @@ func (h Host) findUnkept(ctx context.Context, k *keepers, dids []client.DIDName)
 	if err != nil {
 		return nil, err
 	}
+	level, _, err := h.API.FeatureLevel(ctx)
+	if err != nil {
+		return nil, err
+	}
+	end.sparesOriginals = level >= originalsLevel
 	for some := range slices.Chunk(dids, Batch) {
-		query := client.ReplicaQuery{DIDs: some, Domain: "all", AllStates: true, IgnoreAvailability: true, Verdicts: true, Parents: true, OnlyOwn: true}
+		query := client.ReplicaQuery{DIDs: some, Domain: "all", AllStates: true, IgnoreAvailability: true, Verdicts: true, Keepers: true, OnlyOwn: true}
 		for f, err := range h.API.ListReplicas(ctx, query) {
-			if err != nil {
+			switch name := f.Scope + ":" + f.Name; {
+			case err != nil:
 				return nil, err
-			}
-			if len(f.States) == 0 || folders.hasOriginal(&f, named) {
-				continue
-			}
-			kept, err := k.keepFile(ctx, &f)
-			if err != nil {
-				return nil, err
-			}
-			if name := f.Scope + ":" + f.Name; !kept && !slices.Contains(unkept, name) {
-				if unkept = append(unkept, name); len(unkept) == maxLastCopies {
-					return unkept, nil
-				}
+			case len(unkept) == maxLastCopies, len(unkept) == 0 && end.leavesSibling(&f):
+				return unkept, nil
+			case len(f.States) == 0, folders.hasOriginal(&f, named):
+			case f.Keepers == nil:
+				return nil, ErrNoKeepers
+			case !end.leavesRule(&f) && !end.leavesOriginal(&f) && !slices.Contains(unkept, name):
+				unkept = append(unkept, name)
 			}
 		}
 	}
@@ -123,44 +145,37 @@ func (h Host) surveyCataloguedFolders(ctx context.Context) (*Plan, error) {
 	return p, p.surveyRSEs(ctx)
 }
 
-// keepers finds out whether a rule still keeps a file once some rules no longer apply to it.
-type keepers struct {
-	api *client.Client
-	// ending has the accounts of the rules that will no longer apply, by the rules' ids.
-	ending map[string]string
-	// collections caches the result of hasLastingRule, by SCOPE:NAME.
-	collections map[string]bool
+// keepsOn reports whether a rule takes the place of the ending ones for a file: it lasts, and keeps a good copy. It must
+// be trusted or belong to the account of an ending rule, because another account could end its rule unnoticed.
+func (e *ruleEnd) keepsOn(f *client.Replicas, rule *client.KeepingRule) bool {
+	if _, ends := e.rules[rule.ID]; ends || !rule.Lasts() {
+		return false
+	}
+	trusted := rule.Trusted
+	for _, ending := range e.rules {
+		trusted = trusted || ending.Account == rule.Account
+	}
+	return trusted && slices.ContainsFunc(rule.RSEs, func(rse string) bool { return f.Verdicts[rse] == client.VerdictGood })
 }
 
-func (k *keepers) keepFile(ctx context.Context, f *client.Replicas) (_ bool, err error) {
-	for _, parent := range f.Parents {
-		keeps, known := k.collections[parent]
-		if !known {
-			scope, name, _ := strings.Cut(parent, ":")
-			if keeps, err = k.hasLastingRule(ctx, client.DIDName{Scope: scope, Name: name}); err != nil {
-				return false, err
-			}
-			k.collections[parent] = keeps
+func (e *ruleEnd) leavesRule(f *client.Replicas) bool {
+	return slices.ContainsFunc(f.Keepers.Rules, func(rule client.KeepingRule) bool { return e.keepsOn(f, &rule) })
+}
+
+// leavesSibling reports whether a rule that takes over one file takes over all of them, so that none need be examined.
+func (e *ruleEnd) leavesSibling(f *client.Replicas) bool {
+	return f.Keepers != nil && slices.ContainsFunc(f.Keepers.Rules, func(rule client.KeepingRule) bool { return e.siblings[rule.ID] && e.keepsOn(f, &rule) })
+}
+
+// leavesOriginal reports whether an application has a good original of a file that no ending rule purges.
+func (e *ruleEnd) leavesOriginal(f *client.Replicas) bool {
+	for rse := range f.Keepers.Originals {
+		purges := func(rule client.KeepingRule) bool {
+			return e.rules[rule.ID].PurgeReplicas && slices.Contains(rule.RSEs, rse)
 		}
-		if keeps {
-			return true, nil
+		if e.sparesOriginals && f.Verdicts[rse] == client.VerdictGood && !slices.ContainsFunc(f.Keepers.Rules, purges) {
+			return true
 		}
 	}
-	return k.hasLastingRule(ctx, NameOf(f))
-}
-
-// hasLastingRule reports whether a DID has a rule that stays and has all its copies. Neither may have an expiry time.
-func (k *keepers) hasLastingRule(ctx context.Context, did client.DIDName) (bool, error) {
-	rules, err := client.Collect(k.api.RulesOf(ctx, did))
-	if err != nil || !slices.ContainsFunc(rules, k.isLasting) {
-		return false, err
-	}
-	meta, err := k.api.Metadata(ctx, did)
-	return meta["expired_at"] == nil, err
-}
-
-// isLasting reports whether a rule can take the place of the ending ones. Another account could end its rule unnoticed.
-func (k *keepers) isLasting(r client.Rule) bool {
-	trusted := r.Account == "root" || slices.Contains(slices.Collect(maps.Values(k.ending)), r.Account)
-	return trusted && k.ending[r.ID] == "" && r.State == "OK" && r.ExpiresAt == nil
+	return false
 }

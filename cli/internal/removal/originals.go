@@ -78,19 +78,30 @@ func (p *Plan) WarnOfLastCopies() {
 	}
 }
 
-// hasOriginal reports whether a catalogued folder has a file. It takes the catalogue's word only for a folder that the
-// user has not named.
+// warnOfRollBack prints a line for each file whose present content will exist only in the trash, because no
+// original moves aside with it.
+func (p *Plan) warnOfRollBack() {
+	named, _ := locations.Named(p.API) // Locate has reported an error
+	for i := range p.Files {
+		if f := &p.Files[i]; len(f.States) > 0 && !p.hasOriginal(f, named) {
+			fmt.Fprintf(p.Err, "warning: no original has the present content of %s, so only the trash will have it\n", locations.Quote(f.Scope+":"+f.Name))
+		}
+	}
+}
+
+// hasOriginal reports whether a catalogued folder has a file, and the catalogue does not know it to be faulty. It takes
+// the catalogue's word alone only for a folder that the user has not named.
 func (p *Plan) hasOriginal(f *client.Replicas, named []string) bool {
 	isThere := func(pfn string) bool {
 		info, err := os.Lstat(marker.LocalPath(pfn))
 		return err == nil && info.Mode().IsRegular() && uint64(info.Size()) == f.Bytes
 	}
 	for rse, verdict := range f.Verdicts {
-		if !p.IsInPlace(rse) {
+		if !p.IsInPlace(rse) || verdict != client.VerdictGood {
 			continue
 		}
 		usable := slices.Contains(p.Folders, p.places[rse].Folder)
-		if usable && slices.ContainsFunc(f.RSEs[rse], isThere) || !p.places[rse].IsWithin(named) && verdict == client.VerdictGood {
+		if usable && slices.ContainsFunc(f.RSEs[rse], isThere) || !p.places[rse].IsWithin(named) {
 			return true
 		}
 	}

@@ -26,6 +26,9 @@ const Batch = 500
 // the catalogue at an RSE that forbids deletions, and the trash keeps the last copy of a file.
 const neededLevel = 11
 
+// ErrNoKeepers is the error of a command that relies on client.Keepers, at a node that does not send them.
+var ErrNoKeepers = fmt.Errorf("the node does not say which rules keep a copy: %w", client.ErrNeedsUpgrade)
+
 // Host holds a command's access to the catalogue and to storage servers.
 type Host struct {
 	API *client.Client
@@ -92,7 +95,7 @@ func (h Host) newPlan() *Plan {
 func (h Host) Locate(ctx context.Context, files []client.DIDName) (*Plan, error) {
 	p := h.newPlan()
 	for some := range slices.Chunk(files, Batch) {
-		query := client.ReplicaQuery{DIDs: some, Domain: "all", AllStates: true, IgnoreAvailability: true, Versions: true, Verdicts: true, OnlyOwn: true}
+		query := client.ReplicaQuery{DIDs: some, Domain: "all", AllStates: true, IgnoreAvailability: true, Versions: true, Verdicts: true, Keepers: true, OnlyOwn: true}
 		for f, err := range h.API.ListReplicas(ctx, query) {
 			if err != nil {
 				return nil, err
@@ -251,7 +254,7 @@ func (p *Plan) checkAllowed(ctx context.Context) error {
 	return nil
 }
 
-// PrepareReplacement returns the plan for replacing the content of files (Plan.Withdraw or Plan.Replace). It
+// PrepareReplacement returns the plan for replacing the content of files (Plan.Withdraw or Plan.RollBack). It
 // returns an error if the catalogue would refuse a step, or if the old copies could not be moved to the trash now.
 func (h Host) PrepareReplacement(ctx context.Context, files []client.DIDName) (*Plan, error) {
 	p, err := h.prepareChange(ctx, files)

@@ -66,11 +66,11 @@ func (p *Plan) Withdraw(ctx context.Context) error {
 	return p.trashAll(ctx)
 }
 
-// Replace rolls files back to an earlier version. It moves their present copies to the trash (Withdraw), and calls
+// RollBack returns files to an earlier version. It moves their present copies to the trash (Withdraw), and calls
 // restore to bring the earlier version back from the trash. It then writes that version over the user's original
 // files, in the folders from which they were registered. It returns an error, and changes nothing, if such a folder
 // is out of reach or not writable, or if no trash would keep the present copies.
-func (p *Plan) Replace(ctx context.Context, restore func(context.Context) error) error {
+func (p *Plan) RollBack(ctx context.Context, restore func(context.Context) error) error {
 	for _, err := range p.Unreached {
 		return Refusal("%v", err)
 	}
@@ -85,6 +85,7 @@ func (p *Plan) Replace(ctx context.Context, restore func(context.Context) error)
 			return Refusal("no trash would have the present content of %s:%s. To keep it: dapple rse attribute %s trash_days=7", f.Scope, f.Name, slices.Min(copies))
 		}
 	}
+	p.warnOfRollBack()
 	if err := p.Withdraw(ctx); err != nil {
 		return err
 	}

@@ -15,7 +15,6 @@ import (
 	"github.com/dapple-catalogue/dapple/cli/internal/progress"
 	"github.com/dapple-catalogue/dapple/cli/internal/removal"
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
 	"github.com/dapple-catalogue/dapple/mover"
 )
 
@@ -32,25 +31,19 @@ type copyAt struct {
 // intact copies outside the folder, which rules keep.
 func (p *Plan) checkCopies(ctx context.Context) error {
 	files := p.With(Renamed)
-	_, news := bothNames(files)
-	held := map[client.DIDName]map[string]locations.Replica{}
-	for some := range slices.Chunk(news, removal.Batch) {
-		found, err := locations.Replicas(ctx, p.host.API, some)
-		if err != nil {
-			return err
-		}
-		maps.Copy(held, found)
-	}
 	toRead := make([]client.Replicas, len(files))
 	for i, f := range files {
 		kept := slices.DeleteFunc(slices.Sorted(maps.Keys(f.after.Verdicts)), func(rse string) bool {
-			return rse == f.folder || f.after.Verdicts[rse] != client.VerdictGood || !held[f.New][rse].Locked
+			return rse == f.folder || f.after.Verdicts[rse] != client.VerdictGood || !f.isKeptAt(rse)
 		})
 		if len(kept) < f.neededCopies() {
 			f.waitFor(len(kept), f.adviseOnCopies())
 			kept = nil // the next run reads them
 		}
-		toRead[i] = f.withOnly(append(kept, f.folder))
+		if !f.isFreed() {
+			kept = append(kept, f.folder)
+		}
+		toRead[i] = f.withOnly(kept)
 	}
 	results, err := p.readCopies(ctx, toRead)
 	if err != nil {
@@ -62,14 +55,30 @@ func (p *Plan) checkCopies(ctx context.Context) error {
 	return nil
 }
 
+// isFreed reports whether dapple free has removed the file from the folder under its new name.
+func (f *File) isFreed() bool { return f.after.States[f.folder] == "" }
+
+// isKeptAt reports whether a rule keeps the new name's copy at an RSE, and is no weaker than the old name's rules: it
+// lasts and is trusted, or is one of them.
+func (f *File) isKeptAt(rse string) bool {
+	olds := f.before.Keepers.Rules
+	return slices.ContainsFunc(f.after.Keepers.Rules, func(rule client.KeepingRule) bool {
+		isOld := slices.ContainsFunc(olds, func(old client.KeepingRule) bool { return old.ID == rule.ID })
+		return slices.Contains(rule.RSEs, rse) && (rule.Lasts() && rule.Trusted || isOld || len(olds) == 0)
+	})
+}
+
 // neededCopies counts the old name's good copies outside the folder. It includes those at a storage that is away or
-// closed, because they are good again once it is back.
+// closed, because they are good again once it is back. A freed file needs at least one.
 func (f *File) neededCopies() (n int) {
 	for rse, verdict := range f.before.Verdicts {
 		if state := f.before.States[rse]; rse != f.folder && (state == "AVAILABLE" || state == "TEMPORARY_UNAVAILABLE") &&
 			verdict != client.VerdictSuspect && verdict != client.VerdictUnvouched {
 			n++
 		}
+	}
+	if f.isFreed() {
+		return max(n, 1)
 	}
 	return n
 }
@@ -83,13 +92,27 @@ func (f *File) adviseOnCopies() string {
 	for _, rse := range slices.Sorted(maps.Keys(f.after.Verdicts)) {
 		switch verdict := f.after.Verdicts[rse]; {
 		case rse == f.folder, verdict == client.VerdictGood:
+		case f.after.States[rse] != "AVAILABLE" && f.mayBeInTheWay(rse):
+			return "a mover has yet to copy it to " + rse + "; if the old copy is in its way, " + detour
 		case f.after.States[rse] == "COPYING":
 			return "a mover has yet to copy it to " + rse
+		case f.after.States[rse] == "UNAVAILABLE":
+			return fmt.Sprintf("its copy to %s has failed; dapple rule wait %s shows the cause. If an old copy is in its way, %s", rse, f.ruleAt(rse), detour)
 		default:
 			return fmt.Sprintf("its copy at %s is %s; see dapple verify %s", rse, verdict, Text(f.New))
 		}
 	}
-	return "no rule keeps more so far; if its datasets have no such rule, add one"
+	return "no rule keeps more so far; if its datasets have no such rule, add one without a lifetime"
+}
+
+// ruleAt returns the id of a rule that wants the new name's copy at an RSE, or the new name if there is none.
+func (f *File) ruleAt(rse string) string {
+	for _, rule := range f.after.Keepers.Rules {
+		if slices.Contains(rule.RSEs, rse) {
+			return rule.ID
+		}
+	}
+	return Text(f.New)
 }
 
 // withOnly returns the new name's replicas at some RSEs. It adds the checksums that only the old name has, so that
@@ -111,7 +134,7 @@ func (f *File) judgeCopies(rses []string, results map[copyAt]error) {
 		if !wasRead {
 			cause = errors.New("it is no longer available")
 		} else if cause == nil && rse != f.folder {
-			cause = removal.CheckNoLink(f.after.RSEs[rse], f.after.RSEs[f.folder])
+			cause = removal.CheckNoLink(f.after.RSEs[rse], slices.Concat(f.after.RSEs[f.folder], f.before.RSEs[rse]))
 		}
 		switch {
 		case cause != nil && rse == f.folder:

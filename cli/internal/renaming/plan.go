@@ -2,8 +2,8 @@
 // dapple add has registered each file again. The new name takes over the metadata and the datasets of the old one,
 // which is then deleted. The package keeps no state: each run decides from the catalogue and the disks.
 //
-// plan.go pairs the names, and decides from the catalogue and the folder. copies.go reads the copies of the new
-// names. takeover.go makes the changes.
+// plan.go pairs the names, and decides from the catalogue and the folder. obstacles.go finds old copies that are
+// in the way, and copies.go reads the copies of the new names. takeover.go makes the changes.
 package renaming
 
 import (
@@ -23,6 +23,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
 	"github.com/dapple-catalogue/dapple/internal/files/checksum"
 	"github.com/dapple-catalogue/dapple/internal/files/marker"
+	"github.com/dapple-catalogue/dapple/storage"
 )
 
 // Fate is what a run does with an old name.
@@ -33,6 +34,8 @@ const (
 	Renamed Fate = iota
 	// Waits means that the new name takes over, and the old one stays until the new one has enough copies.
 	Waits
+	// Blocked is like Waits, but the new name cannot get its copies, because an old copy is in the way.
+	Blocked
 	// Left means that nothing changes, because the user must act first.
 	Left
 	// Freed means that nothing changes, because the file is not in the folder, and so was not renamed.
@@ -47,12 +50,17 @@ type File struct {
 	Reason string
 	// Overruled has the old name's metadata, as KEY=VALUE, for which the new name has another value. That value stays.
 	Overruled []string
+	// OtherOwner is set if the two names belong to different accounts. Movers then do not connect them.
+	OtherOwner bool
 
 	before, after *client.Replicas
 	// folder is the RSE of the catalogued folder in which the file was renamed.
 	folder string
 	// meta is the metadata that the new name lacks.
 	meta map[string]any
+	// guid is the GUID that the old name lacks, or nil. By their common GUID, a mover finds the new name, and purges the
+	// old copies only if the new ones are intact.
+	guid any
 }
 
 func (f *File) stay(fate Fate, format string, args ...any) {
@@ -100,7 +108,7 @@ func Prepare(ctx context.Context, host removal.Host, from, to client.DIDName) (*
 			p.Files = append(p.Files, &File{Old: old, New: client.DIDName{Scope: to.Scope, Name: to.Name + strings.TrimPrefix(old.Name, from.Name)}})
 		}
 	}
-	for _, step := range []func(context.Context) error{p.compareNames, p.checkDeletion, p.compareMetadata, p.checkCopies} {
+	for _, step := range []func(context.Context) error{p.compareNames, p.checkDeletion, p.compareMetadata, p.findObstacles, p.checkCopies} {
 		if err := step(ctx); err != nil {
 			return nil, err
 		}
@@ -135,11 +143,14 @@ func (p *Plan) compareNames(ctx context.Context) (err error) {
 	listed := map[client.DIDName]*client.Replicas{}
 	for _, files := range [][]client.Replicas{p.before.Files, p.after.Files} {
 		for i := range files {
+			if files[i].Keepers == nil {
+				return removal.ErrNoKeepers
+			}
 			listed[removal.NameOf(&files[i])] = &files[i]
 		}
 	}
 	for _, f := range p.Files {
-		f.before, f.after = cmp.Or(listed[f.Old], &client.Replicas{}), listed[f.New]
+		f.before, f.after = cmp.Or(listed[f.Old], &client.Replicas{Keepers: &client.Keepers{}}), listed[f.New]
 		p.compareContent(f)
 		if f.Fate == Renamed {
 			p.findFolder(f)
@@ -187,7 +198,8 @@ func (p *Plan) compareContent(f *File) {
 	}
 }
 
-// findFolder finds the catalogued folder that has the file under its new name, and no longer under the old one.
+// findFolder finds the catalogued folder that no longer has the file under its old name. It has the file under its new
+// name, unless that was freed from all folders.
 func (p *Plan) findFolder(f *File) {
 	folders := foldersOf(p.before, f.before)
 	if len(folders) == 0 { // dapple add --accept, or an interrupted run, has removed the old name from the folder
@@ -195,8 +207,8 @@ func (p *Plan) findFolder(f *File) {
 	}
 	obstacle := fmt.Errorf("%s is in no catalogued folder", Text(f.New))
 	for _, rse := range folders {
-		if f.after.States[rse] == "" {
-			f.stay(Left, "%s is not catalogued in the folder %s; if it was freed, get it back, and run dapple add", Text(f.New), rse)
+		if f.after.States[rse] == "" && len(foldersOf(p.after, f.after)) > 0 {
+			f.stay(Left, "%s is not catalogued in the folder %s; rename the file there too, and run dapple add", Text(f.New), rse)
 			return
 		}
 		if err := p.checkGone(f.before, rse); err != nil {
@@ -217,8 +229,11 @@ func (p *Plan) findFolder(f *File) {
 
 // checkGone returns an error unless a catalogued folder is within reach, and has no file at the old name's path.
 func (p *Plan) checkGone(old *client.Replicas, rse string) error {
-	if err := p.after.Unreached[rse]; err != nil || old.States[rse] == "" {
+	if err := cmp.Or(p.before.Unreached[rse], p.after.Unreached[rse]); err != nil {
 		return err
+	}
+	if old.States[rse] == "" {
+		return nil
 	}
 	i := slices.IndexFunc(old.RSEs[rse], func(pfn string) bool { return marker.LocalPath(pfn) != "" })
 	if i < 0 {
@@ -228,11 +243,22 @@ func (p *Plan) checkGone(old *client.Replicas, rse string) error {
 	switch info, err := os.Lstat(path); {
 	case errors.Is(err, fs.ErrNotExist), errors.Is(err, syscall.ENOTDIR):
 		return nil
-	case err == nil && info.Mode().IsRegular():
+	case err == nil && info.Mode().IsRegular() && !p.isSpelledOtherwise(old.RSEs[rse][i]):
 		return fmt.Errorf("the file %s still exists", locations.Quote(path))
 	default:
 		return err
 	}
+}
+
+// isSpelledOtherwise reports whether a PFN leads to a file only because its folder ignores case.
+func (p *Plan) isSpelledOtherwise(pfn string) bool {
+	stored, err := storage.OpenReplicas(p.before.Folders, p.host.Web)
+	if err != nil {
+		return false
+	}
+	defer stored.Close()
+	file, err := stored.Find([]string{pfn})
+	return err == nil && errors.Is(storage.CheckSpelling(file), storage.ErrShared)
 }
 
 // checkDeletion returns the refusal of dapple did delete, if any. It leaves the files that have a rule of their own.

@@ -9,6 +9,8 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/google/uuid"
+
 	"github.com/dapple-catalogue/dapple/cli/internal/removal"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/importer"
@@ -38,9 +40,25 @@ func (p *Plan) compareMetadata(ctx context.Context) error {
 					f.Overruled = append(f.Overruled, key+"="+string(before[key]))
 				}
 			}
+			f.shareGUID(before[keyGUID], after[keyGUID])
+			f.OtherOwner = !bytes.Equal(before["account"], after["account"])
 		}
 	}
 	return nil
+}
+
+const keyGUID = "guid"
+
+// shareGUID plans to give both names one GUID. The new name inherits that of the old one, so that all names in a chain
+// of renames have it. If the new name has its own, earlier names may rely on that one, so it stays.
+func (f *File) shareGUID(before, after json.RawMessage) {
+	switch {
+	case before == nil && after == nil:
+		f.guid = uuid.NewString()
+		f.meta[keyGUID] = f.guid
+	case after != nil && !bytes.Equal(before, after):
+		f.guid = after
+	}
 }
 
 // readMetadata returns the metadata of files, without the keys that have no value.
@@ -72,7 +90,7 @@ func (p *Plan) CarryOut(ctx context.Context) (left []string, _ error) {
 	if len(deletion.OwnRules()) > 0 {
 		return nil, errors.New("nothing was changed, because an old name has got a rule of its own meanwhile: run the command again")
 	}
-	heirs := p.With(Renamed, Waits)
+	heirs := p.With(Renamed, Waits, Blocked)
 	if err := p.copyMetadata(ctx, heirs); err != nil {
 		return nil, err
 	}
@@ -91,6 +109,9 @@ const metadataBatch = 50
 func (p *Plan) copyMetadata(ctx context.Context, files []*File) error {
 	var all []client.DIDMetadata
 	for _, f := range files {
+		if f.guid != nil {
+			all = append(all, client.DIDMetadata{Scope: f.Old.Scope, Name: f.Old.Name, Meta: map[string]any{keyGUID: f.guid}})
+		}
 		if len(f.meta) > 0 {
 			all = append(all, client.DIDMetadata{Scope: f.New.Scope, Name: f.New.Name, Meta: f.meta})
 		}

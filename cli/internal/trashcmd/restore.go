@@ -105,7 +105,7 @@ func (c *restoreCmd) replaceFiles(ctx context.Context, s *cli.Streams, r *localc
 	if err != nil {
 		return err
 	}
-	err = plan.Replace(ctx, func(ctx context.Context) error { return restoreNow(ctx, r, entries) })
+	err = plan.RollBack(ctx, func(ctx context.Context) error { return restoreNow(ctx, r, entries) })
 	if len(successors) > 0 && (r.Failed > 0 || err != nil && !errors.Is(err, client.ErrConflict)) { // a refusal has changed nothing
 		fmt.Fprintln(s.Err, howToFinish)
 	}

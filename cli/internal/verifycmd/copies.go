@@ -38,6 +38,11 @@ type run struct {
 	differing copyCounts
 	// isFile is set if the DID is a file.
 	isFile bool
+	// owner is the account that owns the DID.
+	owner string
+	// selected caches the names of RSEs by expression. ignoredRules has the ids of the strangers' rules that lack copies.
+	selected     map[string]map[string]bool
+	ignoredRules map[string]bool
 
 	// These maps are keyed by RSE. away has the error for a folder that is not mounted. unnamed has the path of a
 	// folder that the user has not named. closed is true for an RSE that is closed for reading.
@@ -57,7 +62,6 @@ type run struct {
 	// about such copies, which are not printed.
 	claims        sync.Map
 	ignoredClaims atomic.Int64
-	rules         ruleFacts
 
 	listed, withoutChecksum int64
 	right, read             atomic.Int64
@@ -75,7 +79,7 @@ func (r *run) surveyFolders(ctx context.Context, more []string) (folders []strin
 	if err != nil {
 		return nil, err
 	}
-	r.isFile = found.Type == "FILE"
+	r.isFile, r.owner = found.Type == "FILE", found.Account
 	named, err := locations.Named(r.api)
 	if err != nil {
 		return nil, err
@@ -212,7 +216,7 @@ func (r *run) printAdvice(ctx context.Context, s *cli.Streams, result *summary) 
 	if ignored := r.ignoredClaims.Load(); ignored > 0 {
 		fmt.Fprintf(s.Err, "note: left out %s that only a stranger has registered\n", findings.Number(ignored, "copy/copies"))
 	}
-	if ignored := len(r.rules.ignored); ignored > 0 {
+	if ignored := len(r.ignoredRules); ignored > 0 {
 		fmt.Fprintf(s.Err, "note: left out %s of a stranger, for which copies are missing\n", findings.Number(int64(ignored), "rule/rules"))
 	}
 	if result.Damaged+result.Missing+result.Changed > explained {

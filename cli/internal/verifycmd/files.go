@@ -35,12 +35,10 @@ func (r *run) listFiles(ctx context.Context) iter.Seq2[client.Replicas, error] {
 			return
 		}
 		query := r.replicaQuery(r.did)
-		query.Parents = len(stuck) > 0
+		query.Parents, query.Keepers = len(stuck) > 0, true
 		for file, err := range spool.All(r.api.ListReplicas(ctx, query)) {
 			if err == nil {
-				err = r.separateStrangersRequests(ctx, &file)
-			}
-			if err == nil {
+				r.separateStrangersRequests(&file)
 				isNew(file.Scope, file.Name)
 				file.RSEs = r.chooseCopies(ctx, &file)
 				err = r.reportUnrequested(ctx, stuck, &file)

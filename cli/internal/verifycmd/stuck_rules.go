@@ -49,8 +49,8 @@ func (r *run) reportUnrequested(ctx context.Context, stuck stuckRules, file *cli
 // reportStuck adds a finding if a file has too few replicas for a stuck rule, unless that is a stranger's rule. It
 // counts the replicas in any state, except those that only a stranger has registered or requested.
 func (r *run) reportStuck(ctx context.Context, rule *client.Rule, file *client.Replicas) error {
-	if stranger, err := r.isStrangers(ctx, rule, file.Scope); stranger || err != nil {
-		return err
+	if r.ignoreStrangers(rulesOf(file, func(one client.KeepingRule) bool { return one.ID == rule.ID })) {
+		return nil
 	}
 	selected, err := r.selectRSEs(ctx, rule.RSEExpression)
 	if err != nil {
@@ -71,15 +71,15 @@ func (r *run) reportStuck(ctx context.Context, rule *client.Rule, file *client.R
 
 // selectRSEs returns the names of the RSEs of an expression.
 func (r *run) selectRSEs(ctx context.Context, expression string) (map[string]bool, error) {
-	if r.rules.selected[expression] == nil {
+	if r.selected[expression] == nil {
 		rses, err := client.Collect(r.api.ListRSEs(ctx, expression))
 		if err != nil && !errors.Is(err, client.ErrNoRSE) {
 			return nil, err
 		}
-		r.rules.selected[expression] = map[string]bool{}
+		r.selected[expression] = map[string]bool{}
 		for i := range rses {
-			r.rules.selected[expression][rses[i].RSE] = true
+			r.selected[expression][rses[i].RSE] = true
 		}
 	}
-	return r.rules.selected[expression], nil
+	return r.selected[expression], nil
 }

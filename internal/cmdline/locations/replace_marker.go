@@ -67,7 +67,7 @@ func (m Marking) replaceMarker(ctx context.Context, api *client.Client, s *marke
 	name, folder := m.RSE, m.Folder
 	missing, edited, all, err := findMissing(ctx, api, s)
 	if err == nil && len(missing) > 0 && !m.DeclareLost {
-		err = newRefusal(newConflictError(), "%s: if this is the right disk, add --declare-lost, and rules copy them again", describeMissing(s, missing, all))
+		err = newRefusal(newConflictError(), "%s: if this is the right disk, add --declare-lost. Rules then copy those again that have another copy, and the others are lost", describeMissing(s, missing, all))
 	}
 	if err != nil {
 		return cmp.Or(m.recordDoubt(ctx, api, s, p, append(missing, edited...)), err)

@@ -1,0 +1,7 @@
+//go:build !linux
+
+package originals
+
+import "os"
+
+func dropCache(*os.File) {}

@@ -91,9 +91,6 @@ nav:
       - Formats: reference/formats.md
       - Security model: reference/security-model.md
       - Catalogued folders: reference/folders.md
-      - Accepting changes: reference/accepting.md
-      - Freeing a folder: reference/freeing.md
-      - Renames: reference/renames.md
       - New content under the same name: reference/replacing.md
       - Checksums: reference/checksums.md
       - Which copies count: reference/good-copies.md

@@ -111,6 +111,7 @@ func TestStepsAfterARestoreKeepFreedFiles(t *testing.T) {
 	l.writeAt("data/edited", want["edited"], time.Minute)
 	l.expect("add data lab:all", exitFindings, "1 changed")
 	l.prints("cluster setting --reset pause-deletions")
+	l.prints("replica bad DISK2 lab:edited --reason newer")
 	l.prints("add data lab:all --accept --yes edited")
 	l.prints("rule wait lab:all")
 	l.prints("verify lab:all")

@@ -54,8 +54,8 @@ func (l *lab) follow(page, section string) (lines []line) {
 		l.folder = "tuesday"
 	case section == deleting:
 		l.content, l.onDisk = "", false
-	case section == freeing:
-		l.onDisk = false
+	case section == freeing: // unlike the guide's rule, that of setUpLab would copy the files back
+		lines, l.onDisk = slices.Insert(lines, 0, line{command: `dapple rule move $RULE '(*)\DATA\in_place'`}), false
 	}
 	return lines
 }

@@ -38,8 +38,9 @@ func (i *item) newKinds() checksumKinds {
 	return kindsOf(sumsOf(&i.file))
 }
 
-// weighChecksums removes the checksums that lack evidence from the items of a window.
-func (r *importRun) weighChecksums(ctx context.Context, items []*item) error {
+// weighChecksums removes the checksums that lack evidence from the items of a window. It returns the items that are
+// not refused.
+func (r *importRun) weighChecksums(ctx context.Context, items []*item) ([]*item, error) {
 	var dids []client.DIDName
 	byFile := map[client.DIDName][]*item{}
 	for _, i := range items {
@@ -51,34 +52,45 @@ func (r *importRun) weighChecksums(ctx context.Context, items []*item) error {
 		}
 		byFile[i.didName()] = append(byFile[i.didName()], i)
 	}
-	return runConcurrently(ctx, r, slices.Collect(slices.Chunk(dids, r.cfg.Batch)), func(ctx context.Context, some []client.DIDName) error {
-		known, err := r.lookUpContent(ctx, some, byFile)
+	err := runConcurrently(ctx, r, slices.Collect(slices.Chunk(dids, r.cfg.Batch)), func(ctx context.Context, some []client.DIDName) error {
+		known, err := r.lookUpContent(ctx, some)
 		if err != nil {
 			return err
 		}
 		for _, name := range some {
-			d := known[name]
-			for _, i := range byFile[name] {
-				r.weighItem(ctx, i, &d)
-			}
+			r.weighLines(ctx, byFile[name], known[name])
 		}
 		return ctx.Err()
 	})
+	return slices.DeleteFunc(items, func(i *item) bool { return i.refused }), err
 }
 
-// lookUpContent returns the catalogue's entries for some files. It lists the replicas and the SHA-256 of a file only
-// if an item needs them.
-func (r *importRun) lookUpContent(ctx context.Context, dids []client.DIDName, byFile map[client.DIDName][]*item) (map[client.DIDName]knownDID, error) {
-	known, err := r.lookUpDIDs(ctx, dids)
-	if err != nil {
-		return nil, err
+// weighLines weighs the items of one file in their order. known is the catalogue's entry for the file.
+func (r *importRun) weighLines(ctx context.Context, items []*item, known knownDID) {
+	planned := known
+	for _, i := range items {
+		// Requests run concurrently, so a line that contradicts an earlier one could arrive first, and its checksum
+		// would then join others that it was never compared with.
+		if err := planned.checkIfKnown(&i.file); err != nil && known.checkIfKnown(&i.file) == nil && kindsOf(planned.sums())&^i.newKinds() != 0 {
+			i.refused = true
+			r.refuseItem(i, "", fmt.Errorf("an earlier line contradicts this one: %w", err))
+			continue
+		}
+		r.weighItem(ctx, i, &planned)
 	}
-	err = r.lookUpReplicas(ctx, slices.DeleteFunc(slices.Clone(dids), func(name client.DIDName) bool {
-		d := known[name]
-		return d.Type != "FILE" || !slices.ContainsFunc(byFile[name], func(i *item) bool {
-			return i.newKinds()&^kindsOf(d.sums()) != 0 || i.file.Bytes != d.Bytes
-		})
-	}), known)
+}
+
+// lookUpContent returns the catalogue's entries for some names, as a dry run would have changed them.
+func (r *importRun) lookUpContent(ctx context.Context, dids []client.DIDName) (map[client.DIDName]knownDID, error) {
+	// A list of replicas costs a fifth of the metadata, but needs valid names, and would read a whole collection.
+	known := map[client.DIDName]knownDID{}
+	err := r.lookUpReplicas(ctx, dids, known)
+	if isRefusal(err) {
+		if known, err = r.lookUpDIDs(ctx, dids); err != nil {
+			return nil, err
+		}
+		err = r.lookUpReplicas(ctx, slices.DeleteFunc(slices.Clone(dids), func(name client.DIDName) bool { return known[name].Type != "FILE" }), known)
+	}
 	if r.rehearsal == nil {
 		return known, err
 	}
@@ -98,7 +110,7 @@ func (r *importRun) weighItem(ctx context.Context, i *item, d *knownDID) {
 	if i.sha256IsMeta && i.file.SHA256 != "" && d.SHA256 == "" {
 		r.weighMetadataSHA256(ctx, i, d, paths)
 	}
-	if d.Type != "" && d.checkAgrees(&i.file) != nil {
+	if d.checkIfKnown(&i.file) != nil {
 		i.advice = adviseOnSize(ctx, i, d, paths)
 		return // the server refuses the item
 	}
@@ -217,6 +229,14 @@ func adviseOnSize(ctx context.Context, i *item, d *knownDID, paths []string) str
 
 func (d *knownDID) sums() checksum.Sums {
 	return checksum.Sums{Bytes: d.Bytes, Adler32: d.Adler32, MD5: d.MD5, SHA256: d.SHA256}
+}
+
+// checkIfKnown is checkAgrees, but accepts any file if d is empty.
+func (d *knownDID) checkIfKnown(f *client.NewFile) error {
+	if d.Type == "" {
+		return nil
+	}
+	return d.checkAgrees(f)
 }
 
 // register changes d as an accepted registration of f changes the catalogue.

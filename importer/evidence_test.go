@@ -178,6 +178,40 @@ func TestEvidenceFromTheSameImport(t *testing.T) {
 	}
 }
 
+// A list to which new checksums are appended has a file several times.
+func TestOutdatedLineBesideTheRightOne(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	folder := s.addFolder(t, "LAB")
+	line := func(algorithm, content, name string) string { return hashes(content)[algorithm] + "  " + name + "\n" }
+	for _, name := range []string{"a", "b"} {
+		require.NoError(t, os.WriteFile(filepath.Join(folder, name), []byte("new"), 0o600))
+		require.Empty(t, s.importLists(t, Config{RSE: "LAB"}, "MD5SUMS", line("md5", "new", name)).said())
+	}
+	got := s.importLists(t, Config{RSE: "LAB"}, "SHA256SUMS", line("sha256", "old", "a")+line("sha256", "new", "a")+line("sha256", "new", "b")+line("sha256", "old", "b"))
+	require.Regexp(t, `^SHA256SUMS:4: data:b: an earlier line contradicts.*\nchecksums are left out.*first SHA256SUMS:1\)$`, got.said())
+	for _, name := range []string{"a", "b"} {
+		_, sums := s.stored(t, name)
+		require.Equal(t, hashes("new")["sha256"], sums["sha256"], name)
+	}
+}
+
+// One name that cannot be listed must not hide the other files of its batch.
+func TestEvidenceBesideWrongNames(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	_, _, err := s.run(t, "did,size,rse,md5,dataset\ndata:a,5,ONE,"+hashes("hello")["md5"]+",\ndata:b,5,ONE,,set\n")
+	require.NoError(t, err)
+	for _, name := range []string{"set", "no name", strings.Repeat("x", 2000)} {
+		rest := ",5,ONE," + hashes("HELLO")["sha256"] + "\n"
+		summary, _, err := s.run(t, "did,size,rse,sha256\ndata:"+name+rest+"data:a"+rest)
+		require.NoError(t, err)
+		require.Equal(t, [3]int64{1, 1, 0}, [3]int64{summary.Files, summary.Refused, summary.WithoutChecksum})
+		_, sums := s.stored(t, "a")
+		require.Empty(t, sums["sha256"])
+	}
+}
+
 func TestKindsOfEvidence(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
@@ -237,6 +271,14 @@ func TestSizesThatWereLookedUp(t *testing.T) {
 	require.Empty(t, list("cut"))
 	write("cut", "comp")
 	require.Regexp(t, `409.*The local file does not match its checksum[^:]*$`, list("cut"))
+
+	sized := func(size string) string {
+		return "name,size,md5\nremote," + size + "," + hashes("complete")["md5"] + "\n"
+	}
+	for _, rse := range []string{"ONE", "TWO"} {
+		require.Empty(t, s.importLists(t, Config{RSE: rse}, "in", sized("4")).said())
+	}
+	require.Contains(t, s.importLists(t, Config{RSE: "ONE"}, "in", sized("8")).said(), "dapple replica delete ONE data:remote && dapple replica delete TWO data:remote")
 
 	require.NoError(t, s.AddReplicas(t.Context(), "LAB", []client.NewFile{{Scope: "data", Name: "far", Bytes: 3, PFN: "file://localhost" + folder + "/far"}}))
 	require.Contains(t, list("far"), "sizes are taken from the catalogue")

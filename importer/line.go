@@ -125,6 +125,8 @@ type item struct {
 	urlIsMeta bool
 	// advice is added to the refusal of the item's replicas, or is "".
 	advice string
+	// refused is set if weighChecksums has refused the item.
+	refused bool
 }
 
 // replica is one copy of a file to import. listed is set if the input is a catalogue's listing of replicas. The

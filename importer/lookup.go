@@ -82,21 +82,36 @@ func (r *importRun) lookUpSHA256(ctx context.Context, items []*item, known map[c
 	return r.lookUpReplicas(ctx, dids, known)
 }
 
-// lookUpReplicas adds the replicas and the SHA-256 to some known files. The metadata of a file includes neither.
+// errCollection is the error of lookUpReplicas if one of the names is that of a dataset or container.
+var errCollection = itemError{errors.New("a name is that of a collection")}
+
+// lookUpReplicas adds the files among some names to known, with their replicas and their SHA-256. The metadata of a
+// file includes neither.
 func (r *importRun) lookUpReplicas(ctx context.Context, dids []client.DIDName, known map[client.DIDName]knownDID) error {
+	if r.destinations == nil {
+		return nil
+	}
 	for some := range slices.Chunk(dids, r.cfg.Batch) {
+		asked := make(map[client.DIDName]bool, len(some))
+		for _, name := range some {
+			asked[name] = true
+		}
 		query := client.ReplicaQuery{DIDs: some, Schemes: []string{"file"}, Domain: "all", AllStates: true, IgnoreAvailability: true, OnlyOwn: true}
 		for file, err := range r.nextClient().ListReplicas(ctx, query) {
 			if errors.Is(err, client.ErrNotFound) {
-				break // the files were deleted meanwhile
+				break // none of the names is known
 			}
 			if err != nil {
 				return fmt.Errorf("look checksums up: %w", err)
 			}
 			name := client.DIDName{Scope: file.Scope, Name: file.Name}
-			d := known[name]
-			d.SHA256, d.rses, d.pfns = file.SHA256, slices.Sorted(maps.Keys(file.States)), slices.Collect(maps.Keys(file.PFNs))
-			known[name] = d
+			if !asked[name] {
+				return errCollection
+			}
+			known[name] = knownDID{
+				Type: "FILE", Bytes: file.Bytes, Adler32: file.Adler32, MD5: file.MD5, SHA256: file.SHA256,
+				rses: slices.Sorted(maps.Keys(file.States)), pfns: slices.Collect(maps.Keys(file.PFNs)),
+			}
 		}
 	}
 	return nil

@@ -17,7 +17,7 @@ func (r *importRun) importWindow(ctx context.Context, items []*item) error {
 	if err != nil {
 		return err
 	}
-	if err := r.weighChecksums(ctx, items); err != nil {
+	if items, err = r.weighChecksums(ctx, items); err != nil {
 		return err
 	}
 	if err := r.announceLifetimes(ctx, items); err != nil {

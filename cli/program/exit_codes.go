@@ -84,9 +84,9 @@ const (
 	//
 	// Leave it stopped, or move its folder aside and see docs/operate/members.md#add-a-node.
 	exitRemoved = 20
-	// exitFindings means that stored files are damaged, changed, unreadable, missing or dark. `dapple check`
-	// and `dapple mover --once` return 21 with --fail-on-findings, and `dapple add`, `dapple verify` and a
-	// mover that neither scrubs nor checks always.
+	// exitFindings means that stored files are damaged, changed, unreadable, missing or dark. `dapple add`,
+	// `dapple verify` and a plain `dapple mover --once` return 21 if they find such a file. `dapple check`, and a
+	// mover that scrubs or checks, do so only with --fail-on-findings.
 	// For `verify`, a required copy that does not exist yet counts too. `dapple free` returns 21 if it has kept a file.
 	//
 	// Read the summary, and see docs/use/damaged-files.md.

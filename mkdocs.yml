@@ -1,4 +1,4 @@
-# The documentation as a small site: `make docs`. The pages are in reading order, as in docs/contents.md.
+# The documentation as a small site: `make docs`. The pages are in reading order, as in docs/tasks.md.
 # The hook adds the pages from outside docs/ (README, CONTRIBUTING, SECURITY, CHANGELOG, test/README.md, the DESIGN files)
 # and adapts their links.
 site_name: Dapple
@@ -21,7 +21,6 @@ markdown_extensions:
 nav:
   - Dapple: index.md
   - Find a task: tasks.md
-  - All pages: contents.md
   - Start:
       - Quick start: start/quick-start.md
       - Catalogue your files: start/your-files.md

@@ -58,7 +58,7 @@ func (c *trashedCopy) isSuperseded() bool {
 		return false
 	case f.former != nil:
 		sums := custody.ChecksumsOf(f.former)
-		return f.former.Bytes == f.Bytes && sums.Compares(f.DID) && !sums.Contradict(f.DID)
+		return f.former.Bytes == f.Bytes && sums.SharesKindWith(f.DID) && !sums.Contradict(f.DID)
 	default:
 		return f.Created == c.fileCreated()
 	}
@@ -71,7 +71,7 @@ func (c *trashedCopy) mayEqualFile(onTape bool) bool {
 	if c.Bytes != c.file.Bytes || sums.Contradict(c.file.DID) {
 		return false
 	}
-	return !onTape || sums.Identifies(c.file.DID) && !c.was.Replicas[0].Changed
+	return !onTape || sums.HasStrongKindOf(c.file.DID) && !c.was.Replicas[0].Changed
 }
 
 // findLastingCopies returns the good and lasting replicas whose recorded content may replace the trashed copy.

@@ -24,6 +24,18 @@ func TestMoverRoutesBelowLevel10(t *testing.T) {
 	ts.Do("POST", "/replicas/changed", `{"rse": "ONE", "scope": "s", "name": "f0", "reason": "edited", "modified_us": 1, "clock_us": 1}`).Want(t, 503, "ResourceTemporaryUnavailable")
 }
 
+func TestKeepLastCopiesIsRefusedBelowLevel14(t *testing.T) {
+	ts := newTestServer(t)
+	kv.PutFeatureLevel(ts.Store.Tx, kv.Level13)
+	ts.Do("POST", "/rses/ONE", "{}").Want(t, 201, "")
+	ts.Do("POST", "/rses/ONE/attr/keep_last_copies", `{"value": false}`).Want(t, 201, "")
+	ts.Do("POST", "/rses/ONE/attr/keep_last_copies", `{"value": true}`).Want(t, 503, "ResourceTemporaryUnavailable")
+	ts.Do("POST", "/import/", `{"rses": {"ONE": {"attributes": {"keep_last_copies": true}}}}`).Want(t, 503, "ResourceTemporaryUnavailable")
+	kv.PutFeatureLevel(ts.Store.Tx, kv.Level14)
+	ts.Do("POST", "/rses/ONE/attr/keep_last_copies", `{"value": "yes"}`).Want(t, 400, "ValueError")
+	ts.Do("POST", "/rses/ONE/attr/keep_last_copies", `{"value": true}`).Want(t, 201, "")
+}
+
 func TestReadingWithoutASizeIsRefused(t *testing.T) {
 	moverServer(t).Do("POST", "/replicas/verified", `{"rse": "ONE", "files": [{"scope": "s", "name": "f0"}]}`).Want(t, 400, "KeyError")
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"net"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -46,14 +47,18 @@ var (
 
 // checkPurge decides whether a stored file may be destroyed. It returns a *keptError if the other copies forbid that.
 func (del *deleter) checkPurge(ctx context.Context, c *purgeCandidate) error {
-	switch {
-	case c.others == nil:
+	if c.others == nil {
 		return nil
-	case c.others.KeepsLastCopies:
-		return del.requireReadCopy(ctx, c)
-	default:
-		return del.checkRemaining(ctx, c)
 	}
+	// Begin with a copy at the same RSE. It is the nearest, and it is missing if the storage has taken its name for the
+	// candidate's, which the mover must then report.
+	if i := slices.IndexFunc(c.others.Copies, func(other remainingCopy) bool { return other.RSE == c.RSE }); i > 0 {
+		c.others.Copies[0], c.others.Copies[i] = c.others.Copies[i], c.others.Copies[0]
+	}
+	if c.others.KeepsLastCopies {
+		return del.requireReadCopy(ctx, c)
+	}
+	return del.checkRemaining(ctx, c)
 }
 
 // requireReadCopy returns nil only if another copy was read in full and replaces the candidate: by this mover now or,

@@ -260,6 +260,21 @@ func TestOldNameIsNoCopyOfTheNewName(t *testing.T) {
 	}
 }
 
+func TestUnreachableSiteDelaysNoOtherPurge(t *testing.T) {
+	s, one := newKeepingSite(t)
+	two := s.folder("TWO")
+	s.guardedFolder("FAR", func(http.ResponseWriter, *http.Request) bool { panic(http.ErrAbortHandler) })
+	for _, name := range []string{"a", "b", "c", "d"} {
+		s.put("FAR", t.TempDir(), name, "far")
+		s.giveUp("ONE", s.put("ONE", one, name, "far"))
+	}
+	s.put("FAR", t.TempDir(), "e", "near")
+	s.put("TWO", two, "e", "near")
+	s.giveUp("ONE", s.put("ONE", one, "e", "near"))
+	require.Zero(t, s.run().Failed)
+	require.Equal(t, []string{"far", "far", "far", "far"}, storedContents(t, one))
+}
+
 func TestRenamedFileNeedsACopyOfTheNewName(t *testing.T) {
 	for _, lost := range []bool{false, true} {
 		t.Run(strconv.FormatBool(lost), func(t *testing.T) {

@@ -255,7 +255,7 @@ func (d *GuardedDeletion) decidePurge(v kv.View, ref kv.Ref, now int64) error {
 	if err != nil {
 		return err
 	}
-	if !isWanted(file.DID) {
+	if file.former == nil && !isWanted(file.DID) {
 		d.Purge = true
 		return nil
 	}

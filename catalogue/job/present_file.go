@@ -75,7 +75,7 @@ func lastRecords(v kv.View, ref kv.Ref, d *did.DID, created int64) (last *trash.
 	return last, nil
 }
 
-// findRenamed returns a wanted file with another name than ref, and with the owner and the GUID of old, or nil.
+// findRenamed returns a wanted or lost file with another name than ref, and with the owner and the GUID of old, or nil.
 func findRenamed(v kv.View, ref kv.Ref, old *trash.Snapshot) (renamed *presentFile, _ error) {
 	guid, _ := did.FindMetadata(old.Meta, metaindex.GUID)
 	if guid == "" {
@@ -95,7 +95,7 @@ func findRenamed(v kv.View, ref kv.Ref, old *trash.Snapshot) (renamed *presentFi
 		if err != nil {
 			return false, err
 		}
-		if looks--; other == ref || d.Account != old.DID.Account || !isWanted(d) {
+		if looks--; other == ref || d.Account != old.DID.Account || !isWanted(d) && !d.Lost {
 			return looks > 0, nil
 		}
 		meta, err := did.LoadMetadata(v, other, d)

@@ -208,6 +208,27 @@ func TestPresentNameIsFoundAmongTheOwnersFiles(t *testing.T) {
 	}
 }
 
+func TestOldNameStaysIfItsNewNameIsLost(t *testing.T) {
+	s := newTrashStore(t, "old")
+	s.mark("HERE", rse.AttributeTrashDays, "0")
+	done(s, catalogue.AddReplicas, &command.AddReplicas{Rse: "THERE", Files: []*command.NewFile{{Scope: "s", Name: "a", Bytes: 10}}})
+	s.want("a", 0)
+	guid := map[string]string{"guid": `"0123456789abcdef0123456789abcdef"`}
+	done(s, catalogue.SetMetadata, &command.SetMetadata{Dids: []*command.DIDMetadata{{Scope: "s", Name: "old", Set: guid}, {Scope: "s", Name: "a", Set: guid}}})
+	s.declareBad("THERE")
+	s.now += 30 * day
+	s.as("", func() { done(s, rule.LoseFiles, &command.LoseFiles{Limit: 10}) })
+	require.True(t, s.file("a").Lost)
+
+	s.obsolete("HERE", "old")
+	jobs := s.doomed(&command.LeaseDeletions{RseExpression: "HERE"})
+	deletions, err := job.GuardedDeletions(s.timedView(), jobs, nil)
+	require.NoError(t, err)
+	require.False(t, deletions[0].Purge)
+	s.discard(jobs[0])
+	require.Empty(t, s.termsOf(s.leaseAsKeeper(10)).Copies)
+}
+
 func TestDeletionSparesTheOutdatedCopyOfALostFile(t *testing.T) {
 	s := newCopiedStore(t)
 	s.mustRegister("HERE", s.newContent(25, newMD5))

@@ -53,9 +53,9 @@ var imports = map[string][]string{
 	},
 	"catalogue/job": {
 		"internal/catalogue/trash", "internal/catalogue/storedpath", "catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/transfer",
-		"catalogue/rule", "catalogue/internal/custody", "command", "catalogue/limit",
+		"catalogue/rule", "catalogue/internal/custody", "catalogue/internal/metaindex", "command", "catalogue/limit",
 	},
-	"catalogue/damage": {"catalogue", "catalogue/internal/custody", "catalogue/names", "catalogue/kv", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
+	"catalogue/damage": {"internal/catalogue/trash", "catalogue", "catalogue/internal/custody", "catalogue/names", "catalogue/kv", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
 	"catalogue/report": {
 		"catalogue/kv", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/limit", "command",
 	},

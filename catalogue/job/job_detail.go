@@ -251,7 +251,11 @@ func (d *GuardedDeletion) decidePurge(v kv.View, ref kv.Ref, now int64) error {
 	if level < kv.Level11 && d.Element.TrashDays() != 0 && isWanted(d.File) || !isDueAtOnce(d.Element, d.Replica.Release.Cause) {
 		return nil
 	}
-	file, err := findPresentFile(v, ref, d.File.Created)
+	effort := thoroughSearch
+	if cause := d.Replica.Release.Cause; cause == command.DeletedForSpace || cause == command.DeletedFromCache {
+		effort = quickSearch // a rename would have made the replica obsolete
+	}
+	file, err := findPresentFile(v, ref, d.File.Created, effort)
 	if err != nil {
 		return err
 	}

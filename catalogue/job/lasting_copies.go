@@ -27,7 +27,7 @@ type trashedCopy struct {
 	file *presentFile
 }
 
-func loadTrashedCopy(v kv.View, e *trash.Entry) (c trashedCopy, err error) {
+func loadTrashedCopy(v kv.View, e *trash.Entry, effort searchEffort) (c trashedCopy, err error) {
 	c.Entry = e
 	if e.IsReplica() {
 		s, err := trash.LoadSnapshot(v, e.ID)
@@ -36,7 +36,7 @@ func loadTrashedCopy(v kv.View, e *trash.Entry) (c trashedCopy, err error) {
 		}
 		c.was = s.DID
 	}
-	c.file, err = findPresentFile(v, e.File, c.fileCreated())
+	c.file, err = findPresentFile(v, e.File, c.fileCreated(), effort)
 	return c, err
 }
 
@@ -165,7 +165,7 @@ func MayBeLastCopy(v kv.View, e *trash.Entry, element *rse.RSE) (bool, error) {
 	if e.IsKept() {
 		return true, nil
 	}
-	c, err := loadTrashedCopy(v, e)
+	c, err := loadTrashedCopy(v, e, quickSearch)
 	if err != nil {
 		return false, err
 	}
@@ -200,7 +200,7 @@ func hasNewEvidence(v kv.View, e *trash.Entry, element *rse.RSE) (bool, error) {
 	if keeps, err := element.KeepsLastCopies(v); err != nil || !keeps {
 		return err == nil, err
 	}
-	c, err := loadTrashedCopy(v, e)
+	c, err := loadTrashedCopy(v, e, quickSearch)
 	if err != nil {
 		return false, err
 	}

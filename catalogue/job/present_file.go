@@ -11,8 +11,22 @@ import (
 // A rename gives the old and the new name one GUID. This file finds the present name of a deleted copy's file by that
 // GUID. The search is not bounded tightly enough for apply, so only the node that responds to a request runs it.
 
-// guidLooks is the maximum number of files with one GUID that a search examines.
-const guidLooks = 1000
+const (
+	// guidLooks is the maximum number of files with one GUID that a search examines.
+	guidLooks = 1000
+	// quickChunks is the number of chunks in the queue of the metadata index above which a quick search gives up.
+	quickChunks = 16
+)
+
+// searchEffort says whether a search by GUID may give up. Each search reads the whole queue of the metadata index,
+// which has up to 24 MiB during a bulk registration.
+type searchEffort int
+
+const (
+	thoroughSearch searchEffort = iota
+	// quickSearch is for callers that handle many entries, and destroy no renamed file if they miss its new name.
+	quickSearch
+)
 
 // presentFile is the file whose copies may replace a deleted copy.
 type presentFile struct {
@@ -24,7 +38,7 @@ type presentFile struct {
 
 // findPresentFile returns the file that has a name and was created at a log time, under its present name. If there is
 // none, it returns any file with that name, or nil.
-func findPresentFile(v kv.View, ref kv.Ref, created int64) (*presentFile, error) {
+func findPresentFile(v kv.View, ref kv.Ref, created int64, effort searchEffort) (*presentFile, error) {
 	if ref.Name == "" {
 		return nil, nil
 	}
@@ -42,7 +56,7 @@ func findPresentFile(v kv.View, ref kv.Ref, created int64) (*presentFile, error)
 	if err != nil || last == nil {
 		return named, err
 	}
-	if renamed, err := findRenamed(v, ref, last); err != nil || renamed != nil {
+	if renamed, err := findRenamed(v, ref, last, effort); err != nil || renamed != nil {
 		return renamed, err
 	}
 	return named, nil
@@ -76,12 +90,15 @@ func lastRecords(v kv.View, ref kv.Ref, d *did.DID, created int64) (last *trash.
 }
 
 // findRenamed returns a wanted or lost file with another name than ref, and with the owner and the GUID of old, or nil.
-func findRenamed(v kv.View, ref kv.Ref, old *trash.Snapshot) (renamed *presentFile, _ error) {
+func findRenamed(v kv.View, ref kv.Ref, old *trash.Snapshot, effort searchEffort) (renamed *presentFile, _ error) {
 	guid, _ := did.FindMetadata(old.Meta, metaindex.GUID)
 	if guid == "" {
 		return nil, nil
 	}
 	if indexed, err := metaindex.Has(v, metaindex.GUID); err != nil || !indexed {
+		return nil, err
+	}
+	if queue, err := metaindex.GetQueue(v); err != nil || effort == quickSearch && queue.End-queue.Head > quickChunks {
 		return nil, err
 	}
 	text, _ := did.TextOf(guid)

@@ -70,7 +70,7 @@ func findRemaining(v kv.View, e *trash.Entry, element *rse.RSE) (*Remaining, err
 	if err != nil || e.Task != trash.TaskExpire {
 		return nil, err
 	}
-	c, err := loadTrashedCopy(v, e)
+	c, err := loadTrashedCopy(v, e, thoroughSearch)
 	if err != nil {
 		return nil, err
 	}

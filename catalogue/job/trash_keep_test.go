@@ -208,6 +208,32 @@ func TestPresentNameIsFoundAmongTheOwnersFiles(t *testing.T) {
 	}
 }
 
+// The new name's GUID is still in the long queue of a bulk registration.
+func TestPurgeFindsTheNewNameDuringABulkRegistration(t *testing.T) {
+	s := newTrashStore(t, "old")
+	guid := map[string]string{"guid": `"0123456789abcdef0123456789abcdef"`}
+	done(s, catalogue.SetMetadata, &command.SetMetadata{Dids: []*command.DIDMetadata{{Scope: "s", Name: "old", Set: guid}}})
+	for batch := range 17 {
+		added := &command.AddReplicas{Rse: "THERE"}
+		for i := range 32 {
+			own := map[string]string{"guid": fmt.Sprintf(`"%032x"`, 1+100*batch+i)}
+			added.Files = append(added.Files, &command.NewFile{Scope: "s", Name: fmt.Sprint(batch, "-", i), Bytes: 10, Meta: own})
+		}
+		if batch == 0 {
+			added.Files[0].Meta = guid
+		}
+		done(s, catalogue.AddReplicas, added)
+	}
+	id := s.trashFile("old")
+	element, err := rse.Get(s.tx, "HERE")
+	require.NoError(t, err)
+	last, err := job.MayBeLastCopy(s.timedView(), s.entry(id), element)
+	require.NoError(t, err)
+	require.True(t, last, "a list gives up, and errs on the safe side")
+	s.now += 8 * day
+	require.Equal(t, "0-0", s.termsOf(s.leaseAsKeeper(10)).Name.Name)
+}
+
 func TestOldNameStaysIfItsNewNameIsLost(t *testing.T) {
 	s := newTrashStore(t, "old")
 	s.mark("HERE", rse.AttributeTrashDays, "0")

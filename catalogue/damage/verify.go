@@ -66,8 +66,12 @@ const suspicionLooks = 100
 // isTooWeak reports whether a reading lacks the file's strongest checksum, although it would clear a finding, or could
 // let a mover purge another copy from the trash. It returns false below feature level 14.
 func isTooWeak(v kv.View, at kv.Stamp, r catalogue.EditedReplica, reading *custody.Reading) (bool, error) {
-	if weak, err := reading.IsWeak(v, r.File()); err != nil || !weak || r.Replica.Changed {
-		return weak, err
+	weak, err := reading.IsWeak(v, r.File())
+	if err != nil {
+		return false, err
+	}
+	if !weak || r.Replica.Changed {
+		return weak, nil
 	}
 	for _, err := range trash.Named(v, r.Ref(), 0) {
 		return true, err

@@ -137,8 +137,12 @@ func readingOf(v kv.View, at kv.Stamp, report *command.JobReport, r catalogue.Ed
 	if !checked || !from.IsSource() || from.Changed || from.Updated > r.Replica.Updated {
 		return reading, nil
 	}
-	if weak, err := reading.IsWeak(v, r.File()); err != nil || weak {
-		return reading, err
+	weak, err := reading.IsWeak(v, r.File())
+	if err != nil {
+		return nil, err
+	}
+	if weak {
+		return reading, nil
 	}
 	mover, err := account.MayMove(v, at.Issuer, source)
 	if mover {

@@ -245,8 +245,12 @@ func (d *GuardedDeletion) decidePurge(v kv.View, ref kv.Ref, now int64) error {
 	if d.Purge = level < kv.Level10; err != nil || d.Purge {
 		return err
 	}
-	if d.Remaining, err = ForbidPurge(v, d.Element); err != nil || d.Remaining != nil {
+	d.Remaining, err = ForbidPurge(v, d.Element)
+	if err != nil {
 		return err
+	}
+	if d.Remaining != nil {
+		return nil
 	}
 	if level < kv.Level11 && d.Element.TrashDays() != 0 && isWanted(d.File) || !isDueAtOnce(d.Element, d.Replica.Release.Cause) {
 		return nil

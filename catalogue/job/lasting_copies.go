@@ -103,11 +103,19 @@ func isLasting(v kv.View, file *presentFile, r *did.Replica) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	if keeps, err := element.KeepsLastCopies(v); err != nil || keeps || !element.AvailableDelete {
-		return err == nil, err
-	}
-	if ends, err := hasLifetime(v, file.ref); err != nil || ends {
+	keeps, err := element.KeepsLastCopies(v)
+	if err != nil {
 		return false, err
+	}
+	if keeps || !element.AvailableDelete {
+		return true, nil
+	}
+	ends, err := hasLifetime(v, file.ref)
+	if err != nil {
+		return false, err
+	}
+	if ends {
+		return false, nil
 	}
 	if len(r.Locks) == 0 && r.Tombstone == 0 || r.Borrowed && r.Returns == 0 {
 		return true, nil
@@ -120,8 +128,12 @@ func isLasting(v kv.View, file *presentFile, r *did.Replica) (bool, error) {
 		if holder.Expires != 0 || holder.Ending {
 			continue
 		}
-		if ends, err := hasLifetime(v, holder.DID); err != nil || !ends {
-			return err == nil, err
+		ends, err = hasLifetime(v, holder.DID)
+		if err != nil {
+			return false, err
+		}
+		if !ends {
+			return true, nil
 		}
 	}
 	return false, nil
@@ -130,12 +142,15 @@ func isLasting(v kv.View, file *presentFile, r *did.Replica) (bool, error) {
 // hasLifetime reports whether a DID expires, or is gone already.
 func hasLifetime(v kv.View, ref kv.Ref) (bool, error) {
 	d, found, err := did.Load(v, ref)
-	if err != nil || !found {
-		return true, err
+	if err != nil {
+		return false, err
+	}
+	if !found {
+		return true, nil
 	}
 	meta, err := did.LoadMetadata(v, ref, d)
 	if err != nil {
-		return true, err
+		return false, err
 	}
 	_, ends, err := did.ExpiryOf(meta)
 	return ends, err
@@ -144,8 +159,11 @@ func hasLifetime(v kv.View, ref kv.Ref) (bool, error) {
 // describeLasting returns the terms for the purge of an entry at an RSE that keeps last copies.
 func (c *trashedCopy) describeLasting(v kv.View, element *rse.RSE) (*Remaining, error) {
 	copies, err := c.findLastingCopies(v, element)
-	if err != nil || len(copies) == 0 {
-		return &Remaining{KeepsLastCopies: true}, err
+	if err != nil {
+		return nil, err
+	}
+	if len(copies) == 0 {
+		return &Remaining{KeepsLastCopies: true}, nil
 	}
 	remaining, err := describeRemaining(v, c.file, copies)
 	if err != nil {
@@ -177,14 +195,20 @@ func MayBeLastCopy(v kv.View, e *trash.Entry, element *rse.RSE) (bool, error) {
 // copy has arrived or was verified since the last attempt, or the RSE no longer keeps last copies.
 func FindRetries(v kv.View, elements []*rse.RSE) (ids []uint64, _ error) {
 	revision, now, err := kv.Clock(v)
-	if err != nil || len(elements) == 0 {
+	if err != nil {
 		return nil, err
+	}
+	if len(elements) == 0 {
+		return nil, nil
 	}
 	looks := retryLooks
 	for _, element := range rotateRSEs(kv.Stamp{Revision: revision}, elements) {
 		for e, err := range trash.Kept(v, element.ID, now+1, now+oneDay) {
-			if looks--; err != nil || looks < 0 {
-				return ids, err
+			if err != nil {
+				return nil, err
+			}
+			if looks--; looks < 0 {
+				return ids, nil
 			}
 			if retry, err := hasNewEvidence(v, e, element); err != nil {
 				return nil, err
@@ -197,8 +221,12 @@ func FindRetries(v kv.View, elements []*rse.RSE) (ids []uint64, _ error) {
 }
 
 func hasNewEvidence(v kv.View, e *trash.Entry, element *rse.RSE) (bool, error) {
-	if keeps, err := element.KeepsLastCopies(v); err != nil || !keeps {
-		return err == nil, err
+	keeps, err := element.KeepsLastCopies(v)
+	if err != nil {
+		return false, err
+	}
+	if !keeps {
+		return true, nil
 	}
 	c, err := loadTrashedCopy(v, e, quickSearch)
 	if err != nil {

@@ -53,11 +53,18 @@ func findPresentFile(v kv.View, ref kv.Ref, created int64, effort searchEffort) 
 		}
 	}
 	last, err := lastRecords(v, ref, d, created)
-	if err != nil || last == nil {
-		return named, err
+	if err != nil {
+		return nil, err
 	}
-	if renamed, err := findRenamed(v, ref, last, effort); err != nil || renamed != nil {
-		return renamed, err
+	if last == nil {
+		return named, nil
+	}
+	renamed, err := findRenamed(v, ref, last, effort)
+	if err != nil {
+		return nil, err
+	}
+	if renamed != nil {
+		return renamed, nil
 	}
 	return named, nil
 }
@@ -72,8 +79,11 @@ func lastRecords(v kv.View, ref kv.Ref, d *did.DID, created int64) (last *trash.
 	}
 	looks := entriesPerFile
 	for e, err := range trash.Named(v, ref, 0) {
-		if looks--; err != nil || looks < 0 {
-			return last, err
+		if err != nil {
+			return nil, err
+		}
+		if looks--; looks < 0 {
+			return last, nil
 		}
 		if !e.IsReplica() {
 			continue
@@ -95,15 +105,23 @@ func findRenamed(v kv.View, ref kv.Ref, old *trash.Snapshot, effort searchEffort
 	if guid == "" {
 		return nil, nil
 	}
-	if indexed, err := metaindex.Has(v, metaindex.GUID); err != nil || !indexed {
+	indexed, err := metaindex.Has(v, metaindex.GUID)
+	if err != nil {
 		return nil, err
 	}
-	if queue, err := metaindex.GetQueue(v); err != nil || effort == quickSearch && queue.End-queue.Head > quickChunks {
+	if !indexed {
+		return nil, nil
+	}
+	queue, err := metaindex.GetQueue(v)
+	if err != nil {
 		return nil, err
+	}
+	if effort == quickSearch && queue.End-queue.Head > quickChunks {
+		return nil, nil
 	}
 	text, _ := did.TextOf(guid)
 	terms, low, looks := []metaindex.Term{did.SearchTerm(metaindex.GUID, text, command.TypeFile)}, []byte{kv.TableDID}, guidLooks
-	err := metaindex.Scan(v, terms, low, kv.PrefixEnd(low), func(key, record []byte) (bool, error) {
+	err = metaindex.Scan(v, terms, low, kv.PrefixEnd(low), func(key, record []byte) (bool, error) {
 		other, err := kv.ParseRef(key[1:])
 		if err != nil {
 			return false, err

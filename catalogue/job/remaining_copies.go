@@ -58,8 +58,12 @@ func describeRemaining(v kv.View, file *presentFile, copies []*did.Replica) (*Re
 // ForbidPurge returns terms under which a mover destroys nothing, if an RSE keeps last copies, and otherwise nil. They
 // go with every job there that is not the purge of a trash entry.
 func ForbidPurge(v kv.View, element *rse.RSE) (*Remaining, error) {
-	if keeps, err := element.KeepsLastCopies(v); err != nil || !keeps {
+	keeps, err := element.KeepsLastCopies(v)
+	if err != nil {
 		return nil, err
+	}
+	if !keeps {
+		return nil, nil
 	}
 	return &Remaining{KeepsLastCopies: true}, nil
 }
@@ -80,8 +84,12 @@ func findRemaining(v kv.View, e *trash.Entry, element *rse.RSE) (*Remaining, err
 		return c.describeLasting(v, element)
 	}
 	if c.file == nil || c.file.former == nil {
-		if needed, err := loadNeededFile(v, e); err != nil || needed == nil {
+		needed, err := loadNeededFile(v, e)
+		if err != nil {
 			return nil, err
+		}
+		if needed == nil {
+			return nil, nil
 		}
 	}
 	guard := newPurgeGuard(v, now)

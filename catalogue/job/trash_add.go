@@ -99,8 +99,12 @@ func waitsForCopy(v kv.View, level uint64, element *rse.RSE, e *trash.Entry, sna
 	if level < kv.Level11 || !isDueAtOnce(element, e.Release.Cause) {
 		return false, nil
 	}
-	if keeps, err := element.KeepsLastCopies(v); err != nil || keeps {
-		return keeps, err
+	keeps, err := element.KeepsLastCopies(v)
+	if err != nil {
+		return false, err
+	}
+	if keeps {
+		return true, nil
 	}
 	// Where the trash is off, a mover asks for a deletion's entry only if it doubts the other copies. It may have seen
 	// more than the catalogue knows.

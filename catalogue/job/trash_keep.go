@@ -103,11 +103,19 @@ func noteDeclaredBad(v kv.View, e *trash.Entry) error {
 	if cause := e.Release.Cause; cause != command.DeletedAsBad && cause != command.DeletedByRepair {
 		return nil
 	}
-	if bad, err := did.IsDeclaredBad(v, e.RSE, e.File); err != nil || !bad {
+	bad, err := did.IsDeclaredBad(v, e.RSE, e.File)
+	if err != nil {
 		return err
 	}
-	if claimed, err := hasEntryAtPath(v, e.RSE, e.File, e.Path); err != nil || claimed {
+	if !bad {
+		return nil
+	}
+	claimed, err := hasEntryAtPath(v, e.RSE, e.File, e.Path)
+	if err != nil {
 		return err
+	}
+	if claimed {
+		return nil
 	}
 	d, err := did.MustLoad(v, e.File)
 	if err == nil {
@@ -119,8 +127,12 @@ func noteDeclaredBad(v kv.View, e *trash.Entry) error {
 // hasEntryAtPath reports whether the stored file at the path of a file's replica belongs to a trash entry: it is an
 // outdated copy, or an earlier replica that its storage could not move.
 func hasEntryAtPath(v kv.View, element uint32, file kv.Ref, path string) (bool, error) {
-	if outdated, err := trash.OutdatedAt(v, element, path); err != nil || len(outdated) > 0 {
-		return err == nil, err
+	outdated, err := trash.OutdatedAt(v, element, path)
+	if err != nil {
+		return false, err
+	}
+	if len(outdated) > 0 {
+		return true, nil
 	}
 	unmoved, err := findEntry(v, element, file, func(e *trash.Entry) bool { return e.TrashPath == path })
 	return unmoved != nil, err

@@ -95,8 +95,12 @@ func (l *trashLease) leasePurges(elements []*rse.RSE, c *command.LeaseTrash) (er
 			return err
 		}
 	}
-	if level14, err := kv.Reached(l.tx, kv.Level14); err != nil || !level14 {
+	level14, err := kv.Reached(l.tx, kv.Level14)
+	if err != nil {
 		return err
+	}
+	if !level14 {
+		return nil
 	}
 	return l.leaseKept(served, c.Retry)
 }

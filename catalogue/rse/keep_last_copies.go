@@ -23,8 +23,12 @@ func checkKeepLastCopies(v kv.View, key, value string) error {
 	if key != AttributeKeepLastCopies || value == "true" || value == "false" {
 		return nil
 	}
-	if refuses, err := kv.Reached(v, kv.Level14); err != nil || !refuses {
+	refuses, err := kv.Reached(v, kv.Level14)
+	if err != nil {
 		return err
+	}
+	if !refuses {
+		return nil
 	}
 	return command.Errorf(command.CodeInvalidValue, "%s is '%.64s', and must be true or false", key, value)
 }

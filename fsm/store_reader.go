@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"sync/atomic"
+	"time"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/fsm/internal/gaps"
@@ -82,22 +83,59 @@ func (r *dbReader) Scan(low, high []byte, visit func(key, value []byte) (bool, e
 	}
 	high = bytes.Clone(high) // the visit callback may overwrite the caller's buffer
 	empty := &emptyRange{gaps: &r.gaps, low: bytes.Clone(low)}
+	started, keys := time.Now(), r.keys // the time decides only what is cached, and never a result
+	if err := r.scanBetweenGaps(low, high, visit, empty); err != nil {
+		return err
+	}
+	switch {
+	case empty.stopped:
+	case r.keys == keys && len(low) > 0 && time.Since(started) > slowEmptyScan:
+		return r.widenGap(empty, high)
+	default:
+		empty.endAt(high)
+	}
+	return nil
+}
+
+// slowEmptyScan is the time from which a scan that finds no key calls widenGap. A lower value caches more ranges that
+// are cheap to scan.
+const slowEmptyScan = time.Millisecond
+
+// widenGap records a range without keys, which ends at high, as a gap that reaches to the next key of its table. To
+// find that a range is empty, Pebble decompresses the block behind it. If that block has a value of megabytes, such as
+// the events of a bulk command, it does not fit into a small cache. A bulk command would decompress it for each file.
+func (r *dbReader) widenGap(empty *emptyRange, high []byte) error {
+	empty.steps += gaps.MinSteps
+	end := kv.PrefixEnd(empty.low[:1])
+	if high == nil || bytes.Compare(high, end) >= 0 {
+		empty.endAt(high)
+		return nil
+	}
+	if err := r.scanBetweenGaps(high, end, func(_, _ []byte) (bool, error) { return false, nil }, empty); err != nil {
+		return err
+	}
+	if !empty.stopped {
+		empty.endAt(end)
+	}
+	return nil
+}
+
+// scanBetweenGaps visits the parts of a key range that are not known to be empty.
+func (r *dbReader) scanBetweenGaps(low, high []byte, visit func(key, value []byte) (bool, error), empty *emptyRange) error {
 	for {
 		from, to, found := r.gaps.Next(low, high)
 		if !found {
-			break
+			return nil
 		}
 		empty.skipped = empty.skipped || !bytes.Equal(from, low)
 		if err := r.scanRange(from, to, visit, empty); err != nil || empty.stopped {
 			return err
 		}
 		if low = to; bytes.Equal(to, high) {
-			break
+			return nil
 		}
 		empty.skipped = true
 	}
-	empty.endAt(high)
-	return nil
 }
 
 // emptyRange is the key range in which a command's scan has found no live key so far. If it has many deleted keys,

@@ -7,6 +7,7 @@ import (
 	"runtime/debug"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -100,6 +101,7 @@ func measureWait(b *testing.B, other *api.Client, send func() error) {
 	}
 	require.NoError(b, write(b.Context())) // it logs in
 	var longest time.Duration
+	before := processorTime(b)
 	for b.Loop() {
 		refusal := make(chan error, 1)
 		go func() { refusal <- send() }()
@@ -113,4 +115,13 @@ func measureWait(b *testing.B, other *api.Client, send func() error) {
 		require.Equal(b, http.StatusRequestEntityTooLarge, refused.Status, refused)
 	}
 	b.ReportMetric(longest.Seconds(), "s-waited")
+	b.ReportMetric((processorTime(b)-before).Seconds()/float64(b.N), "cpu-s/op")
+}
+
+// processorTime returns the CPU time of the node and its clients. On a busy machine, it says more than the wait.
+func processorTime(b *testing.B) time.Duration {
+	b.Helper()
+	var used syscall.Rusage
+	require.NoError(b, syscall.Getrusage(syscall.RUSAGE_SELF, &used))
+	return time.Duration(used.Utime.Nano() + used.Stime.Nano())
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
 )
@@ -31,6 +32,9 @@ func (k *deletionConditions) check(f doomedFile) error {
 	}
 	given := &command.NewFile{
 		Scope: item.Scope, Name: item.Name, Bytes: item.GetBytes(), Adler32: item.Adler32, Md5: item.Md5, Sha256: item.Sha256, Pfn: item.Pfn,
+	}
+	if err := names.CheckChecksums(given); err != nil {
+		return err
 	}
 	if err := checkKnown(given, f.d, item.Bytes == nil); err != nil {
 		return err

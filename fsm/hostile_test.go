@@ -37,6 +37,7 @@ var takesAny = map[string]string{
 	"ExpireDIDs DIDName.scope":             "is skipped if the DID does not exist",
 	"ExpireDIDs DIDName.name":              "is skipped if the DID does not exist",
 	"NewFile.pfn":                          "is not read of a file that exists and is only attached",
+	"ReplicaChange.pfn":                    "is not written, and only a change to AVAILABLE compares it",
 	"DIDMetadata.set value":                "is JSON",
 	"NewCollection.meta value":             "is JSON",
 	"NewFile.meta value":                   "is JSON",

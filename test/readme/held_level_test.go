@@ -40,6 +40,7 @@ func withoutApplication(tour []line) (lines []line) {
 			lines = append(lines, l, line{command: `PASSWORD='a long password'; echo "$PASSWORD" > tour-password`}, asRoot(`dapple account add tour
 				dapple account identity tour tour --new-password-file tour-password; dapple account quota tour SITE_DISK=1TB
 				api $DAPPLE_URL/accounts/tour/attr/admin -d '{"key": "admin", "value": "true"}'; api -X POST $DAPPLE_URL/accounts/tour/scopes/tour`))
+		case strings.Contains(l.command, "keep_copies"): // the page says that it needs level 14
 		case strings.Contains(l.command, "badreplicas"):
 			lines = append(lines, asRoot("dapple cluster setting "+declaring+"=admin"), l, asRoot("dapple cluster setting --reset "+declaring))
 		default:

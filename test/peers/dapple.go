@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -26,7 +27,7 @@ func dapple(binary string) system {
 			"list", "list-binary", "state", "delete", "exists", "mixed", "register-half",
 		},
 		start: dappleStarter(binary, clusterSize), startSingle: dappleStarter(binary, 1), leaderGauge: "dapple_raft_is_leader",
-		open: openDapple,
+		startSteady: dappleStarter(binary, clusterSize, "--log-bytes", steadyLogBytes), open: openDapple,
 		measure: func(ctx context.Context, n *nodes, w workload, d time.Duration) (httpload.Result, error) {
 			switch w.name {
 			case writeRead:
@@ -57,11 +58,12 @@ func baseline(context.Context) (system, error) {
 	return s, err
 }
 
-func dappleStarter(binary string, size int) func(context.Context, string) (*nodes, error) {
+func dappleStarter(binary string, size int, flags ...string) func(context.Context, string) (*nodes, error) {
 	return func(ctx context.Context, folder string) (*nodes, error) {
 		return startCluster(ctx, size, folder, "/readyz", func(m member) (env, command []string) {
 			node := testnode.Node{Name: m.name, Dir: m.folder, HTTP: m.client, Cluster: m.peer, Join: m.peers}
-			return []string{"DAPPLE_ROOT_USER=bench", "DAPPLE_ROOT_PASSWORD=bench"}, append([]string{binary}, node.Args("--log-level", "warn", "--stop-delay", "0s")...)
+			command = slices.Concat([]string{binary}, node.Args("--log-level", "warn", "--stop-delay", "0s"), flags)
+			return []string{"DAPPLE_ROOT_USER=bench", "DAPPLE_ROOT_PASSWORD=bench"}, command
 		})
 	}
 }

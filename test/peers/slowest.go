@@ -31,6 +31,10 @@ const (
 	watchEvery       = 2 * time.Second
 )
 
+// steadyLogBytes makes Dapple take a snapshot after about 10,000 small entries, as etcd does by default. With its own
+// default, the log would be truncated for the first time after the run.
+const steadyLogBytes = "8388608"
+
 // The series of the names that are written. Those that are loaded first are of the series seeded.
 const singleSeries, batchSeries = 1, 2
 
@@ -216,6 +220,9 @@ func (c *options) measureSlowest(ctx context.Context) error {
 func (c *options) addSlowestRound(ctx context.Context, s system, row *slowestRow) error {
 	if s.open == nil {
 		return nil
+	}
+	if s.startSteady != nil {
+		s.start = s.startSteady
 	}
 	if row.seen == nil {
 		row.seen = map[string]int{}

@@ -123,8 +123,8 @@ func (c etcdClient) scan(ctx context.Context) error {
 
 type postgresClient struct{ copier }
 
-// openPostgres makes the table. It also shortens the time between checkpoints from five minutes to about that between
-// Dapple's snapshots, so that a run sees some.
+// openPostgres makes the table. It also shortens the time between checkpoints from five minutes to one, so that a
+// run sees some.
 func openPostgres(ctx context.Context, n *nodes) (steadyTarget, error) {
 	for _, statement := range []string{postgresSchema, "ALTER SYSTEM SET checkpoint_timeout = '1min'", "SELECT pg_reload_conf()"} {
 		if _, err := countRows(ctx, n.urls[0], statement); err != nil {

@@ -23,6 +23,8 @@ type system struct {
 	start func(ctx context.Context, folder string) (*nodes, error)
 	// startSingle starts one server instead, for the workloads that need that.
 	startSingle func(ctx context.Context, folder string) (*nodes, error)
+	// startSteady, if set, replaces start in the measurement slowest.
+	startSteady func(ctx context.Context, folder string) (*nodes, error)
 	// leaderGauge is the metric that tells the leader from the followers, or "" if the system elects none.
 	leaderGauge string
 	// measure runs a workload against nodes that have just been started, or have run others where it is slow.

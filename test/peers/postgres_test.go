@@ -39,12 +39,13 @@ func TestPostgresScripts(t *testing.T) {
 		defer n.stop()
 		require.NoError(t, err)
 		require.NoError(t, preparePostgres(t.Context(), n.urls[0], true))
-		for name, replicas := range map[string]int{"register": 1, "lookup": 2, "list": 2} {
+		for _, name := range []string{"lookup", "list", "register"} {
 			script, items := pgbenchScript(name)
 			// The division fails unless the statement has the expected number of rows.
 			sets, statement := script[:strings.LastIndex(script, "\n")+1], script[strings.LastIndex(script, "\n")+1:]
+			replicas := 2
 			if name == "register" {
-				statement += " RETURNING 1"
+				statement, replicas = statement+" RETURNING 1", 1
 			}
 			script = fmt.Sprintf("%sWITH found AS (%s) SELECT 1 / (count(*) = %d)::int FROM found", sets, statement, replicas*items)
 			file := filepath.Join(folder, name+".sql")

@@ -196,6 +196,18 @@ func TestMovedRulePassesTheOriginalOn(t *testing.T) {
 	}
 }
 
+func TestBadOriginalIsSucceededByACopy(t *testing.T) {
+	s := newApplicationStore(t)
+	s.issuer = "root"
+	id := s.keep("f", &command.RuleOptions{RseExpression: "THERE"})
+	s.finishCopies()
+	done(s, catalogue.DeclareBad, &command.DeclareBad{Reason: "x", Replicas: []*command.ReplicaAt{{Scope: "s", Name: "f", Rse: "HERE"}}})
+	done(s, rule.CarryOut, &command.CarryOutRules{Limit: 100})
+	s.endNow(id)
+	require.Empty(t, s.replica("f", "THERE").Locks)
+	require.Zero(t, s.replica("f", "THERE").Tombstone)
+}
+
 // The rules' other copies go with the dataset, also if the leader needs several commands for that.
 func TestDeletedDatasetPurgesOnlyCopies(t *testing.T) {
 	s := newApplicationStore(t)

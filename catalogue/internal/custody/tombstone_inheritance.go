@@ -29,6 +29,9 @@ func Inherit(tx kv.Writer, counters *rse.CounterChanges, ref kv.Ref, d *did.DID,
 		return nil
 	}
 	was := *heir
+	if err := inheritRegistrant(tx, bad, heir); err != nil {
+		return err
+	}
 	if len(heir.Locks) > 0 {
 		heir.Borrowed, heir.Returns = true, 0
 	} else {
@@ -36,4 +39,26 @@ func Inherit(tx kv.Writer, counters *rse.CounterChanges, ref kv.Ref, d *did.DID,
 	}
 	Track(tx, counters, ref, d.Bytes, &was, heir)
 	return did.IndexObsolete(tx, ref, &was, heir)
+}
+
+// inheritRegistrant makes heir an application's original in the place of a bad one, since feature level 14. It does
+// nothing unless heir is at an RSE of that application.
+func inheritRegistrant(v kv.View, bad, heir *did.Replica) error {
+	switch reached, err := kv.Reached(v, kv.Level14); {
+	case err != nil:
+		return err
+	case !reached, heir.Registrant != 0:
+		return nil
+	}
+	switch original, err := IsOriginal(v, bad); {
+	case err != nil:
+		return err
+	case !original:
+		return nil
+	}
+	listed, err := isApplicationAt(v, bad.Registrant, heir.RSE)
+	if listed {
+		heir.Registrant = bad.Registrant
+	}
+	return err
 }

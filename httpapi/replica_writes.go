@@ -79,6 +79,9 @@ func addReplicas(req *edge.Request) {
 	})
 	switch {
 	case !ok:
+	case len(w.outcome.Refused) > 0 && isCataloguedFolder(req, add.Rse):
+		// Name no command, so that the refusals get no advice to send "replace", which such a folder refuses.
+		writeReport(req, nil, add.Files, &w.outcome, http.StatusCreated)
 	case w.report || w.versions:
 		writeReport(req, add, add.Files, &w.outcome, http.StatusCreated)
 	default:
@@ -233,4 +236,14 @@ func copiesToKeep(req *edge.Request) (keep uint32, err error) {
 		keep = max(keep, uint32(n))
 	}
 	return keep, nil
+}
+
+// isCataloguedFolder reports whether an RSE has the attribute in_place. It is false if the node cannot tell.
+func isCataloguedFolder(req *edge.Request, name string) bool {
+	element, err := edge.ReadLocal(req, func(v kv.View) (*rse.RSE, error) { return rse.GetShared(v, name) })
+	if err != nil {
+		return false
+	}
+	value, _ := element.Attribute("in_place")
+	return value == "true"
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/cli"
@@ -209,8 +208,7 @@ func reasonOf(result *client.Added) string {
 	case result.PathKept:
 		return result.Scope + ":" + result.Name + " exists with another path at this RSE" + hint
 	case result.Status == http.StatusConflict:
-		facts, _, _ := strings.Cut(result.Message, ". A program that") // the node's advice on "replace" does not suit a folder
-		return facts + hint
+		return result.Message + hint
 	}
 	return result.Message
 }

@@ -3,6 +3,7 @@ package storage
 import (
 	"errors"
 	"os"
+	"runtime"
 	"syscall"
 )
 
@@ -10,7 +11,7 @@ import (
 // cannot sync.
 func Sync(file Replica) error {
 	r, local := file.(*folderReplica)
-	if !local {
+	if !local || runtime.GOOS == "windows" { // Windows syncs only files that are open for writing
 		return nil
 	}
 	opened, err := r.root.OpenFile(r.name, os.O_RDONLY, 0)

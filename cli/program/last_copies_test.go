@@ -130,3 +130,16 @@ func TestRuleOfAnAdministratorSilencesTheWarning(t *testing.T) {
 	require.NoError(t, l.rootClient().Call(t.Context(), http.MethodPost, []string{"accounts", "ann", "attr", "admin"}, map[string]string{"value": "true"}, nil))
 	l.saysNothingOfLastCopies("rule delete " + rule)
 }
+
+func TestRollBackWarnsIfOnlyTheTrashKeepsTheEdit(t *testing.T) {
+	l, _ := newKeptElsewhere(t, map[string]string{"freed": "1", "here": "2"})
+	l.writeAt("data/freed", "edited", time.Minute)
+	l.writeAt("data/here", "edited", time.Minute)
+	for _, words := range []string{"add data lab:all --accept --yes", "rule wait lab:all", "free data/freed --yes"} {
+		l.prints(words)
+	}
+	code, _, said := l.run("trash restore --replace lab:freed lab:here")
+	require.Zero(t, code, said)
+	require.Contains(t, said, "no original has the present content of lab:freed")
+	require.NotContains(t, said, "content of lab:here")
+}

@@ -264,11 +264,9 @@ func (m *remover) readCopy(ctx context.Context, f *original, rse string, own *in
 			if info, err := file.Stat(); err != nil || os.SameFile(info, own.info) {
 				return nil, cmp.Or(err, file.Close(), storage.ErrShared)
 			}
-			// A power cut must not undo a copy that was just made, and the read must show what the disk has.
-			if err := originals.FlushToDisk(file); err != nil {
-				return nil, errors.Join(err, file.Close())
+			if err := storage.Sync(replica); err != nil { // a power cut must not undo a copy that was just made
+				return nil, errors.Join(fmt.Errorf("it cannot be written to its disk: %w", err), file.Close())
 			}
-			storage.SyncNames([]storage.Replica{replica})
 		}
 		return body, err
 	})

@@ -1,7 +1,0 @@
-//go:build !linux
-
-package originals
-
-import "os"
-
-func dropCache(*os.File) {}

@@ -44,14 +44,19 @@ func newFile(t *testing.T) *dynamicpb.Message {
 }
 
 // requireComplete checks that a message has every field of the schema, and no other one. Of a list
-// of messages, it checks the first.
+// of messages, it checks the first. A map may be empty.
 func requireComplete(t *testing.T, m protoreflect.Message) {
 	t.Helper()
 	require.Empty(t, m.GetUnknown(), m.Descriptor().Name())
 	for i, fields := 0, m.Descriptor().Fields(); i < fields.Len(); i++ {
-		require.True(t, m.Has(fields.Get(i)), fields.Get(i).FullName())
-		if fields.Get(i).Message() != nil {
-			requireComplete(t, m.Get(fields.Get(i)).List().Get(0).Message())
+		field := fields.Get(i)
+		require.True(t, m.Has(field) || field.IsMap(), field.FullName())
+		switch {
+		case field.Message() == nil, field.IsMap():
+		case field.IsList():
+			requireComplete(t, m.Get(field).List().Get(0).Message())
+		default:
+			requireComplete(t, m.Get(field).Message())
 		}
 	}
 }
@@ -66,7 +71,9 @@ func TestTheServerFollowsTheProto(t *testing.T) {
 	s.call("POST", "/replicas", `{"rse": "DISK", "files": [{"scope": "s", "name": "all.zip", "bytes": 9}]}`)
 	s.call("POST", "/dids/s/all.zip/dids", `{"dids": [`+f+`]}`)
 	s.call("POST", "/dids/s/ds", `{"type": "DATASET", "dids": [`+f+`]}`)
-	const query = `{"dids": [{"scope": "s", "name": "f"}], "versions": true, "times": true, "verdicts": true, "resolve_parents": true}`
+	s.call("POST", "/accountlimits/local/root/BARE", `{"bytes": -1}`)
+	s.call("POST", "/rules", `{"dids": [{"scope": "s", "name": "f"}], "account": "root", "copies": 1, "rse_expression": "BARE", "lifetime": 3600}`)
+	const query = `{"dids": [{"scope": "s", "name": "f"}], "versions": true, "times": true, "verdicts": true, "keepers": true, "resolve_parents": true}`
 	_, b := s.call("POST", "/replicas/list", query, "Accept", binaryList)
 	list := bytes.NewReader(b)
 	require.NoError(t, protodelim.UnmarshalFrom(list, file))
@@ -80,6 +87,9 @@ func TestTheServerFollowsTheProto(t *testing.T) {
 	updated := own.Descriptor().Fields().ByName("updated_at")
 	require.Equal(t, time.Now().Year()/100, time.UnixMicro(int64(own.Get(updated).Uint())).Year()/100, "microseconds")
 	own.Clear(updated)
+	keepers := file.Descriptor().Fields().ByName("keepers")
+	require.Regexp(t, `"account": +"root",\s+"state": +"OK",\s+"copies": +1,\s+"rses": +\[\s+"BARE"`, protojson.Format(file.Get(keepers).Message().Interface()))
+	file.Clear(keepers)
 	require.JSONEq(t, `{"scope": "s", "name": "f", "bytes": "5", "adler32": "0cc737eb", "md5": "5d41402abc4b2a76b9719d911017c592", `+sha256+`,
 		"replicas": [{"rse": "BARE", "state": "AVAILABLE", "verdict": "good", "version": "`+line.Versions["BARE"].String()+`"},
 			{"rse": "DISK", "state": "AVAILABLE", "verdict": "good"}],
@@ -91,6 +101,8 @@ func TestTheClientFollowsTheProto(t *testing.T) {
 	file := newFile(t)
 	require.NoError(t, protojson.Unmarshal([]byte(`{"scope": "s", "name": "f", "bytes": 5, "adler32": "a", "md5": "m", "sha256": "h", "parents": ["s:ds"],
 		"replicas": [{"rse": "DISK", "state": "COPYING", "version": 7, "updated_at": 8, "verdict": "unvouched"}],
+		"keepers": {"originals": {"DISK": "app"},
+			"rules": [{"id": "r", "account": "joe", "state": "OK", "copies": 2, "rses": ["DISK"], "trusted": true, "until": 1000000}]},
 		"pfns": [{"url": "u", "rse": "DISK", "domain": "wan", "priority": 3, "client_extract": true}]}`), file))
 	requireComplete(t, file)
 	var list bytes.Buffer
@@ -114,6 +126,9 @@ func TestTheClientFollowsTheProto(t *testing.T) {
 		Scope: "s", Name: "f", Bytes: 5, Adler32: "a", MD5: "m", SHA256: "h", Parents: []string{"s:ds"},
 		States: map[string]string{"DISK": "COPYING"}, Versions: map[string]uint64{"DISK": 7}, RSEs: map[string][]string{"DISK": {"u"}},
 		PFNs: map[string]client.PFN{"u": {RSE: "DISK", Domain: "wan", Priority: 3}}, Verdicts: map[string]client.Verdict{"DISK": client.VerdictUnvouched},
+		Keepers: &client.Keepers{Originals: map[string]string{"DISK": "app"}, Rules: []client.KeepingRule{
+			{ID: "r", Account: "joe", State: "OK", Copies: 2, RSEs: []string{"DISK"}, Trusted: true, Until: "Thu, 01 Jan 1970 00:00:01 UTC"},
+		}},
 	}
 	require.Equal(t, []client.Replicas{want, want}, got)
 }

@@ -89,7 +89,11 @@ func (r *importRun) spotCheck(ctx context.Context, paths []string, known, line c
 
 // readLocal returns the checksums of a regular file with the given size. ok is false if it cannot read such a file.
 func readLocal(ctx context.Context, path string, bytes uint64) (sums checksum.Sums, ok bool) {
-	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || uint64(info.Size()) != bytes {
+	info, err := os.Stat(path)
+	if err != nil {
+		return sums, false
+	}
+	if !info.Mode().IsRegular() || uint64(info.Size()) != bytes {
 		return sums, false
 	}
 	f, err := os.Open(path)

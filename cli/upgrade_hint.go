@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dapple-catalogue/dapple/cli/internal/version"
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/version"
 )
 
 // lacksFeature matches the errors of earlier releases for a route, a setting or a filter that they do not have.

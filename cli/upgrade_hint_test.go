@@ -9,8 +9,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/dapple-catalogue/dapple/cli/internal/version"
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/version"
 )
 
 func TestOnlyAnOlderNodeCausesTheUpgradeHint(t *testing.T) {

@@ -20,9 +20,9 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dapple-catalogue/dapple/cli"
+	"github.com/dapple-catalogue/dapple/cli/internal/version"
 	"github.com/dapple-catalogue/dapple/internal/limits/openfiles"
 	"github.com/dapple-catalogue/dapple/internal/text/shell"
-	"github.com/dapple-catalogue/dapple/internal/version"
 	"github.com/dapple-catalogue/dapple/node"
 )
 

@@ -16,7 +16,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"github.com/dapple-catalogue/dapple/cli"
-	"github.com/dapple-catalogue/dapple/internal/version"
+	"github.com/dapple-catalogue/dapple/cli/internal/version"
 	"github.com/dapple-catalogue/dapple/node"
 )
 

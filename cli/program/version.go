@@ -5,7 +5,7 @@ import (
 	"runtime"
 
 	"github.com/dapple-catalogue/dapple/cli"
-	"github.com/dapple-catalogue/dapple/internal/version"
+	"github.com/dapple-catalogue/dapple/cli/internal/version"
 )
 
 type versionCmd struct {

@@ -163,6 +163,7 @@ var imports = map[string][]string{
 	"httpapi/signing": {"internal/files/textfile", "httpapi/edge", "catalogue/kv", "catalogue/account", "catalogue/rse", "command"},
 	"httpapi/traces":  {"httpapi/edge", "httpapi/rucio", "httpapi/state", "command", "internal/logging/logfile"},
 	"httpapi": {
+		"catalogue/names",
 		"internal/catalogue/trash", "internal/catalogue/storedpath", "httpapi/accounts", "httpapi/auth", "httpapi/dumps", "httpapi/edge", "httpapi/geo", "httpapi/movers", "httpapi/operate", "httpapi/reports",
 		"httpapi/rses", "httpapi/rucio", "httpapi/rules", "internal/catalogue/rseattr",
 		"httpapi/server", "httpapi/signing", "httpapi/state", "httpapi/traces", "catalogue", "catalogue/query", "catalogue/kv", "catalogue/changes",
@@ -191,7 +192,7 @@ var imports = map[string][]string{
 	"storagecheck": {"internal/files/marker", "internal/files/listing", "client", "command", "dump", "storage"},
 	"shadow":       {"internal/text/jsondiff", "internal/process/timing"},
 
-	"cli":         {"internal/files/textfile", "internal/text/where", "client", "internal/catalogue/rseattr", "cli/internal/columns", "cli/internal/renaming", "cli/internal/undo", "internal/files/filetree", "internal/files/durable", "internal/text/severity", "internal/text/typo", "internal/security/password", "internal/text/units", "cli/internal/localcopies", "internal/cmdline/locations", "cli/internal/removal", "cli/internal/storageflags", "internal/version", "internal/process/timing"},
+	"cli":         {"internal/files/textfile", "internal/text/where", "client", "internal/catalogue/rseattr", "cli/internal/columns", "cli/internal/renaming", "cli/internal/undo", "internal/files/filetree", "internal/files/durable", "internal/text/severity", "internal/text/typo", "internal/security/password", "internal/text/units", "cli/internal/localcopies", "internal/cmdline/locations", "cli/internal/removal", "cli/internal/storageflags", "cli/internal/version", "internal/process/timing"},
 	"cli/operate": {"internal/text/shell", "internal/files/textfile", "cli", "client", "internal/text/units", "internal/process/timing"},
 
 	"cli/internal/flagvalue":     {"internal/text/units"},
@@ -215,7 +216,7 @@ var imports = map[string][]string{
 	"cmd/dapple": {"cli/program"},
 	"cli/program": {
 		"internal/text/shell", "internal/cmdline/locations", "backup", "storage", "bench", "cli", "cli/operate", "client", "command", "dump", "importer", "migration", "mover", "node", "notify", "ruciodb", "shadow", "storagecheck", "transport", "cluster/raftlog", "cluster/recovery",
-		"internal/security/authority", "internal/limits/connlimit", "internal/process/halt", "internal/logging/logfile", "internal/logging/logqueue", "internal/limits/openfiles", "internal/version",
+		"internal/security/authority", "internal/limits/connlimit", "internal/process/halt", "internal/logging/logfile", "internal/logging/logqueue", "internal/limits/openfiles", "cli/internal/version",
 		"cli/internal/trashcmd", "cli/internal/upgradecmd",
 		"cli/internal/flagvalue", "cli/internal/spool", "internal/text/units",
 		"cli/internal/storageflags", "cli/internal/copycmd",
@@ -278,7 +279,7 @@ var imports = map[string][]string{
 	"internal/catalogue/rseattr":  {},
 	"internal/text/units":         {},
 	"node/internal/tracing":       {},
-	"internal/version":            {},
+	"cli/internal/version":        {},
 }
 
 // forTests are the packages outside internal/testkit that only tests import. They may import anything.

@@ -2,6 +2,9 @@ package edge
 
 import (
 	"context"
+	"net/http"
+
+	"github.com/dapple-catalogue/dapple/command"
 )
 
 // WaitApplied waits until this node has applied the Raft log up to index, for at most the timeout Limits.Wait. It
@@ -35,7 +38,28 @@ func (req *Request) WaitFor(find func(ctx context.Context) (index uint64, err er
 			index, shares.Most, setting)
 	}
 	defer shares.Release(client, 1)
-	return req.Node.waitUntil(ctx, index)
+	return req.awaitIndex(ctx, index)
+}
+
+// awaitIndex waits until this node has applied index. A write stops waiting once the node cannot catch up, so that
+// its client moves to another node.
+func (req *Request) awaitIndex(ctx context.Context, index uint64) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	if req.Route != nil && req.Route.Method != http.MethodGet && !req.Route.Reads() {
+		defer context.AfterFunc(req.Node.KeepingUp.Context(), cancel)()
+	}
+	err := req.Node.waitUntil(ctx, index)
+	if err == nil {
+		return nil
+	}
+	if req.Node.KeepingUp.Failing() { // the server has chosen its headers before a handler's wait
+		req.Header("Connection", "close")
+	}
+	if req.committed { // a 503 would say that nothing has changed
+		return command.Errorf(command.CodeUnknownOutcome, "%s", err)
+	}
+	return err
 }
 
 // identifyWaiter returns the owner of the request's token, so that requests that wait for a Raft log index can be

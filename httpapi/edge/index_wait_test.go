@@ -2,6 +2,7 @@ package edge
 
 import (
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
@@ -48,4 +49,27 @@ func TestPlacesToWait(t *testing.T) {
 	}
 	ts.Do("GET", "/x", "", apitest.As("joe")).Want(t, 200, "")
 	require.Empty(t, ts.waits.held)
+}
+
+func TestWriteStopsWaitingAtANodeThatCannotCatchUp(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ts := newRouteServer(t, nil)
+		wait := func(req *Request) {
+			req.committed = req.Query("committed") != ""
+			req.Fail(req.WaitApplied(1000))
+		}
+		ts.route(Get("/x", wait), Post("/x", wait))
+		time.AfterFunc(time.Second, func() { ts.KeepingUp.SetFailing(true) })
+		for _, c := range []struct {
+			method, path string
+			status       int
+			took         time.Duration
+		}{{"POST", "/x", 503, time.Second}, {"POST", "/x", 503, 0}, {"POST", "/x?committed=1", 504, 0}, {"GET", "/x", 503, ts.Limits().Wait}} {
+			began := time.Now()
+			got := ts.Do(c.method, c.path, "")
+			require.Equal(t, c.status, got.Code, c)
+			require.Equal(t, c.took, time.Since(began), c)
+			require.Equal(t, "close", got.Header().Get("Connection"), c)
+		}
+	})
 }

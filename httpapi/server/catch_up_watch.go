@@ -17,7 +17,7 @@ const watchPause = time.Second
 // watchClient is the name under which the test takes a waiting slot. No account or network has that name.
 const watchClient = "(watch)"
 
-// watch repeats the wait of a default read until ctx ends, even if nobody reads, and records the result in the node's
+// watch repeats the wait of a default read until ctx ends, even if no client reads, and records the result in the node's
 // KeepingUp. It leaves the mode of reads alone, so that a node logs only the refusals and fallbacks that clients get.
 func (f *freshReads) watch(ctx context.Context) {
 	for pause := watchPause; timing.Sleep(ctx, pause) == nil; {

@@ -3,6 +3,7 @@ package system
 import (
 	"bufio"
 	"context"
+	"crypto/rand"
 	"flag"
 	"fmt"
 	"net"
@@ -155,11 +156,19 @@ func newQuietWitness(t *testing.T) *witness {
 // slowDown limits the log that a node receives, and writes more than it can receive in two minutes. Heartbeats still pass.
 func (l *lan) slowDown(p *process, root *client) {
 	l.rule(p, "tcp dport 7080 meta length > 1000 limit rate over 4 kbytes/second drop")
-	bulkLoad(l.t, root, 30)
+	root.prepare(l.t, "bulk", "BULK")
+	names := make([]string, 1000)
+	for range 12 {
+		for i := range names {
+			names[i] = rand.Text() + rand.Text() + rand.Text() // so that the log cannot be compressed
+		}
+		root.must(l.t, http.MethodPost, "/replicas", registration("BULK", "bulk", names...), 201)
+	}
 }
 
-// requireMoves waits until the service has dropped the troubled node, and then until each client has left it.
-func (w *witness) requireMoves(s *service, clients ...stayer) {
+// requireMoves calls fault, waits until the service has dropped the troubled node, and then until each client has left it.
+func (w *witness) requireMoves(s *service, fault func(), clients ...stayer) {
+	fault()
 	w.root.must(w.t, http.MethodPost, "/dids/w/"+lateDataset, map[string]string{"type": "DATASET"}, 201)
 	s.awaitDrop(w.t, w.troubled)
 	ctx, cancel := context.WithTimeout(w.t.Context(), *moveLimit)
@@ -198,9 +207,7 @@ func TestClientsLeaveATroubledNode(t *testing.T) {
 				w.stayAtWork(s, "reader", http.MethodGet, func(int) string { return "/dids/w/all/files" }, ""),
 				w.stayAtWork(s, "writer", http.MethodPost, func(i int) string { return fmt.Sprint("/dids/w/d", i) }, `{"type": "DATASET"}`),
 			}
-			fault(w)
-			addRule()
-			w.requireMoves(s, clients...)
+			w.requireMoves(s, func() { fault(w); addRule() }, clients...)
 		})
 	}
 }
@@ -221,8 +228,7 @@ func TestRucioLeavesACutOffNode(t *testing.T) {
 		require.Eventually(t, func() bool { return said("served by n1") }, patience, 50*time.Millisecond)
 		clients = append(clients, stayer{"Rucio's client that " + work, func() bool { return said("served by n3") }})
 	}
-	w.isolate()
-	w.requireMoves(s, clients...)
+	w.requireMoves(s, w.isolate, clients...)
 }
 
 // An election passes the test of a default read, so the other nodes keep their connections.

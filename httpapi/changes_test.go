@@ -249,7 +249,9 @@ func gaugeValue(t *testing.T, ts *testServer, name string) float64 {
 func TestFollowFromLater(t *testing.T) {
 	ts := newReplicaServer(t, func(c *Config) { c.Changes.Heartbeat = 20 * time.Millisecond })
 	_, last := ts.present("since=0")
+	ts.loseLeader() // or the node would know that the cluster has not reached that position either
 	f := follow(t, ts.Start(), "?since="+strconv.FormatUint(last+3, 10))
+	ts.Freshness.Change(func(f *apitest.Freshness) { f.Err = nil })
 	require.EqualValues(t, last+3, f.next()["revision"])
 	ts.register("x", "y")
 	for {

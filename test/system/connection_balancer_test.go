@@ -166,9 +166,8 @@ func (l *lan) slowDown(p *process, root *client) {
 	}
 }
 
-// requireMoves calls fault, waits until the service has dropped the troubled node, and then until each client has left it.
-func (w *witness) requireMoves(s *service, fault func(), clients ...stayer) {
-	fault()
+// requireMoves waits until the service has dropped the troubled node, and then until each client has left it.
+func (w *witness) requireMoves(s *service, clients ...stayer) {
 	w.root.must(w.t, http.MethodPost, "/dids/w/"+lateDataset, map[string]string{"type": "DATASET"}, 201)
 	s.awaitDrop(w.t, w.troubled)
 	ctx, cancel := context.WithTimeout(w.t.Context(), *moveLimit)
@@ -207,7 +206,9 @@ func TestClientsLeaveATroubledNode(t *testing.T) {
 				w.stayAtWork(s, "reader", http.MethodGet, func(int) string { return "/dids/w/all/files" }, ""),
 				w.stayAtWork(s, "writer", http.MethodPost, func(i int) string { return fmt.Sprint("/dids/w/d", i) }, `{"type": "DATASET"}`),
 			}
-			w.requireMoves(s, func() { fault(w); addRule() }, clients...)
+			fault(w)
+			addRule()
+			w.requireMoves(s, clients...)
 		})
 	}
 }
@@ -228,7 +229,8 @@ func TestRucioLeavesACutOffNode(t *testing.T) {
 		require.Eventually(t, func() bool { return said("served by n1") }, patience, 50*time.Millisecond)
 		clients = append(clients, stayer{"Rucio's client that " + work, func() bool { return said("served by n3") }})
 	}
-	w.requireMoves(s, w.isolate, clients...)
+	w.isolate()
+	w.requireMoves(s, clients...)
 }
 
 // An election passes the test of a default read, so the other nodes keep their connections.

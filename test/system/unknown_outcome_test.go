@@ -184,7 +184,6 @@ func (w *witness) writeUntilRefused(fault func()) map[string]verdict {
 				if v == toldDone {
 					begin()
 				} else if v == toldRefused && faulty.Load() {
-					w.t.Logf("%s is refused at its write %d, at %s", kind, i, time.Now().Format(time.TimeOnly))
 					return
 				}
 				time.Sleep(5 * time.Millisecond)
@@ -195,7 +194,6 @@ func (w *witness) writeUntilRefused(fault func()) map[string]verdict {
 	require.Eventually(w.t, func() bool { return int(begun.Load()) == len(writers) }, patience, 10*time.Millisecond)
 	fault()
 	faulty.Store(true)
-	w.t.Logf("the majority is lost at %s", time.Now().Format(time.TimeOnly))
 	writing.Wait()
 	return told
 }

@@ -23,8 +23,8 @@ const (
 	fileScope = "files"
 	// sharedFile is the file that three writers overwrite.
 	sharedFile = "shared"
-	// revocable is the number of logins that a test can revoke.
-	revocable = 6
+	// revocable is the number of logins. A test must leave one of them valid.
+	revocable = 7
 )
 
 // fileState is a file with replicas at the RSEs FILES0 and FILES1. The version of a missing replica is 0, and so is the

@@ -209,6 +209,9 @@ func (r *importRun) weighMetadataSHA256(ctx context.Context, i *item, d *knownDI
 
 // adviseOnSize returns the remedy if an item and its file have the same strong checksum but different sizes, or "".
 func adviseOnSize(ctx context.Context, i *item, d *knownDID, paths []string) string {
+	if i.file.Bytes == d.Bytes {
+		return ""
+	}
 	resized := i.file
 	resized.Bytes, resized.Adler32 = d.Bytes, ""
 	if d.checkAgrees(&resized) != nil || kindsOf(sumsOf(&resized))&kindsOf(d.sums()) == 0 || len(d.rses) == 0 {

@@ -280,6 +280,12 @@ func TestSizesThatWereLookedUp(t *testing.T) {
 	}
 	require.Contains(t, s.importLists(t, Config{RSE: "ONE"}, "in", sized("8")).said(), "dapple replica delete ONE data:remote && dapple replica delete TWO data:remote")
 
+	withAdler32 := "name,size,md5,adler32\nsame,5," + hashes("hello")["md5"] + ","
+	require.Empty(t, s.importLists(t, Config{RSE: "ONE"}, "in", withAdler32+hashes("hello")["adler32"]).said())
+	said := s.importLists(t, Config{RSE: "ONE"}, "in", withAdler32+hashes("HELLO")["adler32"]).said()
+	require.Contains(t, said, "known with adler32")
+	require.NotContains(t, said, "dapple replica delete")
+
 	require.NoError(t, s.AddReplicas(t.Context(), "LAB", []client.NewFile{{Scope: "data", Name: "far", Bytes: 3, PFN: "file://localhost" + folder + "/far"}}))
 	require.Contains(t, list("far"), "sizes are taken from the catalogue")
 

@@ -35,6 +35,7 @@ func TestOrdinaryListsGiveNoWarning(t *testing.T) {
 	for text, want := range map[string][]string{
 		"SHA2-256(a)= SHASUM\nSHA2-256(b, c)= SHASUM\n":                        {"a sha256", "b, c sha256"},
 		"SHA256 (a) = SHASUM \r\nMD5(b, c)= MD5SUM\t\n":                        {"a sha256", "b, c md5"},
+		"MD5SUM  a \r\nMD5SUM  b, c\r\n":                                       {"a md5", "b, c md5"},
 		"MD5SUM  a \nMD5SUM  b, c\n":                                           {"a md5", "b, c md5"},
 		"# made with sha256sum\nSHASUM  a\n":                                   {"a sha256"},
 		"a \nb, c \n":                                                          {"a", "b, c"},
@@ -55,6 +56,12 @@ func TestOrdinaryListsGiveNoWarning(t *testing.T) {
 	} {
 		require.Equal(t, outcome{files: want}, previewList(t, "list.txt", text), text)
 	}
+}
+
+// A space that does not end its line belongs to the path, although the folder has a file without it.
+func TestSpaceBeforeTheEndOfALine(t *testing.T) {
+	t.Parallel()
+	require.Equal(t, outcome{files: []string{"a "}}, previewList(t, "list.json", `[{"Path": "a ", "Size": 5, "IsDir": false}]`))
 }
 
 func TestChecksumsOfOtherAlgorithms(t *testing.T) {

@@ -118,8 +118,8 @@ type item struct {
 	// local is the file on this host that a storage listing names, or "". sizeIsLocal is set if the size is that file's.
 	local       string
 	sizeIsLocal bool
-	// padded is set if the lines of the item's storage listing end in white space.
-	padded bool
+	// endsInSpace is set if the item's line in a storage listing ends in white space, and padded if the others do too.
+	endsInSpace, padded bool
 	// url is the value in the column url, if another column names the file. urlIsMeta is set if --meta stores it.
 	url       string
 	urlIsMeta bool

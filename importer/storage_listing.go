@@ -43,7 +43,8 @@ func (o parseOptions) newListingReader(f listing.Form, head []byte) listReader {
 		}
 		isOtherAlgorithm := namesOtherAlgorithm(name)
 		return dump.EachLine(name, from, func(number int, text []byte) error {
-			e, err := f.Parse(string(text))
+			line := string(text)
+			e, err := f.Parse(line)
 			if err == nil && (e.Path == "" || e.IsDir) {
 				return nil
 			}
@@ -61,26 +62,26 @@ func (o parseOptions) newListingReader(f listing.Form, head []byte) listReader {
 					return nil, err
 				}
 				e.CalledSHA256 = e.CalledSHA256 || calledSHA256
-				return o.listedItem(f, number, &e)
+				return o.listedItem(f, number, line, &e)
 			}})
 		})
 	}
 }
 
 // listedItem checks the entry in a line of a storage listing, and converts it to an item.
-func (o parseOptions) listedItem(f listing.Form, line int, e *listing.Entry) (*item, error) {
+func (o parseOptions) listedItem(f listing.Form, number int, line string, e *listing.Entry) (*item, error) {
 	const noHeader = "the list has no header, so its columns are read as path, size, time and checksum, but "
 	if e.PathIsChecksum {
 		return nil, errors.New(noHeader + "the path is only a checksum, and the third column is no time: add a header that names the columns, such as sha256, size and path")
 	}
 	if e.Doubt != "" {
-		o.warn(line, noHeader+e.Doubt+": if they mean something else, add a header")
+		o.warn(number, noHeader+e.Doubt+": if they mean something else, add a header")
 	}
 	i, err := o.storedItem(e)
 	if err != nil {
 		return nil, err
 	}
-	i.padded = f.Padded
+	i.endsInSpace, i.padded = line != strings.TrimRight(line, " \t"), f.Padded
 	// hashdeep's header calls the path filename, which in a table is only the name.
 	i.replicas[0].pathIsSpare = f.Name == listing.Hashdeep
 	return i, nil
@@ -143,7 +144,7 @@ func (r *importRun) resolveListedPath(i *item, at *rse.RSE) error {
 		listed = strings.TrimPrefix(trimmed, "./")
 	}
 	// White space at the end of a line belongs to the name only if such a file exists, or may exist elsewhere.
-	if trimmed := strings.TrimRight(listed, " \t"); trimmed != listed && !existsIn(folders, listed) &&
+	if trimmed := strings.TrimRight(listed, " \t"); i.endsInSpace && trimmed != listed && !existsIn(folders, listed) &&
 		(i.padded || !i.pathNames && !r.cfg.PathNames || existsIn(folders, trimmed)) {
 		listed = trimmed
 	}

@@ -1,6 +1,7 @@
 package importer
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"path/filepath"
@@ -58,8 +59,11 @@ func (i *item) localPaths(pfns []string) (paths []string) {
 // compareWithCopies compares the checksums of a line with those files at paths that match known, and so are intact.
 func compareWithCopies(ctx context.Context, paths []string, known, line checksum.Sums) finding {
 	found := noCopy
+	wanted := checksum.Sums{
+		Bytes: known.Bytes, Adler32: cmp.Or(known.Adler32, line.Adler32), MD5: cmp.Or(known.MD5, line.MD5), SHA256: cmp.Or(known.SHA256, line.SHA256),
+	}
 	for _, path := range paths {
-		got, ok := readLocal(ctx, path, known.Bytes)
+		got, ok := readLocal(ctx, path, wanted)
 		switch {
 		case !ok, checksum.Compare(got, known) != nil:
 		case checksum.Compare(got, line) == nil:
@@ -87,13 +91,13 @@ func (r *importRun) spotCheck(ctx context.Context, paths []string, known, line c
 	return compareWithCopies(ctx, paths, known, line)
 }
 
-// readLocal returns the checksums of a regular file with the given size. ok is false if it cannot read such a file.
-func readLocal(ctx context.Context, path string, bytes uint64) (sums checksum.Sums, ok bool) {
+// readLocal returns those checksums of a file that wanted has. ok is false if it cannot read a regular file of that size.
+func readLocal(ctx context.Context, path string, wanted checksum.Sums) (sums checksum.Sums, ok bool) {
 	info, err := os.Stat(path)
 	if err != nil {
 		return sums, false
 	}
-	if !info.Mode().IsRegular() || uint64(info.Size()) != bytes {
+	if !info.Mode().IsRegular() || uint64(info.Size()) != wanted.Bytes {
 		return sums, false
 	}
 	f, err := os.Open(path)
@@ -102,7 +106,7 @@ func readLocal(ctx context.Context, path string, bytes uint64) (sums checksum.Su
 	}
 	defer f.Close()
 	defer context.AfterFunc(ctx, func() { f.Close() })() // ends the reading of a large file
-	sums, err = checksum.Read(f, bytes+1)
+	sums, err = checksum.NewHasherFor(wanted).Add(f, wanted.Bytes+1)
 	return sums, err == nil
 }
 

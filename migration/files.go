@@ -123,7 +123,7 @@ func (r *run) readFiles(ctx context.Context, api *client.Client, files []client.
 			return f, nil
 		}
 		// Listing replicas fails if one of the files was just deleted.
-		if f.replicas, err = r.readReplicas(ctx, api, known); err == nil && r.hasSHA256(api) {
+		if f.replicas, err = r.readReplicas(ctx, api, known); err == nil && r.readsSHA256(api) {
 			err = f.readSHA256(ctx, api, known)
 		}
 		if !errors.Is(err, client.ErrNotFound) {

@@ -14,12 +14,10 @@ import (
 // there.
 const keySHA256 = client.SHA256Key
 
-// hasSHA256 reports whether the files of a server, the source or the target, can have a SHA-256.
-func (r *run) hasSHA256(api *client.Client) bool {
-	if api == r.source {
-		return r.origin.sha256
-	}
-	return r.system.sha256
+// readsSHA256 reports whether the migration reads the SHA-256 of the files at a server, the source or the target. That
+// costs a request per batch, so it does not if the source can have none.
+func (r *run) readsSHA256(api *client.Client) bool {
+	return r.origin.sha256 && (api == r.source || r.system.sha256)
 }
 
 // readSHA256 adds the SHA-256 of some files to their metadata.

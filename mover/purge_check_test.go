@@ -216,6 +216,28 @@ func TestVerificationCountsForACopyThatTheMoverCannotRead(t *testing.T) {
 	require.Zero(t, reads.Load())
 }
 
+// The mover cannot compare the bytes, because it cannot read the other copy, or must not read its own tape.
+func TestAdler32DoesNotShowThatALaterFileHasTheSameBytes(t *testing.T) {
+	for _, onTape := range []bool{false, true} {
+		t.Run(strconv.FormatBool(onTape), func(t *testing.T) {
+			s, one := newKeepingSite(t)
+			two := t.TempDir()
+			if onTape {
+				two = s.folder("TWO")
+				require.NoError(t, s.Call(t.Context(), http.MethodPut, []string{"rses", "ONE"}, map[string]string{"rse_type": "TAPE"}, nil))
+			} else {
+				s.addRSE("TWO", "file://localhost"+two)
+			}
+			s.giveUp("ONE", s.put("ONE", one, "f", genuine))
+			s.run()
+			s.put("TWO", two, "f", forged)
+			s.reportRead("TWO", "f", forged)
+			require.Zero(t, s.run().Failed)
+			require.Equal(t, []string{genuine}, storedContents(t, one))
+		})
+	}
+}
+
 func TestPurgeDoesNotReadItsOwnTape(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

@@ -64,6 +64,16 @@ func (c *trashedCopy) isSuperseded() bool {
 	}
 }
 
+// trustsChecksums reports whether the checksums of c.file may stand in for a comparison of the bytes. An Adler-32 does
+// not tell a file from a later one with its name, because small files of one size often share it.
+func (c *trashedCopy) trustsChecksums() bool {
+	f := c.file
+	if f.MD5 != "" || f.SHA256 != "" {
+		return true
+	}
+	return f.Adler32 != "" && (f.former != nil || f.Created == c.fileCreated())
+}
+
 // mayEqualFile reports whether the records allow that the trashed copy has the content of c.file. A mover does not read
 // a copy on a tape, so there the records must show it.
 func (c *trashedCopy) mayEqualFile(onTape bool) bool {
@@ -71,7 +81,7 @@ func (c *trashedCopy) mayEqualFile(onTape bool) bool {
 	if c.Bytes != c.file.Bytes || sums.Contradict(c.file.DID) {
 		return false
 	}
-	return !onTape || sums.HasStrongKindOf(c.file.DID) && !c.was.Replicas[0].Changed
+	return !onTape || c.trustsChecksums() && sums.HasStrongKindOf(c.file.DID) && !c.was.Replicas[0].Changed
 }
 
 // findLastingCopies returns the good and lasting replicas whose recorded content may replace the trashed copy.
@@ -172,7 +182,7 @@ func (c *trashedCopy) describeLasting(v kv.View, element *rse.RSE) (*Remaining, 
 	remaining.KeepsLastCopies, remaining.Superseded, remaining.OnTape = true, c.isSuperseded(), element.Type == rse.TypeTape
 	for i, r := range copies {
 		// A copy counts as verified when it arrives, although nobody has read it back.
-		remaining.Copies[i].Verified = c.file.HasChecksum() && r.Verified >= c.Expires() && r.Verified > r.WrittenAt()
+		remaining.Copies[i].Verified = c.trustsChecksums() && r.Verified >= c.Expires() && r.Verified > r.WrittenAt()
 	}
 	return remaining, nil
 }

@@ -137,7 +137,10 @@ func (del *deleter) checkCopy(ctx context.Context, candidate *purgeCandidate, ot
 		if errors.Is(err, storage.ErrNoSize) && !other.Tape {
 			info, err = file.Stat(ctx)
 		}
-		return cmp.Or(err, checkDescription(info, &client.DeletionJob{Bytes: candidate.others.Bytes}))
+		if err != nil {
+			return err
+		}
+		return checkDescription(info, &client.DeletionJob{Bytes: candidate.others.Bytes})
 	}, file, candidate.file)
 	del.reportWrongCopy(ctx, cmp.Or(candidate.others.Job, candidate.Job), other.RSE, err)
 	return err

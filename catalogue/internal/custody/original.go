@@ -15,8 +15,11 @@ func IsOriginal(v kv.View, r *did.Replica) (bool, error) {
 	if r.Registrant == 0 || r.Claimant != 0 || !r.Borrowed && (len(r.Locks) > 0 || r.Tombstone == did.Obsolete) {
 		return false, nil
 	}
-	if reached, err := kv.Reached(v, kv.Level13); err != nil || !reached || r.Original {
-		return reached, err
+	switch reached, err := kv.Reached(v, kv.Level13); {
+	case err != nil:
+		return false, err
+	case !reached, r.Original:
+		return reached, nil
 	}
 	return isApplicationAt(v, r.Registrant, r.RSE)
 }

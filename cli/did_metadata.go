@@ -108,8 +108,8 @@ func (m *didMetaCmd) convertAndConfirmLifetime(ctx context.Context, s *Streams, 
 }
 
 // FileExpiryEffect tells users what the end of a file's lifetime does.
-const FileExpiryEffect = "an expired file leaves its datasets and loses its metadata, and movers may delete the copies that only their rules kept. " +
-	"Other copies, such as an application's own, stay registered: to delete them later, add a rule with lifetime and purge_replicas"
+const FileExpiryEffect = "an expired file leaves its datasets, and loses its metadata and its own rules, so movers may delete the copies that only those rules kept. " +
+	"Copies without a rule stay registered: to delete them later, add a rule with lifetime and purge_replicas"
 
 // ConfirmLifetime asks whether to set the lifetime that the command has just described, and returns an error unless
 // the user agrees. Without a terminal it returns nil, because a script has asked for it.

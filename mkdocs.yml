@@ -41,6 +41,7 @@ nav:
       - Damaged files: use/damaged-files.md
       - Trash: use/trash.md
       - API: use/api.md
+      - Tasks of an application: use/application-tasks.md
       - Consistency: use/consistency.md
       - Change feed: use/change-feed.md
       - Go client: use/go-client.md

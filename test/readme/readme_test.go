@@ -136,7 +136,7 @@ const apiGuide = "docs/use/api.md"
 // TestConsoleSessions plays each page on the cluster that the page tells its reader to start.
 func TestConsoleSessions(t *testing.T) {
 	testrun.Slow(t)
-	for _, tool := range []string{"bash", "curl", "grep", "sed", "tr", "md5sum", "sha256sum", "seq"} {
+	for _, tool := range []string{"bash", "curl", "grep", "sed", "tr", "md5sum", "sha256sum", "seq", "diff", "paste"} {
 		if _, err := exec.LookPath(tool); err != nil {
 			t.Skipf("%s is not here", tool)
 		}
@@ -168,12 +168,14 @@ func TestConsoleSessions(t *testing.T) {
 			general[needsData:], sessions(t, "docs/use/subscriptions.md"))
 		check(t, testcluster.Start(t, 3).URLs(), lines)
 	})
-	t.Run("docs/start/changing-files.md", func(t *testing.T) {
-		if *heldLevel {
-			t.Skip("the page says that it needs the newest feature level")
-		}
-		check(t, testcluster.Start(t, 3).URLs(), sessions(t, "docs/start/changing-files.md"))
-	})
+	for _, page := range []string{"docs/start/changing-files.md", "docs/use/application-tasks.md"} {
+		t.Run(page, func(t *testing.T) {
+			if *heldLevel {
+				t.Skip("the page says that it needs the newest feature level")
+			}
+			check(t, testcluster.Start(t, 3).URLs(), sessions(t, page))
+		})
+	}
 	t.Run(apiGuide+" and the pages that continue it", func(t *testing.T) {
 		lines := append(sessions(t, apiGuide), line{"api -L http://127.0.0.1:8080/accounts/whoami; echo", `{..."account": "tour"...}` + "\n"})
 		for _, page := range []string{

@@ -85,17 +85,23 @@ func (c *loginClaims) refusalReason(v kv.View) (string, error) {
 			return "the key that signed the token was deleted", nil
 		}
 	}
-	revoked, err := account.TokenRevoked(v, c.TokenID)
-	if err != nil || revoked {
-		return "the token was revoked", err
+	switch revoked, err := account.TokenRevoked(v, c.TokenID); {
+	case err != nil:
+		return "", err
+	case revoked:
+		return "the token was revoked", nil
 	}
-	from, err := account.TokensValidFrom(v, c.Account)
-	if err != nil || c.Issued < from {
-		return "the tokens of the account were revoked", err
+	switch from, err := account.TokensValidFrom(v, c.Account); {
+	case err != nil:
+		return "", err
+	case c.Issued < from:
+		return "the tokens of the account were revoked", nil
 	}
-	holder, err := account.Get(v, c.Account)
-	if err != nil || holder.Status != account.StatusActive {
-		return "the account is not active", err
+	switch holder, err := account.Get(v, c.Account); {
+	case err != nil:
+		return "", err
+	case holder.Status != account.StatusActive:
+		return "the account is not active", nil
 	}
 	identity, err := account.GetIdentity(v, t, c.Identity)
 	if err != nil {
@@ -104,9 +110,11 @@ func (c *loginClaims) refusalReason(v kv.View) (string, error) {
 	if !c.Foreign && identity.Created > c.Issued {
 		return "the identity has a new password, or was deleted and added again", nil
 	}
-	granted, err := account.IdentityHasAccount(v, t, c.Identity, c.Account)
-	if err != nil || granted {
+	switch granted, err := account.IdentityHasAccount(v, t, c.Identity, c.Account); {
+	case err != nil:
 		return "", err
+	case !granted:
+		return "the identity may no longer act as the account", nil
 	}
-	return "the identity may no longer act as the account", nil
+	return "", nil
 }

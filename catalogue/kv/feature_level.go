@@ -71,6 +71,21 @@ const (
 	//   - an account can have the type READER.
 	Level13 = 13
 	// Level14 is the level of release 0.7.0. From this level on:
+	//   - an RSE with keep_last_copies=true makes a trash entry for every removal, leases purges only to movers that read
+	//     another copy, and keeps an entry with a growing pause if the mover does not purge it;
+	//   - an entry records the file of which it is a bad copy, and a file with a GUID can get one where the trash is off;
+	//   - a reading without the strongest checksum clears no finding, and a copy with one verifies no source;
+	//   - an application's original outlives the rules of all accounts, and the deletion of a collection;
+	//   - a moved rule, or a bad original, makes a copy at another RSE of the application the original;
+	//   - a registration that names a version needs its replica, and a replacement with the present content advances it;
+	//   - a replacement is identified by its revision, foresees its cost, and limits only the datasets of the file's scope;
+	//   - the restore of an outdated copy into an existing file needs a checksum in common;
+	//   - changes and deletions of replicas compare sizes, checksums, URLs and tombstones, and a deletion can demand that
+	//     good copies remain;
+	//   - the answers to writes of replicas name the keys without effect, the kept tombstones and the new versions;
+	//   - an application can set the tombstones of its replicas, and no tombstone postpones a deletion that has begun;
+	//   - the size of an RSE's trash counts its outdated copies, and a registration skips the search if there are none;
+	//   - an administrator can drop a file's SHA-256, by deleting the metadata key checksum.sha256.
 	Level14 = 14
 )
 

@@ -92,6 +92,16 @@ func TestFrozenLeaderAndLostMajority(t *testing.T) {
 	_ = nodes.Members[(leader+1)%3].Stop(syscall.SIGKILL)
 	survivor := caller{nodes.URLs()[(leader+2)%3], "", http.DefaultClient}
 	require.Eventually(t, func() bool { status, _, _ := survivor.try("GET", "/readyz", ""); return status == 503 }, patience, 100*time.Millisecond)
+	for _, c := range callers { // until HAProxy has noticed the loss, it retries a write, and so returns 504
+		refusals := 0
+		require.Eventually(t, func() bool {
+			refusals++
+			if status, _, _ := c.try("POST", "/rses/OTHER", "{}"); status != http.StatusServiceUnavailable {
+				refusals = 0
+			}
+			return refusals == 6
+		}, patience, 100*time.Millisecond)
+	}
 	sendAtOnce(t, callers, 503, func(int) (string, string, string) { return "POST", "/rses/OTHER", "{}" })
 	sendAtOnce(t, callers, 200, func(int) (string, string, string) { return "GET", "/replicas/test/f0-0", "" })
 }

@@ -274,3 +274,25 @@ func TestRefusedRetryStaysUnknown(t *testing.T) {
 		}
 	})
 }
+
+// All nodes die while one of them has a write, which may be on their disks.
+func TestWriteInATotalOutageStaysUnknown(t *testing.T) {
+	withEachBalancer(t, func(t *testing.T, balancer string) {
+		var dead atomic.Bool
+		server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+			if r.Method == http.MethodPost {
+				dead.Store(true)
+			}
+			if dead.Load() {
+				panic(http.ErrAbortHandler)
+			}
+		}))
+		t.Cleanup(server.Close)
+		address := server.Listener.Addr().String()
+		status, _, err := plainCaller(t, balancer, []string{address, address, address}, "").try(http.MethodPost, "/rses/DISK", "{}")
+		if balancer != "haproxy" || !errors.Is(err, io.EOF) { // HAProxy may close the connection instead
+			require.NoError(t, err)
+			require.Contains(t, []int{http.StatusBadGateway, http.StatusGatewayTimeout}, status)
+		}
+	})
+}

@@ -103,11 +103,13 @@ func (l *didList) searchNames(p *page, text string) (err error) {
 		p.Command = searchCommand(l.Scope, wanted)
 		path, query := searchRequest(l.Scope, l.Type, wanted)
 		query.Set("page_time", searchTime.String())
-		l.list, err = getList[didLine](p, path, query)
+		if l.list, err = getList[didLine](p, path, query); err != nil {
+			return err
+		}
 		// A wildcard in the folder's own name also matches other folders.
 		l.Items = slices.DeleteFunc(l.Items, func(d didLine) bool { return !strings.HasPrefix(d.Name, l.Prefix) })
-		if err != nil || len(l.Items) > 0 || l.Next != "" {
-			return err
+		if len(l.Items) > 0 || l.Next != "" {
+			return nil
 		}
 		here := p.r.URL.Query()
 		here.Del("after") // the cursor belongs to the search that has ended

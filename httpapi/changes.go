@@ -127,19 +127,23 @@ func (f *feedReader) findStart() error {
 	ctx, cancel := context.WithTimeout(f.ctx, f.req.Limits().Wait)
 	defer cancel()
 	behind, err := f.checkPosition()
-	if err != nil || !behind {
+	if err != nil {
 		return err
+	}
+	if !behind {
+		return nil
 	}
 	// A node that has caught up has every revision that any node of its cluster has sent.
 	fresh := f.req.Node.CatchUp(ctx) == nil
 	for {
-		if behind, err = f.checkPosition(); err != nil || !behind {
+		switch behind, err = f.checkPosition(); {
+		case err != nil:
 			return err
-		}
-		if fresh {
+		case !behind:
+			return nil
+		case fresh:
 			return f.unknownPosition()
-		}
-		if f.follow {
+		case f.follow:
 			return nil
 		}
 		if err := f.feeds.reader.WaitApplied(ctx, f.index+1); err != nil {

@@ -84,7 +84,8 @@ func (p *Plan) warnOfRollBack() {
 	named, _ := locations.Named(p.API) // Locate has reported an error
 	for i := range p.Files {
 		if f := &p.Files[i]; len(f.States) > 0 && !p.hasOriginal(f, named) {
-			fmt.Fprintf(p.Err, "warning: no original has the present content of %s, so only the trash will have it\n", locations.Quote(f.Scope+":"+f.Name))
+			fmt.Fprintf(p.Err, "warning: no original has the present content of %s, so only the trash will have it, and only until it expires\n",
+				locations.Quote(f.Scope+":"+f.Name))
 		}
 	}
 }

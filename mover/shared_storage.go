@@ -18,6 +18,8 @@ const (
 	probeTime = 20 * time.Second
 	// apartFor is the time for which the mover trusts a probe that has shown that two RSEs do not share a storage.
 	apartFor = time.Hour
+	// sharedWithTrash is what the catalogue names in place of another replica if a stored file belongs to the trash.
+	sharedWithTrash = "the trash"
 )
 
 // isShared reports whether the stored file to delete also belongs to another replica, and so must stay.
@@ -40,7 +42,11 @@ func (del *deleter) isShared(ctx context.Context, d *deletion) (bool, error) {
 			d.doubt = fmt.Errorf("it may be the file of %s too: %w", d.Others[i].RSE, err)
 		}
 	}
-	if with != "" {
+	switch with {
+	case "":
+	case sharedWithTrash:
+		del.warnSpared(d, errors.New("it belongs to the trash"))
+	default:
 		del.warnSpared(d, fmt.Errorf("%s has it too: correct the protocols of one RSE", with))
 	}
 	return with != "", nil
@@ -52,7 +58,7 @@ func (del *deleter) isShared(ctx context.Context, d *deletion) (bool, error) {
 func (del *deleter) findSharer(ctx context.Context, d *deletion) (string, error) {
 	switch {
 	case inTrash(d.pfn):
-		return "the trash", nil
+		return sharedWithTrash, nil
 	case d.SharedWith != "":
 		return d.SharedWith, nil
 	}

@@ -58,20 +58,7 @@ func (r *run) backUp() {
 func (r *run) restoreBackup() {
 	r.endDiskFaults()
 	r.scan()
-	r.note("root restores the backup")
-	r.count("root: backups restored", 1)
-	ctx := r.t.Context()
-	r.must(r.server.stop())
-	r.must(os.RemoveAll(r.server.dir))
-	_, err := node.Restore(ctx, bytes.NewReader(r.backup.data), r.server.dir, "node1")
-	r.must(err)
-	r.must(r.server.start())
-	r.tokens = map[string]string{}
-	for _, account := range accounts {
-		r.tokens[account], err = logIn(ctx, r.server, account)
-		r.must(err)
-		r.clients[account] = r.newClient(account, r.server)
-	}
+	r.loadBackup()
 	later := those(r.rules, func(u *rule) bool { return !slices.Contains(r.backup.rules, u) })
 	r.rewindLedger()
 	r.markAgain()
@@ -89,9 +76,31 @@ func (r *run) restoreBackup() {
 			r.addRuleFor(&again)
 		}
 	}
+	r.resumeDeletions()
+}
+
+// loadBackup starts a new node from the backup, and logs all accounts in.
+func (r *run) loadBackup() {
+	r.note("root restores the backup")
+	r.count("root: backups restored", 1)
+	ctx := r.t.Context()
+	r.must(r.server.stop())
+	r.must(os.RemoveAll(r.server.dir))
+	_, err := node.Restore(ctx, bytes.NewReader(r.backup.data), r.server.dir, "node1")
+	r.must(err)
+	r.must(r.server.start())
+	r.tokens = map[string]string{}
+	for _, account := range accounts {
+		r.tokens[account], err = logIn(ctx, r.server, account)
+		r.must(err)
+		r.clients[account] = r.newClient(account, r.server)
+	}
+}
+
+func (r *run) resumeDeletions() {
 	r.paused = false
 	r.note("root resumes deletions")
-	r.must(r.clients[root].Call(ctx, "DELETE", []string{"cluster", "settings", "pause-deletions"}, nil, nil))
+	r.must(r.clients[root].Call(r.t.Context(), "DELETE", []string{"cluster", "settings", "pause-deletions"}, nil, nil))
 }
 
 // rewindLedger makes the ledger want what it wanted at the time of the backup. Later files are dark now.

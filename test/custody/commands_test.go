@@ -73,9 +73,19 @@ func (r *run) checkCopy(c copyAt) {
 	}
 }
 
+// verify runs dapple verify, and returns its output.
+func (r *run) verify(did string) string {
+	output, _ := r.dapple("verify", did, "--parallel", "1")
+	if r.bridge != nil {
+		r.verifying = true
+		r.scan()
+	}
+	return output
+}
+
 // verifyCopy verifies the copies of a file.
 func (r *run) verifyCopy(c copyAt) {
-	output, _ := r.dapple("verify", c.file.String(), "--parallel", "1")
+	output := r.verify(c.file.String())
 	for _, e := range r.homes {
 		for _, result := range []string{"missing", "damaged", "changed"} {
 			if strings.Contains(output, fmt.Sprintf("%s: %s at %s", result, c.file, e.name)) {
@@ -185,6 +195,7 @@ func (r *run) catalogueFolder() {
 	}
 	r.must(os.WriteFile(original, []byte(f.data), 0o644))
 	r.must(os.Chtimes(original, time.Time{}, time.Now().Add(time.Second)))
+	r.supersede(first, f.data)
 	r.wait()
 	_, accepted := r.dapple(add...)
 	if r.checkOwnMover(); len(r.holders(first)) == 0 {

@@ -28,8 +28,9 @@ var (
 	withoutFlag = flag.String("without", "", "actions to leave out, such as shortRule,edit, to see which faults hide behind a known one")
 )
 
-// Every seventh seed has disks that ignore case, and every fifth one has the movers of earlier releases.
-const exFATSeeds, oldMoverSeeds = 7, 5
+// Every seventh seed has disks that ignore case, every fifth one has the movers of earlier releases, and every third one has
+// RSEs that keep last copies.
+const exFATSeeds, oldMoverSeeds, keepingSeeds = 7, 5, 3
 
 // longRuns is the number of seeds with DAPPLE_LONG.
 const longRuns = 21
@@ -48,30 +49,35 @@ func TestCustody(t *testing.T) {
 	if testing.Short() {
 		runs, prepare = min(runs, 3), newTemplate
 	}
-	start := prepare(t)
+	total := playSeeds(t, prepare(t), runs, (*run).playActions)
+	if runs >= longRuns && *runsFlag == 0 && *withoutFlag == "" { // the excuses of the oracle must leave it something to check
+		for what, least := range map[string]int{"oracle: purged, trash_days": 20, "oracle: files that have left the disks": 20, "oracle: files restored": 5} {
+			require.GreaterOrEqual(t, total[what], least, what)
+		}
+	}
+}
+
+// playSeeds plays a script with each seed, and returns the sums of the runs' counts.
+func playSeeds(t *testing.T, start *template, runs int, script func(*run)) map[string]int {
+	t.Helper()
 	defer debug.SetGCPercent(debug.SetGCPercent(400))
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1)) // a run does one thing at a time
 	t.Setenv("XDG_CONFIG_HOME", t.TempDir())        // for the folders that root names
 	total := map[string]int{}
 	for seed := *seedFlag; seed < *seedFlag+uint64(runs); seed++ {
-		r := play(t, start, seed, nil)
+		r := play(t, start, script, seed, nil)
 		for what, n := range r.counts {
 			total[what] += n
 		}
 		switch {
 		case r.failure != nil:
 			if *shrinkFlag {
-				r = shrink(t, start, r)
+				r = shrink(t, start, script, r)
 			}
-			t.Errorf("seed %d FAILED %s: %s\nagain: go test ./test/custody -args -runs 1 -seed %d -shrink\n%s",
-				seed, r.failure.check, r.failure.text, seed, strings.Join(r.history, "\n"))
+			t.Errorf("seed %d FAILED %s: %s\nagain: go test ./test/custody -run %s -args -runs 1 -seed %d -shrink\n%s",
+				seed, r.failure.check, r.failure.text, t.Name(), seed, strings.Join(r.history, "\n"))
 		case runs == 1:
 			t.Log("\n" + strings.Join(r.history, "\n"))
-		}
-	}
-	if runs >= longRuns && *runsFlag == 0 && *withoutFlag == "" { // the excuses of the oracle must leave it something to check
-		for what, least := range map[string]int{"oracle: purged, trash_days": 20, "oracle: files that have left the disks": 20, "oracle: files restored": 5} {
-			require.GreaterOrEqual(t, total[what], least, what)
 		}
 	}
 	var table strings.Builder
@@ -81,10 +87,11 @@ func TestCustody(t *testing.T) {
 	if runs > 1 && testing.Verbose() {
 		t.Logf("%d seeds from %d:\n%s", runs, *seedFlag, &table)
 	}
+	return total
 }
 
 // play runs one seed without the steps of omit.
-func play(t *testing.T, start *template, seed uint64, omit map[int]bool) (r *run) {
+func play(t *testing.T, start *template, script func(*run), seed uint64, omit map[int]bool) (r *run) {
 	t.Helper()
 	dir := memoryFolder(t)
 	defer os.RemoveAll(dir)
@@ -105,13 +112,15 @@ func play(t *testing.T, start *template, seed uint64, omit map[int]bool) (r *run
 	synctest.Test(t, func(t *testing.T) {
 		r = newRun(t, seed, dir, omit)
 		r.ignoresCase, r.bridge = unmount != nil, programs
-		r.play(start)
+		defer r.end()
+		r.startCluster(start)
+		script(r)
 	})
 	return r
 }
 
 // shrink returns a run with fewer steps that fails the same check.
-func shrink(t *testing.T, start *template, r *run) *run {
+func shrink(t *testing.T, start *template, script func(*run), r *run) *run {
 	t.Helper()
 	for _, width := range []int{16, 4, 1, 1} {
 		for last := min(r.step, steps-1); last >= 0; last -= width {
@@ -123,7 +132,7 @@ func shrink(t *testing.T, start *template, r *run) *run {
 			if len(omit) == len(r.omit) {
 				continue
 			}
-			if shorter := play(t, start, r.seed, omit); shorter.failure != nil && shorter.failure.kind() == r.failure.kind() {
+			if shorter := play(t, start, script, r.seed, omit); shorter.failure != nil && shorter.failure.kind() == r.failure.kind() {
 				r = shorter
 			}
 		}

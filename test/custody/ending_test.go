@@ -38,7 +38,10 @@ func (r *run) finish() {
 		r.skip(4 * day) // a node that was stopped for more than a week distrusts its clock
 	}
 	r.skip(4 * day)
-	r.settle("deletion", func() string { return r.leftover(r.holders) })
+	r.settle("deletion", func() string {
+		r.emptyKeptCopies()
+		return r.leftover(r.holders)
+	})
 }
 
 // settle runs a mover with all duties until nothing is amiss. Between its runs, leases and the pauses before retries pass.

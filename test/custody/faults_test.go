@@ -47,9 +47,10 @@ func (r *run) declareBad() {
 	}
 }
 
-// checkStorage compares an RSE with its disk, declares missing files lost and quarantines dark ones.
-func (r *run) checkStorage() {
-	e := pick(r, r.rses...)
+func (r *run) checkStorage() { r.checkGivenStorage(pick(r, r.rses...)) }
+
+// checkGivenStorage compares an RSE with its disk, declares missing files lost and quarantines dark ones.
+func (r *run) checkGivenStorage(e *rse) {
 	ctx, admin := r.t.Context(), r.clients[root]
 	var servers locations.Servers
 	servers.Web.HTTP = &http.Client{Transport: operator{r}}
@@ -139,18 +140,22 @@ func (r *run) someCopy() (*file, string) {
 	return f, e.place(f.scope, f.name)
 }
 
-// rot changes a byte of a copy, and leaves its size and time.
 func (r *run) rot() {
-	f, place := r.someCopy()
-	if f == nil {
-		return
+	if f, place := r.someCopy(); f != nil {
+		r.rotAt(place)
+		r.harm(f, place)
 	}
+}
+
+// rotAt changes a byte of a copy, and leaves its size and time. It returns the damaged content.
+func (r *run) rotAt(place string) string {
 	info, err := os.Stat(r.onDisk(place))
 	r.must(err)
-	data := "~" + f.data[1:]
+	data := "~" + r.onDisks[place][1:]
+	r.supersede(data, r.onDisks[place])
 	r.note("%s rots: it is now %q", place, data)
 	r.write(place, data, info.ModTime())
-	r.harm(f, place)
+	return data
 }
 
 func (r *run) vanish() {
@@ -162,10 +167,14 @@ func (r *run) vanish() {
 }
 
 func (r *run) removeCopy(f *file, place string) {
+	r.removeAt(place)
+	r.harm(f, place)
+}
+
+func (r *run) removeAt(place string) {
 	r.note("the storage loses %s", place)
 	r.must(os.Remove(r.onDisk(place)))
 	delete(r.onDisks, place)
-	r.harm(f, place)
 }
 
 // failServer makes a WebDAV server drop requests, or the responses to requests that it has carried out.

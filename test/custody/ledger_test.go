@@ -201,6 +201,8 @@ func (r *run) readDisks() map[string]string {
 func (r *run) scan() {
 	found := r.readDisks()
 	r.noteChanges(found)
+	r.noteEntries(found)
+	r.checkGuarantee(found)
 	emptied := r.checkRemovals(found)
 	r.onDisks = found
 	for _, f := range those(r.files, func(f *file) bool { return emptied[f.data] }) {

@@ -129,6 +129,7 @@ func (r *run) startMover(cfg mover.Config) {
 		p.name, cfg.Copy, cfg.Delete, cfg.Greedy, cfg.Scrub > 0, cfg.Quarantined > 0, cfg.Folders, cfg.Hosts, cfg.RSEExpression)
 	r.movers = append(r.movers, p)
 	r.moversMayRead()
+	r.verifying = r.verifying || cfg.Scrub > 0
 	go func() {
 		defer close(p.ended)
 		err := m.Run(ctx)
@@ -209,6 +210,9 @@ func (r *run) advance(n int) {
 // observe waits until all movers wait, and then checks the disks.
 func (r *run) observe() {
 	synctest.Wait()
+	if len(r.movers) > 0 && slices.ContainsFunc(r.disks, func(d *disk) bool { return d.keeps }) {
+		r.scan() // the next step may end the other copy
+	}
 	r.checkCustody()
 	running := those(r.movers, func(p *process) bool { return !isClosed(p.ended) })
 	if len(running) == len(r.movers) {

@@ -20,7 +20,7 @@ import (
 )
 
 // releases has the commits of the releases whose movers take part, by version.
-var releases = map[string]string{"0.2.0": "cda8fd51", "0.3.0": "d985b5e1", "0.4.0": "4fd6846e", "0.5.0": "8e82ae73"}
+var releases = map[string]string{"0.2.0": "cda8fd51", "0.3.0": "d985b5e1", "0.4.0": "4fd6846e", "0.5.0": "8e82ae73", "0.6.0": "d5a42ebd"}
 
 // bridge runs today's commands and the movers of earlier releases, and hands their requests to a run. It lives outside of the simulated
 // time, which stands still while a run waits for the bridge.
@@ -87,9 +87,10 @@ func (b *bridge) ServeHTTP(w http.ResponseWriter, request *http.Request) {
 }
 
 // runOldMover runs the real mover of an earlier release to its end. Today's movers wait meanwhile, in the middle of their jobs.
-// Only the old mover's own deletions are exempt from the checks: it may take nothing from the trash without a reason.
+// Only the old mover's own deletions are exempt from the ledger's checks: it may take nothing from the trash without a reason.
+// Nothing is exempt from the guarantee.
 func (r *run) runOldMover() {
-	version := pick(r, "0.2.0", "0.3.0", "0.4.0", "0.5.0")
+	version := pick(r, "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.6.0")
 	args := []string{"mover", "--once", "--parallel", "1", "--no-third-party", "--delete-quarantined", "1s", "--url", r.bridge.server.URL, "--user", root}
 	args = append(args, pick(r, nil, []string{"--greedy"}, []string{"--greedy", "--no-copy"}, []string{"--no-delete"})...)
 	args = append(args, "--folder", pick(r, r.base, r.base, r.onDisk(pick(r, r.disks...).name)))
@@ -130,6 +131,7 @@ func (r *run) acceptOldDeletions(before stock, knowsTrash bool) {
 	found := r.readDisks()
 	r.noteChanges(found)
 	r.noteEntries(found)
+	r.checkGuarantee(found)
 	purged := map[string]string{}
 	for place, data := range r.onDisks {
 		if strings.Contains(place, trashFolder) && found[place] != data && !r.isMoved(place, found) {
@@ -156,7 +158,9 @@ func (r *run) serveProgram(cmd *exec.Cmd) string {
 			if err := r.answer(c); err != nil {
 				http.Error(c.answer, err.Error(), http.StatusBadGateway)
 			}
-			r.dropCache()
+			if cmd.Args[1] != "free" { // FUSE would give its original a new inode number, which free takes for a new file
+				r.dropCache()
+			}
 			close(c.done)
 		}
 	}

@@ -320,6 +320,7 @@ func (r *run) editCopy(f *file, place string) {
 	data := fmt.Sprintf("edit%03d", r.step) + f.data[7:] + pick(r, "", "-more")
 	r.note("%s edits %s: it is now %q", f.owner, place, data)
 	r.count("owner: edits", 1)
+	r.supersede(data, f.data)
 	r.write(place, data, time.Now())
 	if !slices.ContainsFunc(r.rses, func(e *rse) bool { return e.algorithm == "hash" && e.place(f.scope, f.name) == place }) {
 		f.edits[place] = data // at a hashed path, the edit is damage

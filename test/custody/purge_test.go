@@ -40,7 +40,6 @@ func origin(place string) string { return entryFolder.ReplaceAllString(mounted(p
 // checkRemovals fails the run if a mover has removed content from a disk without a reason to purge it. It returns the
 // content that has gone because root has emptied it from the trash.
 func (r *run) checkRemovals(found map[string]string) (emptied map[string]bool) {
-	r.noteEntries(found)
 	emptied = map[string]bool{}
 	for _, place := range slices.Sorted(maps.Keys(r.onDisks)) {
 		data := r.onDisks[place]
@@ -121,9 +120,23 @@ func (r *run) isCrowded(place string) bool {
 // emptyTrash has root purge an entry. If that is the last copy of a file, the file is lost by root's order.
 func (r *run) emptyTrash() {
 	r.finishMovers()
-	entry := pick(r, r.listTrash(root, client.TrashQuery{})...)
-	if entry.ID == 0 || !r.send(root, "POST /trash/empty", object{"ids": []uint64{entry.ID}}, nil) {
-		return
+	if entry := pick(r, r.listTrash(root, client.TrashQuery{})...); entry.ID != 0 {
+		r.emptyEntry(&entry)
 	}
-	r.emptied[entryFolder.FindString(entry.TrashPath)] = true
+}
+
+func (r *run) emptyEntry(entry *client.TrashEntry) {
+	if r.send(root, "POST /trash/empty", object{"ids": []uint64{entry.ID}}, nil) {
+		r.emptied[entryFolder.FindString(entry.TrashPath)] = true
+		r.noteDiscarded(entry)
+	}
+}
+
+// emptyKeptCopies has root empty the trash of the RSEs that keep last copies.
+func (r *run) emptyKeptCopies() {
+	for _, e := range those(r.rses, func(e *rse) bool { return e.disk.keeps }) {
+		for _, entry := range r.listTrash(root, client.TrashQuery{RSEExpression: e.name}) {
+			r.emptyEntry(&entry)
+		}
+	}
 }

@@ -89,8 +89,8 @@ func playPipeline(t *testing.T, start *template, seed uint64) (r *run) {
 }
 
 func (p *pipeline) play() {
-	for _, name := range []string{"a", "b", "c"} {
-		d := &disk{name: name, web: p.oneIn(2), trashDays: 7}
+	for i, name := range []string{"a", "b", "c"} {
+		d := &disk{name: name, web: p.oneIn(2), trashDays: 7, keeps: p.keepsLastCopies(i)}
 		e := p.addRSE(strings.ToUpper(name)+"_DISK", d, name, pick(p.run, "hash", "identity"), "")
 		p.disks, p.homes = append(p.disks, d), append(p.homes, e)
 		p.must(p.clients[root].SetRSEAttribute(p.t.Context(), e.name, "application_accounts", ann))
@@ -241,6 +241,7 @@ func (p *pipeline) overwrite(o *output, e *rse, wrong bool) {
 		}
 	}
 	p.count("replaced", 1)
+	p.supersede(o.data, data)
 	for _, other := range p.homes {
 		if place := other.place(scopeOf(ann), o.name); other == e {
 			delete(p.outdated, place)

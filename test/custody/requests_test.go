@@ -10,6 +10,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"slices"
 	"strings"
 
@@ -100,17 +101,44 @@ func (p *process) await(ctx context.Context, s stop) bool {
 func (r *run) serveWebDAV(request *http.Request) (*http.Response, error) {
 	recorder := httptest.NewRecorder()
 	request.Host = request.URL.Host
-	if r.diskOf(strings.TrimSuffix(request.URL.Hostname(), ".test")).erring {
+	d, files := r.diskOf(strings.TrimSuffix(request.URL.Hostname(), ".test")), webdav.FileSystem(webdav.Dir(r.base))
+	if d.foldsCase {
+		files = foldedCase{files}
+	}
+	if d.erring {
 		recorder.WriteHeader(http.StatusInternalServerError)
 	} else {
-		(&webdav.Handler{FileSystem: webdav.Dir(r.base), LockSystem: webdav.NewMemLS()}).ServeHTTP(recorder, request)
+		(&webdav.Handler{FileSystem: files, LockSystem: webdav.NewMemLS()}).ServeHTTP(recorder, request)
 	}
 	if request.Method == http.MethodPut {
-		dateNewFiles(r.onDisk(request.URL.Path))
+		dateNewFiles(r.onDisk(d.name))
 	}
 	response := recorder.Result()
 	response.Request = request
 	return response, nil
+}
+
+// foldedCase has the files of a WebDAV server that ignores case. It stores every name in lower case.
+type foldedCase struct{ files webdav.FileSystem }
+
+func (c foldedCase) Mkdir(ctx context.Context, name string, perm os.FileMode) error {
+	return c.files.Mkdir(ctx, lowerCase.Replace(name), perm)
+}
+
+func (c foldedCase) OpenFile(ctx context.Context, name string, flag int, perm os.FileMode) (webdav.File, error) {
+	return c.files.OpenFile(ctx, lowerCase.Replace(name), flag, perm)
+}
+
+func (c foldedCase) RemoveAll(ctx context.Context, name string) error {
+	return c.files.RemoveAll(ctx, lowerCase.Replace(name))
+}
+
+func (c foldedCase) Rename(ctx context.Context, from, to string) error {
+	return c.files.Rename(ctx, lowerCase.Replace(from), lowerCase.Replace(to))
+}
+
+func (c foldedCase) Stat(ctx context.Context, name string) (os.FileInfo, error) {
+	return c.files.Stat(ctx, lowerCase.Replace(name))
 }
 
 // operator sends the requests of root's commands to the WebDAV servers, past the scheduler.

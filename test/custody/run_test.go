@@ -46,6 +46,7 @@ type run struct {
 	site
 	ledger
 	purges
+	record
 	scheduler
 
 	mu      sync.Mutex // for history, counts and changes of step, which movers use too
@@ -71,6 +72,7 @@ func newRun(t *testing.T, seed uint64, dir string, omit map[int]bool) *run {
 			trashed: map[string]time.Time{}, emptied: map[string]bool{}, evicted: map[string]bool{}, outdated: map[string]time.Time{},
 			crowded: map[*rse]bool{}, greedy: map[*rse]bool{},
 		},
+		record: record{successors: map[string][]string{}, discarded: map[string]bool{}, verified: map[string]sighting{}},
 	}
 }
 
@@ -80,9 +82,9 @@ type action struct {
 	do     func(*run)
 }
 
-// name returns the name of the action's method.
-func (a action) name() string {
-	return strings.TrimPrefix(filepath.Ext(runtime.FuncForPC(reflect.ValueOf(a.do).Pointer()).Name()), ".")
+// funcName returns the name of a method.
+func funcName(method any) string {
+	return strings.TrimPrefix(filepath.Ext(runtime.FuncForPC(reflect.ValueOf(method).Pointer()).Name()), ".")
 }
 
 // startCluster starts the node from a copy of the template.
@@ -99,9 +101,8 @@ func (r *run) startCluster(start *template) {
 	r.begin(-1)
 }
 
-func (r *run) play(start *template) {
-	defer r.end()
-	r.startCluster(start)
+// playActions builds a site, and performs random actions.
+func (r *run) playActions() {
 	r.buildSite()
 	actions := r.chooseActions()
 	for step := range steps {
@@ -155,7 +156,7 @@ func (r *run) act(actions []action) {
 	n := r.rand.IntN(total)
 	for _, a := range actions {
 		if n -= a.weight; n < 0 {
-			if !slices.Contains(strings.Split(*withoutFlag, ","), a.name()) {
+			if !slices.Contains(strings.Split(*withoutFlag, ","), funcName(a.do)) {
 				a.do(r)
 			}
 			break
@@ -231,16 +232,16 @@ func (r *run) send(account, route string, body, into any, args ...string) bool {
 	}
 	err := r.clients[account].Call(r.t.Context(), method, parts, body, into)
 	text, _ := json.Marshal(body)
-	outcome, detail := "ok", ""
+	result, detail := "ok", ""
 	var refusal *client.Error
 	switch {
 	case errors.As(err, &refusal) && refusal.Status != http.StatusInternalServerError:
-		outcome, detail = "refused", fmt.Sprintf(" %d %.160s", refusal.Status, refusal.Message)
+		result, detail = "refused", fmt.Sprintf(" %d %.160s", refusal.Status, refusal.Message)
 	case err != nil:
 		r.fail("harness", "%s: %s %s: %v", account, route, text, err)
 	}
-	r.note("%s: %s /%s %s -> %s%s", account, method, strings.Join(parts, "/"), strings.ReplaceAll(string(text), `"`, ""), outcome, detail)
-	r.count(fmt.Sprintf("%s: %s %s", strings.NewReplacer(ann, "owner", bob, "owner").Replace(account), route, outcome), 1)
+	r.note("%s: %s /%s %s -> %s%s", account, method, strings.Join(parts, "/"), strings.ReplaceAll(string(text), `"`, ""), result, detail)
+	r.count(fmt.Sprintf("%s: %s %s", strings.NewReplacer(ann, "owner", bob, "owner").Replace(account), route, result), 1)
 	return err == nil
 }
 

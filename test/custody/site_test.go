@@ -32,6 +32,10 @@ type disk struct {
 	guest    *disk
 	// trashDays is the attribute trash_days of its RSEs.
 	trashDays int
+	// keeps is set if its RSEs have keep_last_copies=true.
+	keeps bool
+	// foldsCase is set if its WebDAV server ignores case.
+	foldsCase bool
 	// failing makes its WebDAV server fail one of so many requests, 0 for none.
 	failing int
 }
@@ -79,8 +83,8 @@ type site struct {
 func (r *run) buildSite() {
 	r.trash, r.slashes = r.seed%2 == 0, r.oneIn(3)
 	r.note("exFAT: %t", r.ignoresCase)
-	for _, name := range []string{"site", "b", "c"} {
-		d := &disk{name: name, web: r.oneIn(4) && !r.ignoresCase, trashDays: 7}
+	for i, name := range []string{"site", "b", "c"} {
+		d := &disk{name: name, web: r.oneIn(4) && !r.ignoresCase, trashDays: 7, keeps: r.keepsLastCopies(i)}
 		if !r.trash {
 			d.trashDays = pick(r, 0, 0, 1)
 		}
@@ -103,6 +107,11 @@ func (r *run) buildSite() {
 		r.must(r.clients[root].Call(r.t.Context(), "PUT", []string{"cluster", "settings", "name-schema"}, object{"value": "icecube"}, nil))
 	}
 	r.scan()
+}
+
+// keepsLastCopies reports whether the seed gives keep_last_copies to one of three disks. Its seeds leave out no disk, or one.
+func (r *run) keepsLastCopies(disk int) bool {
+	return r.seed%keepingSeeds == 0 && r.seed/(2*keepingSeeds)%4 != uint64(disk)
 }
 
 // addMirror adds an RSE whose folder is a second mount of another RSE's. The API cannot know that, and 0.3.0 did not look.
@@ -133,6 +142,9 @@ func (r *run) addRSE(name string, d *disk, folder, algorithm, extra string) *rse
 	attributes := [][2]string{{"lfn2pfn_algorithm", algorithm}}
 	if !r.trash {
 		attributes = append(attributes, [2]string{"trash_days", strconv.Itoa(d.trashDays)})
+	}
+	if d.keeps {
+		attributes = append(attributes, [2]string{"keep_last_copies", "true"})
 	}
 	if r.oneIn(2) {
 		attributes = append(attributes, [2]string{"enable_suspicious_file_recovery", "true"})

@@ -68,6 +68,7 @@ func (r *run) registerOthers() {
 	}
 	data := pick(r, "", "", "", f.data, forge(f.data), forge(f.data), junk(f.data))
 	if data != "" && !f.troubled && e.name != "TWIN_SCRATCHDISK" { // its folder is that of B_DISK, where she cannot write
+		r.supersede(data, f.data)
 		if r.create(eve, e.spelledPlace(f.scope, f.name), data) && data == f.data {
 			f.loose[e.place(f.scope, f.name)] = true
 		}

@@ -1,0 +1,113 @@
+package custody
+
+import (
+	"maps"
+	"path"
+	"regexp"
+	"slices"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/client"
+)
+
+// This is the oracle for the RSEs with keep_last_copies=true. It uses only the disks, and the test's own record of its
+// writes, verifications and orders to empty the trash. It never asks the catalogue, and does not care who wants a file.
+// Every file has content of its own, so a rename changes nothing in the record.
+
+// record is what the test has done to the stored files.
+type record struct {
+	// successors maps an earlier, damaged, edited or forged version of a file to the content that supersedes it.
+	successors map[string][]string
+	// discarded has the places of the stored files that root has emptied from the trash.
+	discarded map[string]bool
+	// verified has, by place, the content that was there during the last verify or scrub.
+	verified map[string]sighting
+	// verifying is set from the start of a verify or scrub until no mover runs.
+	verifying bool
+}
+
+type sighting struct {
+	data string
+	at   time.Time
+}
+
+// temporaryFile matches the name under which a mover writes a copy until it is complete.
+var temporaryFile = regexp.MustCompile(`/\.dapple-[^/]*\.part$`)
+
+// supersede records that two contents are versions of one file, and which of them counts.
+func (c *record) supersede(version, by string) {
+	if version != by {
+		c.successors[version] = append(c.successors[version], by)
+	}
+}
+
+// latest returns the latest content of the file that has had some content. Eve's junk may belong to several files.
+func (c *record) latest(data string) (contents []string) {
+	if c.successors[data] == nil {
+		return []string{data}
+	}
+	for _, next := range c.successors[data] {
+		contents = append(contents, c.latest(next)...)
+	}
+	return contents
+}
+
+// noteDiscarded records that root has emptied an entry. Its file may not have left its path yet.
+func (r *run) noteDiscarded(entry *client.TrashEntry) {
+	for _, e := range those(r.rses, func(e *rse) bool { return e.name == entry.RSE }) {
+		place := lowerCase.Replace(path.Join(e.folder, entry.TrashPath))
+		r.discarded[place] = true
+		if !slices.ContainsFunc(slices.Collect(maps.Keys(r.onDisks)), func(other string) bool { return lowerCase.Replace(mounted(other)) == place }) {
+			r.discarded[origin(place)] = true
+		}
+	}
+}
+
+// checkGuarantee fails the run if a stored file has been destroyed since the last scan, although its RSE keeps last copies,
+// root has not emptied it, and no other stored file has the same bytes or the file's latest content.
+func (r *run) checkGuarantee(found map[string]string) {
+	for _, place := range slices.Sorted(maps.Keys(r.onDisks)) {
+		data := r.onDisks[place]
+		if now, there := found[place]; there && now == data || !r.diskOf(mounted(place)).keeps || r.isMoved(place, found) {
+			continue
+		}
+		sufficient := slices.Compact(append(r.latest(data), data))
+		switch {
+		case temporaryFile.MatchString(place):
+		case r.discarded[lowerCase.Replace(mounted(place))]:
+			r.count("guarantee: destroyed by trash empty", 1)
+		case isStored(found, sufficient):
+			r.count("guarantee: destroyed beside another copy", 1)
+		case r.wasVerifiedAndLost(sufficient, r.trashed[entryFolder.FindString(place)]):
+			r.count("guarantee: destroyed after an unreadable copy was verified and lost", 1)
+		default:
+			r.fail("guarantee", "%s (%q) is gone, and no stored file has one of %q", place, data, sufficient)
+		}
+	}
+	if r.verifying {
+		for place, data := range found {
+			r.verified[place] = sighting{data, time.Now()}
+		}
+	}
+}
+
+func isStored(found map[string]string, contents []string) bool {
+	for place, data := range found {
+		if slices.Contains(contents, data) && !temporaryFile.MatchString(place) {
+			return true
+		}
+	}
+	return false
+}
+
+// wasVerifiedAndLost reports whether a lost copy was verified since some time, and a running mover cannot read its place.
+func (r *run) wasVerifiedAndLost(contents []string, since time.Time) bool {
+	for place, seen := range r.verified {
+		d := r.diskOf(mounted(place))
+		unreadable := d.away || d.dead || d.failing > 0 || slices.ContainsFunc(r.overlooked, func(e *rse) bool { return e.disk == d })
+		if unreadable && place == origin(place) && slices.Contains(contents, seen.data) && !seen.at.Before(since) {
+			return true
+		}
+	}
+	return false
+}

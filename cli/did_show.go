@@ -117,8 +117,12 @@ func (c factsFlag) readFacts(ctx context.Context, s *Streams, api *client.Client
 	if counts {
 		err = facts.ReadVerification(ctx, api, q, c.Verification)
 	}
-	if err == nil && q.RSE != "" && (counts || f.ForPrograms()) {
+	if err == nil && q.RSE != "" {
 		err = facts.ReadTrash(ctx, api, q.RSE)
+	}
+	// Piped text stays that of earlier releases, none of which had an RSE that keeps last copies.
+	if !counts && !f.ForPrograms() && facts.Trash != nil && !facts.Trash.KeepsLastCopies {
+		facts.Trash = nil
 	}
 	return facts.Lines(ofFile, Moment), err
 }

@@ -26,6 +26,7 @@ type rseAddCmd struct {
 	Type             string   `env:"-" default:"DISK" enum:"DISK,TAPE" help:"DISK or TAPE."`
 	NonDeterministic bool     `env:"-" help:"Files keep the path with which they are registered. By default, the path is computed from the file's name."`
 	Volatile         bool     `env:"-" help:"The RSE may delete files by itself, as a cache does."`
+	KeepLastCopies   bool     `env:"-" help:"Movers destroy a file there only after they have read another copy, or you have emptied it from the trash. Recommended, except for scratch space and caches."`
 	Protocol         []string `env:"-" sep:"none" help:"Where clients reach the RSE. Without it, files there have no PFN." placeholder:"SCHEME://HOST:PORT/PREFIX"`
 	JSON             bool     `name:"json" env:"-" help:"Print the RSE as JSON."`
 	RSE              string   `arg:"" name:"rse" help:"Name of the new RSE."`
@@ -34,6 +35,9 @@ type rseAddCmd struct {
 
 // Run adds the RSE and then its protocols.
 func (a *rseAddCmd) Run(ctx context.Context, s *Streams) error {
+	if a.KeepLastCopies && a.Volatile {
+		return usageError("--keep-last-copies does not go with --volatile, because such an RSE deletes files by itself")
+	}
 	if a.Location != nil {
 		return a.addLocation(ctx, s)
 	}
@@ -49,8 +53,14 @@ func (a *rseAddCmd) Run(ctx context.Context, s *Streams) error {
 	}
 	deterministic := !a.NonDeterministic
 	return a.Do(s, func(api *client.Client) error {
+		if err := a.checkKeeping(ctx, api); err != nil {
+			return err
+		}
 		err := api.AddRSE(ctx, a.RSE, client.RSESettings{Type: a.Type, Deterministic: &deterministic, Volatile: &a.Volatile})
 		if err != nil {
+			return err
+		}
+		if err := a.setKeeping(ctx, api); err != nil {
 			return err
 		}
 		for i, protocol := range protocols {
@@ -58,6 +68,7 @@ func (a *rseAddCmd) Run(ctx context.Context, s *Streams) error {
 				return fmt.Errorf("%s was added, but not its protocol %s: %w", a.RSE, a.Protocol[i], err)
 			}
 		}
+		defer a.hintAtKeeping(ctx, s, api) // after the confirmation
 		if a.JSON {
 			return a.printRSE(ctx, s, api)
 		}
@@ -79,8 +90,18 @@ func (a *rseAddCmd) addLocation(ctx context.Context, s *Streams) error {
 		return usageError("%w", err)
 	}
 	return a.DoFresh(s, func(api *client.Client) error {
-		if err := locations.Add(ctx, api, a.RSE, protocol, func(text string) { fmt.Fprintln(s.Err, text) }); err != nil || !a.JSON {
+		if err := a.checkKeeping(ctx, api); err != nil {
+			return err
+		}
+		if err := locations.Add(ctx, api, a.RSE, protocol, func(text string) { fmt.Fprintln(s.Err, text) }); err != nil {
 			return a.suggestName(err)
+		}
+		if err := a.setKeeping(ctx, api); err != nil {
+			return err
+		}
+		a.hintAtKeeping(ctx, s, api)
+		if !a.JSON {
+			return nil
 		}
 		return a.printRSE(ctx, s, api)
 	})
@@ -101,7 +122,11 @@ func (a *rseAddCmd) suggestName(err error) error {
 	if !plainRSEName.MatchString(name) || name == a.RSE {
 		return err
 	}
-	return explainError(&rewordedError{fmt.Sprintf("%s; did you mean: dapple rse add %s %s", explainError(err), name, locations.Quote(location)), err})
+	meant := "dapple rse add " + name + " " + locations.Quote(location)
+	if a.KeepLastCopies {
+		meant += " --keep-last-copies"
+	}
+	return explainError(&rewordedError{fmt.Sprintf("%s; did you mean: %s", explainError(err), meant), err})
 }
 
 func (a *rseAddCmd) printRSE(ctx context.Context, s *Streams, api *client.Client) error {

@@ -77,6 +77,9 @@ func (f *safetyFacts) Lines(ofFile bool, moment func(*string) string) (lines []f
 			kept = "off"
 		}
 		lines = append(lines, field{"trash", fmt.Sprintf("%s; has %d files, %s", kept, t.Files, humanize.Bytes(t.Bytes))}, field{"trash alarm", t.Alarm})
+		if t.KeepsLastCopies {
+			lines = append(lines, field{"last copies", fmt.Sprintf("kept until the trash is emptied; has %d files, %s", t.KeptFiles, humanize.Bytes(t.KeptBytes))})
+		}
 	}
 	if f.tooSlow {
 		lines = append(lines, field{"last verified", "not counted in time; add --verification to wait for the count"})

@@ -3,6 +3,7 @@ package console
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
@@ -211,11 +212,14 @@ func (a *actionPage) recordRequest(p *page) {
 		if err != nil {
 			return // the values do not form a valid request yet, so there is no command to show
 		}
-		noted, err := newCall(request.Method, request.Path, request.Body)
-		if err != nil {
-			return
+		for _, one := range append([]form.Request{request}, a.Following(values)...) {
+			noted, err := newCall(one.Method, one.Path, one.Body)
+			if err != nil {
+				return
+			}
+			p.Calls = append(p.Calls, noted)
 		}
-		p.Calls, p.Command = append(p.Calls, noted), dappleCommand(a.Command(values)...)
+		p.Command = dappleCommand(a.Command(values)...)
 	}
 	if len(a.IDs) > 1 {
 		p.Command = a.shellLoop(p.Command)
@@ -267,6 +271,11 @@ func (a *actionPage) submitRequest(p *page, values url.Values) (notice, error) {
 	}
 	if err != nil {
 		return notice{}, err
+	}
+	for _, next := range a.Following(values) {
+		if _, err := p.callAndRecord(next.Method, next.Path, next.Body); err != nil {
+			return notice{}, fmt.Errorf("%s But %s %s has failed: %w", a.Fill(a.Said, values), next.Method, next.Path, err)
+		}
 	}
 	if result := resultReaders[a.Name]; result != nil {
 		return result(p, got)

@@ -18,8 +18,27 @@ var resultReaders = map[string]func(*page, *apiResponse) (notice, error){
 }
 
 // actionGuards maps the name of a console form to a check that refuses a submission which the API would accept, but
-// which would do more than the form says, such as deleting other protocols too.
-var actionGuards = map[string]func(*page, url.Values) error{"delete-protocol": keepOtherAddresses, "delete-identity": keepWayToRoot}
+// which would do more or less than the form says, such as deleting other protocols too.
+var actionGuards = map[string]func(*page, url.Values) error{
+	"delete-protocol": keepOtherAddresses, "delete-identity": keepWayToRoot, "add-rse": checkKeepingLevel,
+}
+
+// keepingLevel is the feature level from which an RSE can keep last copies.
+const keepingLevel = 14
+
+// checkKeepingLevel refuses an RSE that is to keep last copies during an upgrade, when it would be added without that.
+func checkKeepingLevel(p *page, values url.Values) error {
+	if !form.KeepsLastCopies(values) {
+		return nil
+	}
+	cluster, err := getJSON[struct {
+		Level int `json:"feature_level"`
+	}](p, "/cluster/feature-level")
+	if err == nil && cluster.Level < keepingLevel {
+		return form.Wrong("keep", "This needs feature level %d, and the cluster has %d. Finish its upgrade, or turn this off.", keepingLevel, cluster.Level)
+	}
+	return err
+}
 
 // keepOtherAddresses refuses to delete an RSE's protocol that has no host name while other protocols have the same
 // scheme. The API would delete all protocols with that scheme.

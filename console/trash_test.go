@@ -59,6 +59,17 @@ func TestTrash(t *testing.T) {
 	require.NoFileExists(t, filepath.Join(folder, "s", "two"))
 	status, _, _ = v.post("/ui/actions/restore-trash?entries=x", url.Values{})
 	require.Equal(t, http.StatusBadRequest, status)
+
+	require.NoError(t, root.SetRSEAttribute(ctx, "DISK", client.AttributeKeepLastCopies, true))
+	require.NoError(t, root.SetRSEAttribute(ctx, "DISK", "trash_days", "0"))
+	body := map[string]any{"replicas": []map[string]string{{"scope": "s", "name": "one", "rse": "DISK"}}}
+	require.NoError(t, root.Call(ctx, http.MethodPost, []string{"replicas", "tombstone"}, body, nil))
+	move()
+	_, page, _ = v.get("/ui/trash")
+	require.Contains(t, page, "DISK keeps 1 file (3 B) as last copies")
+	require.Contains(t, page, "May be the last copy")
+	_, page, _ = v.get("/ui/rses/DISK")
+	require.Contains(t, page, "1 file; kept until you empty the trash")
 }
 
 func TestPagesShowWhenReplicasWereVerified(t *testing.T) {

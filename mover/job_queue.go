@@ -308,6 +308,7 @@ func (q *queue) runTask(ctx context.Context, t task) (report client.JobReport, e
 			}
 			log.Debug("done", slog.Duration("took", time.Since(began)))
 		case ctx.Err() == nil:
+			err = q.cfg.explainFull(ctx, t.job.RSE, err)
 			report.Outcome, report.Reason, report.Cause = client.JobFailed, err.Error(), causeOf(err)
 			q.failed()
 			log.Warn("failed", "error", err)

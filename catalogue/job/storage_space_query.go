@@ -20,7 +20,7 @@ type Storage struct {
 const maxStorages = 1000
 
 // DueStorages returns the storages that are due for a free space query, among the RSEs of an expression
-// or, if it is empty, all RSEs. Only RSEs with a minimum free space are ever due.
+// or, if it is empty, all RSEs. Only RSEs with a minimum free space, or whose trash may keep last copies, are ever due.
 func DueStorages(v kv.View, expression string) ([]Storage, error) {
 	elements, err := jobRSEs(v, kv.Stamp{}, expression)
 	if err != nil {
@@ -40,7 +40,11 @@ func dueStoragesAmong(v kv.View, elements []*rse.RSE) ([]Storage, error) {
 		if err != nil {
 			return nil, err
 		}
-		if !space.IsDue(now) || len(due) == maxStorages {
+		keeping, err := element.IsDueForKeptCopies(v, now)
+		if err != nil {
+			return nil, err
+		}
+		if !space.IsDue(now) && !keeping || len(due) == maxStorages {
 			continue
 		}
 		s := Storage{RSE: element.Name, PFNs: []string{}}

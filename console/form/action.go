@@ -22,6 +22,8 @@ type Action struct {
 	Fields []Field
 	// Request builds the request to the API. Its error has a Problem for each invalid value.
 	Request func(values url.Values) (Request, error)
+	// Then returns the requests that complete the action after Request has succeeded. It may be nil.
+	Then func(values url.Values) []Request
 	// Stored rewrites the form's values, after a successful request, to the spelling in which the catalogue has
 	// stored them, so that the confirmation message shows them correctly. It may be nil.
 	Stored func(values url.Values)
@@ -48,7 +50,8 @@ type Field struct {
 	Name, Label, Help string
 	// Choices lists all allowed values. The first is preselected.
 	Choices []string
-	// Kind is the type of the input: "text", "number", "password", "hidden", or "lines" for multi-line text.
+	// Kind is the type of the input: "text", "number", "password", "hidden", "lines" for multi-line text, or
+	// "checkbox", whose Choices are "yes" and "no".
 	Kind     string
 	Required bool
 	Default  string
@@ -81,6 +84,14 @@ func Named(name string) (a Action, known bool) {
 }
 
 var actionGroups = []map[string]Action{dailyActions, setupActions, subscriptionActions, clusterActions, trashActions}
+
+// Following returns the requests of Then.
+func (a *Action) Following(values url.Values) []Request {
+	if a.Then == nil {
+		return nil
+	}
+	return a.Then(values)
+}
 
 // Fill replaces each {name} in text with the value of that field.
 func (a *Action) Fill(text string, values url.Values) string {

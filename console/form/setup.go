@@ -14,6 +14,9 @@ var addressField = Field{
 	Name: "address", Label: "Address", Help: "SCHEME://HOST:PORT/PREFIX", Required: true, Example: "davs://se.example.org:443/data",
 }
 
+// KeepsLastCopies reports whether the values of the form add-rse ask for an RSE that keeps last copies.
+func KeepsLastCopies(v url.Values) bool { return v.Get("keep") != "no" }
+
 // setupActions set up a catalogue: RSEs, accounts, scopes, quotas and collections.
 var setupActions = map[string]Action{
 	"add-rse": {
@@ -26,6 +29,10 @@ var setupActions = map[string]Action{
 				Name: "paths", Label: "Paths of files", Choices: []string{"computed", "own"}, Default: "computed",
 				Help: "Computed from the names, or the own paths of files that are already there. The latter is a non-deterministic RSE.",
 			},
+			{
+				Name: "keep", Label: "Keep last copies", Kind: "checkbox", Choices: []string{"yes", "no"}, Default: "yes",
+				Help: "Movers destroy a file only after they have read another copy, or you have emptied it from the trash. Turn it off for scratch space and caches.",
+			},
 		},
 		Said: "{name} is added.", Shows: "rses/{name}",
 		Command: func(v url.Values) []string {
@@ -33,10 +40,19 @@ var setupActions = map[string]Action{
 			if v.Get("paths") == "own" {
 				words = append(words, "--non-deterministic")
 			}
+			if KeepsLastCopies(v) {
+				words = append(words, "--keep-last-copies")
+			}
 			return words
 		},
 		Request: func(v url.Values) (Request, error) {
 			return Request{http.MethodPost, Path("rses", v.Get("name")), map[string]any{"rse_type": v.Get("type"), "deterministic": v.Get("paths") != "own"}}, nil
+		},
+		Then: func(v url.Values) []Request {
+			if !KeepsLastCopies(v) {
+				return nil
+			}
+			return []Request{{http.MethodPost, Path("rses", v.Get("name"), "attr", "keep_last_copies"), map[string]any{"value": true}}}
 		},
 	},
 	"add-protocol": {

@@ -28,7 +28,7 @@ var adviceRows = [...]struct {
 	{command.CodeTooFewCopies, "", `Make another copy first. POST /replicas/list with "verdicts": true says why a replica is no good copy.`},
 	{command.CodeAccessDenied, "can not postpone the deletion", "To keep the replica, add a rule for it."},
 	{command.CodeAccessDenied, "of another account keeps it", "Ask that account to end its rule, or an administrator to replace the file."},
-	{command.CodeDIDExists, "is not restored: the name", "The name has other content now. To get the old content, copy it from its `trash_pfns` in `dapple trash list --json`."},
+	{command.CodeDIDExists, "is not restored: the name", "To get the old content, copy it from its `trash_pfns` in `dapple trash list --json`."},
 	{command.CodeNotReplaceable, "which is a catalogued folder", "Change the file in that folder, and run `dapple add --accept`."},
 	{command.CodeNotReplaceable, "it has a replica at", "Its outdated copy could not go to the trash. Delete that replica first, or change the RSE's settings."},
 	{command.CodeNotReplaceable, "the locked rule", "Unlock the rule first, or give the new content another name."},
@@ -39,6 +39,8 @@ var adviceRows = [...]struct {
 // WithAdvice returns the text of a refusal of the command refused, or of one of its items, with advice on what to do.
 func WithAdvice(refused proto.Message, code command.Code, text string) string {
 	if advice := adviceFor(refused, code, text); advice != "" {
+		// Apply uses these words also for a file that has only been given new content.
+		text = strings.Replace(text, " is in use by another DID", " has other content now", 1)
 		return strings.TrimSuffix(text, ".") + ". " + advice
 	}
 	return text

@@ -127,8 +127,8 @@ paths:
     get:
       tags: [movers]
       summary: List the storage systems whose free space a mover should measure.
-      description: Lists the RSEs that have the limit `MinFreeSpace` and that no mover has measured within the last minute. Report each result with `PUT
-        /rses/{rse}/usage` and the source `storage`. Include the value `stored` from this list.
+      description: Lists the RSEs that no mover has measured within the last minute, if they have the limit `MinFreeSpace`, or the attribute `keep_last_copies` and files
+        in their trash. Report each result with `PUT /rses/{rse}/usage` and the source `storage`. Include the value `stored` from this list.
       parameters:
         - {name: markers, in: query, schema: {type: boolean}, description: 'Instead, list all RSEs with the state of their marker files. Does not go with `rse_expression`.'}
         - {name: rse_expression, in: query, schema: {type: string}, description: An RSE expression. The default is all RSEs.}

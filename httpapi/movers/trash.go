@@ -3,6 +3,8 @@ package movers
 import (
 	"fmt"
 
+	"github.com/dustin/go-humanize"
+
 	"github.com/dapple-catalogue/dapple/catalogue/job"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
@@ -163,13 +165,35 @@ func trashUsages(v kv.View, only string) ([]trashUsage, error) {
 		if usage.KeepsLastCopies, err = element.KeepsLastCopies(v); err != nil {
 			return nil, err
 		}
-		if _, short, err := rse.TrashExcess(v, element.ID, now); err != nil {
+		alarm, err := trashAlarm(v, element, &size, now)
+		if err != nil {
 			return nil, err
-		} else if short {
-			usage.Alarm = fmt.Sprintf("the storage of %s has less free space than its limit %s: movers purge the oldest files of its trash "+
-				"before they expire, but none in its first 24 hours; to free the space now, run dapple trash empty, which destroys last copies too", element.Name, rse.LimitMinFree)
 		}
+		usage.Alarm = rucio.TextOrNil(alarm)
 		all = append(all, usage)
 	}
 	return all, nil
+}
+
+// trashAlarm returns the text of the alarm of an RSE whose trash occupies space that it needs, or "".
+func trashAlarm(v kv.View, element *rse.RSE, size *rse.TrashSize, now int64) (string, error) {
+	_, short, err := rse.TrashExcess(v, element.ID, now)
+	if err != nil {
+		return "", err
+	}
+	filled, err := rse.IsFilledByKeptCopies(v, element.ID)
+	if err != nil {
+		return "", err
+	}
+	kept := fmt.Sprintf("its trash keeps %s of last copies; add space, or destroy them with dapple trash empty", humanize.Bytes(size.KeptBytes))
+	switch {
+	case filled:
+		return fmt.Sprintf("less than a tenth of the storage of %s is free, and %s", element.Name, kept), nil
+	case short && size.KeptFiles > 0:
+		return fmt.Sprintf("the storage of %s has less free space than its limit %s, and %s", element.Name, rse.LimitMinFree, kept), nil
+	case short:
+		return fmt.Sprintf("the storage of %s has less free space than its limit %s: movers purge the oldest files of its trash "+
+			"before they expire, but none in its first 24 hours; to free the space now, run dapple trash empty, which destroys last copies too", element.Name, rse.LimitMinFree), nil
+	}
+	return "", nil
 }

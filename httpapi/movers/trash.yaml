@@ -303,4 +303,4 @@ components:
         keep_last_copies: {type: boolean, description: Present if the RSE keeps last copies.}
         kept_files: {type: integer, description: 'The files that are due, and that movers have not purged because the RSE keeps last copies. Absent if there are none.'}
         kept_bytes: {type: integer, description: The size of these files.}
-        alarm: {type: [string, 'null'], description: Set while the RSE has too little free space.}
+        alarm: {type: [string, 'null'], description: 'Set while the RSE has too little free space, or keeps last copies and has under a tenth free.'}

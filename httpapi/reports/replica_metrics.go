@@ -30,13 +30,15 @@ var (
 		"1 if an RSE has the attribute mover_accounts; otherwise absent.", []string{"rse"}, nil)
 	sizeTrash = prometheus.NewDesc("dapple_catalogue_trash_bytes",
 		"Bytes in the trash of an RSE.", []string{"rse"}, nil)
+	sizeKept = prometheus.NewDesc("dapple_catalogue_trash_kept_bytes",
+		"Bytes in the trash of an RSE that have expired, and are kept because they may be last copies.", []string{"rse"}, nil)
 	sizeTrashAlarm = prometheus.NewDesc("dapple_catalogue_trash_alarm",
-		"1 while the storage of an RSE lacks space, so that files leave its trash before they expire.", []string{"rse"}, nil)
+		"1 while the storage of an RSE lacks space, so that files leave its trash before they expire, or while it keeps last copies and under a tenth of it is free.", []string{"rse"}, nil)
 )
 
 // Describe implements prometheus.Collector.
 func (z *Sizes) Describe(out chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{sizeReplicas, sizeBytes, sizeMissing, sizeAway, sizeMover, sizeTrash, sizeTrashAlarm, stuckRules, lostFiles} {
+	for _, d := range []*prometheus.Desc{sizeReplicas, sizeBytes, sizeMissing, sizeAway, sizeMover, sizeTrash, sizeKept, sizeTrashAlarm, stuckRules, lostFiles} {
 		out <- d
 	}
 }
@@ -117,11 +119,16 @@ func collectTrash(v state.View, r *rse.RSE, now int64, out chan<- prometheus.Met
 		return err
 	}
 	_, short, err := rse.TrashExcess(v, r.ID, now)
+	if err != nil {
+		return err
+	}
+	filled, err := rse.IsFilledByKeptCopies(v, r.ID)
 	alarm := 0.0
-	if short {
+	if short || filled {
 		alarm = 1
 	}
 	out <- prometheus.MustNewConstMetric(sizeTrash, prometheus.GaugeValue, float64(size.Bytes), r.Name)
+	out <- prometheus.MustNewConstMetric(sizeKept, prometheus.GaugeValue, float64(size.KeptBytes), r.Name)
 	out <- prometheus.MustNewConstMetric(sizeTrashAlarm, prometheus.GaugeValue, alarm, r.Name)
 	return err
 }

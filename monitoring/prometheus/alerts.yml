@@ -238,7 +238,7 @@ groups:
         labels: {severity: warning}
         # Add space, or see docs/use/trash.md#set-how-long-files-stay.
         annotations:
-          summary: "{{ $labels.rse }} lacks space, so files leave its trash early."
+          summary: "{{ $labels.rse }} lacks space, so files leave its trash early, or last copies fill it."
           runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/use/trash.md#set-how-long-files-stay
 
       - alert: DappleFilesLost

@@ -424,7 +424,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: dapple, severity: warning, rse: DISK}
             exp_annotations:
-              summary: "DISK lacks space, so files leave its trash early."
+              summary: "DISK lacks space, so files leave its trash early, or last copies fill it."
               runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/use/trash.md#set-how-long-files-stay
       - alertname: DappleReplicasBad
         eval_time: 370m

@@ -105,6 +105,23 @@ func (r *Restore) reportFailure(e *client.TrashEntry, err error) {
 	r.Failed, r.First = r.Failed+1, cmp.Or(r.First, err)
 }
 
+// Failure returns an error that counts the failed entries, whose causes are printed already. It wraps the first cause.
+func (r *Restore) Failure() error { return &restoreError{r.Failed, r.First} }
+
+type restoreError struct {
+	entries int
+	first   error
+}
+
+func (e *restoreError) Error() string {
+	if e.entries == 1 {
+		return "1 file cannot be restored, for the reason above"
+	}
+	return fmt.Sprintf("%d files cannot be restored, for the reasons above", e.entries)
+}
+
+func (e *restoreError) Unwrap() error { return e.first }
+
 // Request asks for the restore of entries. An entry that is refused does not stop the others.
 func (r *Restore) Request(ctx context.Context, entries []client.TrashEntry) error {
 	for some := range slices.Chunk(entries, client.MaxTrashIDs) {

@@ -95,6 +95,7 @@ func (h Host) warnOfUnkept(ctx context.Context, end *ruleEnd, dids []client.DIDN
 		files = fmt.Sprintf("%s and %d more", files, len(unkept)-1)
 	}
 	fmt.Fprintf(h.Err, "no original of %s remains, and no other rule applies, so movers may delete the last copies\n", files)
+	h.sayKept(ctx, unkept)
 	return true
 }
 

@@ -74,6 +74,9 @@ func (p *Plan) WarnOfLastCopies() {
 				fate = "so its last copies expire with the trash"
 			}
 		}
+		if rses := p.keepingRSEs(*f); rses != "" {
+			fate = "so its last copies stay in the trash of " + rses + " until you run dapple trash empty"
+		}
 		fmt.Fprintf(p.Err, "no original of %s remains, %s\n", locations.Quote(f.Scope+":"+f.Name), fate)
 	}
 }

@@ -50,6 +50,8 @@ type Plan struct {
 	HasTrash map[string]bool
 
 	places map[string]*locations.Place
+	// keepsLastCopies holds the RSEs whose trash keeps a last copy until a person empties it.
+	keepsLastCopies map[string]bool
 	// originals lists the files by RSE, for RSEs that are a user's existing folder whose files were registered
 	// where they lie. copies does the same for all other RSEs. members lists the files by dataset.
 	copies, originals map[string][]client.DIDName
@@ -86,7 +88,7 @@ func newRefusal(kind *client.Error, cause string) error {
 
 func (h Host) newPlan() *Plan {
 	p := &Plan{Host: h, Unreached: map[string]error{}, HasTrash: map[string]bool{}, places: map[string]*locations.Place{}}
-	p.copies, p.originals = map[string][]client.DIDName{}, map[string][]client.DIDName{}
+	p.copies, p.originals, p.keepsLastCopies = map[string][]client.DIDName{}, map[string][]client.DIDName{}, map[string]bool{}
 	return p
 }
 
@@ -125,7 +127,7 @@ func (p *Plan) surveyRSEs(ctx context.Context) error {
 			p.originals[rse] = p.copies[rse]
 			delete(p.copies, rse)
 		} else if usage, err := p.API.TrashUsageAt(ctx, rse); err == nil && usage != nil {
-			p.HasTrash[rse] = usage.Days > 0
+			p.HasTrash[rse], p.keepsLastCopies[rse] = usage.Days > 0, usage.KeepsLastCopies
 		}
 		if place.Folder == "" {
 			continue

@@ -31,8 +31,13 @@ type listCmd struct {
 func (c *listCmd) Run(ctx context.Context, s *cli.Streams) error {
 	c.IfEmpty("the trash has no such files")
 	return c.Do(s, func(api *client.Client) error {
-		if err := printEntries(s, &c.Format, c.Selection.listEntries(ctx, api, false)); err != nil || len(c.Selection.Files) < 2 {
-			return err // for a single unknown name, the empty list is the answer
+		var last lastCopies
+		if err := printEntries(s, &c.Format, last.counting(c.Selection.listEntries(ctx, api, false))); err != nil {
+			return err
+		}
+		last.printKeptSpace(ctx, api, s.Err)
+		if len(c.Selection.Files) < 2 {
+			return nil // for a single unknown name, the empty list is the answer
 		}
 		return c.Selection.checkKnown(ctx, api)
 	})

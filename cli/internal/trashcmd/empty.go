@@ -57,6 +57,7 @@ func (c *emptyCmd) Run(ctx context.Context, s *cli.Streams) error {
 		if err := printEntries(s, &c.Format, cli.Each(found)); err != nil || len(found) == 0 {
 			return err
 		}
+		warnOfLastCopies(ctx, api, s.Err, found)
 		if err := c.askConfirmation(ctx, s, describeEntries(found)); err != nil {
 			return err
 		}
@@ -78,7 +79,7 @@ func (c *emptyCmd) askConfirmation(ctx context.Context, s *cli.Streams, what str
 	if c.Yes {
 		return nil
 	}
-	return cli.Confirm(ctx, s, "Destroy "+what+"? They may be the last copies, and cannot be restored.", "nothing was destroyed", "destroy "+what+" for good")
+	return cli.Confirm(ctx, s, "Destroy "+what+"? They cannot be restored.", "nothing was destroyed", "destroy "+what+" for good")
 }
 
 // shownRSEs is the maximum number of RSEs that a summary names.

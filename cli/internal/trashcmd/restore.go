@@ -51,7 +51,7 @@ func (c *restoreCmd) Run(ctx context.Context, s *cli.Streams) error {
 			err = cmp.Or(err, printEntries(s, &c.Format, cli.Each(r.Accepted)))
 		}
 		if err == nil && r.Failed > 0 {
-			err = fmt.Errorf("%s cannot be restored, the first because: %w", formatFiles(r.Failed), r.First)
+			err = r.Failure()
 		}
 		return cli.Done(s, err, outcome, formatFiles(len(r.Accepted)))
 	})

@@ -106,7 +106,7 @@ func (d *Deletion) addRules(ended, current []client.Rule) {
 func (d *Deletion) Shortfall(restore *localcopies.Restore) error {
 	switch {
 	case restore.Failed > 0:
-		return fmt.Errorf("%d copies cannot be restored, the first because: %w", restore.Failed, restore.First)
+		return restore.Failure()
 	case d.unfinished != nil || len(d.absent) == 0:
 		return d.unfinished
 	}

@@ -181,8 +181,9 @@ func (c *trashedCopy) describeLasting(v kv.View, element *rse.RSE) (*Remaining, 
 	}
 	remaining.KeepsLastCopies, remaining.Superseded, remaining.OnTape = true, c.isSuperseded(), element.Type == rse.TypeTape
 	for i, r := range copies {
-		// A copy counts as verified when it arrives, although nobody has read it back.
-		remaining.Copies[i].Verified = c.trustsChecksums() && r.Verified >= c.Expires() && r.Verified > r.WrittenAt()
+		// The arrival of a copy marks it and its source as verified, although nobody has run a verify or scrub.
+		byArrival := slices.ContainsFunc(c.file.Replicas, func(other did.Replica) bool { return other.WrittenAt() == r.Verified })
+		remaining.Copies[i].Verified = c.trustsChecksums() && r.Verified >= c.Expires() && r.Verified > r.WrittenAt() && !byArrival
 	}
 	return remaining, nil
 }

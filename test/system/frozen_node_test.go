@@ -21,6 +21,7 @@ func BenchmarkCommandBesideAFrozenNode(b *testing.B) {
 	require.NoError(b, nodes.Start(b.Context()))
 	home := b.TempDir()
 	run := func(b *testing.B, args ...string) {
+		b.Helper()
 		cmd := exec.CommandContext(b.Context(), binary, args...)
 		cmd.Env = environ.Dapple("DAPPLE_URL="+strings.Join(nodes.URLs(), ","), "DAPPLE_PASSWORD="+rootPassword, "HOME="+home, "XDG_CONFIG_HOME="+home)
 		out, err := cmd.CombinedOutput()

@@ -3,6 +3,7 @@ package listing
 import (
 	"net/url"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -70,11 +71,11 @@ func (e *Entry) setChecksum(kind, text string) {
 	kind = strings.ToLower(kind)
 	isHex := strings.Trim(text, "0123456789abcdef") == ""
 	switch {
-	case isHex && len(text) <= 8 && (kind == "" || kind == "ad" || kind == "adler" || kind == "adler32"):
+	case isHex && len(text) <= 8 && slices.Contains([]string{"", "ad", "adler", "adler32"}, kind):
 		e.Adler32 = strings.Repeat("0", 8-len(text)) + text
-	case isHex && len(text) == 32 && (kind == "" || kind == "md" || kind == "md5"):
+	case isHex && len(text) == 32 && slices.Contains([]string{"", "md", "md5"}, kind):
 		e.MD5 = text
-	case isHex && len(text) == 64 && (kind == "" || kind == "sha256" || kind == "sha-256" || kind == "sha2-256"):
+	case isHex && len(text) == 64 && slices.Contains([]string{"", "sha256", "sha-256", "sha2-256"}, kind):
 		e.SHA256, e.CalledSHA256 = text, kind != ""
 	default:
 		e.Unusable = true

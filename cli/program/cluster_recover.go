@@ -91,7 +91,8 @@ Without the token and that address, the other nodes may form a new, empty cluste
 ` + pausedHelp
 	pausedHelp = `
 Deletions are paused, because the catalogue may be behind the storage.
-Compare them with 'dapple verify' or 'dapple check', and repeat the lost writes. Then resume deletions:
+Keep the movers stopped. Find dark and changed files with 'dapple check' and 'dapple verify': they can be the only copies.
+Register them again, and repeat the other lost writes. Then resume deletions:
   dapple cluster setting --reset pause-deletions
 `
 )

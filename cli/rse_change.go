@@ -166,6 +166,9 @@ func (a *rseAttributeCmd) Run(ctx context.Context, s *Streams) error {
 				return err
 			}
 			s.printWarnings(rseattr.Notes(map[string]any{set.key: set.value}))
+			if wanted := client.AttributeKeepLastCopies; set.key != wanted && strings.ReplaceAll(strings.ToLower(set.key), "-", "_") == wanted {
+				s.printWarnings([]string{"the attribute " + set.key + " has no effect: to protect last copies, write " + wanted})
+			}
 		}
 		return s.confirmSuccess(nil, "changed the attributes of %s", a.RSE)
 	})

@@ -25,6 +25,7 @@ func TestSettingsWithoutEffectAreNamed(t *testing.T) {
 		{"rse show CMS --json", "fts", "tfc"},
 		{"rse attribute CMS", "fts"},
 		{"rse attribute CMS use_ipv4=true site=Y", "use_ipv4"},
+		{"rse attribute CMS keep-last-copies=true", "keep-last-copies"},
 	} {
 		code, out, problem := u.run(step[0])
 		require.Zero(t, code, problem)

@@ -230,8 +230,11 @@ func deleteReplicas(req *edge.Request) {
 func copiesToKeep(req *edge.Request) (keep uint32, err error) {
 	for _, text := range req.QueryArray("keep_copies") {
 		n, err := strconv.ParseUint(text, 10, 32)
-		if err != nil || n > maxKeepCopies {
+		if err != nil {
 			return 0, command.Errorf(command.CodeInvalidValue, "'keep_copies' must be a number from 0 to %d, not '%.64s'", maxKeepCopies, text)
+		}
+		if n > maxKeepCopies {
+			return 0, command.Errorf(command.CodeInvalidValue, "'keep_copies' may be at most %d, not %d", maxKeepCopies, n)
 		}
 		keep = max(keep, uint32(n))
 	}

@@ -118,11 +118,15 @@ func (r *Rights) Borrow(v kv.View, l *Lock, first uint32) error {
 		return err
 	}
 	replica, cache := l.Replica, max(l.Replica.Created, l.Replica.Accessed)
-	if original, err := OnlyBorrows(v, l); err != nil || original && may {
-		if original && !replica.Borrowed {
+	original, err := OnlyBorrows(v, l)
+	if err != nil {
+		return err
+	}
+	if original && may {
+		if !replica.Borrowed {
 			replica.Borrowed, replica.Original, replica.Returns = true, true, replica.Tombstone
 		}
-		return err
+		return nil
 	}
 	replica.Original = false
 	// If the rule has the right to make the replica deletable, the replica stops counting against the limits of the

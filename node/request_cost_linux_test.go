@@ -169,13 +169,14 @@ func costItems(run string, n int, sized bool) (items []any) {
 // registration returns requests that register new files.
 func registration(head, rse string, files int) func() []byte {
 	var run atomic.Int64
+	start := `{"scope":"s","name":"` + rse + "." // a file that another RSE has is not new
 	return func() []byte {
 		body := []byte(`{"rse":"` + rse + `","files":[`)
 		for i := range files {
 			if i > 0 {
 				body = append(body, ',')
 			}
-			body = append(body, `{"scope":"s","name":"new.`...)
+			body = append(body, start...)
 			body = strconv.AppendInt(body, 1e12+run.Add(1), 10)
 			body = append(body, `.data26_13p6TeV.00472871.root","bytes":1000,"adler32":"0a0b0c0d"}`...)
 		}

@@ -54,6 +54,9 @@ func TestReplayOfReleases(t *testing.T) {
 			t.Parallel()
 			require.NotEmpty(t, logs[level], "run scripts/record-log")
 			checkLogIsComplete(t, logs[level], level)
+			if level >= kv.Level13 {
+				assert.GreaterOrEqual(t, countReplacements(t, logs[level]), 10, "too few replacements succeed")
+			}
 			newApplyProbe(t).replay(t, logs[level])
 		})
 	}
@@ -98,9 +101,6 @@ func checkLogIsComplete(t *testing.T, log []loggedEntry, level uint64) {
 	}
 	for _, number := range command.Types() {
 		assert.True(t, done[number.String()] || number.Features() > level, "no %s succeeds: add a story to testdata/workload.txt", number)
-	}
-	if level >= kv.Level13 {
-		assert.GreaterOrEqual(t, countReplacements(t, log), 10, "too few replacements succeed")
 	}
 	for _, issuer := range []string{"ann", "site", "root"} {
 		assert.True(t, done[issuer] && refused[issuer], "the log lacks successes or refusals of %s", issuer)

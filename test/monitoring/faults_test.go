@@ -72,7 +72,7 @@ func TestAlertsForVotersThatAreCutOff(t *testing.T) {
 	w := startWatched(t, 5)
 	leader, followers := w.roles(t)
 	w.wall.Block(testfirewall.Everyone, w.ports[followers[0]])
-	s := w.fire(t, "DappleNodeWithoutLeader "+followers[0])
+	s := w.fire(t, "DappleNodeWithoutLeader "+followers[0], "DappleMemberUnreachable")
 	cut, healthy := fmt.Sprintf(",peer=%q", followers[0]), fmt.Sprintf(",peer=%q", followers[1])
 	require.Equal(t, "0", s[series("dapple_cluster_peer_reachable", leader, cut)])
 	require.Equal(t, "1", s[series("dapple_cluster_peer_reachable", leader, healthy)])
@@ -80,7 +80,7 @@ func TestAlertsForVotersThatAreCutOff(t *testing.T) {
 	require.Contains(t, s, series("dapple_cluster_peer_lag_entries", leader, healthy))
 
 	w.wall.Block(testfirewall.Everyone, w.ports[followers[1]])
-	w.fire(t, "DappleNodeWithoutLeader "+followers[0], "DappleNodeWithoutLeader "+followers[1], "DappleNoSpareNode")
+	w.fire(t, "DappleNodeWithoutLeader "+followers[0], "DappleNodeWithoutLeader "+followers[1], "DappleNoSpareNode", "DappleMemberUnreachable", "DappleMemberUnreachable")
 	w.wall.Open()
 	w.fire(t)
 }
@@ -92,7 +92,7 @@ func TestAlertsForLeaderThatCannotBeDialled(t *testing.T) {
 	w.wall.Block(followers[0], w.ports[leader])
 	w.fire(t, "DappleAlarm", "DappleNodeWithoutLeader "+followers[0])
 	w.wall.Block(testfirewall.Everyone, w.ports[leader]) // it hands over, and the next leader cannot reach it
-	w.fire(t, "DappleNodeWithoutLeader "+leader, "DappleNoSpareNode")
+	w.fire(t, "DappleNodeWithoutLeader "+leader, "DappleNoSpareNode", "DappleMemberUnreachable")
 	w.wall.Open()
 	w.fire(t)
 
@@ -110,7 +110,7 @@ func TestAlertsForTooFewVoters(t *testing.T) {
 	api, err := client.New(client.Config{URLs: []string{w.targets[leader]}, User: testcluster.User, Password: testcluster.Password, Account: "root"})
 	require.NoError(t, err)
 	w.stop(followers[0])
-	before := w.fire(t, "DappleNoSpareNode", "DappleNodeDown "+followers[0])
+	before := w.fire(t, "DappleNoSpareNode", "DappleMemberUnreachable", "DappleNodeDown "+followers[0])
 
 	require.NoError(t, api.RemoveMember(t.Context(), followers[0], client.MemberChange{}))
 	delete(w.targets, followers[0])

@@ -79,12 +79,16 @@ func judge(t *testing.T, phases []phase, want []string) error {
 	for series, all := range values {
 		input = append(input, object{"series": series, "values": strings.Join(all, " ")})
 	}
+	times := map[string]int{}
 	for _, alert := range want {
+		times[alert]++
+	}
+	for alert, n := range times {
 		labels := fmt.Sprintf("{alertname=%q}", alert)
 		if name, instance, has := strings.Cut(alert, " "); has {
 			labels = fmt.Sprintf("{alertname=%q,instance=%q}", name, instance)
 		}
-		firing = append(firing, object{"labels": labels, "value": 1})
+		firing = append(firing, object{"labels": labels, "value": n})
 	}
 	rules, err := filepath.Abs(filepath.Join(folder, "prometheus", "alerts.yml"))
 	require.NoError(t, err)

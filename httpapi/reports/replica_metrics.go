@@ -33,7 +33,7 @@ var (
 	sizeKept = prometheus.NewDesc("dapple_catalogue_trash_kept_bytes",
 		"Bytes in the trash of an RSE that have expired, and are kept because they may be last copies.", []string{"rse"}, nil)
 	sizeTrashAlarm = prometheus.NewDesc("dapple_catalogue_trash_alarm",
-		"1 while the storage of an RSE lacks space, so that files leave its trash before they expire, or while it keeps last copies and under a tenth of it is free.", []string{"rse"}, nil)
+		"1 while the storage of an RSE lacks space, so that files leave its trash before they expire. Also 1 while it keeps last copies and under a tenth of it is free.", []string{"rse"}, nil)
 )
 
 // Describe implements prometheus.Collector.

@@ -68,8 +68,8 @@ linters:
       - {linters: [govet], text: 'shadow: declaration of "err" shadows'}
       # An append function takes a buffer, also where all callers of today have none.
       - {linters: [unparam], text: "`?b`? always receives `?nil`?|`?newest`? always receives"}
-      # Metrics and caches need the clock; nothing of the state comes from it.
-      - {path: fsm/((entry|command)_apply|metrics|store_reader)\.go, linters: [forbidigo], source: "started"}
+      # Metrics need the clock; nothing of the state comes from it.
+      - {path: fsm/((entry|command)_apply|metrics)\.go, linters: [forbidigo], source: "started"}
       # The speed of compactions is not part of the state either.
       - {path: fsm/disk/compaction_throttle\.go, linters: [forbidigo]}
       # Only the state machine must be without clock and chance. test/house checks that this pattern has all that it imports.

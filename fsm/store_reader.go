@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"sync/atomic"
-	"time"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/fsm/internal/gaps"
@@ -25,6 +24,8 @@ type dbReader struct {
 	// that most reads need not search the memtables. It is nil except in the reader that applies commands.
 	unflushed *unflushedFilter
 	gaps      gaps.Set // key ranges known to hold no live keys; only the reader that applies commands uses them
+	// emptyScans counts, by table, the searches that have found no key since the last call of widenGap.
+	emptyScans [256]uint8
 	// gets and scans count the searches in the store.
 	gets, scans uint64
 	// keys counts the keys that lookups have asked for, and that scans have visited.
@@ -83,23 +84,26 @@ func (r *dbReader) Scan(low, high []byte, visit func(key, value []byte) (bool, e
 	}
 	high = bytes.Clone(high) // the visit callback may overwrite the caller's buffer
 	empty := &emptyRange{gaps: &r.gaps, low: bytes.Clone(low)}
-	started, keys := time.Now(), r.keys // the time decides only what is cached, and never a result
+	keys, scans := r.keys, r.scans
 	if err := r.scanBetweenGaps(low, high, visit, empty); err != nil {
 		return err
 	}
-	switch {
-	case empty.stopped:
-	case r.keys == keys && len(low) > 0 && time.Since(started) > slowEmptyScan:
-		return r.widenGap(empty, high)
-	default:
-		empty.endAt(high)
+	if empty.stopped {
+		return nil
 	}
+	if r.keys == keys && r.scans > scans && len(low) > 0 {
+		count := &r.emptyScans[low[0]]
+		if *count = (*count + 1) % emptyScansPerGap; *count == 0 {
+			return r.widenGap(empty, high)
+		}
+	}
+	empty.endAt(high)
 	return nil
 }
 
-// slowEmptyScan is the time from which a scan that finds no key calls widenGap. A lower value caches more ranges that
-// are cheap to scan.
-const slowEmptyScan = time.Millisecond
+// emptyScansPerGap is the number of searches without a result in one table, of which the last calls widenGap. That
+// call costs one more search.
+const emptyScansPerGap = 16
 
 // widenGap records a range without keys, which ends at high, as a gap that reaches to the next key of its table. To
 // find that a range is empty, Pebble decompresses the block behind it. If that block has a value of megabytes, such as

@@ -25,7 +25,9 @@ func TestWidenedGapSparesScansAndHidesNoKey(t *testing.T) {
 		return keys
 	}
 	for _, empty := range [][2]string{{"a2", "a3"}, {"b1", "b2"}, {"c2", "e"}} {
-		require.NoError(t, r.widenGap(&emptyRange{gaps: &r.gaps, low: []byte(empty[0])}, []byte(empty[1])))
+		for range emptyScansPerGap {
+			require.Empty(t, keysIn(empty[0], empty[1]))
+		}
 	}
 	scans := r.scans
 	for _, empty := range [][2]string{{"a6", "a7"}, {"b8", "b9"}, {"d1", "d2"}} {

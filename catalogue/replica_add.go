@@ -65,7 +65,9 @@ func (r Registrar) AddReporting(tx changes.Tx, at kv.Stamp, c *command.AddReplic
 	return payload, r.write(tx, at, plan)
 }
 
+// write stores a plan, which must not be used afterwards.
 func (r Registrar) write(tx changes.Tx, at kv.Stamp, plan *replicaPlan) error {
+	defer plan.memory.release()
 	replaced := plan.replacements()
 	if err := plan.write(tx, at); err != nil {
 		return err

@@ -35,6 +35,8 @@ type replicaPlan struct {
 	freed uint64
 	// files are the files to register, in the order of their keys in the store.
 	files []plannedFile
+	// memory holds files, and their DID and replica records.
+	memory *planMemory
 }
 
 type plannedFile struct {
@@ -97,13 +99,12 @@ func checkNewReplicas(v kv.View, at kv.Stamp, rse *rse.RSE, files []*command.New
 			return nil, err
 		}
 	}
+	memory := newPlanMemory(len(files))
 	c := planCheck{
 		v: v, at: at, schema: schema, paths: pathCheck{rse: rse, schema: schema}, attached: attached, reports: report != nil, rules: rules,
-		plan:      &replicaPlan{rse: rse, account: issuer.ID, files: make([]plannedFile, 0, len(files))},
+		plan:      &replicaPlan{rse: rse, account: issuer.ID, files: memory.files[:0], memory: memory},
 		tombstone: defaultTombstone(at, rse),
 		uploads:   uploads,
-		records:   make([]did.DID, len(files)),
-		replicas:  make([]did.Replica, len(files)),
 	}
 	if c.plan.witness, err = custody.NewWitness(v, issuer, rse); err != nil {
 		return nil, err
@@ -149,7 +150,7 @@ type namedFile struct {
 }
 
 func (c *planCheck) sortFiles(files []*command.NewFile, report *refusals) ([]namedFile, error) {
-	named := make([]namedFile, 0, len(files))
+	named := c.plan.memory.named[:0]
 	var scopes did.ScopeIDs
 	for i, f := range files {
 		ref, err := c.resolveRef(f, &scopes)
@@ -192,11 +193,7 @@ type planCheck struct {
 	// uploads is set from feature level 9 on. A new replica in the state COPYING then records which account is
 	// uploading it.
 	uploads bool
-	// records and replicas hold the DID and replica records of all files being registered, so that each kind needs
-	// only one allocation.
-	records  []did.DID
-	replicas []did.Replica
-	key      []byte
+	key     []byte
 	// reports is set if the command lists refused files in its result instead of failing. If it is not set, files
 	// whose replica is declared bad are still left out, and skipped holds the error for the first of them.
 	reports bool
@@ -219,7 +216,7 @@ func (c *planCheck) planFile(i int, n namedFile) error {
 	if err != nil {
 		return err
 	}
-	planned := plannedFile{ref: n.ref, scope: f.Scope, d: &c.records[i], item: n.item}
+	planned := plannedFile{ref: n.ref, scope: f.Scope, d: &c.plan.memory.records[i], item: n.item}
 	found, err := c.loadRecord(&planned)
 	if err != nil {
 		return err
@@ -338,7 +335,7 @@ func (c *planCheck) planNewFile(p *plannedFile, f *command.NewFile, i int) (err 
 	p.isNew, p.vouches = true, true
 	*p.d = did.DID{
 		Type: command.TypeFile, Account: c.plan.account, Created: c.at.Time, Updated: c.at.Time,
-		Bytes: f.Bytes, Adler32: f.Adler32, MD5: f.Md5, SHA256: f.Sha256, Replicas: c.replicas[i : i : i+1],
+		Bytes: f.Bytes, Adler32: f.Adler32, MD5: f.Md5, SHA256: f.Sha256, Replicas: c.plan.memory.replicas[i : i : i+1],
 	}
 	return nil
 }

@@ -77,13 +77,21 @@ func addEntries(tx kv.Writer, entries []string) error {
 			if err != nil {
 				return err
 			}
-			held = append(held, entries[:n]...)
-			slices.Sort(held)
-			putRuns(tx, slices.Compact(held), r.end)
+			putRuns(tx, slices.Compact(mergeSorted(held, entries[:n])), r.end)
 		}
 		entries = entries[n:]
 	}
 	return nil
+}
+
+// mergeSorted returns the entries of two sorted lists, in order.
+func mergeSorted(a, b []string) []string {
+	merged := make([]string, 0, len(a)+len(b))
+	for _, entry := range a {
+		before, _ := slices.BinarySearch(b, entry)
+		merged, b = append(append(merged, b[:before]...), entry), b[before:]
+	}
+	return append(merged, b...)
 }
 
 // removeEntries removes sorted entries from the index of files by RSE. It looks in both of the index's tables: that

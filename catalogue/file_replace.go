@@ -285,6 +285,11 @@ func (p *plannedFile) writeNewContent(tx changes.Tx, at kv.Stamp, issuer uint32)
 			return err
 		}
 	}
+	if rest.Withdrawn {
+		if err := supersedeWithdrawnCopies(tx, p.ref, &rest); err != nil {
+			return err
+		}
+	}
 	return ReplaceContent(tx, at, p.ref, &rest, p.d)
 }
 

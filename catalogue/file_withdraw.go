@@ -1,6 +1,7 @@
 package catalogue
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strconv"
@@ -13,6 +14,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
 )
 
 // Since feature level 11, the content of a file can be replaced. An administrator first withdraws the file: rules release it,
@@ -104,6 +106,50 @@ func (c *planCheck) planWithdrawnFile(p *plannedFile, f *command.NewFile) error 
 	p.former = new(*p.d)
 	p.d.Bytes, p.d.Adler32, p.d.MD5, p.d.SHA256, p.d.Replicas, p.d.Withdrawn = f.Bytes, f.Adler32, f.Md5, f.Sha256, nil, false
 	return names.CheckChecksums(f)
+}
+
+// withdrawnLooks is the number of a file's trash entries that supersedeWithdrawnCopies examines.
+const withdrawnLooks = 1000
+
+// supersedeWithdrawnCopies marks the copies that went to the trash while a file was withdrawn, once a registration
+// gives it new content, since feature level 14. Where last copies are kept, only a marked copy expires beside other
+// content. A restore marks none, because the content that it displaces may be the newer one.
+func supersedeWithdrawnCopies(tx kv.Writer, ref kv.Ref, former *did.DID) error {
+	level14, err := kv.Reached(tx, kv.Level14)
+	if err != nil {
+		return err
+	}
+	if !level14 {
+		return nil
+	}
+	// The entries from before the last change of the file's original belong to earlier withdrawals.
+	original := slices.MinFunc(former.Replicas, func(a, b did.Replica) int { return cmp.Compare(a.Revision, b.Revision) })
+	var entries []*trash.Entry
+	for e, err := range trash.Named(tx, ref, original.Revision) {
+		if err != nil {
+			return err
+		}
+		if entries = append(entries, e); len(entries) == withdrawnLooks {
+			break
+		}
+	}
+	for _, e := range entries {
+		if !e.IsReplica() {
+			continue
+		}
+		was, err := trash.LoadSnapshot(tx, e.ID)
+		if err != nil {
+			return err
+		}
+		if !was.DID.Withdrawn || was.DID.Created != former.Created {
+			continue
+		}
+		e.SupersededCopyOf = former.Created
+		if err := trash.Put(tx, e); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // ReplaceContent removes a file's old replicas when an administrator replaces the file's content. former is the

@@ -5,9 +5,9 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/internal/custody"
+	"github.com/dapple-catalogue/dapple/catalogue/internal/ruleends"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
-	"github.com/dapple-catalogue/dapple/catalogue/rule"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
 )
@@ -46,13 +46,13 @@ func (c *trashedCopy) fileCreated() int64 {
 	if c.was != nil {
 		return c.was.Created
 	}
-	return c.BadCopyOf
+	return c.SupersededCopyOf
 }
 
-// isSuperseded reports whether the trashed copy was declared bad, replaced or withdrawn, so that the recorded content
-// of c.file takes its place. c.file must then be the same file, and have a checksum.
+// isSuperseded reports whether the trashed copy was declared bad, replaced, or withdrawn for an accepted edit, so that
+// the recorded content of c.file takes its place. c.file must then be the same file, and have a checksum.
 func (c *trashedCopy) isSuperseded() bool {
-	givenUp := c.BadCopyOf != 0 || c.Release.Cause == command.DeletedAsOutdated || c.was != nil && c.was.Withdrawn
+	givenUp := c.SupersededCopyOf != 0 || c.Release.Cause == command.DeletedAsOutdated
 	switch f := c.file; {
 	case !givenUp || !f.HasChecksum():
 		return false
@@ -107,7 +107,7 @@ func (c *trashedCopy) findLastingCopies(v kv.View, element *rse.RSE) (found []*d
 }
 
 // isLasting reports whether a replica stays until a person acts: its RSE keeps last copies or allows no deletions,
-// it is permanent, or a rule without a lifetime locks it.
+// it is permanent, or a rule without a lifetime locks it. The lifetimes of the file and its collections count too.
 func isLasting(v kv.View, file *presentFile, r *did.Replica) (bool, error) {
 	element, err := rse.SharedByID(v, r.RSE)
 	if err != nil {
@@ -120,50 +120,19 @@ func isLasting(v kv.View, file *presentFile, r *did.Replica) (bool, error) {
 	if keeps || !element.AvailableDelete {
 		return true, nil
 	}
-	ends, err := hasLifetime(v, file.ref)
-	if err != nil {
-		return false, err
+	if len(r.Locks) == 0 && r.Tombstone == 0 || r.Borrowed && r.Returns == 0 {
+		meta, err := did.LoadMetadata(v, file.ref, file.DID)
+		if err != nil {
+			return false, err
+		}
+		_, expires, err := did.ExpiryOf(meta)
+		return !expires, err
 	}
-	if ends {
+	if len(r.Locks) == 0 {
 		return false, nil
 	}
-	if len(r.Locks) == 0 && r.Tombstone == 0 || r.Borrowed && r.Returns == 0 {
-		return true, nil
-	}
-	for _, number := range r.Locks {
-		holder, err := rule.MustLoad(v, number)
-		if err != nil {
-			return false, err
-		}
-		if holder.Expires != 0 || holder.Ending {
-			continue
-		}
-		ends, err = hasLifetime(v, holder.DID)
-		if err != nil {
-			return false, err
-		}
-		if !ends {
-			return true, nil
-		}
-	}
-	return false, nil
-}
-
-// hasLifetime reports whether a DID expires, or is gone already.
-func hasLifetime(v kv.View, ref kv.Ref) (bool, error) {
-	d, found, err := did.Load(v, ref)
-	if err != nil {
-		return false, err
-	}
-	if !found {
-		return true, nil
-	}
-	meta, err := did.LoadMetadata(v, ref, d)
-	if err != nil {
-		return false, err
-	}
-	_, ends, err := did.ExpiryOf(meta)
-	return ends, err
+	ends, err := ruleends.NewSearch(v).Find(file.ref, file.DID)
+	return slices.ContainsFunc(r.Locks, func(number uint64) bool { return ends[number] == ruleends.Never }), err
 }
 
 // describeLasting returns the terms for the purge of an entry at an RSE that keeps last copies.

@@ -119,7 +119,7 @@ func noteDeclaredBad(v kv.View, e *trash.Entry) error {
 	}
 	d, err := did.MustLoad(v, e.File)
 	if err == nil {
-		e.BadCopyOf = d.Created
+		e.SupersededCopyOf = d.Created
 	}
 	return err
 }

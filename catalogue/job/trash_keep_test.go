@@ -123,15 +123,32 @@ func TestOnlyALastingReplicaReplacesAnEntry(t *testing.T) {
 	lock := func(lifetime *int64) func(*store) {
 		return func(s *store) { s.keep("a", &command.RuleOptions{RseExpression: "THERE", Lifetime: lifetime}) }
 	}
+	lockThrough := func(meta map[string]string) func(*store) { // a container's rule covers the file through a dataset
+		return func(s *store) {
+			done(s, catalogue.AddDIDs, &command.AddDIDs{Dids: []*command.NewCollection{
+				{Scope: "s", Name: "set", Type: uint32(command.TypeDataset)}, {Scope: "s", Name: "top", Type: uint32(command.TypeContainer)},
+			}})
+			s.attach("a")
+			done(s, catalogue.AttachDIDs, &command.AttachDIDs{Attachments: []*command.Attachment{{
+				Scope: "s", Name: "top", Children: []*command.Child{{File: &command.NewFile{Scope: "s", Name: "set"}}},
+			}}})
+			s.keep("top", &command.RuleOptions{RseExpression: "THERE"})
+			if meta != nil {
+				done(s, catalogue.SetMetadata, &command.SetMetadata{Dids: []*command.DIDMetadata{{Scope: "s", Name: "set", Set: meta}}})
+			}
+		}
+	}
 	for name, c := range map[string]struct {
 		change func(*store)
 		lasts  bool
 	}{
-		"cached":    {func(*store) {}, false},
-		"rule":      {lock(nil), true},
-		"rule ends": {lock(new(int64(3600))), false},
-		"keeps":     {func(s *store) { s.mark("THERE", rse.AttributeKeepLastCopies, "true") }, true},
-		"suspect":   {func(s *store) { lock(nil)(s); s.suspect("a", "THERE", "wrong") }, false},
+		"cached":       {func(*store) {}, false},
+		"rule":         {lock(nil), true},
+		"rule ends":    {lock(new(int64(3600))), false},
+		"keeps":        {func(s *store) { s.mark("THERE", rse.AttributeKeepLastCopies, "true") }, true},
+		"suspect":      {func(s *store) { lock(nil)(s); s.suspect("a", "THERE", "wrong") }, false},
+		"dataset":      {lockThrough(nil), true},
+		"dataset ends": {lockThrough(map[string]string{"lifetime": "3600"}), false},
 		"no deletions": {func(s *store) {
 			done(s, rse.Update, &command.UpdateRSE{Name: "THERE", Settings: &command.RSESettings{AvailabilityDelete: new(false)}})
 		}, true},

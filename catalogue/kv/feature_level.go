@@ -73,7 +73,8 @@ const (
 	// Level14 is the level of release 0.7.0. From this level on:
 	//   - an RSE with keep_last_copies=true makes a trash entry for every removal, leases purges only to movers that read
 	//     another copy, and keeps an entry with a growing pause if the mover does not purge it;
-	//   - an entry records the file of which it is a bad copy, and a file with a GUID can get one where the trash is off;
+	//   - an entry records the file of which it is a bad copy, or a copy from before an accepted edit;
+	//   - a file with a GUID can get an entry where the trash is off;
 	//   - a reading without the strongest checksum clears no finding, and a copy with one verifies no source;
 	//   - an application's original outlives the rules of all accounts, and the deletion of a collection;
 	//   - a moved rule, or a bad original, makes a copy at another RSE of the application the original;

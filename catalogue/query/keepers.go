@@ -2,12 +2,12 @@ package query
 
 import (
 	"maps"
-	"math"
 	"slices"
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/internal/custody"
+	"github.com/dapple-catalogue/dapple/catalogue/internal/ruleends"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/catalogue/rule"
@@ -41,13 +41,7 @@ type KeepingRule struct {
 // Original is the RSE of an application's original, with that application's account.
 type Original struct{ RSE, Account string }
 
-// never is the end of a rule or DID that has no lifetime.
-const never = math.MaxInt64
-
-// ruleEnds has, by rule number, the log time until which each rule covers a DID.
-type ruleEnds map[uint64]int64
-
-// maxCachedRules bounds the memory of a keeperSearch, which drops its caches once they have this many entries.
+// maxCachedRules bounds the memory of a keeperSearch, which drops its caches once they have this many rules.
 const maxCachedRules = 100_000
 
 // keeperSearch finds the Keepers of the files of one list.
@@ -56,9 +50,7 @@ type keeperSearch struct {
 	asker string
 	names *rule.Names
 	rules map[uint64]*rule.Rule
-	// collections caches the result of findEnds. cached counts its entries and their rules.
-	collections map[kv.Ref]ruleEnds
-	cached      int
+	ends  *ruleends.Search
 	// managers caches the result of managesScope.
 	managers map[[2]string]bool
 }
@@ -66,15 +58,15 @@ type keeperSearch struct {
 func newKeeperSearch(v kv.View, asker string) *keeperSearch {
 	return &keeperSearch{
 		v: v, asker: asker, names: rule.NewNames(v),
-		rules: map[uint64]*rule.Rule{}, collections: map[kv.Ref]ruleEnds{}, managers: map[[2]string]bool{},
+		rules: map[uint64]*rule.Rule{}, ends: ruleends.NewSearch(v), managers: map[[2]string]bool{},
 	}
 }
 
 func (s *keeperSearch) findKeepers(ref kv.Ref, d *did.DID) (*Keepers, error) {
-	if s.cached+len(s.rules) > maxCachedRules {
+	if len(s.rules) > maxCachedRules {
 		*s = *newKeeperSearch(s.v, s.asker)
 	}
-	ends, err := s.findEnds(ref, d)
+	ends, err := s.ends.Find(ref, d)
 	if err != nil {
 		return nil, err
 	}
@@ -108,88 +100,12 @@ func (s *keeperSearch) findKeepers(ref kv.Ref, d *did.DID) (*Keepers, error) {
 		if err != nil {
 			return nil, err
 		}
-		if one.RSEs = lockedAt[number]; ends[number] != never {
+		if one.RSEs = lockedAt[number]; ends[number] != ruleends.Never {
 			one.Until = max(ends[number], now)
 		}
 		found.Rules = append(found.Rules, one)
 	}
 	return found, nil
-}
-
-// findEnds returns the rules of a DID and of the collections above it, except those that are being removed. If a rule
-// covers the DID by several ways, the longest-lasting way counts.
-func (s *keeperSearch) findEnds(ref kv.Ref, d *did.DID) (ruleEnds, error) {
-	ends, err := s.findOwnEnds(ref, d)
-	if err != nil {
-		return nil, err
-	}
-	parents, err := did.ListParents(s.v, ref, d)
-	if err != nil {
-		return nil, err
-	}
-	for _, parent := range parents {
-		above, err := s.findCollectionEnds(parent)
-		if err != nil {
-			return nil, err
-		}
-		for number, end := range above {
-			ends[number] = max(ends[number], end)
-		}
-	}
-	if len(ends) == 0 {
-		return ends, nil
-	}
-	meta, err := did.LoadMetadata(s.v, ref, d)
-	if err != nil {
-		return nil, err
-	}
-	expiry, expires, err := did.ExpiryOf(meta)
-	if expires {
-		for number, end := range ends {
-			ends[number] = min(end, expiry)
-		}
-	}
-	return ends, err
-}
-
-// findOwnEnds returns the rules of a DID itself, with their own expiry times.
-func (s *keeperSearch) findOwnEnds(ref kv.Ref, d *did.DID) (ruleEnds, error) {
-	ends := ruleEnds{}
-	if !d.Ruled {
-		return ends, nil
-	}
-	for r, err := range rule.OfDID(s.v, ref) {
-		if err != nil {
-			return nil, err
-		}
-		switch s.rules[r.Number] = r; {
-		case r.Ending:
-		case r.Expires == 0:
-			ends[r.Number] = never
-		default:
-			ends[r.Number] = r.Expires
-		}
-	}
-	return ends, nil
-}
-
-func (s *keeperSearch) findCollectionEnds(ref kv.Ref) (ruleEnds, error) {
-	if ends, known := s.collections[ref]; known {
-		return ends, nil
-	}
-	d, found, err := did.Load(s.v, ref)
-	if err != nil {
-		return nil, err
-	}
-	ends := ruleEnds{}
-	if found && !d.Hidden {
-		if ends, err = s.findEnds(ref, d); err != nil {
-			return nil, err
-		}
-	}
-	s.collections[ref] = ends
-	s.cached += 1 + len(ends)
-	return ends, nil
 }
 
 // findApplication returns the account whose original a replica is, or "". It leaves out an original that has no data,

@@ -101,7 +101,7 @@ func (l *laboratory) metrics() string {
 	return string(text)
 }
 
-func TestRollBackOfAFreedFileWarns(t *testing.T) {
+func TestRollBackKeepsAFreedEdit(t *testing.T) {
 	l := newLaboratory(t, map[string]string{"f": "old"})
 	for _, words := range []string{"add data lab:all", "rse add DISK2 backup --keep-last-copies", "rule add lab:all 1 DISK2 --wait"} {
 		l.prints(words)
@@ -116,5 +116,6 @@ func TestRollBackOfAFreedFileWarns(t *testing.T) {
 	require.NotContains(t, said, "another DID")
 	require.Equal(t, 1, strings.Count(said, "To get the old content"), said)
 
-	l.fails(0, "no original has the present content of lab:f", "trash restore --replace lab:f")
+	l.fails(0, "so only the trash will have it, until you run dapple trash empty", "trash restore --replace lab:f")
+	l.fails(0, "1 file (5 B) may be a last copy", "trash list")
 }

@@ -113,7 +113,8 @@ func (r *run) purgeReason(place string) string {
 func (r *run) isCrowded(place string) bool {
 	return slices.ContainsFunc(r.rses, func(e *rse) bool {
 		rest, below := strings.CutPrefix(place, e.folder+"/")
-		return r.crowded[e] && below && (strings.HasPrefix(rest, "user") || strings.HasPrefix(rest, trashFolder) || len(r.names[place]) > 1)
+		inScope := strings.HasPrefix(rest, "user") || strings.HasPrefix(rest, "lab/")
+		return r.crowded[e] && below && (inScope || strings.HasPrefix(rest, trashFolder) || len(r.names[place]) > 1)
 	})
 }
 

@@ -18,6 +18,7 @@ var scenes = []func(*scene) outcome{
 	(*scene).repair,
 	(*scene).replace,
 	(*scene).accept,
+	(*scene).undoFreedEdit,
 	(*scene).rename,
 	(*scene).renameCase,
 	(*scene).free,
@@ -77,24 +78,45 @@ func (s *scene) replace() outcome {
 
 // newReplaceable has the application write a file to s.to, and keep a copy at s.from. A replacement needs a trash there.
 func (s *scene) newReplaceable() (*output, *pipeline) {
-	s.from.disk.trashDays = 1
-	s.must(s.clients[root].SetRSEAttribute(s.t.Context(), s.from.name, "trash_days", "1"))
+	s.giveTrash(s.from)
 	o, app := s.newOutput(s.to)
 	s.protect(ann, object{"scope": scopeOf(ann), "name": o.name}, 0, s.from, s.to)
 	return o, app
 }
 
 func (s *scene) accept() outcome {
-	first, _ := s.catalogue()
-	s.takeSnapshot()
-	s.wait()
-	edit := s.newData("edit")
-	s.write(s.original("day"), edit, time.Now())
-	s.supersede(first, edit)
-	if s.succeed("add", s.onDisk(s.folder()), s.dataset(), "day/f", "--accept", "--yes"); s.oneIn(2) {
+	first, edit := s.acceptEdit()
+	if s.oneIn(2) {
 		s.copyFiles()
 	}
 	return outcome{s.copyOf("day"), first, edit, true}
+}
+
+// acceptEdit catalogues a file, edits it, and accepts the edit. It returns both contents.
+func (s *scene) acceptEdit() (first, edit string) {
+	first, _ = s.catalogue()
+	s.takeSnapshot()
+	s.wait()
+	edit = s.newData("edit")
+	s.write(s.original("day"), edit, time.Now())
+	s.supersede(first, edit)
+	s.succeed("add", s.onDisk(s.folder()), s.dataset(), "day/f", "--accept", "--yes")
+	return first, edit
+}
+
+// undoFreedEdit frees an accepted edit, and restores the earlier content. Only the trash then has the edit.
+func (s *scene) undoFreedEdit() outcome {
+	s.giveTrash(s.from)
+	_, edit := s.acceptEdit()
+	s.copyFiles()
+	s.succeed("free", s.onDisk(s.original("day")), "--yes")
+	s.succeed("trash", "restore", "--replace", "lab:"+s.name()+"/day/f")
+	return outcome{s.copyOf("day"), edit, edit, false}
+}
+
+func (s *scene) giveTrash(e *rse) {
+	e.disk.trashDays = 1
+	s.must(s.clients[root].SetRSEAttribute(s.t.Context(), e.name, "trash_days", "1"))
 }
 
 // rename renames a catalogued folder once or twice, and may free it.

@@ -24,7 +24,7 @@ var imports = map[string][]string{
 	"catalogue/exchange": {"catalogue/kv", "catalogue/changes", "catalogue/account", "catalogue/rse", "command"},
 	"catalogue/did":      {"catalogue/internal/metaindex", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "command"},
 	"catalogue":          {"catalogue/internal/metaindex", "catalogue/internal/graph", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/limit", "catalogue/transfer", "catalogue/internal/custody", "command", "internal/catalogue/share", "internal/catalogue/trash"},
-	"catalogue/query":    {"catalogue/rule", "catalogue/internal/custody", "internal/catalogue/rseindex", "catalogue/internal/metaindex", "catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
+	"catalogue/query":    {"catalogue/rule", "catalogue/internal/ruleends", "catalogue/internal/custody", "internal/catalogue/rseindex", "catalogue/internal/metaindex", "catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
 
 	"catalogue/internal/custody": {
 		"catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/limit", "command",
@@ -32,6 +32,7 @@ var imports = map[string][]string{
 	},
 
 	"catalogue/internal/metaindex": {"catalogue/kv"},
+	"catalogue/internal/ruleends":  {"catalogue/kv", "catalogue/did", "catalogue/rule"},
 	"internal/catalogue/idset":     {"catalogue/kv"},
 	"internal/catalogue/rseindex":  {"catalogue/kv"},
 	"catalogue/internal/graph":     {"catalogue/kv", "catalogue/did"},
@@ -53,7 +54,7 @@ var imports = map[string][]string{
 	},
 	"catalogue/job": {
 		"internal/catalogue/trash", "internal/catalogue/storedpath", "catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/transfer",
-		"catalogue/rule", "catalogue/internal/custody", "catalogue/internal/metaindex", "command", "catalogue/limit",
+		"catalogue/rule", "catalogue/internal/custody", "catalogue/internal/metaindex", "catalogue/internal/ruleends", "command", "catalogue/limit",
 	},
 	"catalogue/damage": {"internal/catalogue/trash", "catalogue", "catalogue/internal/custody", "catalogue/names", "catalogue/kv", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
 	"catalogue/report": {

@@ -86,10 +86,15 @@ func (p *Plan) WarnOfLastCopies() {
 func (p *Plan) warnOfRollBack() {
 	named, _ := locations.Named(p.API) // Locate has reported an error
 	for i := range p.Files {
-		if f := &p.Files[i]; len(f.States) > 0 && !p.hasOriginal(f, named) {
-			fmt.Fprintf(p.Err, "warning: no original has the present content of %s, so only the trash will have it, and only until it expires\n",
-				locations.Quote(f.Scope+":"+f.Name))
+		f, until := &p.Files[i], "and only until it expires"
+		if len(f.States) == 0 || p.hasOriginal(f, named) {
+			continue
 		}
+		if p.keepingRSEs(*f) != "" {
+			until = "until you run dapple trash empty"
+		}
+		fmt.Fprintf(p.Err, "warning: no original has the present content of %s, so only the trash will have it, %s\n",
+			locations.Quote(f.Scope+":"+f.Name), until)
 	}
 }
 

@@ -61,9 +61,10 @@ type Entry struct {
 	Permanent bool
 	// Error is the reason why the last task failed.
 	Error string
-	// BadCopyOf is set if the stored file is a copy that was declared bad, since feature level 14. It is the log time
-	// at which its DID was created, which tells that DID from others with its name.
-	BadCopyOf int64
+	// SupersededCopyOf is set, since feature level 14, if the stored file is a copy that was declared bad, or whose
+	// file has an accepted edit. It is the log time at which its DID was created, which tells that DID from others
+	// with its name.
+	SupersededCopyOf int64
 	// Tried is the log time of the latest attempt to purge the file at an RSE that keeps last copies. Pause is set if an
 	// attempt has kept the file, and is the time between that attempt and the next one.
 	Tried, Pause int64
@@ -73,7 +74,8 @@ const (
 	entryFormat = 1
 	// entryFormatSHA256 ends with a SHA-256. It is used only for entries that have one.
 	entryFormatSHA256 = 2
-	// entryFormatKept appends BadCopyOf, Tried and Pause to that format. It is used only for entries that have one.
+	// entryFormatKept appends SupersededCopyOf, Tried and Pause to that format. It is used only for entries that
+	// have one.
 	entryFormatKept = 3
 )
 
@@ -81,7 +83,7 @@ const (
 func AppendEntry(b []byte, e *Entry) []byte {
 	format := byte(entryFormat)
 	switch {
-	case e.BadCopyOf != 0 || e.Tried != 0 || e.Pause != 0:
+	case e.SupersededCopyOf != 0 || e.Tried != 0 || e.Pause != 0:
 		format = entryFormatKept
 	case e.SHA256 != "":
 		format = entryFormatSHA256
@@ -101,7 +103,7 @@ func AppendEntry(b []byte, e *Entry) []byte {
 		b = kv.AppendString(b, e.SHA256)
 	}
 	if format == entryFormatKept {
-		b = binary.AppendVarint(binary.AppendVarint(binary.AppendVarint(b, e.BadCopyOf), e.Tried), e.Pause)
+		b = binary.AppendVarint(binary.AppendVarint(binary.AppendVarint(b, e.SupersededCopyOf), e.Tried), e.Pause)
 	}
 	return b
 }
@@ -118,7 +120,7 @@ func ParseEntry(id uint64, b []byte) (*Entry, error) {
 		e.SHA256 = r.Text()
 	}
 	if r.Err() == nil && b[0] == entryFormatKept {
-		e.BadCopyOf, e.Tried, e.Pause = r.Varint(), r.Varint(), r.Varint()
+		e.SupersededCopyOf, e.Tried, e.Pause = r.Varint(), r.Varint(), r.Varint()
 	}
 	if err := r.Done(); err != nil {
 		return nil, fmt.Errorf("entry %d of the trash: %w", id, err)

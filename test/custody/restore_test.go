@@ -59,6 +59,11 @@ func (r *run) undoMistake() {
 // restoreKept has root restore the last copies that the purge has kept, and fails unless they return. The manual leaves it
 // to root if a stored file or another name has the path, or if the catalogue calls a replica there available.
 func (r *run) restoreKept() {
+	// An entry whose mover was killed cannot be restored until another mover has reported whether the file is still there.
+	if slices.ContainsFunc(r.listTrash(root, client.TrashQuery{}), func(e client.TrashEntry) bool { return e.State == client.TrashPurging }) {
+		r.startMover(mover.Config{Delete: true})
+		r.finishMovers()
+	}
 	r.scan()
 	var kept []copyAt
 	for _, f := range those(r.wanted(), func(f *file) bool { return f.data != "" && len(r.copies(f.data)) == 0 }) {

@@ -286,7 +286,7 @@ func (p *plannedFile) writeNewContent(tx changes.Tx, at kv.Stamp, issuer uint32)
 		}
 	}
 	if rest.Withdrawn {
-		if err := supersedeWithdrawnCopies(tx, p.ref, &rest); err != nil {
+		if err := supersedeWithdrawnCopies(tx, p.ref, &rest, p.d); err != nil {
 			return err
 		}
 	}

@@ -1,7 +1,6 @@
 package catalogue
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"strconv"
@@ -111,37 +110,36 @@ func (c *planCheck) planWithdrawnFile(p *plannedFile, f *command.NewFile) error 
 // withdrawnLooks is the number of a file's trash entries that supersedeWithdrawnCopies examines.
 const withdrawnLooks = 1000
 
-// supersedeWithdrawnCopies marks the copies that went to the trash while a file was withdrawn, once a registration
-// gives it new content, since feature level 14. Where last copies are kept, only a marked copy expires beside other
+// supersedeWithdrawnCopies marks the trashed copies of a withdrawn file's former content, once a registration gives the
+// file the content of d, since feature level 14. Where last copies are kept, only a marked copy expires beside other
 // content. A restore marks none, because the content that it displaces may be the newer one.
-func supersedeWithdrawnCopies(tx kv.Writer, ref kv.Ref, former *did.DID) error {
+func supersedeWithdrawnCopies(tx kv.Writer, ref kv.Ref, former, d *did.DID) error {
 	level14, err := kv.Reached(tx, kv.Level14)
 	if err != nil {
 		return err
 	}
-	if !level14 {
+	if !level14 || hasSameContent(former, d) {
 		return nil
 	}
-	// The entries from before the last change of the file's original belong to earlier withdrawals.
-	original := slices.MinFunc(former.Replicas, func(a, b did.Replica) int { return cmp.Compare(a.Revision, b.Revision) })
-	var entries []*trash.Entry
-	for e, err := range trash.Named(tx, ref, original.Revision) {
+	var unmarked []*trash.Entry
+	looks := withdrawnLooks
+	for e, err := range trash.Named(tx, ref, 0) {
 		if err != nil {
 			return err
 		}
-		if entries = append(entries, e); len(entries) == withdrawnLooks {
+		if looks--; looks < 0 {
 			break
 		}
-	}
-	for _, e := range entries {
-		if !e.IsReplica() {
-			continue
+		if e.IsReplica() && e.SupersededCopyOf == 0 {
+			unmarked = append(unmarked, e)
 		}
+	}
+	for _, e := range unmarked {
 		was, err := trash.LoadSnapshot(tx, e.ID)
 		if err != nil {
 			return err
 		}
-		if !was.DID.Withdrawn || was.DID.Created != former.Created {
+		if !was.DID.Withdrawn || was.DID.Created != former.Created || !hasSameContent(was.DID, former) {
 			continue
 		}
 		e.SupersededCopyOf = former.Created
@@ -150,6 +148,11 @@ func supersedeWithdrawnCopies(tx kv.Writer, ref kv.Ref, former *did.DID) error {
 		}
 	}
 	return nil
+}
+
+// hasSameContent reports whether two records of a file have one size, and no checksums that differ.
+func hasSameContent(a, b *did.DID) bool {
+	return a.Bytes == b.Bytes && !custody.ChecksumsOf(a).Contradict(b)
 }
 
 // ReplaceContent removes a file's old replicas when an administrator replaces the file's content. former is the

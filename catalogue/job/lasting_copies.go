@@ -90,11 +90,12 @@ func (c *trashedCopy) findLastingCopies(v kv.View, element *rse.RSE) (found []*d
 		return nil, nil
 	}
 	search := did.CopySearch{View: v, Since: c.Deleted, Trusts: did.Unsuspected, Looks: otherLooks}
+	ends := ruleends.NewSearch(v)
 	for i := 0; i < len(c.file.Replicas) && len(found) < maxOthers; i++ {
 		r := &c.file.Replicas[i]
 		counts, err := search.IsGood(c.file.ref, r)
 		if counts {
-			counts, err = isLasting(v, c.file, r)
+			counts, err = isLasting(v, ends, c.file, r)
 		}
 		if err != nil {
 			return nil, err
@@ -108,7 +109,7 @@ func (c *trashedCopy) findLastingCopies(v kv.View, element *rse.RSE) (found []*d
 
 // isLasting reports whether a replica stays until a person acts: its RSE keeps last copies or allows no deletions,
 // it is permanent, or a rule without a lifetime locks it. The lifetimes of the file and its collections count too.
-func isLasting(v kv.View, file *presentFile, r *did.Replica) (bool, error) {
+func isLasting(v kv.View, search *ruleends.Search, file *presentFile, r *did.Replica) (bool, error) {
 	element, err := rse.SharedByID(v, r.RSE)
 	if err != nil {
 		return false, err
@@ -131,7 +132,7 @@ func isLasting(v kv.View, file *presentFile, r *did.Replica) (bool, error) {
 	if len(r.Locks) == 0 {
 		return false, nil
 	}
-	ends, err := ruleends.NewSearch(v).Find(file.ref, file.DID)
+	ends, err := search.Find(file.ref, file.DID)
 	return slices.ContainsFunc(r.Locks, func(number uint64) bool { return ends[number] == ruleends.Never }), err
 }
 

@@ -92,6 +92,7 @@ func TestAcceptLosesNothingAtAnyRequest(t *testing.T) {
 			l.prints("did meta lab:edited organism=mouse events=7")
 			const accept = "add data lab:all --accept --yes"
 			old, halfway := "v", 0
+			l.prints("rse attribute DISK2 keep_last_copies=true")
 			for n, isCut := 1, true; isCut; n++ {
 				edit := old + "v"
 				l.writeAt("data/edited", edit, time.Duration(n)*time.Minute)
@@ -114,6 +115,8 @@ func TestAcceptLosesNothingAtAnyRequest(t *testing.T) {
 				l.expect("rule wait lab:all", 0, "all 4 copies")
 				require.Equal(t, map[string]string{"edited": edit, "kept": "1"}, l.stored("backup/lab"), n)
 				require.Contains(t, slices.Collect(maps.Values(l.disk("backup/.dapple-trash"))), old, n)
+				_, _, said := l.run("trash list")
+				require.NotContains(t, said, "last cop", "%d: the old content must expire", n)
 				old = edit
 			}
 			require.Greater(t, halfway, 3)

@@ -279,7 +279,7 @@ components:
         sha256: {type: string}
         replaced: {type: boolean, description: 'The file has had other content, so read the copy if possible.'}
         keep_last_copies: {type: boolean, description: The RSE keeps last copies.}
-        superseded: {type: boolean, description: 'The file to purge was declared bad, replaced or withdrawn. The copy needs these checksums instead of its bytes.'}
+        superseded: {type: boolean, description: 'The file to purge was declared bad, replaced, or withdrawn for an accepted edit. The copy needs these checksums instead of its bytes.'}
         on_tape: {type: boolean, description: 'The file to purge is on a tape, and must not be read. The copy needs these checksums.'}
         copies:
           type: array

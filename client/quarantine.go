@@ -34,6 +34,7 @@ func (c *Client) ListQuarantined(ctx context.Context, rse string, until time.Tim
 	query := url.Values{"rse": {rse}}
 	if !until.IsZero() {
 		query.Set("older_than", until.UTC().Format(time.RFC3339Nano))
+		query.Set("keeps_last_copies", "true") // tells this release's mover from earlier ones
 	}
 	return streamLines[QuarantinedFile](ctx, c, request{method: http.MethodGet, path: "/replicas/quarantine", query: query})
 }

@@ -212,6 +212,14 @@ func TestTombstonesAndQuarantine(t *testing.T) {
 		"rse": "ONE", "path": "/d2", "scope": "s", "name": "x", "bytes": 4.0, "pfns": []any{}, // no protocol of ONE deletes
 	}, first)
 	require.Empty(t, ts.Do("GET", "/replicas/quarantine?rse=ONE&older_than=2000-01-01", "").Want(t, 200, "").Lines(t))
+	ts.Do("POST", "/rses/KEEP", `{}`).Want(t, 201, "")
+	ts.Do("POST", "/rses/KEEP/protocols/davs", `{"hostname": "k.example", "port": 443, "prefix": "/x", "impl": "x", "domains": {"wan": {"delete": 1}}}`).Want(t, 201, "")
+	ts.Do("POST", "/rses/KEEP/attr/keep_last_copies", `{"value": true}`).Want(t, 201, "")
+	ts.Do("POST", "/replicas/quarantine", `{"rse": "KEEP", "replicas": [{"path": "/dark"}]}`).Want(t, 200, "")
+	for query, hasPFNs := range map[string]bool{"": true, "&older_than=2200-01-01": false, "&older_than=2200-01-01&keeps_last_copies=true": true} {
+		line := ts.Do("GET", "/replicas/quarantine?rse=KEEP"+query, "").Want(t, 200, "").Lines(t)[0].(map[string]any)
+		require.Equal(t, hasPFNs, len(line["pfns"].([]any)) > 0, query)
+	}
 	ts.Do("GET", "/replicas/quarantine?rse=ONE", "", apitest.As("joe")).Want(t, 401, "AccessDenied")
 	ts.Do("GET", "/replicas/quarantine", "").Want(t, 404, "RSENotFound")
 	ts.Do("GET", "/replicas/quarantine?rse=ONE&older_than=x", "").Want(t, 400, "ValueError")

@@ -87,6 +87,11 @@ func listQuarantined(req *edge.Request) {
 		req.Fail(err)
 		return
 	}
+	keeps, err := req.QueryBool("keeps_last_copies")
+	if err != nil {
+		req.Fail(err)
+		return
+	}
 	// Refuse to list files until the cluster's feature level supports releasing them from quarantine. Otherwise a
 	// reaper would delete the listed files, and then be unable to remove them from the list.
 	if err := req.Supported(command.TypeReleaseQuarantined); err != nil {
@@ -101,13 +106,9 @@ func listQuarantined(req *edge.Request) {
 		if err := account.AuthorizeOn(v, req.Issuer(), account.ActionReleaseQuarantined, at, at.Name); err != nil {
 			return err
 		}
-		paused, err := kv.DeletionsPaused(v)
+		protocols, err := deletionProtocols(v, at, before != 0 && !keeps)
 		if err != nil {
 			return err
-		}
-		var protocols []*rse.Protocol
-		if at.AvailableDelete && !paused {
-			protocols = at.ProtocolsFor(rse.OperationDelete, rse.DomainAll)
 		}
 		for file, err := range catalogue.QuarantinedFiles(v, at) {
 			if err != nil {
@@ -140,6 +141,23 @@ func listQuarantined(req *edge.Request) {
 		}
 		return nil
 	})
+}
+
+// deletionProtocols returns the protocols by which the caller may delete quarantined files at an RSE now. A mover of an
+// earlier release gets none where last copies are kept, because that of 0.2.0 would destroy the files.
+func deletionProtocols(v state.View, at *rse.RSE, isEarlierMover bool) ([]*rse.Protocol, error) {
+	paused, err := kv.DeletionsPaused(v)
+	if err != nil {
+		return nil, err
+	}
+	keeps, err := at.KeepsLastCopies(v)
+	if err != nil {
+		return nil, err
+	}
+	if paused || !at.AvailableDelete || keeps && isEarlierMover {
+		return nil, nil
+	}
+	return at.ProtocolsFor(rse.OperationDelete, rse.DomainAll), nil
 }
 
 // releaseQuarantined serves DELETE /replicas/quarantine.

@@ -7,6 +7,7 @@ paths:
       parameters:
         - {name: rse, in: query, required: true, schema: {type: string}}
         - {name: older_than, in: query, schema: {type: string}, description: Omits the files that were quarantined after this time.}
+        - {name: keeps_last_copies, in: query, schema: {type: boolean}, description: 'The caller moves the files to the trash. Without it, a request with `older_than` gets no PFNs at an RSE that keeps last copies.'}
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
         - {$ref: '#/components/parameters/Limit'}

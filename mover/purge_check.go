@@ -88,7 +88,7 @@ func (del *deleter) requireReadCopy(ctx context.Context, c *purgeCandidate) erro
 		case isOutOfReach(err):
 			unread = append(unread, other)
 		default:
-			faults = append(faults, fmt.Sprintf("at %s: %v", other.RSE, err))
+			faults = append(faults, fmt.Sprintf("%s:%s at %s: %v", c.others.Scope, c.others.Name, other.RSE, err))
 		}
 	}
 	return del.requireVerifiedCopy(ctx, c, unread, faults)

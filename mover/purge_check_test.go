@@ -347,6 +347,28 @@ func TestDeletionSparesAFileThatWasNeverTheReplica(t *testing.T) {
 	require.Equal(t, "a manual backup", contentOf(t, two, "f"))
 }
 
+// The purge comes while the replica that never arrived is still in the catalogue, and its deletion spares the file.
+func TestOutdatedCopyIsNotLeftBehindWhenItsRuleEnds(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	one, two := s.folder("ONE"), s.folder("TWO")
+	require.NoError(t, s.SetRSEAttribute(t.Context(), "ONE", "trash_days", "0.0000000001"))
+	id := s.want(s.putWithSHA256("TWO", two, "f", "first", ""), "ONE")
+	s.run()
+	s.replace("TWO", two, "f", "second")
+	s.end(id)
+	m, err := New(s.cfg)
+	require.NoError(t, err)
+	require.Eventually(t, func() bool {
+		require.NoError(t, m.deleter.runTrashJobs(t.Context(), ""))
+		entries := s.trash()
+		return len(entries) == 0 || entries[0].Error == errPathInUse.Error()
+	}, time.Minute, 100*time.Millisecond)
+	s.run()
+	require.Equal(t, []string{"first"}, storedContents(t, one))
+	require.Len(t, s.trash(), 1, "a later attempt must find the file")
+}
+
 func TestFullStorageNamesItsLastCopies(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

@@ -252,6 +252,11 @@ func (w *trashWork) moveBack(ctx context.Context, f *trashedFile) error {
 	return err
 }
 
+// causeOutdated is the cause of the trash entry of a replaced file's earlier content.
+const causeOutdated = "outdated"
+
+var errPathInUse = &keptError{reason: "a replica that has not arrived has its path"}
+
 // purgeEntry destroys the file of a trash entry, unless the file has been registered or written to since its
 // deletion, or may be a last copy.
 func (w *trashWork) purgeEntry(ctx context.Context, f *trashedFile) error {
@@ -267,7 +272,14 @@ func (w *trashWork) purgeEntry(ctx context.Context, f *trashedFile) error {
 	if err != nil {
 		return err
 	}
-	if len(users) > 0 || f.isUnmoved() && !isUnchangedSinceDeletion(&f.TrashEntry, f.info) {
+	isWritten := f.isUnmoved() && !isUnchangedSinceDeletion(&f.TrashEntry, f.info)
+	// An outdated copy shares its path with the replica that waits for the new content. If that replica is deleted
+	// instead, only the entry knows the file.
+	isPresent := func(u pathUser) bool { return u.State == "AVAILABLE" }
+	if len(users) > 0 && !isWritten && f.Cause == causeOutdated && !slices.ContainsFunc(users, isPresent) {
+		return errPathInUse
+	}
+	if len(users) > 0 || isWritten {
 		w.cfg.Logger.Warn("a file is not purged, because it has been registered or written since its deletion", "pfn", f.pfn)
 		return nil
 	}

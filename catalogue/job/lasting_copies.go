@@ -84,9 +84,10 @@ func (c *trashedCopy) mayEqualFile(onTape bool) bool {
 	return !onTape || c.trustsChecksums() && sums.HasStrongKindOf(c.file.DID) && !c.was.Replicas[0].Changed
 }
 
-// findLastingCopies returns the good and lasting replicas whose recorded content may replace the trashed copy.
+// findLastingCopies returns the good and lasting replicas whose recorded content may replace the trashed copy. A
+// withdrawn file has none, because it is not yet known which content it will have.
 func (c *trashedCopy) findLastingCopies(v kv.View, element *rse.RSE) (found []*did.Replica, _ error) {
-	if c.file == nil || !c.isSuperseded() && !c.mayEqualFile(element.Type == rse.TypeTape) {
+	if c.file == nil || c.file.Withdrawn || !c.isSuperseded() && !c.mayEqualFile(element.Type == rse.TypeTape) {
 		return nil, nil
 	}
 	search := did.CopySearch{View: v, Since: c.Deleted, Trusts: did.Unsuspected, Looks: otherLooks}

@@ -149,6 +149,10 @@ func TestOnlyALastingReplicaReplacesAnEntry(t *testing.T) {
 		"suspect":      {func(s *store) { lock(nil)(s); s.suspect("a", "THERE", "wrong") }, false},
 		"dataset":      {lockThrough(nil), true},
 		"dataset ends": {lockThrough(map[string]string{"lifetime": "3600"}), false},
+		"withdrawn": {func(s *store) {
+			s.mark("THERE", rse.AttributeKeepLastCopies, "true")
+			done(s, catalogue.SetMetadata, &command.SetMetadata{Dids: []*command.DIDMetadata{{Scope: "s", Name: "a", Set: map[string]string{"availability": `"WITHDRAWN"`}}}})
+		}, false},
 		"no deletions": {func(s *store) {
 			done(s, rse.Update, &command.UpdateRSE{Name: "THERE", Settings: &command.RSESettings{AvailabilityDelete: new(false)}})
 		}, true},

@@ -18,6 +18,9 @@ import (
 type record struct {
 	// successors maps an earlier, damaged, edited or forged version of a file to the content that supersedes it.
 	successors map[string][]string
+	// overwritten is the content of the file that the application is overwriting, and unregistered is what it has
+	// written. Until the registration, both are the file's latest content.
+	overwritten, unregistered string
 	// discarded has the places of the stored files that root has emptied from the trash.
 	discarded map[string]bool
 	// verified has, by place, the content that was there during the last verify or scrub.
@@ -43,6 +46,9 @@ func (c *record) supersede(version, by string) {
 
 // latest returns the latest content of the file that has had some content. Eve's junk may belong to several files.
 func (c *record) latest(data string) (contents []string) {
+	if c.unregistered != "" && data == c.overwritten {
+		return []string{data, c.unregistered}
+	}
 	if c.successors[data] == nil {
 		return []string{data}
 	}

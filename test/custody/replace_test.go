@@ -220,6 +220,7 @@ func (p *pipeline) overwrite(o *output, e *rse, wrong bool) {
 		place := e.place(scopeOf(ann), o.name)
 		p.must(os.MkdirAll(filepath.Dir(p.onDisk(place)), 0o755))
 		p.write(place, data, time.Now())
+		p.overwritten, p.unregistered = o.data, data
 		if attempt == 0 && p.oneIn(2) {
 			p.advance(p.rand.IntN(30))
 		}
@@ -242,6 +243,7 @@ func (p *pipeline) overwrite(o *output, e *rse, wrong bool) {
 	}
 	p.count("replaced", 1)
 	p.supersede(o.data, data)
+	p.unregistered = ""
 	for _, other := range p.homes {
 		if place := other.place(scopeOf(ann), o.name); other == e {
 			delete(p.outdated, place)

@@ -83,6 +83,7 @@ func compareChange(edits *ReplicaEdits, element *rse.RSE, f *command.ReplicaChan
 	if err := checkNotPostponed(edits, r, f); err != nil {
 		return err
 	}
+	ignored.add("path", f.Path != "" && element.Deterministic)
 	if command.ReplicaState(f.State) != command.StateAvailable {
 		return nil
 	}

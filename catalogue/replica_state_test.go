@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/dapple-catalogue/dapple/catalogue"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
@@ -86,9 +87,13 @@ func TestUpdatePath(t *testing.T) {
 	didRefused(s, command.CodeReplicaExists, "root", catalogue.UpdateReplicaStates, updateAt("ND", taken))
 	// The old path is free again.
 	s.add("ND", newFile("c", withPFN(pfn+"x/a")))
-	// A deterministic RSE ignores given paths.
+	// A deterministic RSE ignores given paths, and says so.
 	s.add("ONE", newFile("a"))
-	didDo(s, "root", catalogue.UpdateReplicaStates, updateAt("ONE", move))
+	answer, err := catalogue.UpdateReplicaStates(s.tx, s.at("root"), updateAt("ONE", move))
+	require.NoError(t, err)
+	var report command.AddReport
+	require.NoError(t, proto.Unmarshal(answer, &report))
+	require.Equal(t, []string{"path"}, report.Ignored)
 	require.Empty(t, s.replica("ONE", "a").Path)
 }
 

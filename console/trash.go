@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -30,6 +31,12 @@ func (l trashList) Restorable() (ids []string) {
 // Restore returns the URL of the form that restores the listed replicas.
 func (l trashList) Restore() string {
 	return actionPath("restore-trash", "entries", strings.Join(l.Restorable(), " "))
+}
+
+// Stays reports whether an entry outlasts its expiry time, because it may be a last copy and its RSE keeps those.
+func (l trashList) Stays(e client.TrashEntry) bool {
+	return e.LastCopy && e.State == client.TrashKept &&
+		slices.ContainsFunc(l.Usages, func(u client.TrashUsage) bool { return u.RSE == e.RSE && u.KeepsLastCopies })
 }
 
 // showTrash lists the deleted files that can be restored.

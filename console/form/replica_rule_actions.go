@@ -18,7 +18,8 @@ var (
 
 const retryExplained = "Dapple requests the stuck copies again now, instead of at the next regular attempt."
 
-const lastCopiesExplained = "That includes the last copies of files, which this page does not look for. The command dapple rule delete warns of them."
+const lastCopiesExplained = "At an RSE that keeps last copies, a file's last copy stays in the trash until you empty it. " +
+	"Elsewhere, it expires with the trash. This page does not look for last copies, but the command dapple rule delete warns of them."
 
 // dailyActions are the routine actions on replicas and rules, and the transfer of the cluster's leadership.
 var dailyActions = map[string]Action{

@@ -1,6 +1,6 @@
 version: "2"
 run:
-  timeout: 15m
+  timeout: 40m # .ci/run gives the linter only the processor time that the tests leave
 linters:
   default: none
   enable:

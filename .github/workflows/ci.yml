@@ -51,6 +51,19 @@ jobs:
           check-latest: true
       - run: scripts/check-compose
 
+  fuzz: # not in .ci/run, because its inputs are random and it compiles every package again
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version: 1.26.x
+          check-latest: true
+      - run: scripts/fuzz 10s
+
   vulnerabilities: # not in .ci/run, because it needs Go's online database
     runs-on: ubuntu-24.04
     timeout-minutes: 15

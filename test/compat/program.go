@@ -4,12 +4,13 @@ import (
 	"bytes"
 	"context"
 	"embed"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"sync"
+	"syscall"
 
 	"github.com/dapple-catalogue/dapple/internal/testkit/environ"
 )
@@ -29,9 +30,6 @@ func Releases() (commits []string) {
 	return commits
 }
 
-// building keeps parallel tests from compiling the same packages at the same time.
-var building sync.Mutex
-
 // Release returns the folder with the source of a commit, and in it the program dapple-release. It
 // builds them if they are not in the user's cache.
 func Release(ctx context.Context, commit string) (source, program string, err error) {
@@ -41,15 +39,18 @@ func Release(ctx context.Context, commit string) (source, program string, err er
 	}
 	source = filepath.Join(cache, "dapple", "releases", commit)
 	program = filepath.Join(source, releaseProgram)
-	building.Lock()
-	defer building.Unlock()
 	if _, err = os.Stat(program); err == nil {
 		return source, program, nil
 	}
-	if err = os.MkdirAll(filepath.Dir(source), 0o700); err != nil {
+	lock, err := lockFolder(filepath.Dir(source))
+	if err != nil {
 		return "", "", err
 	}
-	work, err := os.MkdirTemp(filepath.Dir(source), commit+".") // another process may build it too
+	defer lock.Close()
+	if _, err = os.Stat(program); err == nil { // another test has built it meanwhile
+		return source, program, nil
+	}
+	work, err := os.MkdirTemp(filepath.Dir(source), commit+".")
 	if err != nil {
 		return "", "", err
 	}
@@ -63,7 +64,26 @@ func Release(ctx context.Context, commit string) (source, program string, err er
 	return source, program, err
 }
 
+// lockFolder makes a folder, and locks it until the returned file is closed. The tests of several packages run at once,
+// and would otherwise compile the same release side by side.
+func lockFolder(dir string) (*os.File, error) {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return nil, err
+	}
+	folder, err := os.Open(dir)
+	if err != nil {
+		return nil, err
+	}
+	if err := syscall.Flock(int(folder.Fd()), syscall.LOCK_EX); err != nil {
+		return nil, errors.Join(fmt.Errorf("lock %s: %w", dir, err), folder.Close())
+	}
+	return folder, nil
+}
+
 const releaseProgram = "dapple-release"
+
+// withoutInlining makes a release compile a third faster, and run a little slower. No test measures a release that is built here.
+const withoutInlining = "-gcflags=github.com/dapple-catalogue/dapple/...=-l"
 
 // build unpacks a commit into a folder, and builds its program there.
 func build(ctx context.Context, commit, dir string) error {
@@ -74,7 +94,7 @@ func build(ctx context.Context, commit, dir string) error {
 	if _, err := os.Stat(filepath.Join(dir, "go.mod")); err != nil {
 		return fmt.Errorf("commit %s is not here; a shallow clone lacks the history: %w", commit, err)
 	}
-	cmd := exec.CommandContext(ctx, "go", "build", "-trimpath", "-buildvcs=false", "-o", releaseProgram, "./cmd/dapple")
+	cmd := exec.CommandContext(ctx, "go", "build", "-trimpath", "-buildvcs=false", withoutInlining, "-ldflags=-s -w", "-o", releaseProgram, "./cmd/dapple")
 	cmd.Dir = dir
 	_, err := output(cmd)
 	return err

@@ -103,7 +103,7 @@ func (r *dbReader) Scan(low, high []byte, visit func(key, value []byte) (bool, e
 
 // emptyScansPerGap is the number of searches without a result in one table, of which the last calls widenGap. That
 // call costs one more search.
-const emptyScansPerGap = 16
+const emptyScansPerGap = 4
 
 // widenGap records a range without keys, which ends at high, as a gap that reaches to the next key of its table. To
 // find that a range is empty, Pebble decompresses the block behind it. If that block has a value of megabytes, such as

@@ -175,7 +175,9 @@ func (r *run) answer(c call) error {
 	address, send := *c.request.URL, r.serveWebDAV
 	if !strings.HasSuffix(address.Hostname(), ".test") {
 		query := address.Query()
-		query.Del("older_than")
+		if query.Has("older_than") {
+			query.Set("older_than", time.Now().UTC().Format(time.RFC3339Nano))
+		}
 		address.Scheme, address.Host, address.RawQuery, send = "http", nodeAddress, query.Encode(), r.server.RoundTrip
 		dateNewFiles(r.base)
 	}

@@ -77,8 +77,10 @@ func (r *run) checkCopy(c copyAt) {
 func (r *run) verify(did string) string {
 	output, _ := r.dapple("verify", did, "--parallel", "1")
 	if r.bridge != nil {
+		scrubbing := r.verifying
 		r.verifying = true
 		r.scan()
+		r.verifying = scrubbing
 	}
 	return output
 }

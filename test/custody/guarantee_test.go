@@ -25,7 +25,7 @@ type record struct {
 	discarded map[string]bool
 	// verified has, by place, the content that was there during the last verify or scrub.
 	verified map[string]sighting
-	// verifying is set from the start of a verify or scrub until no mover runs.
+	// verifying is set during a verify, and from the start of a scrub until no mover runs.
 	verifying bool
 }
 

@@ -101,9 +101,12 @@ func TestScansShareAnIterator(t *testing.T) {
 	some := func() []byte { return fmt.Appendf(nil, "%03d", random.IntN(300)) }
 	for range 30 {
 		for range 20 {
-			require.NoError(t, db.Set(some(), some(), pebble.NoSync))
+			key := some()
+			require.NoError(t, db.Set(key, some(), pebble.NoSync))
 			require.NoError(t, db.Delete(some(), pebble.NoSync))
+			r.gaps.Put(key)
 		}
+		r.gaps.Commit()
 		require.NoError(t, r.releaseIterators())
 		var first *pebble.Iterator
 		for range 20 {

@@ -51,6 +51,7 @@ func (f *fleet) works(names ...string) {
 
 // Members that get each other's addresses work, and the membership ends up with the new addresses.
 func TestMembersSwapAddresses(t *testing.T) {
+	changesAddresses(t)
 	testrun.Slow(t)
 	t.Parallel()
 	everySecurity(t, func(t *testing.T, security string) {
@@ -80,6 +81,7 @@ func TestMembersSwapAddresses(t *testing.T) {
 // A member moves while another one is dead. The third has the longer log, so it must learn the new
 // address without a leader to collect the vote.
 func TestMoveBesideADeadMember(t *testing.T) {
+	changesAddresses(t)
 	testrun.Slow(t)
 	t.Parallel()
 	everySecurity(t, func(t *testing.T, security string) {
@@ -103,6 +105,7 @@ func TestMoveBesideADeadMember(t *testing.T) {
 
 // A member may get the address of a dead one, which keeps its place and can come back elsewhere.
 func TestAddressOfADeadMember(t *testing.T) {
+	changesAddresses(t)
 	testrun.Slow(t)
 	t.Parallel()
 	m := newMoving(t, "certificates", "a", "b", "c")

@@ -150,6 +150,7 @@ func TestCallsOverLongRoundTrips(t *testing.T) {
 
 // Five members that are 400 ms apart get each other's addresses, and all accept writes again. The clock is simulated.
 func TestDistantMembersRotateAddresses(t *testing.T) {
+	changesAddresses(t)
 	testrun.Slow(t)
 	t.Parallel()
 	for _, security := range []string{"key", "certificates"} {

@@ -92,6 +92,7 @@ func everySecurity(t *testing.T, test func(t *testing.T, security string)) {
 // A member that comes back on another host, with a certificate for that, is reached there, whether or not
 // the settings of the others have its new address.
 func TestMovedMember(t *testing.T) {
+	changesAddresses(t)
 	testrun.Slow(t)
 	t.Parallel()
 	everySecurity(t, func(t *testing.T, security string) {
@@ -113,6 +114,7 @@ func TestMovedMember(t *testing.T) {
 
 // All members may move at once and start in any order.
 func TestAllMembersMove(t *testing.T) {
+	changesAddresses(t)
 	testrun.Slow(t)
 	t.Parallel()
 	everySecurity(t, func(t *testing.T, security string) {
@@ -145,6 +147,7 @@ func TestAllMembersMove(t *testing.T) {
 
 // One new address is enough: the others hear of each other there.
 func TestAllMembersMoveToOneKnownAddress(t *testing.T) {
+	changesAddresses(t)
 	testrun.Slow(t)
 	t.Parallel()
 	m := newMoving(t, "certificates", "a", "b", "c")
@@ -166,6 +169,7 @@ func TestAllMembersMoveToOneKnownAddress(t *testing.T) {
 // A moved member whose certificate does not have its name is refused with a hint. It rejoins with a
 // join token or with a certificate that has its name.
 func TestMovedMemberWithoutItsName(t *testing.T) {
+	changesAddresses(t)
 	testrun.Slow(t)
 	t.Parallel()
 	for _, way := range []string{"token", "certificate"} {
@@ -251,6 +255,7 @@ func TestCertificateOfAnotherHost(t *testing.T) {
 
 // A member that moves with an older copy of its folder is found out before it takes part.
 func TestOlderCopyThatMoves(t *testing.T) {
+	changesAddresses(t)
 	testrun.Slow(t)
 	t.Parallel()
 	everySecurity(t, func(t *testing.T, security string) {
@@ -277,6 +282,7 @@ func TestOlderCopyThatMoves(t *testing.T) {
 
 // A member that moves with the certificate of its old host says so, instead of blaming the others.
 func TestMoveWithTheOldCertificate(t *testing.T) {
+	changesAddresses(t)
 	t.Parallel()
 	m := newMoving(t, "certificates", "a", "b", "c")
 	m.startAll()

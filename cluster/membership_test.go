@@ -145,6 +145,7 @@ func TestNodeNeedsAMachine(t *testing.T) {
 
 // A member that comes back at another address is reached there.
 func TestAddressChange(t *testing.T) {
+	changesAddresses(t)
 	t.Parallel()
 	f := newFleet(t, "a", "b", "c")
 	f.startAll()
@@ -162,6 +163,7 @@ func TestAddressChange(t *testing.T) {
 // A cluster recovers if all its hosts get new addresses, although the membership has only the old
 // ones.
 func TestAllAddressesChange(t *testing.T) {
+	changesAddresses(t)
 	t.Parallel()
 	f := newFleet(t, "a", "b", "c")
 	f.startAll()

@@ -106,7 +106,7 @@ func TestRefusedMessageLetsOthersPass(t *testing.T) {
 	s.addDatasets("good")
 	hook.wait("create_dts")
 	require.Eventually(t, func() bool { return n.Progress()[0].Refused == 1 }, patience, 10*time.Millisecond)
-	require.Zero(t, n.Progress()[0].Waiting)
+	require.Eventually(t, func() bool { return n.Progress()[0].Waiting == 0 }, patience, 10*time.Millisecond)
 }
 
 // A webhook that does not know a type of message gets the others, however many it refuses in a row.

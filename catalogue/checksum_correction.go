@@ -54,7 +54,8 @@ func (c *didChanges) planSHA256Drop(d *changedDID, key string) (planned bool, er
 		return false, command.Errorf(command.CodeAccessDenied, "only an administrator can drop the SHA-256 of '%s'", d.ref.Name)
 	case cmp.Or(d.did.Adler32, d.did.MD5, d.corrected.Adler32, d.corrected.MD5) == "":
 		return false, command.Errorf(command.CodeUnsupportedOperation, "the SHA-256 of '%s' cannot be dropped: it is the file's only checksum. "+
-			"If it is wrong, delete the file's replicas from the catalogue, which keeps the stored files, and register them again", d.ref.Name)
+			"If it is wrong, delete the file's replicas from the catalogue, which keeps the stored files, and register them again. "+
+			"The file then loses its metadata, and leaves its datasets", d.ref.Name)
 	}
 	d.dropsSHA256 = true
 	return true, nil

@@ -83,7 +83,7 @@ func lockFolder(dir string) (*os.File, error) {
 const releaseProgram = "dapple-release"
 
 // withoutInlining makes a release compile a third faster, and run a little slower. No test measures a release that is built here.
-const withoutInlining = "-gcflags=github.com/dapple-catalogue/dapple/...=-l"
+const withoutInlining = "-gcflags=github.com/dapple-catalogue/dapple/...=-l -dwarf=false"
 
 // build unpacks a commit into a folder, and builds its program there.
 func build(ctx context.Context, commit, dir string) error {

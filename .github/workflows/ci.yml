@@ -20,7 +20,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        group: [static, tests, release, race, servers]
+        group: [static, tests, race, servers, release, coverage, race-rest]
     steps:
       - name: tools that .ci/run expects
         run: |

@@ -306,7 +306,7 @@ func (d *slowDisk) hang() (release func()) {
 }
 
 // openStore opens the log of a node that does not run.
-func openStore(t *testing.T, dir string) *raftlog.Store {
+func openStore(t testing.TB, dir string) *raftlog.Store {
 	t.Helper()
 	s, err := raftlog.Open(dir, prometheus.ObserverFunc(func(float64) {}))
 	require.NoError(t, err)

@@ -199,7 +199,7 @@ func TestDivergedMemberIsAnAlarm(t *testing.T) {
 	testrun.Slow(t)
 	t.Parallel()
 	f := newFleet(t, "a", "b", "c")
-	keeper := f.lose(5) // which may lead to two histories of one term
+	keeper := f.lose(5, true) // which may lead to two histories of one term
 	f.start(keeper)
 	require.ErrorIs(t, failure(t, f.nodes[keeper]), halt.ErrDiverged)
 	f.close(f.nodes[keeper])

@@ -4,7 +4,6 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
-	"time"
 
 	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
@@ -26,14 +25,9 @@ func (f *fleet) backup(name string) string {
 
 // lose makes a cluster of three forget acknowledged writes, which only one node, now stopped, still
 // has: another is put back to an older copy of its folder while the third had missed them. It
-// returns the one that has them.
-func (f *fleet) lose(writes int) (keeper string) {
+// returns the one that has them. The other two continue in a later term, or with mayShareTerm also in the same.
+func (f *fleet) lose(writes int, mayShareTerm bool) (keeper string) {
 	f.t.Helper()
-	// If leadership changed on the way, the leader would use terms that the other two do not know,
-	// and they would later use the same numbers.
-	f.tweak = func(c *Config) {
-		c.Heartbeat, c.Election, c.Lease = 1500*time.Millisecond, 1500*time.Millisecond, time.Second
-	}
 	f.startAll()
 	f.voters(3)
 	keeper = f.leader()
@@ -50,6 +44,15 @@ func (f *fleet) lose(writes int) (keeper string) {
 	f.stop(victim)
 	f.stop(keeper)
 	f.dirs[victim] = older
+	// If the other two continued in an earlier term, the keeper could win an election, and they would stop instead of it.
+	term := storedTerm(f.t, f.dirs[keeper])
+	if mayShareTerm {
+		term-- // their election adds one
+	}
+	term = max(term, storedTerm(f.t, f.dirs[third]))
+	s := openStore(f.t, f.dirs[third])
+	require.NoError(f.t, s.SetUint64([]byte("CurrentTerm"), term))
+	require.NoError(f.t, s.Close())
 	for _, name := range []string{victim, third} {
 		f.start(name)
 	}
@@ -60,13 +63,22 @@ func (f *fleet) lose(writes int) (keeper string) {
 	return keeper
 }
 
+func storedTerm(t testing.TB, dir string) uint64 {
+	t.Helper()
+	s := openStore(t, dir)
+	term, err := s.Term()
+	require.NoError(t, err)
+	require.NoError(t, s.Close())
+	return term
+}
+
 // If the leader asks a node to drop entries that the node knows to be committed, the node stops
 // with that reason and keeps its log.
 func TestCommittedEntriesAreNotDropped(t *testing.T) {
 	testrun.Slow(t)
 	t.Parallel()
 	f := newFleet(t, "a", "b", "c")
-	keeper := f.lose(30)
+	keeper := f.lose(30, false)
 	before := lastIndex(t, f.dirs[keeper])
 	f.start(keeper)
 	require.ErrorIs(t, failure(t, f.nodes[keeper]), halt.ErrDiverged)

@@ -19,7 +19,7 @@ var (
 const retryExplained = "Dapple requests the stuck copies again now, instead of at the next regular attempt."
 
 const lastCopiesExplained = "At an RSE that keeps last copies, a file's last copy stays in the trash until you empty it. " +
-	"Elsewhere, it expires with the trash, or goes at once if it is evicted or trash_days is 0. " +
+	"Elsewhere, it expires with the trash, or is deleted immediately if it is evicted or trash_days is 0. " +
 	"This page does not look for last copies, but the command dapple rule delete warns of them."
 
 // dailyActions are the routine actions on replicas and rules, and the transfer of the cluster's leadership.

@@ -33,7 +33,7 @@ var foreignFlags = []string{
 }
 
 // testVariables are read by tests alone.
-var testVariables = []string{"DAPPLE_SERVERS", "DAPPLE_MUTATIONS", "DAPPLE_ROUNDS", "DAPPLE_CONFORMANCE_URLS", "DAPPLE_LONG"}
+var testVariables = []string{"DAPPLE_SERVERS", "DAPPLE_MUTATIONS", "DAPPLE_ROUNDS", "DAPPLE_CONFORMANCE_URLS", "DAPPLE_LONG", "DAPPLE_SKIP_RELEASES"}
 
 // documentation returns the manual, the README and the page about the tests, by their paths from the root.
 func documentation(t *testing.T) map[string]string {

@@ -175,8 +175,7 @@ func TestImportsAsTheNewestRelease(t *testing.T) {
 		t.Skip("it builds a release, and needs DAPPLE_LONG")
 	}
 	t.Parallel()
-	_, release, err := Release(t.Context(), newest)
-	require.NoError(t, err)
+	release := ProgramOf(t, newest)
 	program, err := today()
 	require.NoError(t, err)
 	cases := slices.Concat(importCases, randomImports(40))

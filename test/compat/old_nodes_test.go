@@ -18,9 +18,7 @@ func eachOldNode(t *testing.T, test func(t *testing.T, release, node, command st
 		t.Skip("it builds the releases, and needs DAPPLE_LONG")
 	}
 	eachRelease(t, func(t *testing.T, release, command string) {
-		_, node, err := Release(t.Context(), release)
-		require.NoError(t, err)
-		test(t, release, node, command)
+		test(t, release, ProgramOf(t, release), command)
 	})
 }
 

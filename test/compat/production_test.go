@@ -38,8 +38,7 @@ func TestWeekOfProduction(t *testing.T) {
 		t.Skip("it builds a release, and needs DAPPLE_LONG")
 	}
 	t.Parallel()
-	_, released, err := Release(t.Context(), third)
-	require.NoError(t, err)
+	released := ProgramOf(t, third)
 	program, err := today()
 	require.NoError(t, err)
 

@@ -9,8 +9,10 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
+	"testing"
 
 	"github.com/dapple-catalogue/dapple/internal/testkit/environ"
 )
@@ -28,6 +30,28 @@ func Releases() (commits []string) {
 		commits = append(commits, folder.Name())
 	}
 	return commits
+}
+
+// SkipVariable names the environment variable with the commits whose programs the tests do not build, separated by commas.
+// Each build takes over a minute of processor time. The tests of what a release has recorded run all the same.
+const SkipVariable = "DAPPLE_SKIP_RELEASES"
+
+// IsSkipped reports whether SkipVariable lists a commit.
+func IsSkipped(commit string) bool {
+	return slices.Contains(strings.Split(os.Getenv(SkipVariable), ","), commit)
+}
+
+// ProgramOf returns the program of a release for a test. It skips the test if SkipVariable lists the release.
+func ProgramOf(t *testing.T, commit string) string {
+	t.Helper()
+	if IsSkipped(commit) {
+		t.Skipf("%s lists %s", SkipVariable, commit)
+	}
+	_, program, err := Release(t.Context(), commit)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return program
 }
 
 // Release returns the folder with the source of a commit, and in it the program dapple-release. It

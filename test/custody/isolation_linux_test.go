@@ -23,6 +23,9 @@ func TestMain(m *testing.M) {
 	lastSeed := *seedFlag + uint64(countRuns()) - 1
 	if !testing.Short() && lastSeed-lastSeed%oldMoverSeeds >= *seedFlag { // a build may download modules, and the namespaces have no network
 		for _, commit := range releases {
+			if compat.IsSkipped(commit) {
+				continue
+			}
 			if _, _, err := compat.Release(context.Background(), commit); err != nil {
 				fmt.Println(err)
 				os.Exit(1)

@@ -7,13 +7,13 @@ import (
 	"maps"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"os/exec"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/internal/testkit/environ"
 	"github.com/dapple-catalogue/dapple/test/compat"
@@ -21,6 +21,14 @@ import (
 
 // releases has the commits of the releases whose movers take part, by version.
 var releases = map[string]string{"0.2.0": "cda8fd51", "0.3.0": "d985b5e1", "0.4.0": "4fd6846e", "0.5.0": "8e82ae73", "0.6.0": "d5a42ebd"}
+
+// testCommand returns the command that runs these tests with the same releases, which a seed needs to repeat its steps.
+func testCommand() string {
+	if skipped := os.Getenv(compat.SkipVariable); skipped != "" {
+		return compat.SkipVariable + "=" + skipped + " go test ./test/custody"
+	}
+	return "go test ./test/custody"
+}
 
 // bridge runs today's commands and the movers of earlier releases, and hands their requests to a run. It lives outside of the simulated
 // time, which stands still while a run waits for the bridge.
@@ -58,9 +66,9 @@ func newBridge(t *testing.T, program string) *bridge {
 func (b *bridge) addReleases(t *testing.T) {
 	t.Helper()
 	for version, commit := range releases {
-		_, program, err := compat.Release(t.Context(), commit)
-		require.NoError(t, err)
-		b.programs[version] = program
+		if !compat.IsSkipped(commit) {
+			b.programs[version] = compat.ProgramOf(t, commit)
+		}
 	}
 }
 
@@ -90,7 +98,8 @@ func (b *bridge) ServeHTTP(w http.ResponseWriter, request *http.Request) {
 // Only the old mover's own deletions are exempt from the ledger's checks: it may take nothing from the trash without a reason.
 // Nothing is exempt from the guarantee.
 func (r *run) runOldMover() {
-	version := pick(r, "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.6.0")
+	versions := []string{"0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.6.0"}
+	version := pick(r, slices.DeleteFunc(versions, func(v string) bool { return r.bridge.programs[v] == "" })...)
 	args := []string{"mover", "--once", "--parallel", "1", "--no-third-party", "--delete-quarantined", "1s", "--url", r.bridge.server.URL, "--user", root}
 	args = append(args, pick(r, nil, []string{"--greedy"}, []string{"--greedy", "--no-copy"}, []string{"--no-delete"})...)
 	args = append(args, "--folder", pick(r, r.base, r.base, r.onDisk(pick(r, r.disks...).name)))

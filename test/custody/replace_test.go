@@ -58,8 +58,8 @@ func TestReplacements(t *testing.T) {
 		r := playPipeline(t, start, seed)
 		replaced += r.counts["replaced"]
 		if r.failure != nil {
-			t.Errorf("seed %d FAILED %s: %s\nagain: go test ./test/custody -run TestReplacements -args -runs 1 -seed %d\n%s",
-				seed, r.failure.check, r.failure.text, seed, strings.Join(r.history, "\n"))
+			t.Errorf("seed %d FAILED %s: %s\nagain: %s -run TestReplacements -args -runs 1 -seed %d\n%s",
+				seed, r.failure.check, r.failure.text, testCommand(), seed, strings.Join(r.history, "\n"))
 		} else if runs == 1 {
 			t.Log("\n" + strings.Join(r.history, "\n"))
 		}
@@ -72,10 +72,8 @@ func playPipeline(t *testing.T, start *template, seed uint64) (r *run) {
 	dir := memoryFolder(t)
 	defer os.RemoveAll(dir)
 	var programs *bridge
-	if !testing.Short() && seed%oldMoverSeeds == 0 {
-		_, program, err := compat.Release(t.Context(), releases["0.5.0"])
-		require.NoError(t, err)
-		programs = newBridge(t, program)
+	if !testing.Short() && seed%oldMoverSeeds == 0 && !compat.IsSkipped(releases["0.5.0"]) {
+		programs = newBridge(t, compat.ProgramOf(t, releases["0.5.0"]))
 		defer programs.close()
 	}
 	synctest.Test(t, func(t *testing.T) {

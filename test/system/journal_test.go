@@ -34,10 +34,11 @@ func TestJournalOfAKilledNode(t *testing.T) {
 	t.Run("releases", func(t *testing.T) {
 		onlyLong(t) // it builds the releases
 		for _, release := range compat.Releases() {
-			_, program, err := compat.Release(t.Context(), release)
-			require.NoError(t, err)
+			if compat.IsSkipped(release) {
+				continue
+			}
 			earlier := *node
-			earlier.program = program
+			earlier.program = compat.ProgramOf(t, release)
 			reset()
 			earlier.start()
 			require.NotZero(t, earlier.waitExit(), release)

@@ -67,9 +67,8 @@ func TestRollingUpgradeWithOrdinaryAccounts(t *testing.T) {
 func TestUpgradeFromHeldLevel10(t *testing.T) {
 	onlyLong(t) // it builds the releases
 	t.Parallel()
+	holding := compat.ProgramOf(t, "4fd6846e")
 	c := newMixedCluster(t, "d985b5e1")
-	_, holding, err := compat.Release(t.Context(), "4fd6846e")
-	require.NoError(t, err)
 	restart := func(program string, flags ...string) {
 		for _, p := range c.nodes {
 			p.terminate()
@@ -89,10 +88,9 @@ func TestUpgradeFromHeldLevel10(t *testing.T) {
 
 func newMixedCluster(t *testing.T, release string) *mixedCluster {
 	t.Helper()
-	c := &mixedCluster{cluster: newCluster(t, 3, "--log-bytes", "1", "--snapshot-interval", "500ms"), users: map[string]*api.Client{}}
+	c := &mixedCluster{earlier: compat.ProgramOf(t, release), users: map[string]*api.Client{}}
+	c.cluster = newCluster(t, 3, "--log-bytes", "1", "--snapshot-interval", "500ms")
 	var err error
-	_, c.earlier, err = compat.Release(t.Context(), release)
-	require.NoError(t, err)
 	c.today, err = buildBinary()
 	require.NoError(t, err)
 	for _, p := range c.nodes {

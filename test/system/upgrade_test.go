@@ -159,9 +159,7 @@ func TestRollingUpgrade(t *testing.T) {
 	t.Parallel()
 	for _, release := range compat.Releases() {
 		t.Run(release, func(t *testing.T) {
-			_, program, err := compat.Release(t.Context(), release)
-			require.NoError(t, err)
-			testRollingUpgrade(t, program)
+			testRollingUpgrade(t, compat.ProgramOf(t, release))
 		})
 	}
 }

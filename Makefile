@@ -32,7 +32,7 @@ test-failover:
 test-rest: ## run the tests of the whole program, also the slow ones: clusters under faults, releases, the manual
 	$(GO_TEST) $(TEST) $(OTHER_PACKAGES)
 
-test-all: ## run every Go test at full size, also those against real storage servers (make ci runs the other checks too)
+test-all: ## run every Go test at full size, also those against real storage servers (make ci runs other checks too)
 	DAPPLE_LONG=1 $(MAKE) test
 	. scripts/go-env && DAPPLE_SERVERS=1 go test -count=1 -timeout 15m ./test/servers
 	. scripts/go-env && go test -C deploy/kubernetes/check ./...

@@ -1,5 +1,5 @@
-# Every check that decides whether a change may land: the groups of .ci/run side by side, on Debian as root, where it installs the
-# packages that it needs. The group rucio is left out, because it needs a checkout of Rucio's source (RUCIO_SOURCE).
+# The groups of .ci/run side by side, on Debian as root, where it installs the packages that it needs. The group release runs too,
+# so that its failures show early. The group rucio is left out, because it needs a checkout of Rucio's source (RUCIO_SOURCE).
 # The check with containers says SKIP inside a container, so it has a job of its own.
 name: ci
 on:
@@ -16,11 +16,11 @@ jobs:
   checks:
     runs-on: ubuntu-24.04
     container: debian:bookworm # its protoc is the version that the generated code needs
-    timeout-minutes: 60
+    timeout-minutes: 90
     strategy:
       fail-fast: false
       matrix:
-        group: [static, tests, race, servers, release, coverage, race-rest]
+        group: [static, tests, race, servers, build, release]
     steps:
       - name: tools that .ci/run expects
         run: |

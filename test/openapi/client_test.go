@@ -73,7 +73,6 @@ func TestGeneratedClient(t *testing.T) {
 	input, err := json.Marshal(calls)
 	require.NoError(t, err)
 	run := func(tool string, args ...string) string {
-		// Both programs run once, so compiling them fast saves more than optimizing them.
 		command := exec.CommandContext(t.Context(), "go", append([]string{"run", tool}, args...)...)
 		command.Dir, command.Stdin = module, bytes.NewReader(input)
 		out, failure := command.CombinedOutput()

@@ -33,7 +33,7 @@ func Releases() (commits []string) {
 }
 
 // SkipVariable names the environment variable with the commits whose programs the tests do not build, separated by commas.
-// Each build takes over a minute of processor time. The tests of what a release has recorded run all the same.
+// Each build takes about a minute of processor time. The tests of what a release has recorded run all the same.
 const SkipVariable = "DAPPLE_SKIP_RELEASES"
 
 // IsSkipped reports whether SkipVariable lists a commit.

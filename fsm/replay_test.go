@@ -57,6 +57,9 @@ func TestReplayOfReleases(t *testing.T) {
 			if level >= kv.Level13 {
 				assert.GreaterOrEqual(t, countReplacements(t, logs[level]), 10, "too few replacements succeed")
 			}
+			if level >= kv.Level14 {
+				checkLogUsesLevel14(t, logs[level])
+			}
 			newApplyProbe(t).replay(t, logs[level])
 		})
 	}
@@ -121,4 +124,23 @@ func countReplacements(t *testing.T, log []loggedEntry) (n int) {
 		}
 	}
 	return n
+}
+
+// checkLogUsesLevel14 checks that each command which got fields at level 14 succeeds with one of them.
+func checkLogUsesLevel14(t *testing.T, log []loggedEntry) {
+	t.Helper()
+	handlers, used := newApplyProbe(t).m.handlers, map[command.Type]bool{}
+	for _, e := range log {
+		c := onlyCommand(t, e.Data)
+		message := handlers[c.Type].newMessage()
+		require.NoError(t, unmarshalPayload(c.Payload, message))
+		if e.Outcome.Code == command.CodeOK && command.NeededLevel(message.ProtoReflect()) == kv.Level14 {
+			used[c.Type] = true
+		}
+	}
+	for _, wanted := range []command.Type{
+		command.TypeLeaseDeletions, command.TypeLeaseTrash, command.TypeAddReplicasReporting, command.TypeUpdateReplicaStates, command.TypeDeleteReplicas,
+	} {
+		assert.True(t, used[wanted], "no %s uses level 14", wanted)
+	}
 }

@@ -1,7 +1,8 @@
 package compat
 
 const (
-	first, second, third, fourth, fifth, sixth, seventh = "2344e2c", "f97131b", "cda8fd51", "d985b5e1", "4fd6846e", "8e82ae73", "d5a42ebd"
+	first, second, third, fourth  = "2344e2c", "f97131b", "cda8fd51", "d985b5e1"
+	fifth, sixth, seventh, eighth = "4fd6846e", "8e82ae73", "d5a42ebd", "3c958973"
 
 	before020 = first + " " + second
 	since010  = second + " " + third

@@ -33,6 +33,7 @@ func TestUpgradeListsWhatStartsToAct(t *testing.T) {
 		"4fd6846e": "",
 		"8e82ae73": "",
 		"d5a42ebd": "",
+		"3c958973": "",
 	} {
 		t.Run(release, func(t *testing.T) {
 			t.Parallel()

@@ -36,19 +36,34 @@ func (c configFile) BeforeResolve(ctx *kong.Context, trace *kong.Path) error {
 		return err
 	}
 	ctx.AddResolver(kong.ResolverFunc(func(_ *kong.Context, _ *kong.Path, flag *kong.Flag) (any, error) {
-		for _, env := range flag.Envs {
-			if _, set := os.LookupEnv(env); set {
-				return nil, nil
-			}
-		}
 		for _, key := range append([]string{flag.Name}, flag.Aliases...) {
-			if value, given := values[key]; given {
+			value, given := values[key]
+			if !given {
+				continue
+			}
+			variable := overridingVariable(flag)
+			if variable == "" {
 				return flagvalue.FromYAML(flag, &value)
 			}
+			if os.Getenv(variable) == "" {
+				fmt.Fprintf(ctx.Stderr, "dapple: warning: the empty environment variable %s cancels %s in %s; unset the variable to use the file's value\n",
+					variable, key, name)
+			}
+			break
 		}
 		return nil, nil
 	}))
 	return nil
+}
+
+// overridingVariable returns the name of the environment variable that sets a flag, or "" if none does.
+func overridingVariable(flag *kong.Flag) string {
+	for _, name := range flag.Envs {
+		if _, set := os.LookupEnv(name); set {
+			return name
+		}
+	}
+	return ""
 }
 
 // checkKeys returns an error for a key that is not a flag of the command, so that a misspelt

@@ -1,6 +1,7 @@
 package program
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -38,4 +39,22 @@ func TestAmbiguousValuesInAFileAreRefused(t *testing.T) {
 		_, err := parseServe(t, "--node-id", "a", "--data-dir", "/d", "--config", writeFile(t, text+"\n"))
 		require.ErrorContains(t, err, cause, text)
 	}
+}
+
+func TestEmptyVariableThatCancelsASettingIsNamed(t *testing.T) {
+	t.Setenv("DAPPLE_JOIN", "")
+	t.Setenv("DAPPLE_BACKUP_TO", "") // the file lacks this setting
+	t.Setenv("DAPPLE_DATA_DIR", "")  // the flag wins
+	t.Setenv("DAPPLE_NODE_ID", "b")
+	var c commandLine
+	parser, err := newParser(&c)
+	require.NoError(t, err)
+	var said strings.Builder
+	parser.Stderr = &said
+	file := writeFile(t, "node-id: a\ndata-dir: /f\njoin: [\"127.0.0.1:7080\"]\n")
+	_, err = parser.Parse([]string{"serve", "--data-dir", "/d", "--config", file})
+	require.NoError(t, err)
+	require.Empty(t, c.Serve.Join)
+	require.Contains(t, said.String(), "DAPPLE_JOIN cancels join in "+file)
+	require.Equal(t, 1, strings.Count(said.String(), "\n"), said.String())
 }

@@ -45,7 +45,7 @@ type File struct {
 // The logger is told when the file starts and stops dropping lines. If dropped is not nil, it is
 // called with each number of dropped lines.
 func Open(path string, logger *slog.Logger, dropped func(lines int)) (*File, error) {
-	f := &File{out: &output{}, logger: logger.With("file", path)}
+	f := &File{out: &output{path: path}, logger: logger.With("file", path)}
 	if info, err := os.Stat(path); err == nil && info.Mode()&(os.ModeNamedPipe|os.ModeDevice) != 0 {
 		f.out.WriteCloser = &stream{path: path}
 	} else {
@@ -123,15 +123,45 @@ func ReopenAll() {
 // output is a file that opens itself on the first write after Close.
 type output struct {
 	io.WriteCloser
+	path    string
 	regular bool
-	stale   atomic.Bool // if set, the next write reopens the log file, which may have been renamed
+	// whole is set while the file is known to end with a complete line. A full disk leaves part of a line.
+	whole bool
+	stale atomic.Bool // if set, the next write reopens the log file, which may have been renamed
 }
 
 func (o *output) Write(p []byte) (int, error) {
 	if o.stale.Swap(false) {
 		_ = o.Close() // nothing is buffered
 	}
-	return o.WriteCloser.Write(p)
+	if len(p) == 0 {
+		return o.WriteCloser.Write(p)
+	}
+	if o.regular && !o.whole && endsInsideLine(o.path) {
+		if _, err := o.WriteCloser.Write([]byte{'\n'}); err != nil {
+			return 0, err
+		}
+	}
+	n, err := o.WriteCloser.Write(p)
+	o.whole = err == nil
+	return n, err
+}
+
+// endsInsideLine reports whether a file has a last byte that can be read, and is no line break.
+func endsInsideLine(path string) bool {
+	file, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer file.Close()
+	if _, err := file.Seek(-1, io.SeekEnd); err != nil {
+		return false
+	}
+	var last [1]byte
+	if _, err := file.Read(last[:]); err != nil {
+		return false
+	}
+	return last[0] != '\n'
 }
 
 // stream is a log destination that is a named pipe or a device, and so is not rotated.

@@ -68,3 +68,36 @@ func TestPipeWithALateReader(t *testing.T) {
 	require.Eventually(t, func() bool { return dropped.Load() == 1 }, time.Minute, time.Millisecond, "a closed pipe loses a line unnoticed")
 	require.NoError(t, f.Close())
 }
+
+// smallDisk is a file that can grow by a number of bytes.
+type smallDisk struct {
+	*os.File
+	free int
+}
+
+func (d *smallDisk) Write(p []byte) (int, error) {
+	n, _ := d.File.Write(p[:min(len(p), d.free)])
+	if d.free -= n; n < len(p) {
+		return n, syscall.ENOSPC
+	}
+	return n, nil
+}
+
+func TestLineAfterAFullDiskStandsAlone(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "audit.log")
+	file, err := os.Create(path)
+	require.NoError(t, err)
+	disk := &smallDisk{File: file}
+	out := &output{WriteCloser: disk, path: path, regular: true}
+	for _, free := range []int{99, 2, 0, 99, 0, 99, 3} {
+		disk.free = free
+		out.Write([]byte("line\n"))
+	}
+	require.NoError(t, out.Close())
+
+	restarted, err := Open(path, discard, nil)
+	require.NoError(t, err)
+	restarted.Write([]byte("line\n"))
+	require.NoError(t, restarted.Close())
+	awaitContent(t, path, "line\nli\nline\nline\nlin\nline\n")
+}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/dapple-catalogue/dapple/backup"
 	"github.com/dapple-catalogue/dapple/backup/segment"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/fsm"
@@ -282,4 +284,22 @@ func TestArchiveIsLate(t *testing.T) {
 	require.Empty(t, l.alarm)
 	require.Zero(t, a.lag())
 	require.Equal(t, [2]uint64{7, 10}, archived(t, place))
+}
+
+func TestRestoreAmongTwoClustersNamesAUsableBackup(t *testing.T) {
+	t.Parallel()
+	s, place, _ := newSchedule(t)
+	l := &keptLog{t: t, machine: s.source.machine, entries: map[uint64]*raft.Log{}}
+	l.write(2, 1) // 6 and 7
+	s.backUpIfDue(t.Context(), time.Now())
+	l.write(3, 1)
+	s.backUpIfDue(t.Context(), time.Now().Add(s.Interval))
+	names, err := place.List(t.Context())
+	require.NoError(t, err)
+	own := backup.Of("01010101", names)
+	require.Len(t, own, 2)
+
+	names = append(names, strings.Replace(own[0].Name, "01010101", "02020202", 1))
+	_, err = chooseBackup(t.Context(), place, names, "", Point{Index: 8})
+	require.ErrorContains(t, err, "the newest are "+place.Locate(own[0].Name)+", none of 02020202")
 }

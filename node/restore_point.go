@@ -112,22 +112,31 @@ type baseBackup struct {
 
 // chooseBackup returns the backup with the given name or, if name is empty, the latest backup that is not after
 // to, the target of the restore.
-func chooseBackup(ctx context.Context, place storage.Place, names []string, name string, to Point) (b baseBackup, err error) {
-	var candidates []string
-	if name == "" {
-		clusters := backup.Clusters(names)
-		if len(clusters) > 1 {
-			return b, fmt.Errorf("%s has backups of the clusters %s: name a backup of the one that you want; the newest are %s",
-				place.Locate(""), strings.Join(clusters, ", "), strings.Join(newestBackups(place, names), ", "))
-		}
-		for _, id := range clusters {
-			for _, found := range slices.Backward(backup.Of(id, names)) {
-				candidates = append(candidates, found.Name)
-			}
-		}
-	} else {
-		candidates = []string{name}
+func chooseBackup(ctx context.Context, place storage.Place, names []string, name string, to Point) (baseBackup, error) {
+	if name != "" {
+		return firstBackupBefore(ctx, place, []string{name}, to)
 	}
+	clusters := backup.Clusters(names)
+	switch len(clusters) {
+	case 0:
+		return baseBackup{}, fmt.Errorf("%w: %s has no backup", ErrNotArchived, place.Locate(""))
+	case 1:
+		return firstBackupBefore(ctx, place, newestFirst(clusters[0], names), to)
+	}
+	var choices []string
+	for _, id := range clusters {
+		if b, err := firstBackupBefore(ctx, place, newestFirst(id, names), to); err != nil {
+			choices = append(choices, fmt.Sprintf("none of %s (%v)", id, err))
+		} else {
+			choices = append(choices, place.Locate(b.name))
+		}
+	}
+	return baseBackup{}, fmt.Errorf("%s has backups of the clusters %s: name a backup of the one that you want; up to %s, the newest are %s",
+		place.Locate(""), strings.Join(clusters, ", "), to, strings.Join(choices, ", "))
+}
+
+// firstBackupBefore returns the first of one or more backups that is not after to, the target of the restore.
+func firstBackupBefore(ctx context.Context, place storage.Place, candidates []string, to Point) (b baseBackup, err error) {
 	var unreadable error
 	for _, candidate := range candidates {
 		found, err := peekBackup(ctx, place, candidate)
@@ -143,20 +152,16 @@ func chooseBackup(ctx context.Context, place storage.Place, names []string, name
 	if unreadable != nil {
 		return b, unreadable
 	}
-	if b.name == "" {
-		return b, fmt.Errorf("%w: %s has no backup", ErrNotArchived, place.Locate(""))
-	}
 	return b, fmt.Errorf("%w: %s is after %s: it has index %d, written at %s", ErrNotArchived,
 		place.Locate(b.name), to, b.header.Index, b.header.Written.Format(time.RFC3339Nano))
 }
 
-// newestBackups returns the location of each cluster's newest backup.
-func newestBackups(place storage.Place, names []string) (newest []string) {
-	for _, id := range backup.Clusters(names) {
-		all := backup.Of(id, names)
-		newest = append(newest, place.Locate(all[len(all)-1].Name))
+// newestFirst returns the names of a cluster's backups.
+func newestFirst(cluster string, names []string) (backups []string) {
+	for _, found := range slices.Backward(backup.Of(cluster, names)) {
+		backups = append(backups, found.Name)
 	}
-	return newest
+	return backups
 }
 
 func peekBackup(ctx context.Context, place storage.Place, name string) (baseBackup, error) {

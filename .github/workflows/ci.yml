@@ -1,6 +1,6 @@
 # The groups of .ci/run side by side, on Debian as root, where it installs the packages that it needs. The group release runs too,
 # so that its failures show early. The group rucio is left out, because it needs a checkout of Rucio's source (RUCIO_SOURCE).
-# The check with containers says SKIP inside a container, so it has a job of its own.
+# The checks with containers say SKIP inside a container, so they have a job of their own.
 name: ci
 on:
   push:
@@ -15,7 +15,9 @@ concurrency:
 jobs:
   checks:
     runs-on: ubuntu-24.04
-    container: debian:bookworm # its protoc is the version that the generated code needs
+    container:
+      image: debian:bookworm # its protoc is the version that the generated code needs
+      options: --privileged --init # tests create network namespaces, and mount file systems
     timeout-minutes: 90
     strategy:
       fail-fast: false
@@ -50,6 +52,7 @@ jobs:
           go-version: 1.26.x
           check-latest: true
       - run: scripts/check-compose
+      - run: scripts/check-maintenance
 
   fuzz: # not in .ci/run, because its inputs are random and it compiles every package again
     runs-on: ubuntu-24.04

@@ -48,3 +48,10 @@ func TestImageIsBuiltWithTheGoOfTheModule(t *testing.T) {
 		require.Regexp(t, `GO_IMAGE(=|:-)golang:`+string(version[1])+`\b`, string(text), file)
 	}
 }
+
+// An ordinary storage class has no shared volumes, and kubectl delete would remove a claim with the backups in it.
+func TestManifestHasOnlyTheVolumesOfItsNodes(t *testing.T) {
+	text, err := os.ReadFile("../../deploy/kubernetes/dapple.yaml")
+	require.NoError(t, err)
+	require.NotRegexp(t, `(?im)^[^#\n]*(PersistentVolumeClaim|ReadWriteMany)`, string(text))
+}

@@ -1,5 +1,6 @@
 # Three nodes of Dapple. Before you apply it, push the image to your registry, name it below, and make the secret:
 #   kubectl create secret generic dapple --from-file=cluster-key=<(dapple cluster-key) --from-literal=root-password=...
+# These nodes make no backups until you follow "Back up" in docs/operate/kubernetes.md. Read it first if you replace an earlier manifest.
 apiVersion: v1
 kind: Service
 metadata:
@@ -32,17 +33,6 @@ spec:
   maxUnavailable: 1
   selector:
     matchLabels: {app: dapple}
----
-apiVersion: v1
-kind: PersistentVolumeClaim
-metadata:
-  name: dapple-backups
-spec:
-  # Any node can become the leader, which makes the backups. docs/operate/kubernetes.md shows how to use an object store instead.
-  accessModes: [ReadWriteMany]
-  # storageClassName: NAME
-  resources:
-    requests: {storage: 200Gi}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -83,6 +73,8 @@ spec:
           ports:
             - {name: http, containerPort: 8080}
             - {name: cluster, containerPort: 7080}
+          envFrom:
+            - secretRef: {name: dapple-backup-settings, optional: true}
           env:
             - name: DAPPLE_NODE_ID
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
@@ -92,10 +84,6 @@ spec:
             - {name: DAPPLE_JOIN, value: "dns+dapple-nodes:7080"}
             - {name: DAPPLE_BOOTSTRAP_EXPECT, value: "3"}
             - {name: DAPPLE_CLUSTER_KEY_FILE, value: /secret/cluster-key}
-            - {name: DAPPLE_BACKUP_TO, value: /backups}
-            - {name: DAPPLE_BACKUP_INTERVAL, value: 24h}
-            - {name: DAPPLE_BACKUP_KEEP, value: "14"}
-            - {name: DAPPLE_ARCHIVE, value: "true"}
             - {name: HOME, value: /tmp} # for `dapple login` in a pod
             - {name: DAPPLE_ROOT_USER, value: admin}
             - name: DAPPLE_ROOT_PASSWORD
@@ -125,12 +113,12 @@ spec:
             capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: data, mountPath: /data}
-            - {name: backups, mountPath: /backups}
+            # - {name: backups, mountPath: /backups}
             - {name: secret, mountPath: /secret, readOnly: true}
             - {name: tmp, mountPath: /tmp}
       volumes:
         - {name: tmp, emptyDir: {}}
-        - {name: backups, persistentVolumeClaim: {claimName: dapple-backups}}
+        # - {name: backups, persistentVolumeClaim: {claimName: dapple-backups}}
         - name: secret
           secret:
             secretName: dapple

@@ -18,6 +18,8 @@ spec:
     - name: dapple
       image: registry.example.org/dapple:VERSION
       args: [version]
+      envFrom:
+        - secretRef: {name: dapple-backup-settings, optional: true}
       resources:
         requests: {cpu: "1", memory: 2Gi}
         limits: {memory: 4Gi}
@@ -27,9 +29,9 @@ spec:
         capabilities: {drop: [ALL]}
       volumeMounts:
         - {name: data, mountPath: /data}
-        - {name: backups, mountPath: /backups, readOnly: true}
+        # - {name: backups, mountPath: /backups, readOnly: true}
         - {name: tmp, mountPath: /tmp}
   volumes:
     - {name: data, persistentVolumeClaim: {claimName: data-dapple-0}}
-    - {name: backups, persistentVolumeClaim: {claimName: dapple-backups}}
+    # - {name: backups, persistentVolumeClaim: {claimName: dapple-backups}}
     - {name: tmp, emptyDir: {}}

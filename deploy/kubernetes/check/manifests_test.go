@@ -37,11 +37,12 @@ func isOptionalToken(v core.EnvVar) bool {
 
 func TestManifests(t *testing.T) {
 	objects := map[string]any{}
-	for _, name := range []string{"../dapple.yaml", "../monitoring.yaml", "../maintenance.yaml"} {
+	for _, name := range []string{"../dapple.yaml", "../monitoring.yaml", "../maintenance.yaml", "../backup-volume.yaml"} {
 		text, err := os.ReadFile(name)
 		if err != nil {
 			t.Fatal(err)
 		}
+		text = bytes.ReplaceAll(text, []byte("# - {name: backups"), []byte("- {name: backups")) // as the guide says
 		for _, document := range bytes.Split(text, []byte("\n---\n")) {
 			var kind meta.TypeMeta
 			if err := yaml.Unmarshal(document, &kind); err != nil {
@@ -97,6 +98,9 @@ func checkMaintenance(t *testing.T, pod *core.Pod, set *apps.StatefulSet, backup
 	node := set.Spec.Template.Spec
 	if !reflect.DeepEqual(pod.Spec.SecurityContext, node.SecurityContext) || pod.Spec.Containers[0].Image != node.Containers[0].Image {
 		t.Errorf("the maintenance pod has another user or image than the nodes")
+	}
+	if !reflect.DeepEqual(pod.Spec.Containers[0].EnvFrom, node.Containers[0].EnvFrom) {
+		t.Errorf("the maintenance pod lacks the nodes' settings for backups")
 	}
 	if len(pod.Labels) > 0 {
 		t.Errorf("a service or the disruption budget could take the maintenance pod for a node")

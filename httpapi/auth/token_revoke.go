@@ -12,8 +12,9 @@ import (
 // revokeToken revokes one token, {"token": ...}, or all current tokens of an account, {"account":
 // ...}.
 func (s *Service) revokeToken(req *edge.Request) {
-	fields, ok := req.DecodeObject()
-	if !ok {
+	fields := req.Fields()
+	if fields.Err != nil {
+		req.Fail(fields.Err)
 		return
 	}
 	if fields.Has("token") == fields.Has("account") {
@@ -24,9 +25,9 @@ func (s *Service) revokeToken(req *edge.Request) {
 		s.revokeAccount(req, fields)
 		return
 	}
-	text, err := fields.RequiredString("token")
-	if err != nil {
-		req.Fail(err)
+	text := fields.RequiredString("token")
+	if fields.Err != nil {
+		req.Fail(fields.Err)
 		return
 	}
 	revoke, err := s.revocationOf(req, text)
@@ -95,12 +96,7 @@ func (s *Service) oidcRevocation(req *edge.Request, issuedBy, text string) (*com
 // command's log time.
 const endOfTime = 1<<63 - 1
 
-func (s *Service) revokeAccount(req *edge.Request, fields rucio.Object) {
-	account, err := fields.RequiredString("account")
-	if err != nil {
-		req.Fail(err)
-		return
-	}
-	revoke := &command.RevokeAccountTokens{Account: account, Before: endOfTime}
+func (s *Service) revokeAccount(req *edge.Request, fields *rucio.Fields) {
+	revoke := &command.RevokeAccountTokens{Account: fields.RequiredString("account"), Before: endOfTime}
 	req.ProposeEmpty(command.TypeRevokeAccountTokens, revoke)
 }

@@ -32,7 +32,9 @@ func trashRoutes() []edge.Route {
 // req.Propose reports them.
 func readTrashIDs(req *edge.Request) []uint64 {
 	body := req.Fields()
-	ids, err := rucio.RequiredItems[uint64](body.Object, "ids", job.MaxTrashIDs)
+	raw, err := body.Required("ids")
+	body.Check(err)
+	ids, err := rucio.DecodeItems[uint64](raw, "ids", job.MaxTrashIDs)
 	body.Check(rucio.FixedLimit(err))
 	return ids
 }

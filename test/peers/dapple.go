@@ -28,6 +28,7 @@ func dapple(binary string) system {
 		},
 		start: dappleStarter(binary, clusterSize), startSingle: dappleStarter(binary, 1), leaderGauge: "dapple_raft_is_leader",
 		startSteady: dappleStarter(binary, clusterSize, "--log-bytes", steadyLogBytes), open: openDapple,
+		startFailover: dappleForFailover(binary),
 		measure: func(ctx context.Context, n *nodes, w workload, d time.Duration) (httpload.Result, error) {
 			switch w.name {
 			case writeRead:
@@ -61,11 +62,16 @@ func baseline(context.Context) (system, error) {
 func dappleStarter(binary string, size int, flags ...string) func(context.Context, string) (*nodes, error) {
 	return func(ctx context.Context, folder string) (*nodes, error) {
 		return startCluster(ctx, size, folder, "/readyz", func(m member) (env, command []string) {
-			node := testnode.Node{Name: m.name, Dir: m.folder, HTTP: m.client, Cluster: m.peer, Join: m.peers}
-			command = slices.Concat([]string{binary}, node.Args("--log-level", "warn", "--stop-delay", "0s"), flags)
-			return []string{"DAPPLE_ROOT_USER=bench", "DAPPLE_ROOT_PASSWORD=bench"}, command
+			return dappleCommand(binary, m, flags)
 		})
 	}
+}
+
+// dappleCommand returns the environment and the command line of a member.
+func dappleCommand(binary string, m member, flags []string) (env, command []string) {
+	node := testnode.Node{Name: m.name, Dir: m.folder, HTTP: m.client, Listen: m.peer, Cluster: m.peers[m.number], Join: m.peers}
+	command = slices.Concat([]string{binary}, node.Args("--log-level", "warn", "--stop-delay", "0s"), flags)
+	return []string{"DAPPLE_ROOT_USER=bench", "DAPPLE_ROOT_PASSWORD=bench"}, command
 }
 
 // runBench runs one of dapple bench's workloads.

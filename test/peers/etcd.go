@@ -28,22 +28,28 @@ func etcd(ctx context.Context) (system, error) {
 		name: "etcd", runs: []string{"register", "register-bulk", "lookup", "lookup-local", writeRead, "list", "register-half"},
 		leaderGauge: "etcd_server_is_leader",
 		start:       func(ctx context.Context, folder string) (*nodes, error) { return startEtcd(ctx, binary, folder) }, measure: measureEtcd,
-		open: openEtcd,
+		open: openEtcd, startFailover: etcdForFailover(binary),
 	}, err
 }
 
 func startEtcd(ctx context.Context, binary, folder string) (*nodes, error) {
 	return startCluster(ctx, clusterSize, folder, "/health", func(m member) (env, command []string) {
-		var all []string
-		for i, peer := range m.peers {
-			all = append(all, fmt.Sprintf("n%d=http://%s", i+1, peer))
-		}
-		client, peer := "http://"+m.client, "http://"+m.peer
-		return nil, []string{
-			binary, "--name", m.name, "--data-dir", m.folder, "--log-level", "error", "--listen-client-urls", client, "--advertise-client-urls", client,
-			"--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster", strings.Join(all, ","), "--initial-cluster-state", "new",
-		}
+		return nil, etcdCommand(binary, "http", m)
 	})
+}
+
+// etcdCommand returns the command line of a member. scheme is that of the traffic between members.
+func etcdCommand(binary, scheme string, m member) []string {
+	var all []string
+	for i, peer := range m.peers {
+		all = append(all, fmt.Sprintf("n%d=%s://%s", i+1, scheme, peer))
+	}
+	client := "http://" + m.client
+	return []string{
+		binary, "--name", m.name, "--data-dir", m.folder, "--log-level", "error", "--listen-client-urls", client, "--advertise-client-urls", client,
+		"--listen-peer-urls", scheme + "://" + m.peer, "--initial-advertise-peer-urls", scheme + "://" + m.peers[m.number],
+		"--initial-cluster", strings.Join(all, ","), "--initial-cluster-state", "new",
+	}
 }
 
 func measureEtcd(ctx context.Context, n *nodes, w workload, d time.Duration) (httpload.Result, error) {

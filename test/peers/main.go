@@ -16,7 +16,7 @@ import (
 
 // options are the command line.
 type options struct {
-	Workloads []string      `arg:"" optional:"" name:"workload" help:"Workloads to run; by default all but lookup-large. rse-dumps, folders or slowest must be the only one."`
+	Workloads []string      `arg:"" optional:"" name:"workload" help:"Workloads to run; by default all but lookup-large. rse-dumps, folders, failover or slowest must be the only one."`
 	Files     int           `default:"5000000" help:"Files of lookup-large, rse-dumps and folders, with two replicas each. slowest loads at most 1,000,000."`
 	Rounds    int           `short:"r" default:"5" help:"How often each is measured."`
 	Seconds   int           `short:"d" default:"10" help:"Seconds of each measurement."`
@@ -25,6 +25,8 @@ type options struct {
 	Binary    string        `default:"dapple" help:"The dapple binary."`
 	Scripts   string        `default:"scripts" help:"The folder of scripts."`
 	Hello     string        `hidden:"" help:"Measure nothing, but be the server at this address that says hello."`
+
+	Failover failoverOptions `embed:"" group:"failover"`
 }
 
 // Run measures, prints, and fails where something could not be measured.
@@ -40,6 +42,9 @@ func (c *options) Run(ctx context.Context) error {
 	}
 	if slices.Equal(c.Workloads, []string{slowest}) {
 		return c.measureSlowest(ctx)
+	}
+	if slices.Equal(c.Workloads, []string{failover}) {
+		return c.measureFailover(ctx)
 	}
 	chosen, err := chosenWorkloads(c.Workloads)
 	if err != nil {

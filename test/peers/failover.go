@@ -1,0 +1,190 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"syscall"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/internal/process/timing"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testnode"
+)
+
+// failover names the measurement of the pause of writes after a fault of the leader. It prints its own table.
+const failover = "failover"
+
+type failoverOptions struct {
+	Nodes        int             `default:"3" enum:"3,5" help:"Nodes of each cluster: 3 or 5."`
+	Trials       int             `default:"20" help:"How often each fault is measured."`
+	Faults       []string        `default:"kill,freeze,stop" enum:"kill,freeze,stop" help:"Faults of the leader: SIGKILL, SIGSTOP and SIGTERM."`
+	Timeouts     []time.Duration `default:"30s,100ms" help:"Timeouts of the client, each measured by itself. Three times --round-trip is added."`
+	Certificates bool            `help:"Use TLS between the nodes."`
+	RoundTrip    time.Duration   `help:"Round-trip time between the nodes. It needs root and ip, for a network namespace."`
+}
+
+const (
+	// settleTime is the least time of writes before a fault. A random part is added, so that faults meet all phases of
+	// the nodes' timers.
+	settleTime = time.Second
+	// writesAfterFault must succeed to end a trial, because the first may have been committed before the fault.
+	writesAfterFault = 10
+	writePause       = time.Millisecond
+)
+
+// writeAt writes a new item at a node, with one HTTP request.
+type writeAt func(ctx context.Context, url string) error
+
+func (c *options) measureFailover(ctx context.Context) error {
+	systems, left, err := c.systems(ctx) // first, because building etcd needs the network
+	if err != nil {
+		return err
+	}
+	o := c.Failover
+	measure := func() error {
+		fmt.Print("| system | fault | client's timeout | longest pause, ms | failed requests |\n|---|---|---|---|---|\n")
+		in := comparison{folder: os.Getenv("BENCH_DIR")}
+		for _, s := range systems {
+			if s.startFailover == nil {
+				continue
+			}
+			if err := in.inFolder(func(folder string) error { return o.printRows(ctx, s, folder) }); err != nil {
+				return fmt.Errorf("%s: %w", s.name, err)
+			}
+		}
+		fmt.Printf("\nMedians of %d trials (lowest to highest). Nodes: %d; certificates: %t; added round trip: %s.\n", o.Trials, o.Nodes, o.Certificates, o.RoundTrip)
+		for _, why := range left {
+			fmt.Printf("\nLeft out: %s.\n", why)
+		}
+		return nil
+	}
+	if o.RoundTrip > 0 {
+		return withSlowLink(ctx, o.RoundTrip/2, measure)
+	}
+	return measure()
+}
+
+// printRows measures all faults at one cluster.
+func (o failoverOptions) printRows(ctx context.Context, s system, folder string) error {
+	n, write, err := s.startFailover(ctx, folder, o)
+	if n != nil {
+		defer n.stop()
+	}
+	if err != nil {
+		return err
+	}
+	for _, fault := range o.Faults {
+		for _, timeout := range o.Timeouts {
+			w := &plainWriter{write: write, timeout: timeout + 3*o.RoundTrip}
+			var pauses []float64
+			for range o.Trials {
+				pause, err := n.failLeader(ctx, s.leaderGauge, fault, w)
+				if err != nil {
+					return fmt.Errorf("%s: %w", fault, err)
+				}
+				pauses = append(pauses, 1000*pause.Seconds())
+			}
+			fmt.Printf("| %s | %s | %s | %s | %d |\n", s.name, fault, w.timeout, spread(pauses), w.failed)
+		}
+	}
+	return nil
+}
+
+// failLeader returns the longest pause of a writer at a random follower. It then starts the old leader again.
+func (n *nodes) failLeader(ctx context.Context, gauge, fault string, w *plainWriter) (time.Duration, error) {
+	ctx, cancel := context.WithTimeout(ctx, readyTime)
+	defer cancel()
+	leader, err := n.awaitLeader(ctx, gauge, w.write)
+	if err != nil {
+		return 0, err
+	}
+	p, follower := n.processes[leader], n.urls[(leader+1+rand.N(len(n.urls)-1))%len(n.urls)]
+	pause, err := w.longestPause(ctx, follower, settleTime+rand.N(settleTime/2), func() error {
+		switch fault {
+		case "freeze":
+			return p.Pause()
+		case "stop":
+			_ = p.Stop(syscall.SIGTERM) // etcd exits by the signal
+		default:
+			_ = p.Stop(os.Kill)
+		}
+		return nil
+	})
+	_ = p.Stop(os.Kill)
+	if err != nil {
+		return 0, err
+	}
+	again := exec.Command(p.Path, p.Args[1:]...)
+	again.Env = p.Env
+	if p, err = testnode.Start(again, filepath.Join(n.folder, fmt.Sprintf("n%d.log", leader+1))); err != nil {
+		return 0, err
+	}
+	n.processes[leader] = p
+	return pause, nil
+}
+
+// awaitLeader waits until every node accepts a write and exactly one leads, and returns the number of that node.
+func (n *nodes) awaitLeader(ctx context.Context, gauge string, write writeAt) (leader int, err error) {
+	err = n.await(ctx, func() error {
+		leaders := 0
+		for i, url := range n.urls {
+			if err := write(ctx, url); err != nil {
+				return err
+			}
+			text, err := ask(ctx, http.MethodGet, url+"/metrics", nil)
+			if err != nil {
+				return err
+			}
+			if bytes.Contains(text, []byte("\n"+gauge+" 1\n")) {
+				leader, leaders = i, leaders+1
+			}
+		}
+		if leaders != 1 {
+			return fmt.Errorf("%d nodes lead", leaders)
+		}
+		return nil
+	})
+	return leader, err
+}
+
+// plainWriter sends one write after another to one node. It repeats none.
+type plainWriter struct {
+	write   writeAt
+	timeout time.Duration
+	failed  int
+}
+
+// longestPause writes, and causes a fault after a time. It returns the longest time between two successful writes, of
+// which the second ended after that time.
+func (w *plainWriter) longestPause(ctx context.Context, url string, after time.Duration, fault func() error) (longest time.Duration, err error) {
+	caused, last := make(chan error, 1), time.Now()
+	due := last.Add(after)
+	defer time.AfterFunc(after, func() { caused <- fault() }).Stop()
+	for remaining := writesAfterFault; remaining > 0; {
+		if ended := timing.Sleep(ctx, writePause); ended != nil {
+			return 0, errors.Join(ended, err)
+		}
+		attempt, cancel := context.WithTimeout(ctx, w.timeout)
+		err = w.write(attempt, url)
+		cancel()
+		if err != nil {
+			w.failed++
+			continue
+		}
+		now := time.Now()
+		if now.After(due) {
+			longest = max(longest, now.Sub(last))
+		}
+		last = now
+		if len(caused) > 0 {
+			remaining--
+		}
+	}
+	return longest, <-caused
+}

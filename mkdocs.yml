@@ -97,7 +97,6 @@ nav:
       - Copy and deletion jobs: reference/jobs.md
       - Deletions and repairs: reference/deletions.md
       - What a migration copies: reference/migrated-data.md
-      - Differences between releases: reference/release-differences.md
       - Differences from Rucio: reference/rucio-differences.md
       - RSE attributes: reference/rse-attributes.md
   - Develop:
@@ -141,5 +140,14 @@ nav:
           - The log is archived: adr/0010-the-log-is-archived.md
           - One gate and a trash: adr/0011-one-gate-and-a-trash.md
           - Last copies by content: adr/0012-last-copies-by-content.md
-  - Changelog: changelog.md
+  - Releases:
+      - Changelog: changelog.md
+      - 0.7.0: releases/0.7.0.md
+      - 0.6.0: releases/0.6.0.md
+      - 0.5.0: releases/0.5.0.md
+      - 0.4.0: releases/0.4.0.md
+      - 0.3.0: releases/0.3.0.md
+      - 0.2.0: releases/0.2.0.md
+      - 0.1.0, second release: releases/0.1.0-second.md
+      - 0.1.0, first release: releases/0.1.0-first.md
   - Reporting a vulnerability: reporting.md

@@ -23,25 +23,23 @@ nav:
   - Find a task: tasks.md
   - Start:
       - Quick start: start/quick-start.md
-      - Catalogue your files: start/your-files.md
+      - Try a cluster: start/cluster.md
       - Your first application: start/first-application.md
-      - An application that changes its files: start/changing-files.md
       - Concepts: start/concepts.md
   - Use:
       - Command line: use/command-line.md
       - Add and manage storage: use/storage.md
       - Register, find and delete data: use/datasets.md
       - Accounts, quotas and access: use/accounts.md
-      - Recipes for copies and space: use/recipes.md
       - Web console: use/console.md
       - Upload and download: use/upload-and-download.md
       - Rules: use/rules.md
       - Subscriptions: use/subscriptions.md
       - When files change: use/when-files-change.md
-      - Damaged files: use/damaged-files.md
-      - Trash: use/trash.md
+      - Deleted and damaged files: use/damaged-files.md
       - API: use/api.md
       - Tasks of an application: use/application-tasks.md
+      - Overwrite and move files: use/changing-files.md
       - Consistency: use/consistency.md
       - Change feed: use/change-feed.md
       - Go client: use/go-client.md
@@ -73,7 +71,6 @@ nav:
       - Sizing: operate/sizing.md
       - Several clusters: operate/several-clusters.md
   - Reference:
-      - Glossary: reference/glossary.md
       - Commands: reference/commands.md
       - Flags of serve: reference/flags.md
       - Cluster settings: reference/cluster-settings.md
@@ -91,11 +88,7 @@ nav:
       - Formats: reference/formats.md
       - Security model: reference/security-model.md
       - Catalogued folders: reference/folders.md
-      - New content under the same name: reference/replacing.md
-      - Checksums: reference/checksums.md
-      - Which copies count: reference/good-copies.md
-      - Copy and deletion jobs: reference/jobs.md
-      - Deletions and repairs: reference/deletions.md
+      - The life of a copy: reference/copies.md
       - What a migration copies: reference/migrated-data.md
       - Differences from Rucio: reference/rucio-differences.md
       - RSE attributes: reference/rse-attributes.md

@@ -1,6 +1,16 @@
 // Package cli has the commands for users of a catalogue: logging in, and showing and changing DIDs,
-// replicas, RSEs, scopes, accounts and rules. Its subpackage operate has the commands for
-// operators.
+// replicas, RSEs, scopes, accounts and rules.
+//
+// The other commands live below this folder:
+//
+//   - program lists all commands in main.go, and maps errors to exit codes. It has the commands that
+//     run a node or a tool, such as serve, mover, import and migrate, and those for backups.
+//   - operate has the commands that manage a running cluster: health, members, tokens and keys.
+//   - internal/addcmd, copycmd (get and put), freecmd, trashcmd and verifycmd have the commands that
+//     work on stored files. They import this package for the login and the output.
+//   - internal/upgradecmd has cluster check-upgrade.
+//
+// The remaining packages in internal hold parts of commands, such as renaming for did rename.
 //
 // The package defines the arguments, output and exit codes of these commands, and owns the file
 // with the saved logins. It talks to the nodes only through package client, and never opens a data

@@ -1,4 +1,4 @@
-# The terms of docs/start/concepts.md, docs/reference/glossary.md and docs/develop/architecture.md, and names as their owners write them.
+# The terms of docs/start/concepts.md and docs/develop/architecture.md, and names as their owners write them.
 extends: substitution
 message: "Say '%s' instead of '%s'."
 level: error

@@ -17,7 +17,7 @@ import (
 // Exit codes. They are part of the interface, a supervisor acts on them: never reuse one.
 // Package cli has the codes 4 to 9. The comments are the rows of docs/reference/exit-codes.md: a cause and a remedy.
 const (
-	// exitFailure means that the command failed, or that the outcome of its write is unknown.
+	// exitFailure means that the command failed, or the outcome of its write is unknown.
 	// A node exits with 1 if a write to its Raft log fails, or
 	// if `raft.journal` is deleted while it runs. So does a node whose cluster key or certificates are
 	// unreadable or do not match. Unless it is the only voter, a node also exits with 1 if its disk hangs for 10 s.

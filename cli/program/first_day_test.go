@@ -10,7 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
-// The six commands of docs/start/your-files.md need no other setup than a login.
+// The six commands of docs/start/quick-start.md need no other setup than a login.
 func TestSixCommands(t *testing.T) {
 	testrun.Slow(t)
 	want := labFiles()

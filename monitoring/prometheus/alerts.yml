@@ -227,19 +227,19 @@ groups:
         expr: max by (job, rse) (dapple_catalogue_storage_away) == 1
         for: 1h
         labels: {severity: warning}
-        # Mount its disk. See docs/reference/deletions.md#markers.
+        # Mount its disk. See docs/reference/copies.md#markers.
         annotations:
           summary: "The storage of {{ $labels.rse }} is away, so it gets no copies."
-          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/deletions.md#markers
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/copies.md#markers
 
       - alert: DappleTrashShortened
         expr: max by (job, rse) (dapple_catalogue_trash_alarm) == 1
         for: 1h
         labels: {severity: warning}
-        # Add space, or see docs/use/trash.md#set-how-long-files-stay.
+        # Add space, or see docs/use/damaged-files.md#set-how-long-files-stay.
         annotations:
           summary: "{{ $labels.rse }} lacks space, so files leave its trash early, or last copies fill it."
-          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/use/trash.md#set-how-long-files-stay
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/use/damaged-files.md#set-how-long-files-stay
 
       - alert: DappleFilesLost
         expr: max by (job, scope) (dapple_catalogue_lost_files) > 0

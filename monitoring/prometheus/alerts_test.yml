@@ -418,14 +418,14 @@ tests:
           - exp_labels: {job: dapple, severity: warning, rse: DISK}
             exp_annotations:
               summary: "The storage of DISK is away, so it gets no copies."
-              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/deletions.md#markers
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/copies.md#markers
       - alertname: DappleTrashShortened
         eval_time: 370m
         exp_alerts:
           - exp_labels: {job: dapple, severity: warning, rse: DISK}
             exp_annotations:
               summary: "DISK lacks space, so files leave its trash early, or last copies fill it."
-              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/use/trash.md#set-how-long-files-stay
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/use/damaged-files.md#set-how-long-files-stay
       - alertname: DappleReplicasBad
         eval_time: 370m
         exp_alerts:

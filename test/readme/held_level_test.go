@@ -3,7 +3,6 @@ package readme
 import (
 	"flag"
 	"regexp"
-	"strings"
 	"testing"
 )
 
@@ -26,26 +25,4 @@ func atHeldLevel(t *testing.T, l line, printed string) (rest string, refused boo
 		return "", true
 	}
 	return heldNotice.ReplaceAllString(printed, ""), false
-}
-
-// withoutApplication lets the tour of the API guide go on as an admin, because its own account needs level 12.
-func withoutApplication(tour []line) (lines []line) {
-	asRoot := func(commands string) line {
-		return line{command: "(export DAPPLE_URL=http://127.0.0.1:8080 DAPPLE_USER=ddmlab DAPPLE_PASSWORD=secret; " + commands + ") > /dev/null"}
-	}
-	const declaring = "permission/declare_bad_file_replicas"
-	for _, l := range tour {
-		switch {
-		case strings.Contains(l.command, "add-application"):
-			lines = append(lines, l, line{command: `PASSWORD='a long password'; echo "$PASSWORD" > tour-password`}, asRoot(`dapple account add tour
-				dapple account identity tour tour --new-password-file tour-password; dapple account quota tour SITE_DISK=1TB
-				api $DAPPLE_URL/accounts/tour/attr/admin -d '{"key": "admin", "value": "true"}'; api -X POST $DAPPLE_URL/accounts/tour/scopes/tour`))
-		case strings.Contains(l.command, "keep_copies"): // the page says that it needs level 14
-		case strings.Contains(l.command, "badreplicas"):
-			lines = append(lines, asRoot("dapple cluster setting "+declaring+"=admin"), l, asRoot("dapple cluster setting --reset "+declaring))
-		default:
-			lines = append(lines, l)
-		}
-	}
-	return lines
 }

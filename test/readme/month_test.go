@@ -137,8 +137,7 @@ func TestTheMonth(t *testing.T) {
 	page, err := os.ReadFile(filepath.Join("../..", monthGuide))
 	require.NoError(t, err)
 	nas, kept, want := t.TempDir(), t.TempDir(), disksOfTheMonth()
-	start := sessions(t, "docs/start/quick-start.md")
-	lines := start[:len(start)-1] // the last one stops the server
+	lines := upTo(t, "dapple login", sessions(t, quickStart))
 	commands := countCommands(lines)
 	sections := strings.Split(string(page), "\n## ")[1:]
 	require.Len(t, sections, len(want))

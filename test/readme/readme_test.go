@@ -57,6 +57,14 @@ func parseSessions(markdown string) (lines []line) {
 	return lines
 }
 
+// upTo returns the commands up to and including the first one that begins with prefix.
+func upTo(t *testing.T, prefix string, lines []line) []line {
+	t.Helper()
+	last := slices.IndexFunc(lines, func(l line) bool { return strings.HasPrefix(l.command, prefix) })
+	require.GreaterOrEqual(t, last, 0, "no command begins with %q", prefix)
+	return lines[:last+1]
+}
+
 // loopback finds the addresses that a page uses.
 var loopback = regexp.MustCompile(`127\.0\.0\.1:\d+`)
 
@@ -133,6 +141,9 @@ func checkPrinted(t *testing.T, l line, printed string) {
 // apiGuide is the page that logs in with curl, and whose tour other pages continue.
 const apiGuide = "docs/use/api.md"
 
+// quickStart is the page that starts a single server, and logs in.
+const quickStart = "docs/start/quick-start.md"
+
 // TestConsoleSessions plays each page on the cluster that the page tells its reader to start.
 func TestConsoleSessions(t *testing.T) {
 	testrun.Slow(t)
@@ -151,15 +162,13 @@ func TestConsoleSessions(t *testing.T) {
 	t.Run("README.md", func(t *testing.T) {
 		check(t, startExample(t, program), sessions(t, "README.md"))
 	})
-	t.Run("docs/use/recipes.md and accounts.md", func(t *testing.T) {
-		check(t, startExample(t, program), slices.Concat(sessions(t, "docs/use/recipes.md"), sessions(t, "docs/use/accounts.md")))
+	t.Run("docs/use/accounts.md", func(t *testing.T) {
+		login := line{command: "export DAPPLE_URL=http://127.0.0.1:8080 DAPPLE_USER=ddmlab DAPPLE_PASSWORD=secret"}
+		check(t, startExample(t, program), append([]line{login}, sessions(t, "docs/use/accounts.md")...))
 	})
-	t.Run("docs/start/quick-start.md and your-files.md", func(t *testing.T) {
-		start := sessions(t, "docs/start/quick-start.md")
-		last := len(start) - 1
-		require.Contains(t, start[last].command, "kill", "the quick start stops its server with its last command")
-		check(t, nil, slices.Insert(start, last, sessions(t, "docs/start/your-files.md")...))
-	})
+	for _, page := range []string{quickStart, "docs/start/cluster.md"} {
+		t.Run(page, func(t *testing.T) { check(t, nil, sessions(t, page)) })
+	}
 	t.Run("docs/use/command-line.md, storage.md, datasets.md and subscriptions.md", func(t *testing.T) {
 		general := sessions(t, "docs/use/command-line.md")
 		needsData := slices.IndexFunc(general, func(l line) bool { return strings.HasPrefix(l.command, "dapple changes") })
@@ -168,23 +177,17 @@ func TestConsoleSessions(t *testing.T) {
 			general[needsData:], sessions(t, "docs/use/subscriptions.md"))
 		check(t, testcluster.Start(t, 3).URLs(), lines)
 	})
-	for _, page := range []string{"docs/start/changing-files.md", "docs/use/application-tasks.md"} {
-		t.Run(page, func(t *testing.T) {
-			if *heldLevel {
-				t.Skip("the page says that it needs the newest feature level")
-			}
-			check(t, testcluster.Start(t, 3).URLs(), sessions(t, page))
-		})
-	}
+	t.Run("docs/use/changing-files.md", func(t *testing.T) {
+		functions := upTo(t, "api()", sessions(t, apiGuide))
+		check(t, testcluster.Start(t, 3).URLs(), append(functions, sessions(t, "docs/use/changing-files.md")...))
+	})
+	t.Run("docs/use/application-tasks.md", func(t *testing.T) {
+		check(t, testcluster.Start(t, 3).URLs(), sessions(t, "docs/use/application-tasks.md"))
+	})
 	t.Run(apiGuide+" and the pages that continue it", func(t *testing.T) {
 		lines := append(sessions(t, apiGuide), line{"api -L http://127.0.0.1:8080/accounts/whoami; echo", `{..."account": "tour"...}` + "\n"})
-		for _, page := range []string{
-			"docs/use/consistency.md", "docs/use/change-feed.md", "docs/tools/import-and-dump.md", "docs/reference/names-and-paths.md",
-		} {
+		for _, page := range []string{"docs/use/consistency.md", "docs/use/change-feed.md", "docs/tools/import-and-dump.md"} {
 			lines = append(lines, sessions(t, page)...)
-		}
-		if *heldLevel {
-			lines = withoutApplication(lines)
 		}
 		check(t, testcluster.Start(t, 3).URLs(), lines)
 	})

@@ -1,0 +1,73 @@
+package house
+
+import (
+	"os"
+	"path"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+)
+
+// The most words that a reader should have to face, counted as wc does.
+const (
+	mostReadmeWords = 1_100
+	mostGuideWords  = 3_000
+	mostManualWords = 92_000
+)
+
+// manualLink matches a page of the manual, and its optional anchor, in a message or a comment.
+var manualLink = regexp.MustCompile(`(docs/[\w/.-]+\.md)(?:#([\w-]+))?`)
+
+// readText returns the content of a file, by its path from the root of the repository.
+func readText(t *testing.T, name string) string {
+	t.Helper()
+	b, err := os.ReadFile(filepath.Join("../..", name))
+	require.NoError(t, err)
+	return string(b)
+}
+
+// The pages of releases, and the generated pages of commands and routes, do not count.
+func TestManualStaysShort(t *testing.T) {
+	assert.LessOrEqual(t, len(strings.Fields(readText(t, "README.md"))), mostReadmeWords, "words of README.md")
+	generated := []string{"docs/reference/commands.md", "docs/reference/routes.md"}
+	total := 0
+	for page := range pages(t, tree(t)) {
+		if !strings.HasPrefix(page, "docs/") || path.Dir(page) == "docs/releases" || slices.Contains(generated, page) {
+			continue
+		}
+		words := len(strings.Fields(readText(t, page)))
+		total += words
+		if path.Dir(page) != "docs/reference" {
+			assert.LessOrEqual(t, words, mostGuideWords, "words of %s", page)
+		}
+	}
+	assert.LessOrEqual(t, total, mostManualWords, "words of the manual")
+}
+
+// Messages, alerts and comments name only pages and headings that exist.
+func TestSourcesLinkToTheManual(t *testing.T) {
+	paths := tree(t)
+	texts := pages(t, paths)
+	sources := []string{".go", ".py", ".yml", ".yaml", ".json", ".html", ".conf", ".service"}
+	checked := 0
+	for _, name := range paths {
+		if !slices.Contains(sources, path.Ext(name)) || strings.Contains(name, "/testdata/") {
+			continue
+		}
+		for _, link := range manualLink.FindAllStringSubmatch(readText(t, name), -1) {
+			checked++
+			text, found := texts[link[1]]
+			if !found {
+				t.Errorf("%s names %s, which does not exist", name, link[0])
+			} else if link[2] != "" && !anchors(text)[link[2]] {
+				t.Errorf("%s names %s, which has no such heading", name, link[0])
+			}
+		}
+	}
+	require.Greater(t, checked, 100, "the sources name many pages")
+}

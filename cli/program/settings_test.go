@@ -29,7 +29,7 @@ import (
 var foreignFlags = []string{
 	"profile", "cacert", "try", "workloads", "latency", "closed", "httptls-cert", "httptls-key", "cluster-tlsca", "rse", "rses", "bytes", "copies", "did", "boost-rule", "now", "help", "run-once", "register-after-upload", "human", "parts", "watch", "tabs", "burst", "binary",
 	"memory", "first", "probe", "no-probe", "closed", "connections", "followers", "gzip", "changes", "pace", "tag", "hash", "reads", "no-block", "build", "work", "beside",
-	"steady", "replicas",
+	"steady", "replicas", "trials", "faults", "timeouts", "certificates", "round-trip",
 }
 
 // testVariables are read by tests alone.
@@ -41,6 +41,9 @@ func documentation(t *testing.T) map[string]string {
 	root := os.DirFS("../..")
 	names := []string{"README.md", "test/README.md"}
 	require.NoError(t, fs.WalkDir(root, "docs", func(name string, _ fs.DirEntry, err error) error {
+		if name == "docs/releases" { // their pages name spellings of earlier versions
+			return fs.SkipDir
+		}
 		if strings.HasSuffix(name, ".md") {
 			names = append(names, name)
 		}

@@ -120,7 +120,7 @@ var fixedLimits = []string{
 
 // A limit's row is the first sentence of its comment. Users know a command as a request, and need no feature levels.
 func TestReferenceOfLimits(t *testing.T) {
-	sinceLevel := regexp.MustCompile(`,? since kv\.Level\d+`)
+	sinceLevel := regexp.MustCompile(`,? since (kv\.Level|feature level )\d+`)
 	table := testpage.Header("limit", "value")
 	for _, name := range fixedLimits {
 		d := findDeclaration(t, path.Dir(name), path.Base(name))

@@ -260,6 +260,7 @@ func (p *plannedFile) inheritOriginal(r *did.Replica, f *command.NewFile) {
 		was := &p.former.Replicas[i]
 		if stays := len(was.Locks) == 0 && was.Tombstone == 0 || was.Borrowed && was.Returns == 0; stays && was.Claimant == 0 {
 			r.Tombstone, r.Registrant = f.Tombstone, cmp.Or(r.Registrant, was.Registrant)
+			r.Substitute = r.Substitute || was.Substitute && f.Tombstone == 0
 		}
 	}
 }

@@ -15,6 +15,10 @@ func RefillReplica(tx changes.Tx, at kv.Stamp, element *rse.RSE, file kv.Ref, re
 	if err != nil {
 		return err
 	}
+	marks, err := kv.Reached(tx, kv.Level15)
+	if err != nil {
+		return err
+	}
 	edits.SetState(found, restored.State)
 	edits.setPath(found, restored.Path)
 	r := found.Replica
@@ -23,6 +27,7 @@ func RefillReplica(tx changes.Tx, at kv.Stamp, element *rse.RSE, file kv.Ref, re
 	r.Tombstone, r.Release = restored.Tombstone, did.Release{}
 	if len(r.Locks) > 0 { // these rules have not made the copy, so they only borrow it
 		r.Borrowed, r.Returns, r.Tombstone = true, restored.Tombstone, 0
+		r.Substitute = marks && restored.Tombstone == 0
 	}
 	return edits.Write(tx)
 }

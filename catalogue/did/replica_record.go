@@ -73,6 +73,9 @@ type Replica struct {
 	// That account is an application, which keeps its rights over the replica. Since feature level 14, rules that have
 	// the right to give the replica up may lock it too.
 	Original bool
+	// Substitute is set, since feature level 15, if the replica has taken the place of a bad permanent one, or was
+	// restored as a permanent one under the locks of rules. Every rule only borrows it, unless it has a tombstone.
+	Substitute bool
 	// Registrant is the number of the unprivileged account that registered the replica. While no rule locks the
 	// replica, it counts against that account's quota. The field is cleared when the replica is locked by a rule
 	// whose removal may cause its deletion. If that rule belongs to the untrusted account in Claimant, the field is
@@ -104,6 +107,7 @@ const (
 	replicaWritten
 	replicaChanged
 	replicaOriginal
+	replicaSubstitute
 )
 
 // IsUpload reports whether the replica belongs to an upload that is in progress or has timed out.

@@ -58,6 +58,9 @@ func (r *Replica) custodyFlags() (flags uint64) {
 	if r.Borrowed {
 		flags |= replicaBorrowed
 	}
+	if r.Substitute {
+		flags |= replicaSubstitute
+	}
 	if r.Original {
 		flags |= replicaOriginal
 	}
@@ -87,7 +90,7 @@ func appendCustody(b []byte, r *Replica, flags uint64) []byte {
 
 func readCustody(r *kv.RecordReader, v *Replica, flags uint64) {
 	v.Adopted, v.Offered, v.Borrowed = flags&replicaAdopted != 0, flags&replicaOffered != 0, flags&replicaBorrowed != 0
-	v.Original = flags&replicaOriginal != 0
+	v.Original, v.Substitute = flags&replicaOriginal != 0, flags&replicaSubstitute != 0
 	if flags&replicaClaimant != 0 {
 		v.Claimant = r.Uint32()
 	}

@@ -50,14 +50,14 @@ func (f *lockedFile) saveTombstone(r *Rule, replica *did.Replica) error {
 // giveUpBorrowed runs before a rule removes its lock from a replica. A replica that existed before it was locked
 // may have a saved tombstone (earliest deletion time), which it gets back after its last lock. If this rule has the
 // right to make the replica deletable, the saved tombstone becomes the time of its last access or creation.
-// An application's original is the exception: see sparesOriginal.
+// A substitute is an exception, and so is an application's original: see sparesOriginal.
 func (f *lockedFile) giveUpBorrowed(r *Rule, replica *did.Replica) error {
 	f.countClaim(replica, -1)
 	defer f.countClaim(replica, 1)
 	if !replica.Borrowed && len(replica.Locks) == 1 {
 		replica.Registrant = 0
 	}
-	if r == nil || !replica.Borrowed {
+	if r == nil || !replica.Borrowed || replica.Substitute {
 		return nil
 	}
 	switch spares, err := f.sparesOriginal(r, replica); {

@@ -118,6 +118,9 @@ func (r *Rights) Borrow(v kv.View, l *Lock, first uint32) error {
 		return err
 	}
 	replica, cache := l.Replica, max(l.Replica.Created, l.Replica.Accessed)
+	if replica.Tombstone != 0 { // an account has given the substitute up
+		replica.Substitute = false
+	}
 	original, err := OnlyBorrows(v, l)
 	if err != nil {
 		return err
@@ -129,6 +132,7 @@ func (r *Rights) Borrow(v kv.View, l *Lock, first uint32) error {
 		return nil
 	}
 	replica.Original = false
+	may = may && !replica.Substitute
 	// If the rule has the right to make the replica deletable, the replica stops counting against the limits of the
 	// account that registered it, and counts only against the quota of the rule's account. The exception is a
 	// replica that the rule's own account registered and that is still unverified.

@@ -1,6 +1,8 @@
 package custody
 
 import (
+	"cmp"
+
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
@@ -14,21 +16,16 @@ func Inherit(tx kv.Writer, counters *rse.CounterChanges, ref kv.Ref, d *did.DID,
 	if bad.Tombstone != 0 || bad.Claimant != 0 || bad.Adopted {
 		return nil
 	}
-	var heir *did.Replica
-	for i := range d.Replicas {
-		r := &d.Replicas[i]
-		switch {
-		case !r.IsSource() || r.Adopted || r.Changed:
-		case len(r.Locks) == 0 && r.Tombstone == 0, r.Borrowed && r.Returns == 0:
-			return nil
-		case heir == nil, r.IsProven() && !heir.IsProven():
-			heir = r
-		}
+	marks, err := kv.Reached(tx, kv.Level15)
+	if err != nil {
+		return err
 	}
+	heir := chooseSubstitute(d, marks)
 	if heir == nil {
 		return nil
 	}
 	was := *heir
+	heir.Substitute = marks
 	if err := inheritRegistrant(tx, bad, heir); err != nil {
 		return err
 	}
@@ -39,6 +36,28 @@ func Inherit(tx kv.Writer, counters *rse.CounterChanges, ref kv.Ref, d *did.DID,
 	}
 	Track(tx, counters, ref, d.Bytes, &was, heir)
 	return did.IndexObsolete(tx, ref, &was, heir)
+}
+
+// chooseSubstitute returns the replica of a file that is to become permanent, or nil if one is permanent already. If
+// substitutes are marked, a borrowed replica needs the mark too, because the end of a rule may give it up.
+func chooseSubstitute(d *did.DID, marks bool) *did.Replica {
+	var heir, borrowed *did.Replica
+	for i := range d.Replicas {
+		r := &d.Replicas[i]
+		switch {
+		case !r.IsSource() || r.Adopted || r.Changed:
+		case len(r.Locks) == 0 && r.Tombstone == 0:
+			return nil
+		case r.Borrowed && r.Returns == 0:
+			if !marks || r.Substitute {
+				return nil
+			}
+			borrowed = r
+		case heir == nil, r.IsProven() && !heir.IsProven():
+			heir = r
+		}
+	}
+	return cmp.Or(borrowed, heir)
 }
 
 // inheritRegistrant makes heir an application's original in the place of a bad one, since feature level 14. It does

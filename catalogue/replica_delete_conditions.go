@@ -9,6 +9,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/storedpath"
 )
 
 // deletionConditions makes the checks of a client's deletion that a mover's report does not need.
@@ -47,51 +48,46 @@ func (k *deletionConditions) check(f doomedFile) error {
 }
 
 // checkCopiesRemain returns CodeTooFewCopies unless KeepCopies RSEs will still have a good copy of the file, or of an
-// archive that contains it.
+// archive that contains it. Since feature level 15, each needs a stored file of its own.
 func (k *deletionConditions) checkCopiesRemain(f doomedFile) error {
 	wanted := int(k.c.KeepCopies)
 	if wanted == 0 {
 		return nil
 	}
+	distinct, err := kv.Reached(k.v, kv.Level15)
+	if err != nil {
+		return err
+	}
 	// This search gives the verdicts of did.VerdictOn. The limits on the command's cost bound its reads.
 	search := did.CopySearch{View: k.v, Now: k.at.Time, Trusts: did.Unsuspected, Looks: math.MaxInt, Adopted: true}
-	var good []uint32
-	count := func(ref kv.Ref, d *did.DID) error {
-		for i := 0; i < len(d.Replicas) && len(good) < wanted && !d.Withdrawn; i++ {
-			r := &d.Replicas[i]
-			if slices.Contains(good, r.RSE) || r.RSE == k.element.ID && (ref == f.ref || k.isNamed(ref.Name)) {
-				continue
-			}
-			isGood, err := search.IsGood(ref, r)
-			if err != nil {
-				return err
-			}
-			if isGood {
-				good = append(good, r.RSE)
-			}
-		}
-		return nil
+	left := remainingCopies{search: search, wanted: wanted, deletedAt: k.element.ID}
+	if distinct {
+		left.stored = storedpath.Set{}
 	}
-	err := count(f.ref, f.d)
-	if err == nil && f.d.Constituent && len(good) < wanted {
+	err = left.count(f.ref, f.d, true)
+	if err == nil && f.d.Constituent && len(left.rses) < wanted {
 		err = did.ScanArchiveRefs(k.v, f.ref, func(ref kv.Ref) (bool, error) {
-			search.Looks--
+			left.search.Looks--
 			archive, err := did.MustLoad(k.v, ref)
 			if err == nil {
-				err = count(ref, archive)
+				err = left.count(ref, archive, k.isNamed(ref.Name))
 			}
-			return len(good) < wanted, err
+			return len(left.rses) < wanted, err
 		})
 	}
 	if err != nil {
 		return err
 	}
-	kv.CountObjects(k.v, math.MaxInt-search.Looks)
-	if len(good) < wanted {
-		return command.Errorf(command.CodeTooFewCopies, "Replica %s:%s on RSE %s is not deleted: keep_copies is %d, and the good copies that would remain are %d",
-			f.item.Scope, f.item.Name, k.element.Name, wanted, len(good))
+	kv.CountObjects(k.v, math.MaxInt-left.search.Looks)
+	if len(left.rses) >= wanted {
+		return nil
 	}
-	return nil
+	hint := ""
+	if left.shared {
+		hint = "; replicas with the same URL are one stored file"
+	}
+	return command.Errorf(command.CodeTooFewCopies, "Replica %s:%s on RSE %s is not deleted: keep_copies is %d, and the good copies that would remain are %d%s",
+		f.item.Scope, f.item.Name, k.element.Name, wanted, len(left.rses), hint)
 }
 
 // isNamed reports whether the command may delete the replica of an archive with this name too.
@@ -103,4 +99,65 @@ func (k *deletionConditions) isNamed(name string) bool {
 		}
 	}
 	return k.named[name]
+}
+
+// remainingCopies finds up to wanted RSEs that have a good copy after a deletion at the RSE deletedAt.
+type remainingCopies struct {
+	search    did.CopySearch
+	wanted    int
+	deletedAt uint32
+	rses      []uint32
+	// stored has the files that are deleted or counted. It is nil below feature level 15.
+	stored storedpath.Set
+	// shared is set if a replica has had one of these files.
+	shared bool
+}
+
+// count adds the good copies of a file or archive. deleted says whether its replica at deletedAt goes.
+func (c *remainingCopies) count(ref kv.Ref, d *did.DID, deleted bool) error {
+	if i, found := d.Replica(c.deletedAt); found && deleted {
+		if _, err := c.addStoredFile(ref, &d.Replicas[i]); err != nil {
+			return err
+		}
+	}
+	for i := 0; i < len(d.Replicas) && len(c.rses) < c.wanted && !d.Withdrawn; i++ {
+		r := &d.Replicas[i]
+		if slices.Contains(c.rses, r.RSE) || r.RSE == c.deletedAt && deleted {
+			continue
+		}
+		counts, err := c.search.IsGood(ref, r)
+		if counts {
+			counts, err = c.addStoredFile(ref, r)
+		}
+		if err != nil {
+			return err
+		}
+		if counts {
+			c.rses = append(c.rses, r.RSE)
+		}
+	}
+	return nil
+}
+
+// addStoredFile records the stored file of a replica, and reports whether no earlier replica has had it.
+func (c *remainingCopies) addStoredFile(ref kv.Ref, r *did.Replica) (bool, error) {
+	if c.stored == nil {
+		return true, nil
+	}
+	element, err := rse.SharedByID(c.search.View, r.RSE)
+	if err != nil {
+		return false, err
+	}
+	path := r.Path
+	if element.Deterministic {
+		scope, err := kv.ScopeName(c.search.View, ref.Scope)
+		if err != nil {
+			return false, err
+		}
+		path = element.Path(scope, ref.Name)
+	}
+	c.search.Looks -= len(element.Protocols)
+	isNew := c.stored.Add(element, path)
+	c.shared = c.shared || !isNew
+	return isNew, nil
 }

@@ -51,6 +51,9 @@ type TrashEntry struct {
 	// LastCopy is set if the file may be the last copy of its content: the catalogue knows no good and lasting replica
 	// that replaces it, or a mover has kept it. Nodes before 0.7.0 never set it.
 	LastCopy bool `json:"last_copy,omitempty"`
+	// EarlierContent is set if the DID has got new content since, by a replacement or an accepted edit. The trashed
+	// content then expires, even if it has no other copy. Nodes before 0.8.0 never set it.
+	EarlierContent bool `json:"earlier_content,omitempty"`
 }
 
 // AttributeKeepLastCopies is the RSE attribute that, if it is true, lets movers destroy a stored file only after

@@ -35,6 +35,14 @@ func (s *site) keepLastCopies(rse string) {
 	require.NoError(s.t, s.SetRSEAttribute(s.t.Context(), rse, client.AttributeKeepLastCopies, "true"))
 }
 
+// keepingFolder adds an RSE that keeps last copies, and returns its folder.
+func (s *site) keepingFolder(rse string) string {
+	s.t.Helper()
+	folder := s.folder(rse)
+	s.keepLastCopies(rse)
+	return folder
+}
+
 // storedContents returns the contents of all files below a folder, except the marker.
 func storedContents(t *testing.T, folder string) (all []string) {
 	t.Helper()
@@ -111,19 +119,19 @@ func TestLastCopiesStayUntilTheyAreEmptied(t *testing.T) {
 // genuine and forged have the same size and Adler-32, which is all that the catalogue knows.
 func TestPurgeNeedsTheSameBytesInALastingCopy(t *testing.T) {
 	s, one := newKeepingSite(t)
-	two := s.folder("TWO")
-	for _, name := range []string{"moved", "rotten", "twin", "edited", "cached", "leased", "ruled"} {
-		s.put("ONE", one, name, genuine)
+	two, plain := s.keepingFolder("TWO"), s.folder("PLAIN")
+	for _, name := range []string{"moved", "rotten", "twin", "edited"} {
 		s.put("TWO", two, name, genuine)
-		s.giveUp("ONE", clientName(name))
+		s.giveUp("ONE", s.put("ONE", one, name, genuine))
+	}
+	for _, name := range []string{"permanent", "ruled"} {
+		s.put("PLAIN", plain, name, genuine)
+		s.giveUp("ONE", s.put("ONE", one, name, genuine))
 	}
 	rot(t, two, "rotten", "xxx")
 	rot(t, two, "twin", forged)
 	rot(t, one, "edited", "new")
-	s.giveUp("TWO", clientName("cached"))
-	s.want(clientName("ruled"), "TWO")
-	_, err := s.AddRules(t.Context(), []client.DIDName{clientName("leased")}, client.NewRule{Copies: 1, RSEExpression: "TWO", Lifetime: time.Hour})
-	require.NoError(t, err)
+	s.want(clientName("ruled"), "PLAIN")
 
 	require.EqualValues(t, 1, s.run().Failed, "only a wrong copy is a failure")
 	reasons := s.reasons()
@@ -131,8 +139,8 @@ func TestPurgeNeedsTheSameBytesInALastingCopy(t *testing.T) {
 	require.Contains(t, reasons["rotten"], "at TWO: the file is damaged")
 	require.Contains(t, reasons["twin"], "differs from the other copies")
 	require.Contains(t, reasons["edited"], "differs from the other copies")
-	require.Contains(t, reasons["cached"], "no good and lasting replica")
-	require.Contains(t, reasons["leased"], "no good and lasting replica")
+	require.Contains(t, reasons["permanent"], "it may be the last copy")
+	require.Contains(t, reasons["ruled"], "it may be the last copy")
 	require.Len(t, storedContents(t, one), 5)
 	require.Len(t, s.suspicions(), 1)
 	require.Contains(t, s.suspicions()[0], "TWO rotten")
@@ -141,7 +149,7 @@ func TestPurgeNeedsTheSameBytesInALastingCopy(t *testing.T) {
 
 func TestTrashEmptiesItselfAfterARepairAReplacementAndARename(t *testing.T) {
 	s, one := newKeepingSite(t)
-	two := s.folder("TWO")
+	two := s.keepingFolder("TWO")
 	require.NoError(t, s.SetRSEAttribute(t.Context(), "ONE", "trash_days", "0.0000000001"))
 	s.want(s.putWithSHA256("TWO", two, "repaired", "right", ""), "ONE")
 	s.want(s.putWithSHA256("TWO", two, "replaced", "first", ""), "ONE")
@@ -166,9 +174,26 @@ func TestTrashEmptiesItselfAfterARepairAReplacementAndARename(t *testing.T) {
 	require.ElementsMatch(t, []string{"right", "second", "renamed"}, storedContents(t, one))
 }
 
+func TestBadCopyOfAnotherSizeStays(t *testing.T) {
+	s, one := newKeepingSite(t)
+	two := s.keepingFolder("TWO")
+	s.want(s.put("TWO", two, "repaired", "right"), "ONE")
+	s.put("TWO", two, "bad", "right")
+	s.put("ONE", one, "bad", "right")
+	s.run()
+	for _, name := range []string{"repaired", "bad"} {
+		rot(t, one, name, "another file")
+		s.declareBad("ONE", clientName(name))
+	}
+	s.giveUp("ONE", clientName("bad"))
+	require.Zero(t, s.run().Failed)
+	require.Len(t, s.reasons(), 2)
+	require.ElementsMatch(t, []string{"right", "another file", "another file"}, storedContents(t, one))
+}
+
 func TestBadCopyIsNotReplacedByALaterFileOrAForgery(t *testing.T) {
 	s, one := newKeepingSite(t)
-	two := s.folder("TWO")
+	two := s.keepingFolder("TWO")
 	for _, name := range []string{"reused", "intact"} {
 		s.put("TWO", two, name, genuine)
 		s.declareBad("ONE", s.put("ONE", one, name, genuine))
@@ -190,9 +215,6 @@ func TestVerificationCountsForACopyThatTheMoverCannotRead(t *testing.T) {
 	var reads atomic.Int64
 	folders := map[string]string{"FAR": t.TempDir()}
 	s.addRSE("FAR", "file://localhost"+folders["FAR"])
-	folders["DOWN"] = s.guardedFolder("DOWN", func(w http.ResponseWriter, _ *http.Request) bool {
-		return answerIf(true, w, http.StatusInternalServerError)
-	})
 	folders["TAPE"] = s.guardedFolder("TAPE", func(_ http.ResponseWriter, r *http.Request) bool {
 		if strings.HasSuffix(r.URL.Path, "/TAPE") && r.Method != http.MethodHead {
 			reads.Add(1)
@@ -201,6 +223,7 @@ func TestVerificationCountsForACopyThatTheMoverCannotRead(t *testing.T) {
 	})
 	require.NoError(t, s.Call(t.Context(), http.MethodPut, []string{"rses", "TAPE"}, map[string]string{"rse_type": "TAPE"}, nil))
 	for rse, folder := range folders {
+		s.keepLastCopies(rse)
 		s.put(rse, folder, rse, "content")
 		s.reportRead(rse, rse, "content") // too early to count
 		s.giveUp("ONE", s.put("ONE", one, rse, "content"))
@@ -228,6 +251,7 @@ func TestAdler32DoesNotShowThatALaterFileHasTheSameBytes(t *testing.T) {
 			} else {
 				s.addRSE("TWO", "file://localhost"+two)
 			}
+			s.keepLastCopies("TWO")
 			s.giveUp("ONE", s.put("ONE", one, "f", genuine))
 			s.run()
 			s.put("TWO", two, "f", forged)
@@ -250,7 +274,7 @@ func TestPurgeDoesNotReadItsOwnTape(t *testing.T) {
 	})
 	require.NoError(t, s.Call(t.Context(), http.MethodPut, []string{"rses", "TAPE"}, map[string]string{"rse_type": "TAPE"}, nil))
 	s.keepLastCopies("TAPE")
-	s.put("TWO", s.folder("TWO"), "f", "content")
+	s.put("TWO", s.keepingFolder("TWO"), "f", "content")
 	s.giveUp("TAPE", s.put("TAPE", tape, "f", "content"))
 	s.run()
 	require.Empty(t, storedContents(t, tape))
@@ -284,8 +308,9 @@ func TestOldNameIsNoCopyOfTheNewName(t *testing.T) {
 
 func TestUnreachableSiteDelaysNoOtherPurge(t *testing.T) {
 	s, one := newKeepingSite(t)
-	two := s.folder("TWO")
+	two := s.keepingFolder("TWO")
 	s.guardedFolder("FAR", func(http.ResponseWriter, *http.Request) bool { panic(http.ErrAbortHandler) })
+	s.keepLastCopies("FAR")
 	for _, name := range []string{"a", "b", "c", "d"} {
 		s.put("FAR", t.TempDir(), name, "far")
 		s.giveUp("ONE", s.put("ONE", one, name, "far"))

@@ -176,11 +176,46 @@ func (l *deletionLease) evictCached(element *rse.RSE, one cachedReplica) (freed 
 	if grace := element.TombstoneDelay(); grace > 0 && one.Replica.Updated+grace*1_000_000 > l.now {
 		return 0, nil
 	}
+	frees, err := l.mayFreeSpace(element, one)
+	if err != nil {
+		return 0, err
+	}
+	if !frees {
+		return 0, nil
+	}
 	taken, err := l.leaseReplica(element, one.file, one.EditedReplica)
 	if !taken {
 		return 0, err
 	}
 	return one.File().Bytes, nil
+}
+
+// mayFreeSpace returns false if a replica that is evicted for space would stay in the trash as a last copy.
+func (l *deletionLease) mayFreeSpace(element *rse.RSE, one cachedReplica) (bool, error) {
+	spares, err := element.EvictsNoLastCopies(l.v)
+	if err != nil {
+		return false, err
+	}
+	if !spares || isGreedy(element) || !one.Replica.IsPresent() {
+		return true, nil
+	}
+	for i := range one.File().Replicas {
+		other := &one.File().Replicas[i]
+		if other == one.Replica {
+			continue
+		}
+		counts, err := l.copies.IsGood(one.file, other)
+		if counts {
+			counts, err = rse.ProtectsLastCopies(l.v, other.RSE)
+		}
+		if err != nil {
+			return false, err
+		}
+		if counts {
+			return true, nil
+		}
+	}
+	return false, nil
 }
 
 // postponeEviction delays the eviction of cached replicas that were read after their last lock was removed.

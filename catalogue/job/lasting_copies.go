@@ -5,7 +5,6 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/internal/custody"
-	"github.com/dapple-catalogue/dapple/catalogue/internal/ruleends"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
@@ -56,6 +55,8 @@ func (c *trashedCopy) isSuperseded() bool {
 	switch f := c.file; {
 	case !givenUp || !f.HasChecksum():
 		return false
+	case c.IsBadCopy() && c.Bytes != f.Bytes: // another file may have taken the replica's path
+		return false
 	case f.former != nil:
 		sums := custody.ChecksumsOf(f.former)
 		return f.former.Bytes == f.Bytes && sums.SharesKindWith(f.DID) && !sums.Contradict(f.DID)
@@ -91,12 +92,11 @@ func (c *trashedCopy) findLastingCopies(v kv.View, element *rse.RSE) (found []*d
 		return nil, nil
 	}
 	search := did.CopySearch{View: v, Since: c.Deleted, Trusts: did.Unsuspected, Looks: otherLooks}
-	ends := ruleends.NewSearch(v)
 	for i := 0; i < len(c.file.Replicas) && len(found) < maxOthers; i++ {
 		r := &c.file.Replicas[i]
 		counts, err := search.IsGood(c.file.ref, r)
 		if counts {
-			counts, err = isLasting(v, ends, c.file, r)
+			counts, err = isLasting(v, element, r)
 		}
 		if err != nil {
 			return nil, err
@@ -108,33 +108,18 @@ func (c *trashedCopy) findLastingCopies(v kv.View, element *rse.RSE) (found []*d
 	return found, nil
 }
 
-// isLasting reports whether a replica stays until a person acts: its RSE keeps last copies or allows no deletions,
-// it is permanent, or a rule without a lifetime locks it. The lifetimes of the file and its collections count too.
-func isLasting(v kv.View, search *ruleends.Search, file *presentFile, r *did.Replica) (bool, error) {
-	element, err := rse.SharedByID(v, r.RSE)
+// isLasting reports whether the replica r may take the place of a copy in the trash of an RSE. Rules do not count,
+// because they can end. If that RSE does not keep last copies, the result only labels the entry in lists, and any
+// replica without a tombstone counts too.
+func isLasting(v kv.View, trashedAt *rse.RSE, r *did.Replica) (bool, error) {
+	keeps, err := trashedAt.KeepsLastCopies(v)
 	if err != nil {
 		return false, err
 	}
-	keeps, err := element.KeepsLastCopies(v)
-	if err != nil {
-		return false, err
-	}
-	if keeps || !element.AvailableDelete {
+	if !keeps && r.Tombstone == 0 {
 		return true, nil
 	}
-	if len(r.Locks) == 0 && r.Tombstone == 0 || r.Borrowed && r.Returns == 0 {
-		meta, err := did.LoadMetadata(v, file.ref, file.DID)
-		if err != nil {
-			return false, err
-		}
-		_, expires, err := did.ExpiryOf(meta)
-		return !expires, err
-	}
-	if len(r.Locks) == 0 {
-		return false, nil
-	}
-	ends, err := search.Find(file.ref, file.DID)
-	return slices.ContainsFunc(r.Locks, func(number uint64) bool { return ends[number] == ruleends.Never }), err
+	return rse.ProtectsLastCopies(v, r.RSE)
 }
 
 // describeLasting returns the terms for the purge of an entry at an RSE that keeps last copies.
@@ -162,7 +147,7 @@ func (c *trashedCopy) describeLasting(v kv.View, element *rse.RSE) (*Remaining, 
 // MayBeLastCopy reports whether a purge of a trash entry may destroy the last copy of its content: the catalogue knows
 // no good and lasting replica that replaces it, or a mover has kept the file.
 func MayBeLastCopy(v kv.View, e *trash.Entry, element *rse.RSE) (bool, error) {
-	if e.IsKept() {
+	if e.IsKept() || e.IsHeld() {
 		return true, nil
 	}
 	c, err := loadTrashedCopy(v, e, quickSearch)

@@ -7,7 +7,6 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
-	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
 )
 
@@ -59,7 +58,7 @@ func (l *trashLease) leaseAttempt(e *trash.Entry) (bool, error) {
 func (l *trashLease) attemptForSpace(element *rse.RSE, excess uint64) error {
 	young := 0
 	return l.forEachReachable(element, trash.NotYetDue(l.tx, element.ID, l.now), func(e *trash.Entry) (bool, error) {
-		if e.Task != trash.TaskNone {
+		if e.Task != trash.TaskNone || e.IsHeld() {
 			return true, nil
 		}
 		if min(l.now-e.Deleted, l.moverTime-e.MoverTime) < minTimeInTrash {
@@ -100,7 +99,7 @@ func (l *trashLease) leaseKept(elements []*rse.RSE, retry []uint64) error {
 // noteDeclaredBad records in a new entry that its stored file is a copy of the file d that was declared bad. It does
 // not if an earlier entry claims the file at that path. Call it from feature level 14 on.
 func noteDeclaredBad(v kv.View, e *trash.Entry) error {
-	if cause := e.Release.Cause; cause != command.DeletedAsBad && cause != command.DeletedByRepair {
+	if !e.IsBadCopy() {
 		return nil
 	}
 	bad, err := did.IsDeclaredBad(v, e.RSE, e.File)

@@ -107,6 +107,7 @@ func TestPauseOfAKeptEntryDoublesUpToADay(t *testing.T) {
 
 func TestNewCopyOrRemovedAttributeEndsThePause(t *testing.T) {
 	s, id := newKeepingStore(t)
+	s.mark("THERE", rse.AttributeKeepLastCopies, "true")
 	s.reportTrash(s.leaseAsKeeper(10), command.JobFailed)
 	done(s, catalogue.AddReplicas, &command.AddReplicas{Rse: "THERE", Files: []*command.NewFile{{Scope: "s", Name: "a", Bytes: 10}}})
 	leased := s.leaseAsKeeper(10)
@@ -119,53 +120,141 @@ func TestNewCopyOrRemovedAttributeEndsThePause(t *testing.T) {
 	require.False(t, s.entry(id).IsKept())
 }
 
-func TestOnlyALastingReplicaReplacesAnEntry(t *testing.T) {
-	lock := func(lifetime *int64) func(*store) {
-		return func(s *store) { s.keep("a", &command.RuleOptions{RseExpression: "THERE", Lifetime: lifetime}) }
+func (s *store) mayBeLastCopy(v kv.View, id uint64) bool {
+	s.t.Helper()
+	element, err := rse.Get(s.tx, "HERE")
+	require.NoError(s.t, err)
+	last, err := job.MayBeLastCopy(v, s.entry(id), element)
+	require.NoError(s.t, err)
+	return last
+}
+
+func TestOnlyAProtectedReplicaReplacesAnEntry(t *testing.T) {
+	type steps []func(*store)
+	locked := func(s *store) { s.keep("a", &command.RuleOptions{RseExpression: "THERE"}) }
+	keeps := func(s *store) { s.mark("THERE", rse.AttributeKeepLastCopies, "true") }
+	folder := func(s *store) { s.mark("THERE", "in_place", "true") }
+	suspect := func(s *store) { s.suspect("a", "THERE", "wrong") }
+	noDeletions := func(s *store) {
+		done(s, rse.Update, &command.UpdateRSE{Name: "THERE", Settings: &command.RSESettings{AvailabilityDelete: new(false)}})
 	}
-	lockThrough := func(meta map[string]string) func(*store) { // a container's rule covers the file through a dataset
-		return func(s *store) {
-			done(s, catalogue.AddDIDs, &command.AddDIDs{Dids: []*command.NewCollection{
-				{Scope: "s", Name: "set", Type: uint32(command.TypeDataset)}, {Scope: "s", Name: "top", Type: uint32(command.TypeContainer)},
-			}})
-			s.attach("a")
-			done(s, catalogue.AttachDIDs, &command.AttachDIDs{Attachments: []*command.Attachment{{
-				Scope: "s", Name: "top", Children: []*command.Child{{File: &command.NewFile{Scope: "s", Name: "set"}}},
-			}}})
-			s.keep("top", &command.RuleOptions{RseExpression: "THERE"})
-			if meta != nil {
-				done(s, catalogue.SetMetadata, &command.SetMetadata{Dids: []*command.DIDMetadata{{Scope: "s", Name: "set", Set: meta}}})
-			}
-		}
+	withdrawn := func(s *store) {
+		done(s, catalogue.SetMetadata, &command.SetMetadata{Dids: []*command.DIDMetadata{{Scope: "s", Name: "a", Set: map[string]string{"availability": `"WITHDRAWN"`}}}})
 	}
 	for name, c := range map[string]struct {
-		change func(*store)
-		lasts  bool
+		steps                   steps
+		counts, countsElsewhere bool
 	}{
-		"cached":       {func(*store) {}, false},
-		"rule":         {lock(nil), true},
-		"rule ends":    {lock(new(int64(3600))), false},
-		"keeps":        {func(s *store) { s.mark("THERE", rse.AttributeKeepLastCopies, "true") }, true},
-		"suspect":      {func(s *store) { lock(nil)(s); s.suspect("a", "THERE", "wrong") }, false},
-		"dataset":      {lockThrough(nil), true},
-		"dataset ends": {lockThrough(map[string]string{"lifetime": "3600"}), false},
-		"withdrawn": {func(s *store) {
-			s.mark("THERE", rse.AttributeKeepLastCopies, "true")
-			done(s, catalogue.SetMetadata, &command.SetMetadata{Dids: []*command.DIDMetadata{{Scope: "s", Name: "a", Set: map[string]string{"availability": `"WITHDRAWN"`}}}})
-		}, false},
-		"no deletions": {func(s *store) {
-			done(s, rse.Update, &command.UpdateRSE{Name: "THERE", Settings: &command.RSESettings{AvailabilityDelete: new(false)}})
-		}, true},
+		"cached":                {nil, false, false},
+		"rule":                  {steps{locked}, false, true},
+		"keeps":                 {steps{keeps}, true, true},
+		"suspect":               {steps{keeps, locked, suspect}, false, false},
+		"withdrawn":             {steps{keeps, withdrawn}, false, false},
+		"no deletions":          {steps{noDeletions}, false, false},
+		"folder":                {steps{folder, noDeletions}, true, true},
+		"folder with deletions": {steps{folder}, false, false},
 	} {
 		s, id := newKeepingStore(t)
 		s.cache("THERE", "a")
-		c.change(s)
-		element, err := rse.Get(s.tx, "HERE")
-		require.NoError(t, err)
-		last, err := job.MayBeLastCopy(s.timedView(), s.entry(id), element)
-		require.NoError(t, err)
-		require.Equal(t, c.lasts, !last, name)
-		require.Equal(t, c.lasts, len(s.termsOf(s.leaseAsKeeper(10)).Copies) == 1, name)
+		for _, step := range c.steps {
+			step(s)
+		}
+		require.Equal(t, c.counts, !s.mayBeLastCopy(s.timedView(), id), name)
+		require.Equal(t, c.counts, len(s.termsOf(s.leaseAsKeeper(10)).Copies) == 1, name)
+		s.mark("HERE", rse.AttributeKeepLastCopies, "false")
+		require.Equal(t, c.countsElsewhere, !s.mayBeLastCopy(s.timedView(), id), name)
+	}
+}
+
+// countingView counts lookups and scans.
+type countingView struct {
+	kv.View
+	reads int
+}
+
+func (v *countingView) Get(key []byte) ([]byte, bool, error) {
+	v.reads++
+	return v.View.Get(key)
+}
+
+func (v *countingView) Scan(low, high []byte, visit func(key, value []byte) (bool, error)) error {
+	v.reads++
+	return v.View.Scan(low, high, visit)
+}
+
+func TestListOfTheTrashReadsNoCollections(t *testing.T) {
+	readsBelow := func(containers int) int {
+		s := newTrashStore(t, "a")
+		s.cache("THERE", "a")
+		datasets := s.addCollections("s", command.TypeDataset, 1, child("s", "a"))
+		s.keep(datasets[0].File.Name, &command.RuleOptions{RseExpression: "THERE"})
+		id := s.trashFile("a")
+		s.addCollections("s", command.TypeContainer, containers, datasets...)
+		v := &countingView{View: s.timedView()}
+		require.False(t, s.mayBeLastCopy(v, id))
+		return v.reads
+	}
+	require.Equal(t, readsBelow(1), readsBelow(100))
+}
+
+func TestLastCopiesAreNotEvictedForSpace(t *testing.T) {
+	for level, evicted := range map[uint64][]string{kv.Level14: {"only", "plain", "suspect"}, kv.Level15: {"spare"}} {
+		s := newStore(t)
+		kv.PutFeatureLevel(s.tx, level)
+		s.holder("PLAIN", 3, nil)
+		s.cache("HERE", "only", "plain", "suspect", "spare")
+		s.cache("PLAIN", "plain")
+		s.cache("THERE", "suspect", "spare")
+		s.suspect("suspect", "THERE", "wrong")
+		s.mark("HERE", rse.AttributeKeepLastCopies, "true")
+		s.mark("THERE", rse.AttributeKeepLastCopies, "true")
+		s.limit("MinFreeSpace", 100)
+		s.say(900, 70)
+		lease := &command.LeaseDeletions{Limit: 100, KeepsLastCopies: true}
+		require.Equal(t, evicted, names(s.doomed(lease)))
+		require.Empty(t, s.doomed(lease))
+		s.mark("HERE", "greedyDeletion", "true")
+		require.Len(t, s.doomed(lease), 4-len(evicted))
+	}
+}
+
+func TestFailedRestoreOfAKeptEntryKeepsItsReason(t *testing.T) {
+	s, id := newKeepingStore(t)
+	s.reportTrash(s.leaseAsKeeper(10), command.JobFailed)
+	done(s, job.RestoreTrash, &command.RestoreTrash{Ids: []uint64{id}})
+	s.reportTrash(s.leaseAsKeeper(10), command.JobFailed)
+	require.Empty(t, s.leaseAsKeeper(10).Ids)
+	s.restore(id)
+	require.Zero(t, s.trashSize())
+}
+
+func TestFileThatARestoreLeavesStaysUntilItIsEmptied(t *testing.T) {
+	for _, keeps := range []string{"true", "false"} {
+		s := newTrashStore(t, "a", "b")
+		s.cache("THERE", "b")
+		ids := []uint64{s.trashFile("a"), s.trashFile("b")}
+		s.keep("b", &command.RuleOptions{RseExpression: "HERE"})
+		s.mark("HERE", rse.AttributeKeepLastCopies, keeps)
+		done(s, job.RestoreTrash, &command.RestoreTrash{Ids: ids})
+		report, lease := &command.ReportTrash{Unmoved: ids}, s.leaseAsKeeper(10).Lease
+		for _, id := range ids {
+			report.Reports = append(report.Reports, &command.TrashReport{Entry: id, Lease: lease, Outcome: uint32(command.JobDone)})
+		}
+		done(s, job.ReportTrash, report)
+
+		s.now += 400 * day
+		s.limit("MinFreeSpace", 100)
+		s.say(1000, 0)
+		require.Empty(t, s.leaseAsKeeper(10).Ids)
+		require.Len(t, s.allEntries(), 2)
+		for _, e := range s.allEntries() {
+			require.Greater(t, e.ID, lease)
+			require.Equal(t, command.StateAvailable, s.replica(e.File.Name, "HERE").State)
+			require.True(t, s.mayBeLastCopy(s.timedView(), e.ID))
+			done(s, job.EmptyTrash, &command.EmptyTrash{Ids: []uint64{e.ID}})
+		}
+		s.reportTrash(s.leaseAsKeeper(10), command.JobDone)
+		require.Empty(t, s.allEntries())
 	}
 }
 
@@ -200,6 +289,8 @@ func TestKeptEntriesDelayNoOtherDeletion(t *testing.T) {
 	old := add(2*day, 0)
 	add(day/2, 0)
 	s.cache("HERE", "cached")
+	s.cache("THERE", "cached")
+	s.mark("THERE", rse.AttributeKeepLastCopies, "true")
 	s.limit("MaxSpaceAvailable", 10*kept+50)
 	s.limit("MinFreeSpace", 100)
 	require.Equal(t, []uint64{expired, old}, s.leaseAsKeeper(3).Ids[:2])

@@ -227,7 +227,7 @@ func (l *trashLease) purgeForSpace(element *rse.RSE) error {
 			return false, nil
 		}
 		awaitsRetry := l.level12 && e.Error != "" && e.Until > l.now
-		if e.Task != trash.TaskNone || awaitsRetry || l.moverTime-e.MoverTime < minTimeInTrash {
+		if e.Task != trash.TaskNone || e.IsHeld() || awaitsRetry || l.moverTime-e.MoverTime < minTimeInTrash {
 			return true, nil
 		}
 		if e.IsKept() { // from a time when the RSE kept last copies; leaseKept releases it
@@ -282,18 +282,19 @@ func ReportTrash(tx changes.Tx, at kv.Stamp, c *command.ReportTrash) ([]byte, er
 				return nil, command.Errorf(command.CodeTooManyItems, "one request can report at most %d restores", restoresAtOnce)
 			}
 		}
-		if e.Task == trash.TaskConfirm && e.IsReplica() && slices.Contains(c.Unmoved, e.ID) {
+		unmoved := slices.Contains(c.Unmoved, e.ID)
+		if e.Task == trash.TaskConfirm && e.IsReplica() && unmoved {
 			e.TrashPath = e.Path
 		}
-		if err := endTrashLease(tx, at, e, report, &work); err != nil {
+		if err := endTrashLease(tx, at, e, report, unmoved, &work); err != nil {
 			return nil, err
 		}
 	}
 	return nil, rse.RecordMarkers(tx, at, c.Markers)
 }
 
-func endTrashLease(tx changes.Tx, at kv.Stamp, e *trash.Entry, report *command.TrashReport, work *int) error {
-	level12, err := kv.Reached(tx, kv.Level12)
+func endTrashLease(tx changes.Tx, at kv.Stamp, e *trash.Entry, report *command.TrashReport, unmoved bool, work *int) error {
+	level, err := kv.FeatureLevel(tx)
 	if err != nil {
 		return err
 	}
@@ -301,12 +302,12 @@ func endTrashLease(tx changes.Tx, at kv.Stamp, e *trash.Entry, report *command.T
 	case outcome == command.JobReturned:
 		e.Until = 0
 	case outcome == command.JobFailed && e.Task == trash.TaskRestore:
-		e.Task, e.Until, e.Error = trash.TaskNone, 0, shortenReason(report.Reason)
+		abandonRestore(e, level, at.Time, shortenReason(report.Reason))
 	case outcome == command.JobFailed && e.Task == trash.TaskExpire && e.Tried != 0:
 		keepEntry(e, at.Time, shortenReason(report.Reason))
 	case outcome == command.JobFailed:
 		e.Until, e.Error = at.Time+deletionRetryDelay, shortenReason(report.Reason)
-		if level12 && e.Task == trash.TaskExpire { // the file stays, so its bytes must not count as about to be freed
+		if level >= kv.Level12 && e.Task == trash.TaskExpire { // the file stays, so its bytes must not count as about to be freed
 			e.Task = trash.TaskNone
 		}
 	case outcome != command.JobDone:
@@ -317,12 +318,12 @@ func endTrashLease(tx changes.Tx, at kv.Stamp, e *trash.Entry, report *command.T
 		e.Until = 0
 		return trash.Put(tx, e)
 	case e.Task == trash.TaskRestore:
-		return finishRestore(tx, at, e, work)
+		return finishRestore(tx, at, e, unmoved && level >= kv.Level15, work)
 	case report.Missing:
 		return trash.Delete(tx, e)
 	case e.IsPurging():
 		return endPurge(tx, e)
-	case level12:
+	case level >= kv.Level12:
 		return confirmEntry(tx, e, report.Reason)
 	default:
 		e.Task, e.Until, e.Error = trash.TaskNone, 0, ""

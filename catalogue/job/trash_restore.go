@@ -173,9 +173,19 @@ func failRestore(e *trash.Entry, err error) error {
 	return nil
 }
 
+// abandonRestore ends a restore that has failed at the mover. Since feature level 15, a kept entry then pauses for a
+// day, because the next attempt to purge it would overwrite the reason.
+func abandonRestore(e *trash.Entry, level uint64, now int64, reason string) {
+	e.Task, e.Until, e.Error = trash.TaskNone, 0, reason
+	if level >= kv.Level15 && e.Tried != 0 {
+		e.Tried, e.Pause, e.Until = now, oneDay, now+oneDay
+	}
+}
+
 // finishRestore registers a file that a mover has moved back from the trash, and deletes its entry. If the file's name
 // has been taken since, the entry stays, so that the restore can be repeated. It adds its cost in records to *work.
-func finishRestore(tx changes.Tx, at kv.Stamp, e *trash.Entry, work *int) error {
+// unmoved is set if the mover has found equal content at the path, and has left the file in the trash.
+func finishRestore(tx changes.Tx, at kv.Stamp, e *trash.Entry, unmoved bool, work *int) error {
 	p, err := planRestore(tx, at.Time, e)
 	if err != nil {
 		if err := failRestore(e, err); err != nil {
@@ -190,6 +200,9 @@ func finishRestore(tx changes.Tx, at kv.Stamp, e *trash.Entry, work *int) error 
 		}
 	}
 	*work += p.work
+	if unmoved && e.TrashPath != e.Path {
+		return holdDuplicate(tx, at, e)
+	}
 	return trash.Delete(tx, e)
 }
 

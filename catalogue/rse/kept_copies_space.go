@@ -30,6 +30,21 @@ func IsFilledByKeptCopies(v kv.View, rse uint32) (bool, error) {
 	return limit > 0 && saturatingSubtract(uint64(limit), stored) < uint64(limit)/10, err
 }
 
+// LacksSpaceForLastCopies reports whether an RSE that evicts no last copies stays below its minimum free space after
+// the running deletions and the purge of its trash.
+func (r *RSE) LacksSpaceForLastCopies(v kv.View, now int64) (bool, error) {
+	spares, err := r.EvictsNoLastCopies(v)
+	if err != nil {
+		return false, err
+	}
+	if !spares {
+		return false, nil
+	}
+	space, err := SpaceOf(v, r.ID, now)
+	lack, _ := space.Lack()
+	return lack > 0, err
+}
+
 // IsDueForKeptCopies reports whether a mover should query the free space of an RSE for IsFilledByKeptCopies.
 func (r *RSE) IsDueForKeptCopies(v kv.View, now int64) (bool, error) {
 	keeps, err := r.KeepsLastCopies(v)

@@ -3,6 +3,7 @@
 package program
 
 import (
+	"encoding/json"
 	"io"
 	"net/http"
 	"os"
@@ -10,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
@@ -118,4 +120,63 @@ func TestRollBackKeepsAFreedEdit(t *testing.T) {
 
 	l.fails(0, "so only the trash will have it, until you run dapple trash empty", "trash restore --replace lab:f")
 	l.fails(0, "1 file (5 B) may be a last copy", "trash list")
+}
+
+// The set-up is that of the guides, except that the trash is due at once.
+func TestTrashOfTheGuidesEmptiesItself(t *testing.T) {
+	l := newLaboratory(t, map[string]string{"flipped": "0", "edited": "old", "day/f": "renamed"})
+	leaves := func(want map[string]string, commands ...string) {
+		t.Helper()
+		for _, words := range commands {
+			l.prints(words)
+		}
+		require.EventuallyWithT(t, func(c *assert.CollectT) { // the leader ends a moved rule in the background
+			l.run("mover --once --named-folders")
+			_, entries, _ := l.run("trash list --json")
+			require.Empty(c, entries)
+			require.Equal(c, want, l.disk("backup"))
+		}, time.Minute, 50*time.Millisecond, commands)
+	}
+	want := map[string]string{"lab/flipped": "0", "lab/edited": "old", "lab/day/f": "renamed"}
+	leaves(want, "add data lab:all", "rse add DISK2 backup --keep-last-copies", "rse attribute DISK2 trash_days=0.0000000001",
+		"rule add lab:all 1 DISK2 --wait")
+
+	l.writeAt("backup/lab/flipped", "1", -time.Hour)
+	l.run("verify lab:all")
+	leaves(want, "rule wait lab:all")
+
+	l.writeAt("data/edited", "newer", time.Minute)
+	l.prints("add data lab:all --accept --yes")
+	require.Contains(t, l.prints("trash list --json"), `"earlier_content":true`)
+	want["lab/edited"] = "newer"
+	leaves(want, "rule wait lab:all")
+
+	require.NoError(t, os.Rename("data/day", "data/night"))
+	l.run("add data lab:all") // it reports the old name as missing
+	delete(want, "lab/day/f")
+	want["lab/night/f"] = "renamed"
+	leaves(want, "rule wait lab:all", "did rename lab:day lab:night --yes")
+
+	var rule struct{ ID string }
+	require.NoError(t, json.Unmarshal([]byte(l.prints("rule list --json")), &rule))
+	leaves(map[string]string{}, "free data/flipped --yes", "rse add DISK3 third --keep-last-copies", "rse attribute DISK2 greedyDeletion=true",
+		"rule move "+rule.ID+" DISK3")
+	require.Equal(t, want, l.disk("third"))
+}
+
+func TestLackOfSpaceRaisesTheAlarmWithoutATrash(t *testing.T) {
+	l := newLaboratory(t, map[string]string{"f": strings.Repeat("1", 600)})
+	for _, words := range []string{
+		"add data lab:all", "rse add DISK2 backup --keep-last-copies", "rule add lab:all 1 DISK2 --wait",
+		"rse limit DISK2 MaxSpaceAvailable=1000", "rse limit DISK2 MinFreeSpace=500",
+	} {
+		l.prints(words)
+	}
+	const alarm = "movers evict no last copies there"
+	require.Contains(t, l.prints("rse show DISK2"), alarm)
+	require.Contains(t, l.metrics(), `dapple_catalogue_trash_alarm{rse="DISK2"} 1`)
+	l.fails(0, alarm, "mover --once --named-folders")
+
+	l.prints("rse limit DISK2 MaxSpaceAvailable=2000")
+	require.NotContains(t, l.prints("rse show DISK2"), alarm)
 }

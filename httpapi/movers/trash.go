@@ -62,6 +62,7 @@ type trashAnswer struct {
 	State     string   `json:"state"`
 	Error     any      `json:"error"`
 	LastCopy  bool     `json:"last_copy,omitempty"`
+	Earlier   bool     `json:"earlier_content,omitempty"`
 }
 
 func newTrashAnswer(v kv.View, e *trash.Entry, element *rse.RSE) (a trashAnswer, err error) {
@@ -78,7 +79,7 @@ func newTrashAnswer(v kv.View, e *trash.Entry, element *rse.RSE) (a trashAnswer,
 		Path: e.Path, TrashPath: e.TrashPath, TrashPFNs: []string{},
 		DeletedAt: rucio.FormatTime(e.Deleted), ExpiresAt: rucio.FormatTime(e.Expires()), DeletedBy: rucio.TextOrNil(by),
 		Cause: e.Release.Cause.String(), Reason: e.Reason(by), RuleID: rucio.TextOrNil(e.RuleID()),
-		Replica: e.IsReplica(), State: e.State(), Error: rucio.TextOrNil(e.Error),
+		Replica: e.IsReplica(), State: e.State(), Error: rucio.TextOrNil(e.Error), Earlier: e.IsEarlierContent(),
 	}
 	for _, p := range element.ProtocolsFor(rse.OperationRead, rse.DomainAll) {
 		a.TrashPFNs = append(a.TrashPFNs, p.PFN(e.TrashPath))
@@ -139,7 +140,7 @@ func listTrashUsage(req *edge.Request) {
 	req.ReadJSON(func(v state.View) (any, error) { return trashUsages(v, req.Query("rse")) })
 }
 
-// trashUsages returns the RSEs that have files in their trash, or only the named RSE, even without files.
+// trashUsages returns the RSEs that have an alarm or files in their trash, or only the named RSE in any case.
 func trashUsages(v kv.View, only string) ([]trashUsage, error) {
 	_, now, err := kv.Clock(v)
 	if err == nil && only != "" {
@@ -160,7 +161,7 @@ func trashUsages(v kv.View, only string) ([]trashUsage, error) {
 		if err != nil {
 			return nil, err
 		}
-		if only == "" && size.Files == 0 || only != "" && element.Name != only {
+		if only != "" && element.Name != only {
 			continue
 		}
 		usage := trashUsage{RSE: element.Name, Files: size.Files, Bytes: size.Bytes, Days: element.TrashDays(), KeptFiles: size.KeptFiles, KeptBytes: size.KeptBytes}
@@ -172,12 +173,14 @@ func trashUsages(v kv.View, only string) ([]trashUsage, error) {
 			return nil, err
 		}
 		usage.Alarm = rucio.TextOrNil(alarm)
-		all = append(all, usage)
+		if only != "" || size.Files > 0 || alarm != "" {
+			all = append(all, usage)
+		}
 	}
 	return all, nil
 }
 
-// trashAlarm returns the text of the alarm of an RSE whose trash occupies space that it needs, or "".
+// trashAlarm returns the text of the alarm of an RSE whose trash or last copies occupy space that it needs, or "".
 func trashAlarm(v kv.View, element *rse.RSE, size *rse.TrashSize, now int64) (string, error) {
 	_, short, err := rse.TrashExcess(v, element.ID, now)
 	if err != nil {
@@ -187,12 +190,19 @@ func trashAlarm(v kv.View, element *rse.RSE, size *rse.TrashSize, now int64) (st
 	if err != nil {
 		return "", err
 	}
+	lacks, err := element.LacksSpaceForLastCopies(v, now)
+	if err != nil {
+		return "", err
+	}
 	kept := fmt.Sprintf("its trash keeps %s of last copies; add space, or destroy them with dapple trash empty", humanize.Bytes(size.KeptBytes))
 	switch {
 	case filled:
 		return fmt.Sprintf("less than a tenth of the storage of %s is free, and %s", element.Name, kept), nil
 	case short && size.KeptFiles > 0:
 		return fmt.Sprintf("the storage of %s has less free space than its limit %s, and %s", element.Name, rse.LimitMinFree, kept), nil
+	case lacks:
+		return fmt.Sprintf("the storage of %s has less free space than its limit %s, and movers evict no last copies there; "+
+			"add space, or copy files to another RSE that keeps last copies", element.Name, rse.LimitMinFree), nil
 	case short:
 		return fmt.Sprintf("the storage of %s has less free space than its limit %s: movers purge the oldest files of its trash "+
 			"before they expire, but none in its first 24 hours; to free the space now, run dapple trash empty, which destroys last copies too", element.Name, rse.LimitMinFree), nil

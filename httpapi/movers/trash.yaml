@@ -185,7 +185,7 @@ paths:
                       outcome: {type: string, enum: [done, failed, returned]}
                       reason: {type: string, description: 'Why the job failed or, for a new entry, why its file was not purged at once. The first 250 bytes are stored.'}
                       missing: {type: boolean, description: 'The file of a `MOVING` entry never reached the trash, so the catalogue removes the entry.'}
-                      unmoved: {type: boolean, description: 'The storage cannot move the file of a new entry, so the file stays at its path until it is purged.'}
+                      unmoved: {type: boolean, description: 'The storage cannot move the file of a new entry, so the file stays at its path until it is purged. For a restore: the path has equal content, so the file stays in the trash until it is emptied.'}
                 markers:
                   type: array
                   maxItems: 100
@@ -259,7 +259,8 @@ components:
         replica: {type: boolean, description: 'If true, a restore registers the replica again. Otherwise it only moves the file back.'}
         state: {type: string, enum: [MOVING, KEPT, RESTORING, PURGING]}
         error: {type: [string, 'null'], description: 'Why the last restore or purge failed, or why a file that is due stays.'}
-        last_copy: {type: boolean, description: 'Only in a list: the file may be the last copy of its content. No good and lasting replica replaces it, or a mover has kept it.'}
+        last_copy: {type: boolean, description: 'Only in a list: the file may be the last copy of its content. A mover has kept it, or no good replica replaces it at an RSE with `keep_last_copies` or in a catalogued folder without deletions. If its own RSE lacks that attribute, any good replica without a tombstone counts too.'}
+        earlier_content: {type: boolean, description: 'The file has got new content since. This content expires, even if it has no other copy.'}
         extra_seconds: {type: integer, description: 'Only in a lease: the time by which this entry''s lease is longer, so that the mover can read two copies.'}
         lease: {type: integer, format: int64, description: Only in a lease.}
         pfns: {type: array, items: {type: string}, description: 'Only in a lease: the URLs of `path`, in the order of `trash_pfns`.'}

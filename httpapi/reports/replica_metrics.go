@@ -33,7 +33,7 @@ var (
 	sizeKept = prometheus.NewDesc("dapple_catalogue_trash_kept_bytes",
 		"Bytes in the trash of an RSE that have expired, and are kept because they may be last copies.", []string{"rse"}, nil)
 	sizeTrashAlarm = prometheus.NewDesc("dapple_catalogue_trash_alarm",
-		"1 while the storage of an RSE lacks space, so that files leave its trash before they expire. Also 1 while it keeps last copies and under a tenth of it is free.", []string{"rse"}, nil)
+		"1 while the storage of an RSE lacks space, so that files leave its trash before they expire. Also 1 while it keeps last copies and under a tenth of it, or less than MinFreeSpace, is free.", []string{"rse"}, nil)
 )
 
 // Describe implements prometheus.Collector.
@@ -115,8 +115,15 @@ func collectAttributes(r *rse.RSE, out chan<- prometheus.Metric) {
 
 func collectTrash(v state.View, r *rse.RSE, now int64, out chan<- prometheus.Metric) error {
 	size, err := rse.TrashSizeOf(v, r.ID)
-	if err != nil || size.Files == 0 {
+	if err != nil {
 		return err
+	}
+	lacks, err := r.LacksSpaceForLastCopies(v, now)
+	if err != nil {
+		return err
+	}
+	if size.Files == 0 && !lacks {
+		return nil
 	}
 	_, short, err := rse.TrashExcess(v, r.ID, now)
 	if err != nil {
@@ -124,7 +131,7 @@ func collectTrash(v state.View, r *rse.RSE, now int64, out chan<- prometheus.Met
 	}
 	filled, err := rse.IsFilledByKeptCopies(v, r.ID)
 	alarm := 0.0
-	if short || filled {
+	if short || filled || lacks {
 		alarm = 1
 	}
 	out <- prometheus.MustNewConstMetric(sizeTrash, prometheus.GaugeValue, float64(size.Bytes), r.Name)

@@ -23,7 +23,7 @@ var imports = map[string][]string{
 	"catalogue/rse":      {"internal/catalogue/rseindex", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "command"},
 	"catalogue/exchange": {"catalogue/kv", "catalogue/changes", "catalogue/account", "catalogue/rse", "command"},
 	"catalogue/did":      {"catalogue/internal/metaindex", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "command"},
-	"catalogue":          {"catalogue/internal/metaindex", "catalogue/internal/graph", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/limit", "catalogue/transfer", "catalogue/internal/custody", "command", "internal/catalogue/share", "internal/catalogue/trash"},
+	"catalogue":          {"internal/catalogue/storedpath", "catalogue/internal/metaindex", "catalogue/internal/graph", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/limit", "catalogue/transfer", "catalogue/internal/custody", "command", "internal/catalogue/share", "internal/catalogue/trash"},
 	"catalogue/query":    {"catalogue/rule", "catalogue/internal/ruleends", "catalogue/internal/custody", "internal/catalogue/rseindex", "catalogue/internal/metaindex", "catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
 
 	"catalogue/internal/custody": {
@@ -54,7 +54,7 @@ var imports = map[string][]string{
 	},
 	"catalogue/job": {
 		"internal/catalogue/trash", "internal/catalogue/storedpath", "catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/transfer",
-		"catalogue/rule", "catalogue/internal/custody", "catalogue/internal/metaindex", "catalogue/internal/ruleends", "command", "catalogue/limit",
+		"catalogue/rule", "catalogue/internal/custody", "catalogue/internal/metaindex", "command", "catalogue/limit",
 	},
 	"catalogue/damage": {"internal/catalogue/trash", "catalogue", "catalogue/internal/custody", "catalogue/names", "catalogue/kv", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
 	"catalogue/report": {

@@ -134,6 +134,16 @@ func (e *Entry) IsReplica() bool {
 	return e.Release.Cause != command.DeletedByRepair && e.Release.Cause != command.DeletedAsDark
 }
 
+// IsBadCopy reports whether the file was at the path of a replica that was bad or lacked its data.
+func (e *Entry) IsBadCopy() bool {
+	return e.Release.Cause == command.DeletedAsBad || e.Release.Cause == command.DeletedByRepair
+}
+
+// IsEarlierContent reports whether the file's DID got new content, by a replacement or an accepted edit.
+func (e *Entry) IsEarlierContent() bool {
+	return e.Release.Cause == command.DeletedAsOutdated || e.SupersededCopyOf != 0 && !e.IsBadCopy()
+}
+
 // IsOutdatedAtPath reports whether the entry is that of a copy with a file's earlier content, which no mover has moved yet.
 func (e *Entry) IsOutdatedAtPath() bool {
 	return e.Release.Cause == command.DeletedAsOutdated && e.TrashPath == e.Path
@@ -144,6 +154,12 @@ func (e *Entry) IsPurging() bool { return e.Task == TaskPurge || e.Task == TaskE
 
 // IsKept reports whether the file is due, and a mover has not purged it because its RSE keeps last copies.
 func (e *Entry) IsKept() bool { return e.Pause != 0 }
+
+// UntilEmptied is the Keep of a held entry: 200 years, which is more than trash_days can give.
+const UntilEmptied = int64(200 * 365 * 24 * time.Hour / time.Microsecond)
+
+// IsHeld reports whether only an account's request purges the file, whatever other copies and free space there are.
+func (e *Entry) IsHeld() bool { return e.Keep == UntilEmptied }
 
 // Expires returns the log time from which the file may be purged.
 func (e *Entry) Expires() int64 { return e.Deleted + e.Keep }

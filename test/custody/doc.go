@@ -1,17 +1,19 @@
 // Package custody tests that movers destroy no file by mistake. Each seed is one run with a real node, real movers and real
 // folders. Two owners, a stranger and root act at random. Servers fail, movers die or see only their own site, and root restores
 // older backups. Disks are unmounted, lost, swapped, mounted twice or return errors. The catalogue learns of that only from
-// movers and commands, most of which run as real processes (commands_test.go). Every fifth seed has the movers of 0.2.0 to 0.6.0, and
+// movers and commands, most of which run as real processes (commands_test.go). Every fifth seed has the movers of 0.2.0 to 0.7.0, and
 // every seventh one has exFAT disks, which ignore case. Mounts need root; without it, the runs leave them out.
 //
 // In every third seed, some RSEs have keep_last_copies=true. TestLastCopies has such RSEs in every seed, and plays scenes
 // (scenes_test.go): renames, free, other accounts' rules, unknown files, a cache, a server that ignores case, restored snapshots and
 // old catalogues. At these RSEs, a second oracle (guarantee_test.go) uses only the disks and the test's record of its own acts.
+// Each history has a last phase (last_phase_test.go): all lifetimes pass, all storage evicts what it may, and all trash falls due.
 //
 // The oracle (ledger_test.go, purge_test.go, damage_test.go) reads the disks and keeps its own record of who wants which content.
 // A run fails with one of these checks:
 //
 //	guarantee  a stored file is gone without trash empty, and no other one has the same bytes or the file's latest content
+//	deposit    after the last phase, a content that a keeping RSE once had is on none, and in no catalogued folder
 //	removal    a mover has removed content from a disk, and none of the three reasons for a purge applied
 //	loss       a purge other than that of trash empty has taken the last copy of a wanted file
 //	edit       a mover has destroyed an owner's edit without an order to replace or delete it, and without the trash
@@ -24,6 +26,7 @@
 //	harness    a request that must succeed has failed, or a mover does not end
 //
 // The check guarantee exempts only temporary files, and an unreadable copy that was lost after its verification.
+// The check deposit exempts new content, and a last kept copy that the test has emptied from the trash, damaged or freed.
 // The check removal has no excuse. The check loss has the limits that the manual states: a purge can rely on a damaged copy that
 // has the right size, or at which its mover cannot look. Both excuses end when a command has shown the damage, or when the catalogue
 // stops calling the replica available. For a lost disk with a marker, they end after 25 hours. Both checks exempt an old mover's

@@ -34,10 +34,7 @@ func (r *run) finish() {
 	}
 	r.review()
 	r.settleDeletions(r.deleteEverything())
-	if r.trash {
-		r.skip(4 * day) // a node that was stopped for more than a week distrusts its clock
-	}
-	r.skip(4 * day)
+	r.playLastPhase()
 	r.settle("deletion", func() string {
 		r.emptyKeptCopies()
 		return r.leftover(r.holders)

@@ -72,6 +72,7 @@ func (r *run) noteDiscarded(entry *client.TrashEntry) {
 // checkGuarantee fails the run if a stored file has been destroyed since the last scan, although its RSE keeps last copies,
 // root has not emptied it, and no other stored file has the same bytes or the file's latest content.
 func (r *run) checkGuarantee(found map[string]string) {
+	r.followDeposits(found)
 	for _, place := range slices.Sorted(maps.Keys(r.onDisks)) {
 		data := r.onDisks[place]
 		if now, there := found[place]; there && now == data || !r.diskOf(mounted(place)).keeps || r.isMoved(place, found) {
@@ -106,12 +107,13 @@ func isStored(found map[string]string, contents []string) bool {
 	return false
 }
 
-// wasVerifiedAndLost reports whether a lost copy was verified since some time, and a running mover cannot read its place.
+// wasVerifiedAndLost reports whether a lost copy on a keeping disk was verified since some time, and a running mover
+// cannot read its place.
 func (r *run) wasVerifiedAndLost(contents []string, since time.Time) bool {
 	for place, seen := range r.verified {
 		d := r.diskOf(mounted(place))
 		unreadable := d.away || d.dead || d.failing > 0 || slices.ContainsFunc(r.overlooked, func(e *rse) bool { return e.disk == d })
-		if unreadable && place == origin(place) && slices.Contains(contents, seen.data) && !seen.at.Before(since) {
+		if d.keeps && unreadable && place == origin(place) && slices.Contains(contents, seen.data) && !seen.at.Before(since) {
 			return true
 		}
 	}

@@ -15,7 +15,8 @@ import (
 )
 
 // In these runs, each step is one of the scenes of scenes_test.go. The other copies may then be damaged, and movers of all
-// kinds get several days to purge the unwanted file. The ledger stays empty: guarantee_test.go judges the runs.
+// kinds get several days to purge the unwanted file. The ledger stays empty: guarantee_test.go and last_phase_test.go
+// judge the runs.
 
 // scenesPerRun is how many different scenes a seed plays.
 const scenesPerRun = 7
@@ -55,6 +56,8 @@ func (r *run) playScenes() {
 		s.takeSnapshot()
 		s.expire(scenes[i](s))
 	}
+	r.begin(steps)
+	r.playLastPhase()
 }
 
 // buildKeepingSite adds A_DISK and B_DISK, which keep last copies, the cache C_DISK, and the catalogued folder LAB.
@@ -203,7 +206,9 @@ func (s *scene) require(account, route string, body, into any, args ...string) {
 // attempt runs a command, and checks what it has destroyed. It reports whether the command has succeeded.
 func (s *scene) attempt(args ...string) bool {
 	_, ok := s.dapple(args...)
+	s.freeing = args[0] == "free"
 	s.scan()
+	s.freeing = false
 	return ok
 }
 

@@ -320,4 +320,6 @@ func (p *pipeline) finish() {
 		return ""
 	})
 	p.checkContent()
+	p.playLastPhase()
+	p.checkContent()
 }

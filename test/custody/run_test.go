@@ -47,6 +47,7 @@ type run struct {
 	ledger
 	purges
 	record
+	deposits
 	scheduler
 
 	mu      sync.Mutex // for history, counts and changes of step, which movers use too
@@ -72,7 +73,8 @@ func newRun(t *testing.T, seed uint64, dir string, omit map[int]bool) *run {
 			trashed: map[string]time.Time{}, emptied: map[string]bool{}, evicted: map[string]bool{}, outdated: map[string]time.Time{},
 			crowded: map[*rse]bool{}, greedy: map[*rse]bool{},
 		},
-		record: record{successors: map[string][]string{}, discarded: map[string]bool{}, verified: map[string]sighting{}},
+		record:   record{successors: map[string][]string{}, discarded: map[string]bool{}, verified: map[string]sighting{}},
+		deposits: deposits{deposited: map[string]bool{}, forfeited: map[string]string{}},
 	}
 }
 

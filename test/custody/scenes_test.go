@@ -22,7 +22,11 @@ var scenes = []func(*scene) outcome{
 	(*scene).rename,
 	(*scene).renameCase,
 	(*scene).free,
+	(*scene).freeBesideCache,
 	(*scene).relyOnCache,
+	(*scene).relyOnPausedCache,
+	(*scene).relyOnExpiringOriginal,
+	(*scene).relyOnSubstitute,
 	(*scene).protectForAWhile,
 	(*scene).meetUnknownFile,
 	(*scene).editMovedFile,
@@ -45,7 +49,7 @@ type outcome struct {
 func (s *scene) move() outcome {
 	f, id := s.uploadWithRule(s.from)
 	s.moveRuleTo(id, s.to)
-	return outcome{s.from.place(f.scope, f.name), f.data, f.data, true}
+	return outcome{s.from.place(f.scope, f.name), f.data, f.data, s.to.disk.keeps}
 }
 
 func (s *scene) repair() outcome {
@@ -164,7 +168,7 @@ func (s *scene) free() outcome {
 	switch s.rand.IntN(3) {
 	case 0:
 		s.moveRuleTo(id, s.to)
-		freed.expires = true
+		freed.expires = s.to.disk.keeps
 	case 1:
 		s.endRuleWith(id)
 	default:
@@ -179,6 +183,46 @@ func (s *scene) relyOnCache() outcome {
 	s.protect(pick(s.run, eve, root), f.did(), pick(s.run, time.Minute, 60*time.Hour), s.cache)
 	s.endRuleWith(id)
 	return outcome{s.from.place(f.scope, f.name), f.data, f.data, false}
+}
+
+// freeBesideCache moves the copy of a catalogued file to the cache, and frees the original before or after the purge.
+func (s *scene) freeBesideCache() outcome {
+	data, id := s.catalogue()
+	s.moveRuleTo(id, s.cache)
+	s.runFullMover()
+	s.succeed("free", s.onDisk(s.original("day")), "--yes")
+	return outcome{s.copyOf("day"), data, data, false}
+}
+
+// relyOnPausedCache deletes a file everywhere, while the cache allows no deletions for a day.
+func (s *scene) relyOnPausedCache() outcome {
+	s.require(root, "PUT /rses/{}", object{"availability_delete": false}, nil, s.cache.name)
+	unwanted := s.relyOnCache()
+	s.runFullMover()
+	s.skip(25 * time.Hour)
+	s.runFullMover()
+	s.require(root, "PUT /rses/{}", object{"availability_delete": true}, nil, s.cache.name)
+	return unwanted
+}
+
+// relyOnExpiringOriginal ends the rule for the backup of an original that the application lets expire at the cache.
+func (s *scene) relyOnExpiringOriginal() outcome {
+	o, _ := s.newOutput(s.cache)
+	did := object{"scope": scopeOf(ann), "name": o.name}
+	s.require(ann, "POST /rules", object{
+		"dids": []object{did}, "account": ann, "copies": 1, "rse_expression": s.cache.name, "purge_replicas": true, "lifetime": 90 * 3600,
+	}, nil)
+	s.endRuleWith(s.protect(ann, did, 0, s.from))
+	return outcome{s.from.place(scopeOf(ann), o.name), o.data, o.data, false}
+}
+
+// relyOnSubstitute declares an intact original bad, while a rule with a lifetime has a copy at the cache.
+func (s *scene) relyOnSubstitute() outcome {
+	o, _ := s.newOutput(s.from)
+	did := object{"scope": scopeOf(ann), "name": o.name}
+	s.protect(root, did, 90*time.Hour, s.cache)
+	s.require(root, "POST /replicas/bad/dids", object{"rse": s.from.name, "dids": []object{did}, "reason": "a mistake", "expires_at": nil}, nil)
+	return outcome{s.from.place(scopeOf(ann), o.name), o.data, o.data, false}
 }
 
 // protectForAWhile has another account add a rule with a lifetime to an application's original.

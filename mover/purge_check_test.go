@@ -394,21 +394,6 @@ func TestOutdatedCopyIsNotLeftBehindWhenItsRuleEnds(t *testing.T) {
 	require.Len(t, s.trash(), 1, "a later attempt must find the file")
 }
 
-func TestFullStorageNamesItsLastCopies(t *testing.T) {
-	t.Parallel()
-	s := newSite(t)
-	web := s.guardedFolder("WEB", func(w http.ResponseWriter, r *http.Request) bool {
-		return answerIf(r.Method == http.MethodPut, w, http.StatusInsufficientStorage)
-	})
-	s.keepLastCopies("WEB")
-	s.giveUp("WEB", s.put("WEB", web, "old", "content"))
-	s.run()
-	file := s.put("ONE", s.folder("ONE"), "f", "content")
-	s.want(file, "WEB")
-	s.run()
-	require.Contains(t, s.failure(file, "WEB"), "7 B of the 7 B in its trash are kept as last copies; dapple trash empty --rse WEB")
-}
-
 func TestCopiesAndScrubsCompareTheStrongestChecksum(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

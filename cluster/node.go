@@ -98,7 +98,7 @@ func (n *Node) internalMethods() map[byte]transport.Method {
 	return map[byte]transport.Method{
 		core.MethodHello:     {Name: "hello", Forming: true, Handle: n.join.HandleHello},
 		core.MethodPledge:    {Name: "pledge", Forming: true, Handle: n.join.HandlePledge},
-		core.MethodJoin:      {Name: "join", Forming: true, Handle: n.HandleJoin},
+		core.MethodJoin:      {Name: "join", Forming: true, OwnCluster: true, Handle: n.HandleJoin},
 		core.MethodPropose:   {Name: "propose", Handle: n.HandlePropose},
 		core.MethodPoll:      {Name: "poll", Handle: n.watch.HandlePoll},
 		core.MethodCommit:    {Name: "commit", Handle: n.handleCommit},

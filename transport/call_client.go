@@ -49,6 +49,10 @@ func (t *Transport) CallServer(ctx context.Context, serverID, address string, me
 
 	p := t.pools.poolFor(poolKey(serverID, address), t.cfg.MaxPerPeer)
 	c, err := t.acquireConn(ctx, p, serverID, address)
+	if err == nil && !t.mayCarry(c.Conn, method) {
+		p.releaseConn(c, 0)
+		err = errNoCluster
+	}
 	if err != nil {
 		t.metrics.calls.WithLabelValues(t.methodName(method), "not_sent").Inc()
 		return 0, nil, &CallError{Address: address, Err: err}
@@ -71,6 +75,15 @@ func (t *Transport) CallServer(ctx context.Context, serverID, address string, me
 	t.releaseConn(p, c, reusable)
 	t.metrics.calls.WithLabelValues(t.methodName(method), "answered").Inc()
 	return code, response, nil
+}
+
+// mayCarry reports whether a call may be sent on a connection. See Method.OwnCluster.
+func (t *Transport) mayCarry(c net.Conn, method byte) bool {
+	if !t.cfg.Methods[method].OwnCluster {
+		return true
+	}
+	own := t.Cluster()
+	return own == ClusterID{} || confirmedCluster(c) == own
 }
 
 func (t *Transport) methodName(method byte) string {

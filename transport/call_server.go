@@ -58,6 +58,7 @@ func (t *Transport) serveConn(c *trackedConn) {
 		}
 		return
 	}
+	epoch := t.clusterEpoch() // before the cluster ids are compared
 	peer := t.describePeer(h, secure)
 	layer, a := t.respondToHello(c, h, peer)
 	if err := writeHelloResponse(secure, a); err != nil {
@@ -73,7 +74,7 @@ func (t *Transport) serveConn(c *trackedConn) {
 		handed = layer.passToAccept(secure)
 		return
 	}
-	t.serveCalls(secure, c, h)
+	t.serveCalls(epoch, secure, c, h)
 }
 
 // respondToHello returns the response to a peer's hello. If it accepts a member, the connection no longer counts
@@ -136,17 +137,20 @@ func (t *Transport) frameLimit(p Peer) int {
 // replyTime bounds the writing of a response.
 const replyTime = 5 * time.Second
 
-// serveCalls serves the calls of one connection, one after the other.
-func (t *Transport) serveCalls(secure net.Conn, c *trackedConn, h hello) {
+// serveCalls serves the calls of one connection, one after the other. It closes the connection when epoch ends.
+func (t *Transport) serveCalls(epoch context.Context, secure net.Conn, c *trackedConn, h hello) {
+	defer context.AfterFunc(epoch, func() { _ = c.Close() })()
 	for {
 		_ = secure.SetDeadline(time.Now().Add(t.idleLimit(c)))
 		q, err := readRequest(secure, func() int { return t.frameLimit(t.describePeer(h, secure)) })
-		// Close the connection after a read error, or if this node no longer has the server id that the peer asked
-		// for in the handshake.
-		if err != nil || h.to != "" && h.to != t.ownID() {
+		if err != nil {
 			return
 		}
-		// Identify the peer again for each call, because either side may have joined a cluster since the hello.
+		// Close the connection if this node no longer has the cluster id or the server id of the handshake.
+		if epoch.Err() != nil || h.to != "" && h.to != t.ownID() {
+			return
+		}
+		// Identify the peer again for each call, because the membership may have changed since the hello.
 		code, body := t.serveCall(q, t.describePeer(h, secure), c)
 		if len(body) > t.cfg.MaxFrame-replyHead {
 			t.cfg.Logger.Error("answer is larger than a frame", "method", q.method, "bytes", len(body))

@@ -132,6 +132,7 @@ func (t *Transport) sendHello(ctx context.Context, c *trackedConn, kind byte, ad
 		return nil, 0, &Refusal{Code: a.code, Message: a.message}
 	}
 	took := time.Since(start)
+	c.cluster = a.cluster
 	if kind == kindInternal && to != "" && a.message != to {
 		if err := t.checkServerID(secure, to); err != nil {
 			return nil, 0, err

@@ -1,6 +1,7 @@
 package transport
 
 import (
+	"crypto/tls"
 	"errors"
 	"net"
 	"slices"
@@ -22,8 +23,20 @@ type trackedConn struct {
 	source  string                   // the peer's IP address, if the connection is inbound
 	member  bool                     // the connection is inbound, and from a member
 	key     atomic.Pointer[[32]byte] // the digest of the cluster key that authenticated the connection
+	cluster ClusterID                // the cluster that the peer has confirmed, if this node dialled the connection
 	once    sync.Once
 	release func()
+}
+
+// confirmedCluster returns the cluster that the peer of a dialled connection has confirmed, or zero.
+func confirmedCluster(c net.Conn) ClusterID {
+	if secure, ok := c.(*tls.Conn); ok {
+		c = secure.NetConn()
+	}
+	if tracked, ok := c.(*trackedConn); ok {
+		return tracked.cluster
+	}
+	return ClusterID{}
 }
 
 func (c *trackedConn) Close() error {
@@ -33,8 +46,9 @@ func (c *trackedConn) Close() error {
 }
 
 var (
-	errClosed   = errors.New("transport is closed")
-	errTooLarge = errors.New("larger than a frame may be")
+	errClosed    = errors.New("transport is closed")
+	errNoCluster = errors.New("the peer has not confirmed that it belongs to this cluster")
+	errTooLarge  = errors.New("larger than a frame may be")
 )
 
 // trackConn registers an open connection, so that Close closes it. An inbound connection counts as a guest until

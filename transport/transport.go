@@ -22,6 +22,9 @@ type Method struct {
 	Name string
 	// Forming allows peers to call the method before both ends belong to the same cluster, as they must to form or join one.
 	Forming bool
+	// OwnCluster makes a node that has a cluster send the call only to a peer whose handshake has confirmed that
+	// cluster. Set it for a Forming method whose response can stop the caller.
+	OwnCluster bool
 	// Handle serves the call.
 	Handle Handler
 }
@@ -48,6 +51,9 @@ type Transport struct {
 	members  int                   // number of accepted connections from members
 	guests   guests                // accepted connections from peers that have not proved to be members
 	closed   bool
+
+	epoch    context.Context // ends when the cluster id changes
+	endEpoch context.CancelFunc
 }
 
 // New opens the listening port, but accepts no connections until Start. That lets the caller first create the node,
@@ -78,6 +84,7 @@ func New(cfg Config) (*Transport, error) {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	t := &Transport{cfg: cfg, listener: l, ctx: ctx, cancel: cancel, conns: map[net.Conn]struct{}{}, identity: cfg.Name}
+	t.epoch, t.endEpoch = context.WithCancel(context.Background())
 	t.metrics = newMetrics(t)
 	t.pools.byPeer, t.pools.idleTimeout = map[string]*pool{}, cfg.IdleTimeout
 	return t, nil
@@ -115,13 +122,24 @@ func (t *Transport) Cluster() ClusterID {
 	return t.cluster
 }
 
-// SetCluster sets the id of the node's cluster. It closes idle connections, because their handshakes did not
-// carry that id.
+// SetCluster sets the id of the node's cluster. It closes the accepted and the idle connections for calls, because
+// their handshakes did not compare that id.
 func (t *Transport) SetCluster(id ClusterID) {
 	t.mu.Lock()
+	if id != t.cluster {
+		t.endEpoch()
+		t.epoch, t.endEpoch = context.WithCancel(context.Background())
+	}
 	t.cluster = id
 	t.mu.Unlock()
 	t.pools.closeIdle()
+}
+
+// clusterEpoch returns a context that ends when the cluster id changes.
+func (t *Transport) clusterEpoch() context.Context {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.epoch
 }
 
 // DropIdle closes the idle connections for calls, so that the next calls present a renewed certificate.

@@ -54,6 +54,7 @@ func (c *Core) OpenFolder() (err error) {
 		return err
 	}
 	c.Transport.Identify(c.ServerID())
+	c.Transport.SetCluster(c.identity.ClusterID())
 	return c.checkFolder()
 }
 

@@ -71,7 +71,7 @@ func (t *Transport) serveConn(c *trackedConn) {
 	}
 	_ = c.SetDeadline(time.Time{})
 	if h.kind == kindRaft {
-		handed = layer.passToAccept(secure)
+		handed = layer.passToAccept(layer.countConn(secure, h.from))
 		return
 	}
 	t.serveCalls(epoch, secure, c, h)

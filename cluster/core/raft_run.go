@@ -110,6 +110,7 @@ func (c *Core) StartRaft(hooks Hooks) error {
 		Raft: r, Layer: layer, ID: id, Settings: replication.NewSettings(r), trans: trans, progress: c.Progress, down: make(chan struct{}),
 	})
 	c.Tasks.Go(c.adaptTimeouts)
+	c.Tasks.Go(c.replaceDeadLeaders)
 	return nil
 }
 

@@ -27,10 +27,13 @@ type requests struct {
 	once  sync.Once
 	// offered is the term of the election that the latest leadership transfer to this server has started.
 	offered atomic.Uint64
+	// suspected is set during an early election, and stand receives it once this server has won the pre-vote.
+	suspected atomic.Pointer[suspicion]
+	stand     chan *suspicion
 }
 
 func newRequests(skip func(*raft.AppendEntriesRequest)) *requests {
-	return &requests{skip: skip, toRaft: make(chan raft.RPC), beat: make(chan raft.RPC, 1), done: make(chan struct{})}
+	return &requests{skip: skip, toRaft: make(chan raft.RPC), beat: make(chan raft.RPC, 1), stand: make(chan *suspicion), done: make(chan struct{})}
 }
 
 // passAll passes the arriving requests to Raft, until close.
@@ -41,6 +44,8 @@ func (q *requests) passAll(arriving <-chan raft.RPC) {
 			q.passToRaft(rpc)
 		case rpc := <-q.beat:
 			q.passToRaft(rpc)
+		case s := <-q.stand:
+			q.standEarly(s)
 		case <-q.done:
 			return
 		}
@@ -73,6 +78,9 @@ func (q *requests) passToRaft(rpc raft.RPC) {
 		}
 		q.forgetLeader()
 		own := *asked // copy it, because an in-memory transport passes the same request to all voters
+		if !q.screenEarlyPreVote(rpc, &own) {
+			return
+		}
 		q.treatAsVoter(&own.RPCHeader)
 		rpc.Command = &own
 	case *raft.RequestVoteRequest:

@@ -1,0 +1,109 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"net"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/raft"
+	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
+	"github.com/dapple-catalogue/dapple/transport/transporttest"
+)
+
+// rejecting is a network whose cut links look like closed ports.
+type rejecting struct {
+	*transporttest.Network
+	conns sync.Map
+}
+
+func (r *rejecting) Dial(ctx context.Context, from, to string) error {
+	if r.Network.Dial(ctx, from, to) != nil {
+		return syscall.ECONNREFUSED
+	}
+	return nil
+}
+
+func (r *rejecting) Wrap(from, to string, c net.Conn) net.Conn {
+	r.conns.Store(c, true)
+	return r.Network.Wrap(from, to, c)
+}
+
+func (r *rejecting) resetAll() {
+	for c := range r.conns.Range {
+		c.(*net.TCPConn).SetLinger(0)
+		c.(*net.TCPConn).Close()
+	}
+}
+
+// withoutTimers runs a test on three and on five voters, of which only the early election can replace the leader.
+func withoutTimers(t *testing.T, test func(t *testing.T, f *fleet, network *rejecting)) {
+	for _, size := range []int{3, 5} {
+		t.Run(fmt.Sprint(size), func(t *testing.T) {
+			t.Parallel()
+			k := newKeyed(t, []string{"a", "b", "c", "d", "e"}[:size]...)
+			network := &rejecting{Network: k.net}
+			k.tweak = func(c *Config) {
+				k.configure(c)
+				patientElections(c)
+				c.Hook, c.RPCTimeout = network, 0
+			}
+			k.startAll()
+			k.voters(size)
+			k.works(k.names...)
+			for _, name := range k.followers() {
+				require.NoError(t, k.nodes[name].core.Raft().Settings.Change(func(c *raft.ReloadableConfig) {
+					c.HeartbeatTimeout, c.ElectionTimeout = time.Hour, time.Hour
+				}))
+			}
+			test(t, k.fleet, network)
+		})
+	}
+}
+
+func TestDeadLeaderIsReplacedWithoutTheTimer(t *testing.T) {
+	testrun.Slow(t)
+	t.Parallel()
+	withoutTimers(t, func(t *testing.T, f *fleet, _ *rejecting) {
+		old, others := f.nodes[f.leader()].core, f.followers()
+		term := old.Raft().CurrentTerm()
+		require.NoError(t, old.Transport.Close())
+		eventually(t, func() bool { return f.nodes[others[0]].core.Raft().CurrentTerm() > term }, "no election")
+		for _, name := range others { // a busy machine can split the votes
+			require.NoError(t, f.nodes[name].core.Raft().Settings.SetTimeouts(old.Config.Heartbeat, old.Config.Election))
+		}
+		for _, name := range others {
+			f.add(name, "after")
+		}
+		f.counted(others[0], "after", len(others))
+	})
+}
+
+func TestResetsAndRejectionsDeposeNoLeader(t *testing.T) {
+	testrun.Slow(t)
+	t.Parallel()
+	withoutTimers(t, func(t *testing.T, f *fleet, network *rejecting) {
+		leader, others := f.leader(), f.followers()
+		term := f.nodes[leader].core.Raft().CurrentTerm()
+		for _, rejected := range [][]string{nil, others[:len(others)/2], others[len(others)/2:]} {
+			for _, name := range rejected {
+				f.net.Cut(leader, name)
+			}
+			for range 3 {
+				network.resetAll()
+				f.add(leader, "resets")
+				never(t, func() bool { return f.nodes[others[0]].core.Raft().CurrentTerm() != term }, 200*time.Millisecond, 20*time.Millisecond, "an election")
+			}
+			f.net.Rejoin(leader)
+			for _, name := range others {
+				f.counted(name, "resets", f.nodes[leader].machine.counter("resets"))
+			}
+		}
+		require.Equal(t, term, f.nodes[f.leader()].core.Raft().CurrentTerm())
+	})
+}

@@ -82,6 +82,7 @@ func (t *Transport) serveConn(c *trackedConn) {
 func (t *Transport) respondToHello(c *trackedConn, h hello, peer Peer) (*RaftLayer, helloResponse) {
 	layer, serverID := t.raftLayer()
 	member := t.isMember(peer)
+	t.noteMissed(h, c.source)
 	a := checkHello(h, t.Cluster(), serverID, member)
 	if a.code == command.CodeOK && h.kind == kindInternal {
 		switch own := t.ownID(); {

@@ -68,3 +68,20 @@ func (t *Transport) describePeer(h hello, secure net.Conn) Peer {
 		keyed: t.cfg.Key != nil, cert: certificateOf(secure), files: t.cfg.TLS,
 	}
 }
+
+// noteMissed records a hello in which a member of a cluster asks for this node's name under another server id.
+func (t *Transport) noteMissed(h hello, source string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.missedBy == "" && h.cluster != (ClusterID{}) && h.to != t.identity && nodeOf(h.to) == t.cfg.Name {
+		t.missedBy = nodeOf(h.from) + " at " + source
+	}
+}
+
+// MissedBy returns the name and IP address of the first member of a cluster that has dialled this node under an
+// earlier server id, as members do after the node's folder was emptied. It returns "" if there was none.
+func (t *Transport) MissedBy() string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.missedBy
+}

@@ -45,6 +45,7 @@ type Transport struct {
 	mu       sync.Mutex
 	cluster  ClusterID
 	identity string
+	missedBy string                // see MissedBy
 	raft     *RaftLayer            // nil until OpenRaft
 	conns    map[net.Conn]struct{} // every open connection, accepted or dialled
 	inbound  int                   // number of accepted connections

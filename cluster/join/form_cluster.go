@@ -22,12 +22,17 @@ type pledge struct {
 	until time.Time
 }
 
+// listenPolls is the number of poll intervals (5 s) for which a node listens for members of an earlier cluster,
+// before it forms one alone. Members dial a missing node at least once per lastSearchPause.
+const listenPolls = 10
+
 // joinOrForm contacts the other addresses until this node has joined a cluster or may form one. It returns
 // when the node file names the cluster. Until then the node runs no Raft, and so does not vote.
 func (j *Joiner) joinOrForm() error {
+	listenUntil := time.Now().Add(listenPolls * j.Config.PollInterval)
 	for j.Ctx.Err() == nil {
 		responses, silence := j.greetAll()
-		done, err := j.actOnHellos(responses, silence)
+		done, err := j.actOnHellos(responses, silence, listenUntil)
 		if done || err != nil {
 			return err
 		}
@@ -76,7 +81,7 @@ func (j *Joiner) rememberPeers(m helloMessage) {
 
 // actOnHellos joins or forms a cluster if the other nodes' responses to this node's greeting allow it. Otherwise it
 // records what the node waits for. It returns true once the node has saved a cluster id in its data folder.
-func (j *Joiner) actOnHellos(responses []helloMessage, silence string) (bool, error) {
+func (j *Joiner) actOnHellos(responses []helloMessage, silence string, listenUntil time.Time) (bool, error) {
 	own := j.ownHello()
 	lowest, known := own, map[string]helloMessage{}
 	clusters := map[string][]helloMessage{}
@@ -109,6 +114,9 @@ func (j *Joiner) actOnHellos(responses []helloMessage, silence string) (bool, er
 		j.reportWaiting("the nodes to join belong to different clusters")
 	case lookupErr != nil:
 		j.reportWaiting("looking for nodes: " + lookupErr.Error())
+	case j.isEmptiedFirstNode():
+		j.reportWaiting("waiting for a cluster to join: the data folder is empty, but " + j.Transport.MissedBy() +
+			" knows this node as a member: check --data-dir, or restart with the other members in --join")
 	case tokenErr != nil:
 		j.reportWaiting(fmt.Sprintf("waiting for a cluster to join: no address of --join has a cluster, and the token cannot be read: %v", tokenErr))
 	case token != "":
@@ -119,11 +127,20 @@ func (j *Joiner) actOnHellos(responses []helloMessage, silence string) (bool, er
 		j.reportWaiting(fmt.Sprintf("forming: %d of %d nodes are there%s", len(known)+1, expect, silence))
 	case lowest.Name != own.Name:
 		j.reportWaiting("forming: waiting for node " + lowest.Name)
+	case j.mayBeFirstNode() && time.Now().Before(listenUntil):
+		j.reportWaiting("forming: listening for members of an existing cluster first")
 	default:
 		return j.formCluster(known)
 	}
 	return false, nil
 }
+
+// mayBeFirstNode reports whether this node's settings fit both a new single server and the first node of a cluster
+// that has grown since.
+func (j *Joiner) mayBeFirstNode() bool { return j.Config.BootstrapExpect == 1 && j.isProtected() }
+
+// isEmptiedFirstNode reports whether this node would form a cluster alone, although a cluster knows it as a member.
+func (j *Joiner) isEmptiedFirstNode() bool { return j.mayBeFirstNode() && j.Transport.MissedBy() != "" }
 
 // joinToken returns this node's join token, or "" for none.
 func (j *Joiner) joinToken() (string, error) {
@@ -135,10 +152,10 @@ func (j *Joiner) joinToken() (string, error) {
 
 // onlyJoins reports whether this node may only join an existing cluster, and never help to form one. That is so if
 // it is configured as a learner, or has a join token, which only an existing cluster can issue. A token file that
-// cannot be read yet counts as a token.
+// cannot be read yet counts as a token. An emptied first node only joins too.
 func (j *Joiner) onlyJoins() bool {
 	token, err := j.joinToken()
-	return j.Config.Learner || token != "" || err != nil
+	return j.Config.Learner || j.isEmptiedFirstNode() || token != "" || err != nil
 }
 
 // formCluster forms a new cluster, if enough nodes promise to let no other node do so. It first saves the cluster's

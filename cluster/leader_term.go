@@ -16,6 +16,7 @@ import (
 // supervises the members.
 func (n *Node) runLeaderTerm(epoch context.Context) {
 	n.watch.Polls.Reset()
+	n.core.Tasks.Go(func() { n.watch.WatchCommits(epoch) })
 	n.time.awaitTrustedTime(epoch)
 	if !n.startTerm(epoch) {
 		return

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"sync"
 	"time"
@@ -36,6 +37,7 @@ func (n *Node) ReadyWithout(ctx context.Context) ([]Missing, error) {
 	switch {
 	case v.Leading:
 		c = n.commitStatus()
+		c.NotReady = cmp.Or(n.watch.Blocked(), c.NotReady) // the followers stay ready, because they still serve reads
 	case v.LeaderAddr == "" || n.watch.NoQuorum() != nil:
 		return nil, n.watch.NoLeader()
 	default:

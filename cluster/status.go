@@ -335,6 +335,9 @@ func (n *Node) writeStatus() health.Writes {
 	if err := n.core.Absent(); err != nil {
 		return health.Writes{Cause: health.NoMember, Reason: fmt.Sprintf("%s takes no part: %s", n.core.Config.NodeID, err.Message)}
 	}
+	if reason := n.watch.Blocked(); reason != "" {
+		return health.Writes{Cause: health.NoMajority, Reason: reason}
+	}
 	switch refusal, timeErr := n.watch.Refusal(), n.time.checkReading(n.time.Read()); {
 	case !v.Leading && n.watch.LeaderFault() != "":
 		return health.Writes{Cause: health.NoLeader, Reason: n.watch.NoLeader().Message}

@@ -171,6 +171,9 @@ func (c *Core) bootstrapLog(hooks Hooks) error {
 	return err
 }
 
+// Transport returns the transport through which Raft replicates its log.
+func (c *Raft) Transport() *replication.Transport { return c.trans }
+
 // ApplyEntry passes an encoded log entry to Raft, and returns its future, or nil if the node is stopping. The caller
 // must wait for the future with the method Outcome, because it counts as pending until then.
 func (c *Raft) ApplyEntry(data []byte) raft.ApplyFuture {

@@ -77,6 +77,9 @@ func (t *Transport) sendHeartbeat(id raft.ServerID, a raft.ServerAddress, q *raf
 	if err != nil || r.Term > q.Term {
 		t.news.recordFailure(id)
 	}
+	if err == nil {
+		t.progress.recordLastLog(id, r.LastLog)
+	}
 	t.noteHeartbeat(id, q.Term, err == nil)
 	return err
 }

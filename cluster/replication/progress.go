@@ -1,6 +1,7 @@
 package replication
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -48,6 +49,10 @@ type Peer struct {
 	Failure   string
 	catchUp   catchUp
 	pipelines map[*pipeline]struct{}
+
+	failures int       // number of consecutive requests that got no response
+	lastLog  uint64    // the member's last index, from its response to a heartbeat
+	reached  time.Time // when lastLog last changed, or the member last responded to another request
 }
 
 // NewProgress returns an empty Progress. It is safe for concurrent use.
@@ -110,7 +115,13 @@ func (p *Progress) Appended(id raft.ServerID, q *raft.AppendEntriesRequest, succ
 
 // recordFailure notes a request that got no response.
 func (p *Progress) recordFailure(id raft.ServerID, err error) {
-	p.changePeer(id, func(known *Peer) { known.Answered, known.Failure = time.Now(), err.Error() })
+	p.changePeer(id, func(known *Peer) {
+		known.Answered, known.Failure = time.Now(), err.Error()
+		known.failures++
+		if errors.Is(err, errNoHeartbeats) {
+			known.failures = 0
+		}
+	})
 }
 
 func (p *Progress) changePeer(id raft.ServerID, change func(*Peer)) {
@@ -127,6 +138,7 @@ func (p *Progress) Ended(id raft.ServerID, m Mark, succeeded bool) {
 
 func (known *Peer) recordOutcome(m Mark, succeeded bool) {
 	known.Answered, known.Failure = time.Now(), ""
+	known.reached, known.failures = known.Answered, 0
 	if succeeded && known.Match.Before(m) {
 		known.Match = m
 	}

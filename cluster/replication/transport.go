@@ -139,6 +139,7 @@ func (t *Transport) AppendEntriesPipeline(id raft.ServerID, a raft.ServerAddress
 	if err != nil {
 		return nil, err
 	}
+	inner = reportingPipeline{inner, t.progress, id}
 	inner = newWindow(inner, func() time.Duration { return t.roundTrip(id) })
 	inner = t.early.wrapPipeline(inner)
 	inner = checkedPipeline{&idlePipeline{AppendPipeline: inner, peer: id, news: t.news}, t, id}

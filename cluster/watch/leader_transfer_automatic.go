@@ -67,6 +67,7 @@ type transferReason int
 const (
 	forUnreachable transferReason = iota
 	forPreferred
+	forBlocked
 	transferReasons
 )
 
@@ -78,9 +79,13 @@ func (w *Watcher) pollIntervals(count int) time.Duration {
 // mayTransfer reports whether this leader may try a leadership transfer for a reason: the pauses after the last
 // search for a successor, and after the last transfer for that reason, are over.
 func (t *Term) mayTransfer(reason transferReason) bool {
-	b := t.w.backoffs[reason].Load()
 	return t.epoch.Err() == nil && !t.w.Stopping.Load() &&
-		time.Since(t.surveyed) >= t.w.pollIntervals(surveyPolls) && (b == nil || !time.Now().Before(b.until))
+		time.Since(t.surveyed) >= t.w.pollIntervals(surveyPolls) && !t.w.isBackingOff(reason)
+}
+
+func (w *Watcher) isBackingOff(reason transferReason) bool {
+	b := w.backoffs[reason].Load()
+	return b != nil && time.Now().Before(b.until)
 }
 
 // runSurvey asks each voter which members it can connect to, so that the leader can choose a reachable successor.
@@ -92,12 +97,16 @@ func (t *Term) runSurvey(all []voters.Server) dialSurvey {
 // transferWithBackoff transfers leadership, and starts the pause before the next transfer for the same
 // reason.
 func (t *Term) transferWithBackoff(reason transferReason, to string, firstPause time.Duration) {
+	t.w.startBackoff(reason, firstPause)
+	_ = t.w.TransferTo(t.epoch, to) // TransferTo logs its error
+}
+
+func (w *Watcher) startBackoff(reason transferReason, firstPause time.Duration) {
 	var last transferBackoff
-	if b := t.w.backoffs[reason].Load(); b != nil {
+	if b := w.backoffs[reason].Load(); b != nil {
 		last = *b
 	}
-	t.w.backoffs[reason].Store(new(last.afterTransfer(time.Now(), firstPause, t.w.pollIntervals(backoffResetPolls))))
-	_ = t.w.TransferTo(t.epoch, to) // TransferTo logs its error
+	w.backoffs[reason].Store(new(last.afterTransfer(time.Now(), firstPause, w.pollIntervals(backoffResetPolls))))
 }
 
 // readySuccessors returns the other voters that could become the leader at once: they are healthy, caught up, and not

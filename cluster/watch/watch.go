@@ -36,6 +36,8 @@ type Watcher struct {
 
 	fault    atomic.Pointer[confirmedFault] // why this node cannot use a leader; nil if no cause is known
 	backoffs [transferReasons]atomic.Pointer[transferBackoff]
+
+	commitWait atomic.Pointer[commitWait] // nil while no entry is pending
 }
 
 // New returns a Watcher, which works only after Start.

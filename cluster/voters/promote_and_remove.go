@@ -43,7 +43,7 @@ func (r Rules) Next(servers []Server, forming bool) (Action, Server, bool) {
 //
 // An even number of voters tolerates no more losses than the odd number below it, and one loss fewer if the new
 // voter fails. So a learner that would make the number even must first keep up for PromoteAfter. A learner that
-// makes the number odd can only help.
+// makes the number odd can only help, and so can two learners that are promoted one right after the other.
 func (r Rules) Waits(servers []Server, s Server, forming bool) string {
 	c := CountOf(servers)
 	switch {
@@ -63,7 +63,7 @@ func (r Rules) Waits(servers []Server, s Server, forming bool) string {
 		return fmt.Sprintf("%d of %d voters cannot be reached: remove the dead ones, and it takes their place", c.Voters-c.Reachable, c.Voters)
 	case c.Writing < c.Voters:
 		return fmt.Sprintf("%d of %d voters cannot write: mend or remove them first (%s)", c.Voters-c.Writing, c.Voters, Faults(servers))
-	case s.Stable < r.PromoteAfter:
+	case s.Stable < r.PromoteAfter && countReadyLearners(servers) < 2:
 		return fmt.Sprintf("it has been stable for %s of %s", s.Stable.Truncate(time.Second), r.PromoteAfter)
 	}
 	return ""
@@ -79,11 +79,16 @@ func (r Rules) isDead(servers []Server, s Server) bool {
 	if !s.Voter {
 		return true
 	}
-	left, spare := CountOf(servers).afterAction(Remove, s), 0
-	for _, other := range servers {
-		if !other.Voter && other.Stays == "" && other.Writes() && other.CaughtUp {
-			spare++
+	left := CountOf(servers).afterAction(Remove, s)
+	return left.Tolerance() >= 0 && left.Voters+countReadyLearners(servers) >= r.MinQuorum
+}
+
+// countReadyLearners counts the learners that may vote, can write, and have caught up.
+func countReadyLearners(servers []Server) (count int) {
+	for _, s := range servers {
+		if !s.Voter && s.Stays == "" && s.Writes() && s.CaughtUp {
+			count++
 		}
 	}
-	return left.Tolerance() >= 0 && left.Voters+spare >= r.MinQuorum
+	return count
 }

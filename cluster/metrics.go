@@ -25,14 +25,17 @@ func (n *Node) newGauges() []prometheus.Collector {
 			return read()
 		}
 	}
-	return append(n.alarmGauges(),
+	all := n.alarmGauges()
+	if n.core.Config.MayJournal != nil { // only a journal shows a crash
+		all = append(all, gauge("raft", "started_after_crash", "1 if the previous process of this node did not close its Raft log, as after a crash or a kill; otherwise 0. Absent with --no-log-journal.",
+			func() float64 { return oneIf(n.core.Store.Crashed) }))
+	}
+	return append(all,
 		gauge("raft", "term", "Raft's current term.", member(func() float64 { return float64(n.core.Raft().CurrentTerm()) })),
 		prometheus.NewCounterFunc(prometheus.CounterOpts{
 			Namespace: namespace, Subsystem: "raft", Name: "takeovers_total",
 			Help: "Elections that this node has won without a leadership transfer, as after a leader's failure.",
 		}, func() float64 { return float64(n.core.Takeovers.Load()) }),
-		gauge("raft", "started_after_crash", "1 if the previous process of this node did not close its Raft log, as after a crash or a kill; otherwise 0.",
-			func() float64 { return oneIf(n.core.Store.Crashed) }),
 		gauge("raft", "is_leader", "1 if this node is the leader, else 0.", func() float64 { return oneIf(n.core.IsLeader()) }),
 		gauge("raft", "commit_index", "Log index up to which entries are committed, as known to this node.", member(func() float64 { return float64(n.core.Raft().CommitIndex()) })),
 		gauge("raft", "first_index", "Index of the oldest entry in this node's log. Earlier entries were applied and removed.", member(n.firstIndex)),

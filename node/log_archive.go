@@ -121,6 +121,9 @@ func (a *logArchive) holdAsFollower(now time.Time) {
 	a.waiting.Store(0)
 	a.source.ArchiveAlarm("") // clear the alarm: only the leader reports a late archive
 	if now.Sub(a.marked) >= followerHold*a.interval {
+		if a.mark == 0 { // the node has just started
+			a.mark = max(a.machine.AppliedIndex(), 1)
+		}
 		a.source.HoldLog(a.mark)
 		a.mark, a.marked = a.machine.AppliedIndex(), now
 	}

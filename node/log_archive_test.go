@@ -199,7 +199,7 @@ func TestFollowerHoldsTheLog(t *testing.T) {
 	a.holdAsFollower(now)
 	l.write(3, 1)
 	a.holdAsFollower(now.Add(time.Minute))
-	require.Zero(t, l.held)
+	require.EqualValues(t, 5, l.held, "from its start on")
 	a.holdAsFollower(now.Add(followerHold * time.Minute))
 	require.EqualValues(t, 5, l.held)
 	a.holdAsFollower(now.Add(2 * followerHold * time.Minute))

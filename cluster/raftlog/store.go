@@ -345,8 +345,9 @@ func (s *Store) Term() (uint64, error) {
 	return term, err
 }
 
-// The minimum and maximum number of entries that the log retains although a snapshot already covers them.
-const leastEntries, mostEntries = 1 << 10, 1 << 20
+// The minimum and maximum number of entries that the log retains although a snapshot already covers them. An entry
+// can have 2 MiB, so a higher minimum lets bulk writes exceed the log's size limit.
+const leastEntries, mostEntries = 16, 1 << 20
 
 // EntriesFor returns how many log entries of mean bytes each fill half of limit, the log's size limit in bytes. The
 // log retains that many entries that the last snapshot covers, and the next snapshot is due after that many new

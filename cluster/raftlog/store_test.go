@@ -31,7 +31,8 @@ func TestEntriesFor(t *testing.T) {
 	require.EqualValues(t, 8192, EntriesFor(512<<20, 0))
 	require.EqualValues(t, 262144, EntriesFor(512<<20, 1024))
 	require.EqualValues(t, 1<<20, EntriesFor(512<<20, 100))
-	require.EqualValues(t, 1024, EntriesFor(512<<20, 2<<20))
+	require.EqualValues(t, 128, EntriesFor(512<<20, 2<<20))
+	require.EqualValues(t, 16, EntriesFor(1, 2<<20))
 }
 
 func TestLogStoreMeasures(t *testing.T) {

@@ -102,7 +102,7 @@ paths:
         - name: keep_copies
           in: query
           schema: {type: integer, minimum: 0, maximum: 1000}
-          description: An item gets 412 unless this many RSEs will still have a good copy of its file. It needs feature level 14.
+          description: An item gets 412 unless this many RSEs will still have a good copy of its file. It needs feature level 14. From level 15, replicas with the same URL count once, and not at all if the deleted replica has that URL.
         - name: on_error
           in: query
           schema: {type: string}

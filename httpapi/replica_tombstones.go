@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/catalogue/did"
@@ -11,6 +12,13 @@ import (
 
 // setTombstones marks replicas for deletion at once.
 func setTombstones(req *edge.Request) {
+	for _, text := range req.QueryArray("tombstone") {
+		if err := requirePastTime(text); err != nil {
+			req.Fail(err)
+			return
+		}
+		req.IgnoreQuery("tombstone")
+	}
 	req.ProposeCreated(command.TypeSetTombstones, readTombstones(req, false))
 }
 
@@ -24,6 +32,9 @@ func readTombstones(req *edge.Request, timed bool) *command.SetTombstones {
 	items, err := rucio.OptionalItems(body.Object, "replicas", req.Limits().Items)
 	body.Check(err)
 	body.CheckGuess(len(items), "replicas")
+	if !timed {
+		body.Check(checkImmediate(body.Object))
+	}
 	message := &command.SetTombstones{}
 	for _, item := range items {
 		replica := rucio.Fields{Object: item}
@@ -31,16 +42,9 @@ func readTombstones(req *edge.Request, timed bool) *command.SetTombstones {
 			Rse: replica.RequiredString("rse"), Scope: replica.RequiredString("scope"), Name: replica.RequiredString("name"),
 		})
 		if timed {
-			replica.Require("tombstone")
-			at := replica.OptionalTime("tombstone")
-			// The client sent the Unix epoch. Time 0 would mean "no tombstone", so use the earliest valid time
-			// instead.
-			if at == 0 && item.Has("tombstone") {
-				at = did.Obsolete
-			}
-			message.Times = append(message.Times, at)
-		} else if item.Has("tombstone") {
-			body.Check(refuseFutureTombstone(item))
+			message.Times = append(message.Times, readTombstone(&replica))
+		} else if _, given := item["tombstone"]; given {
+			body.Check(checkImmediate(item))
 			req.IgnoreKeys("tombstone")
 		}
 		body.Check(replica.Err)
@@ -48,10 +52,34 @@ func readTombstones(req *edge.Request, timed bool) *command.SetTombstones {
 	return message
 }
 
-// refuseFutureTombstone refuses an item that asks for a later deletion, in a request that deletes at once.
-func refuseFutureTombstone(item rucio.Object) error {
-	if (&rucio.Fields{Object: item}).OptionalTime("tombstone") <= time.Now().UnixMicro() {
+// readTombstone returns the time under the required key "tombstone", or 0 for null.
+func readTombstone(replica *rucio.Fields) int64 {
+	replica.Require("tombstone")
+	if !replica.Has("tombstone") {
+		return 0
+	}
+	at, err := rucio.ParseTime("tombstone", replica.RequiredString("tombstone"))
+	replica.Check(err)
+	return cmp.Or(at, did.Obsolete) // the Unix epoch must not mean "no tombstone"
+}
+
+// checkImmediate refuses an object whose key "tombstone" asks for anything but a deletion at once.
+func checkImmediate(object rucio.Object) error {
+	raw, given := object["tombstone"]
+	if !given {
 		return nil
 	}
-	return command.Errorf(command.CodeInvalidValue, "POST /replicas/tombstone marks replicas for deletion at once: to give a time, send PUT /replicas/tombstone")
+	text, err := object.RequiredString("tombstone")
+	if err != nil {
+		text = string(raw)
+	}
+	return requirePastTime(text)
+}
+
+func requirePastTime(text string) error {
+	if at, err := rucio.ParseTime("tombstone", text); err == nil && at <= time.Now().UnixMicro() {
+		return nil
+	}
+	return command.Errorf(command.CodeInvalidValue, "POST /replicas/tombstone marks replicas for deletion at once, and the tombstone '%.64s' "+
+		"is not a past time: to give a time, or to remove a tombstone with null, send PUT /replicas/tombstone", text)
 }

@@ -12,7 +12,7 @@ func replicaRoutes() []edge.Route {
 	return []edge.Route{
 		edge.Post("/replicas", addReplicas).IfVersion(rucio.VersionInFiles),
 		edge.Put("/replicas", updateReplicaStates).IfVersion(rucio.VersionInFiles),
-		edge.Delete("/replicas", deleteReplicas).IfVersion(rucio.VersionInFiles),
+		edge.Delete("/replicas", deleteReplicas).IfVersion(rucio.VersionInFiles).KeepCopies(),
 		edge.Post("/replicas/tombstone", setTombstones),
 		edge.Put("/replicas/tombstone", replaceTombstones),
 		edge.Post("/replicas/dids", didsOfPFNs).Reading().Long(),

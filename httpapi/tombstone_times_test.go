@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -18,6 +19,19 @@ func TestTombstoneTimes(t *testing.T) {
 		answer := ts.Do("POST", "/replicas/exists", `{"dids": [{"scope": "s", "name": "a"}], "details": true, "rse_expression": "ONE"}`)
 		require.Contains(t, answer.Body.String(), `"good":true,"borrowed":false,"returns":null,"locked":false,"tombstone":`+at+`}]`)
 	}
+	before := ts.Store.Index
+	for _, at := range []string{`null`, `""`, `"2999-01-01"`, `"01/01/2999"`, `32472144000`, `false`, `{}`} {
+		for target, text := range map[string]string{
+			"/replicas/tombstone":  body(`, "tombstone": ` + at),
+			"/replicas/tombstone/": `{"tombstone": ` + at + ", " + body("")[1:],
+			"/replicas/tombstone?tombstone=" + strings.Trim(at, `"`): body(""),
+		} {
+			require.Contains(t, ts.Do("POST", target, text).Want(t, 400, "ValueError").Body.String(), "PUT /replicas/tombstone")
+		}
+	}
+	ts.Do("PUT", "/replicas/tombstone", body(`, "tombstone": ""`)).Want(t, 400, "ValueError")
+	require.Equal(t, before, ts.Store.Index)
+	ts.Do("POST", "/replicas/tombstone", body(`, "tombstone": "2020-01-01"`)).Want(t, 201, "")
 	ts.Do("PUT", "/replicas/tombstone", body("")).Want(t, 400, "KeyError")
 	ts.Do("PUT", "/replicas/tombstone", body(`, "tombstone": "soon"`)).Want(t, 400, "ValueError")
 	ts.Do("PUT", "/replicas/tombstone", body(`, "tombstone": "1960-01-01T00:00:00"`)).Want(t, 400, "ValueError")

@@ -48,7 +48,11 @@ func addToEachObject(t *testing.T, body, key string, value any) (variants []stri
 	return variants
 }
 
-// Every write route gets a request that succeeds, and then the same with dry_run, if_version and an unknown parameter.
+var misspelledConditions = []string{
+	"DRY_RUN", "dry-run", "dryRun", "If_Version", "if-version", "ifversion", "KEEP_COPIES", "keep-copies", "keepCopies",
+}
+
+// Every write route gets a request that succeeds, and then the same with each condition and with an unknown name.
 func TestNoWriteIgnoresAConditionInSilence(t *testing.T) {
 	ts := newRoleServer(t)
 	token := ts.roleTokens(t)["root"]
@@ -67,18 +71,18 @@ func TestNoWriteIgnoresAConditionInSilence(t *testing.T) {
 			continue
 		}
 		// send also reports whether the node has proposed a command.
-		send := func(query, body string) (got apitest.Answer, proposed bool) {
+		send := func(query, body string, options ...apitest.Option) (got apitest.Answer, proposed bool) {
 			ts.Store.Tx = base.Clone()
 			ts.Store.Advance(ts.Store.Index + 1)
 			before, target := ts.Store.Index, row.target+"?"+query
 			if strings.Contains(row.target, "?") {
 				target = row.target + "&" + query
 			}
-			got = ts.Do(row.method, target, body, apitest.Header(rucio.HeaderToken, token), identityHeaders(row))
+			got = ts.Do(row.method, target, body, append(options, apitest.Header(rucio.HeaderToken, token), identityHeaders(row))...)
 			return got, ts.Store.Index != before
 		}
-		refused := func(key, query, body string) {
-			got, proposed := send(query, body)
+		refused := func(key, query, body string, options ...apitest.Option) {
+			got, proposed := send(query, body, options...)
 			assert.Equal(t, http.StatusBadRequest, got.Code, "%s?%s %s", route, query, body)
 			assert.Contains(t, got.Body.String(), key, "%s?%s %s", route, query, body)
 			assert.False(t, proposed, "%s?%s %s", route, query, body)
@@ -86,8 +90,19 @@ func TestNoWriteIgnoresAConditionInSilence(t *testing.T) {
 		plain, _ := send("", row.body)
 		require.Equal(t, row.wantedStatus()/100, plain.Code/100, "%s: %s", route, plain.Body)
 		assert.Empty(t, plain.Header().Get(edge.HeaderIgnored), route)
-		if got, _ := send("colour=red&dry_run=false", row.body); assert.Equal(t, plain.Code, got.Code, route) && got.Code < 300 {
+		if got, _ := send("colour=red&dry_run=false&Dry-Run=no&keep_copies=0", row.body); assert.Equal(t, plain.Code, got.Code, route) && got.Code < 300 {
 			assert.Contains(t, got.Header().Get(edge.HeaderIgnored), "colour", route)
+		}
+		refused("If-Match", "", row.body, apitest.Header("If-Match", `"1"`))
+		for _, key := range misspelledConditions {
+			refused(key, key+"=1", row.body)
+		}
+		if route == "DELETE /replicas" {
+			got, _ := send("keep_copies=9", row.body)
+			assert.Equal(t, http.StatusPreconditionFailed, got.Code, got.Body)
+		} else {
+			refused("keep_copies", "keep_copies=0&keep_copies=1", row.body)
+			refused("keep_copies", "keep_copies=", row.body)
 		}
 		refused("if_version", "if_version=1", row.body)
 		refused("dry_run", "dry_run=false&dry_run=true", row.body)
@@ -101,6 +116,12 @@ func TestNoWriteIgnoresAConditionInSilence(t *testing.T) {
 		}
 		if route == "POST /config" || route == "POST /traces" {
 			continue // their keys are data
+		}
+		for _, key := range append([]string{"keep_copies"}, misspelledConditions...) {
+			for _, body := range addToEachObject(t, row.body, key, 1) {
+				refused(key, "", body)
+				refused(key, "", strings.ReplaceAll(body, `":`, "\"\n :"))
+			}
 		}
 		for _, body := range addToEachObject(t, row.body, "dry_run", true) {
 			refused("dry_run", "", body)
@@ -119,15 +140,15 @@ func TestNoWriteIgnoresAConditionInSilence(t *testing.T) {
 
 func TestConditionsAreDataInMetadataAndAttributes(t *testing.T) {
 	ts := newRoleServer(t)
-	const keys = `{"dry_run": true, "if_version": 3}`
+	const keys = `{"dry_run": true, "if_version": 3, "keep_copies": 2, "DryRun": 1}`
 	for _, request := range [][2]string{
-		{"/dids/own/set/meta", `{"meta": ` + keys + `, "dry_run": false, "if_version": null}`},
+		{"/dids/own/set/meta", `{"meta": ` + keys + `, "dry_run": false, "if_version": null, "keep_copies": 0}`},
 		{"/dids/own/set/meta/dry_run", `{"value": true}`},
 		{"/dids/own/set/meta/run", `{"value": ` + keys + `}`},
 		{"/dids/bulkdidsmeta", `{"dids": [{"scope": "own", "name": "set", "meta": ` + keys + `}]}`},
 		{"/replicas", `{"rse": "DISK", "files": [{"scope": "own", "name": "dry_run", "bytes": 1, "meta": ` + keys + `}]}`},
 		{"/rses/DISK/attr/dry_run", `{"value": "true"}`},
-		{"/import", `{"rses": {"NEW": {"attributes": ` + keys + `}}}`},
+		{"/import", `{"rses": {"DRY_RUN": {"attributes": ` + keys + `}}}`},
 		{"/config", `{"own": ` + keys + `}`},
 	} {
 		ts.Do("POST", request[0], request[1]).Want(t, 201, "")

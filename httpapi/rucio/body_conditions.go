@@ -8,8 +8,9 @@ import (
 
 // The keys with which a client makes a write depend on something. A write must never take effect without them.
 const (
-	KeyDryRun    = "dry_run"
-	KeyIfVersion = "if_version"
+	KeyDryRun     = "dry_run"
+	KeyIfVersion  = "if_version"
+	KeyKeepCopies = "keep_copies"
 )
 
 // VersionPlace says where in its body a route honours KeyIfVersion.
@@ -30,16 +31,62 @@ func AsksForDryRun(value string) bool {
 	return !slices.Contains([]string{"false", "0", "no", "off", "none", "null"}, strings.ToLower(value))
 }
 
-// FindCondition returns KeyDryRun if a JSON body asks for a dry run, KeyIfVersion if it has that key elsewhere than in
-// the given place, and otherwise "". It leaves errors of syntax to the body's reader.
+// ConditionOf returns the condition that a key spells, in any case and with any hyphens or underscores, or "".
+func ConditionOf(key string) string {
+	switch strings.ToLower(strings.ReplaceAll(strings.ReplaceAll(key, "_", ""), "-", "")) {
+	case "dryrun":
+		return KeyDryRun
+	case "ifversion":
+		return KeyIfVersion
+	case "keepcopies":
+		return KeyKeepCopies
+	}
+	return ""
+}
+
+// Restricts reports whether a condition with the given value could prevent a write.
+func Restricts(condition, value string) bool {
+	switch condition {
+	case KeyDryRun:
+		return AsksForDryRun(value)
+	case KeyKeepCopies:
+		return value != "0"
+	}
+	return condition == KeyIfVersion
+}
+
+// FindCondition returns the key, as it is spelled, of a condition that restricts the write of a JSON body, or "". It
+// skips KeyIfVersion in the given place, and leaves errors of syntax to the body's reader.
 func FindCondition(body []byte, place VersionPlace) string {
-	// Most bodies need no second scan. An escape could hide a key.
-	if !bytes.Contains(body, []byte(KeyDryRun)) && !bytes.Contains(body, []byte(KeyIfVersion)) && !bytes.Contains(body, []byte(`\u00`)) {
+	if !mayHaveCondition(body) {
 		return ""
 	}
 	finder := conditionFinder{jsonScanner: jsonScanner{b: body}}
 	_ = finder.searchValue(place)
 	return finder.found
+}
+
+// mayHaveCondition reports whether a key of a JSON body may end like a condition. It saves most bodies a second scan.
+func mayHaveCondition(body []byte) bool {
+	for rest := body; ; {
+		end := bytes.IndexByte(rest, ':')
+		if end < 0 {
+			return bytes.Contains(body, []byte(`\u00`)) // an escape could hide a key
+		}
+		key := rest
+		rest = rest[end+1:]
+		for end > 0 && key[end-1] <= '"' { // white space and the closing quotation mark
+			end--
+		}
+		if end < 3 {
+			continue
+		}
+		const lower = 0x20
+		switch string([]byte{key[end-3] | lower, key[end-2] | lower, key[end-1] | lower}) {
+		case "run", "ion", "ies":
+			return true
+		}
+	}
 }
 
 type conditionFinder struct {
@@ -59,19 +106,22 @@ func (f *conditionFinder) searchValue(place VersionPlace) error {
 }
 
 func (f *conditionFinder) searchField(key string, place VersionPlace) error {
-	switch {
-	case key == KeyDryRun, key == KeyIfVersion && place != VersionAtTop:
+	switch condition := ConditionOf(key); {
+	case key == KeyIfVersion && place == VersionAtTop, slices.Contains(dataKeys, key):
+		return f.skipValue()
+	case key != condition && f.peekByte() == '{':
+		// The key may be a name, such as the RSE DRY_RUN in an import.
+	case condition != "":
 		raw, err := f.readRaw()
 		if err != nil {
 			return err
 		}
-		value := strings.Trim(string(raw), `"`)
-		if key == KeyDryRun && value != "" && AsksForDryRun(value) || key == KeyIfVersion && string(raw) != "null" {
+		value := strings.Trim(string(plainInteger(raw)), `"`)
+		unset := string(raw) == "null" || condition == KeyDryRun && value == ""
+		if !unset && Restricts(condition, value) {
 			f.found = key
 		}
 		return nil
-	case slices.Contains(dataKeys, key):
-		return f.skipValue()
 	case key == "files" && place == VersionInFiles:
 		return f.searchValue(VersionAtTop)
 	}

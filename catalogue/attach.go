@@ -28,6 +28,7 @@ type attacher struct {
 	firstRSE map[did.FullName]*filesAtRSE // the first RSE at which a file is registered
 	plans    []*replicaPlan
 	twice    *did.FullName
+	ignored  ignoredKeys
 }
 
 // write stores all changes: replicas first, because the attachments rely on their files.
@@ -77,6 +78,7 @@ func (a *attacher) attachTo(r *command.Attachment) error {
 		return err
 	}
 	parent.allowed |= a.named
+	a.noteUnregistered(r, parent.did.Type)
 	name, children := did.FullName{Scope: r.Scope, Name: r.Name}, uniqueChildren(r.Children)
 	switch {
 	case parent.did.Type == command.TypeFile && IsArchiveName(r.Name):
@@ -382,24 +384,27 @@ func AttachDIDs(tx changes.Tx, at kv.Stamp, c *command.AttachDIDs) ([]byte, erro
 			return nil, err
 		}
 	}
-	return nil, attachDIDs(tx, at, c, effectAttach)
+	return attachDIDs(tx, at, c, effectAttach)
 }
 
 // Attach attaches DIDs to collections on behalf of another command, which creates those DIDs. Since feature level
 // 10, the issuer must be allowed either to attach to each collection or to create DIDs in the collection's scope.
-func Attach(tx changes.Tx, at kv.Stamp, c *command.AttachDIDs) error { return attachDIDs(tx, at, c, 0) }
+func Attach(tx changes.Tx, at kv.Stamp, c *command.AttachDIDs) error {
+	_, err := attachDIDs(tx, at, c, 0)
+	return err
+}
 
-func attachDIDs(tx changes.Tx, at kv.Stamp, c *command.AttachDIDs, named didEffect) error {
+func attachDIDs(tx changes.Tx, at kv.Stamp, c *command.AttachDIDs, named didEffect) ([]byte, error) {
 	changes, err := newDIDChanges(tx, at)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	changes.work.Allow(len(c.Attachments))
 	changes.creatorsAttach = named == 0
 	plan := attacher{didChanges: changes, ignoreDuplicate: c.IgnoreDuplicate, named: named}
 	if c.IntoClosed {
 		if plan.intoClosed, err = kv.Reached(tx, kv.Level9); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	for _, a := range c.Attachments {
@@ -408,22 +413,19 @@ func attachDIDs(tx changes.Tx, at kv.Stamp, c *command.AttachDIDs, named didEffe
 		}
 		parent, err := changes.findDID(a.Scope, a.Name)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		if parent != nil && parent.did.Type == command.TypeDataset && (parent.did.Open || plan.intoClosed) {
 			plan.queueReplicas(a.Rse, a.Children)
 		}
 	}
 	if err := plan.planReplicas(); err != nil {
-		return err
+		return nil, err
 	}
 	for _, a := range c.Attachments {
 		if err := plan.attachTo(a); err != nil {
-			return err
+			return nil, err
 		}
 	}
-	if err := plan.checkResult(); err != nil {
-		return err
-	}
-	return plan.write(tx)
+	return plan.finish(tx)
 }

@@ -54,10 +54,7 @@ func AddDIDs(tx changes.Tx, at kv.Stamp, c *command.AddDIDs) ([]byte, error) {
 			return nil, err
 		}
 	}
-	if err := plan.checkResult(); err != nil {
-		return nil, err
-	}
-	return nil, plan.write(tx)
+	return plan.finish(tx)
 }
 
 func (c *didChanges) checkCollection(n *command.NewCollection) (*changedDID, error) {

@@ -40,12 +40,18 @@ func (c *Client) ListTransferLimits(ctx context.Context) iter.Seq2[TransferLimit
 // direction. Nil fields are left unchanged. A new limit with only BytesPerSecond allows any number
 // of copies.
 func (c *Client) SetTransferLimit(ctx context.Context, l TransferLimit) error {
+	l.Transfers, l.Waitings = 0, 0 // only the server counts them
 	return c.sendWrite(ctx, http.MethodPut, transferLimitsPath, l)
 }
 
 // DeleteTransferLimit deletes the limit with these expressions, activity and direction, if there is one.
 func (c *Client) DeleteTransferLimit(ctx context.Context, l TransferLimit) error {
-	return c.sendWrite(ctx, http.MethodDelete, transferLimitsPath, l)
+	return c.sendWrite(ctx, http.MethodDelete, transferLimitsPath, struct {
+		RSEs      string `json:"rse_expression"`
+		Sources   string `json:"source_rse_expression,omitempty"`
+		Activity  string `json:"activity,omitempty"`
+		Direction string `json:"direction,omitempty"`
+	}{l.RSEExpression, l.SourceRSEExpression, l.Activity, l.Direction})
 }
 
 const shareSetting = "activity-share/"

@@ -31,7 +31,7 @@ func declareBad(req *edge.Request) {
 		return
 	}
 	body := req.Fields()
-	pfns, replicas, err := decodeTargets(body.Object, req.Limits().Items, "replicas", "pfns")
+	pfns, replicas, err := decodeTargets(body, req.Limits().Items, "replicas", "pfns")
 	body.Check(err)
 	body.CheckGuess(len(pfns)+len(replicas), "pfns")
 	message := &command.DeclareBad{
@@ -67,11 +67,13 @@ func declareBadDIDs(req *edge.Request) {
 	if len(rse) > maxRepeatedRSE {
 		body.Check(command.Errorf(command.CodeRSENotFound, "'rse' has %d bytes, and the limit is %d", len(rse), maxRepeatedRSE))
 	}
-	names, err := rucio.PathScopes(req.HasPathNames).ReadLooseDIDs(body.Object, req.Limits().Items)
+	names, err := body.LooseDIDs(req.HasPathNames, req.Limits().Items)
 	body.Check(err)
 	body.CheckGuess(len(names), "dids")
 	message := &command.DeclareBad{ByDids: true, Reason: cutReason(body.OptionalString("reason"))}
-	body.OptionalTime("expires_at") // has no effect, as in Rucio
+	if body.OptionalTime("expires_at") != 0 {
+		req.IgnoreKeys("expires_at") // as in Rucio
+	}
 	if body.Err != nil {
 		req.Fail(body.Err)
 		return
@@ -90,7 +92,7 @@ func declareSuspicious(req *edge.Request) {
 		return
 	}
 	body := req.Fields()
-	pfns, replicas, err := decodeTargets(body.Object, req.Limits().Items, "pfns", "replicas")
+	pfns, replicas, err := decodeTargets(body, req.Limits().Items, "pfns", "replicas")
 	body.Check(err)
 	body.CheckGuess(len(pfns)+len(replicas), "pfns")
 	message := &command.DeclareSuspicious{Pfns: pfns, Replicas: replicas, Reason: cutReason(did.ReportReason(body.OptionalString("reason")))}
@@ -101,10 +103,10 @@ func declareSuspicious(req *edge.Request) {
 
 // decodeTargets decodes the replicas that a request declares bad or suspicious. It uses the first of the JSON
 // fields keys that holds a non-empty list. A list has either PFNs or replicas by DID and RSE, never both.
-func decodeTargets(fields rucio.Object, limit int, keys ...string) (pfns []string, replicas []*command.ReplicaAt, err error) {
+func decodeTargets(fields *rucio.Fields, limit int, keys ...string) (pfns []string, replicas []*command.ReplicaAt, err error) {
 	for _, key := range keys {
-		raw, found := fields[key]
-		if !found {
+		raw := fields.Raw(key)
+		if raw == nil {
 			continue
 		}
 		items, err := rucio.DecodeItems[json.RawMessage](raw, key, limit)
@@ -120,7 +122,7 @@ func decodeTargets(fields rucio.Object, limit int, keys ...string) (pfns []strin
 				}
 				pfns = append(pfns, pfn)
 			case '{':
-				replica, err := decodeReplicaAt(item)
+				replica, err := decodeReplicaAt(fields, item)
 				if err != nil {
 					return nil, nil, err
 				}
@@ -145,7 +147,7 @@ func mixedTargetsError() error {
 }
 
 // decodeReplicaAt reads a replica by scope, name and the name or id of its RSE.
-func decodeReplicaAt(raw json.RawMessage) (*command.ReplicaAt, error) {
+func decodeReplicaAt(body *rucio.Fields, raw json.RawMessage) (*command.ReplicaAt, error) {
 	object, err := rucio.ScanObject(raw)
 	if err != nil {
 		return nil, err
@@ -154,7 +156,7 @@ func decodeReplicaAt(raw json.RawMessage) (*command.ReplicaAt, error) {
 		return nil, command.Errorf(command.CodeInvalidType,
 			"The replica dictionary must include scope, name and either rse (name) or rse_id: %s", rucio.Abridge(raw))
 	}
-	fields := rucio.Fields{Object: object}
+	fields := body.Open(object)
 	r := &command.ReplicaAt{
 		Scope: fields.OptionalString("scope"), Name: fields.OptionalString("name"),
 		Rse: fields.OptionalString("rse"), RseId: fields.OptionalString("rse_id"),
@@ -187,7 +189,7 @@ func declareBadPFNs(req *edge.Request) {
 	body := req.Fields()
 	message := &command.DeclareBadPFNs{Pfns: body.Strings("pfns", req.Limits().Items)}
 	body.CheckGuess(len(message.Pfns), "pfns")
-	state, err := declaredState(body.Object)
+	state, err := declaredState(body)
 	body.Check(err)
 	message.State, message.Reason, message.ExpiresAt = state, body.OptionalString("reason"), body.OptionalTime("expires_at")
 	if command.BadState(state) == command.BadStateSuspicious {
@@ -199,10 +201,10 @@ func declareBadPFNs(req *edge.Request) {
 
 // declaredState parses the field "state" of a request that declares replicas bad, suspicious or temporarily
 // unavailable. The field holds the state's name or its one-letter code.
-func declaredState(fields rucio.Object) (uint32, error) {
-	text, err := fields.RequiredString("state")
-	if err != nil {
-		return 0, err
+func declaredState(fields *rucio.Fields) (uint32, error) {
+	text := fields.RequiredString("state")
+	if fields.Err != nil {
+		return 0, fields.Err
 	}
 	state, known := command.ParseBadState(text)
 	switch {

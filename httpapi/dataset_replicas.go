@@ -104,7 +104,7 @@ func showCompleteness(req *edge.Request) {
 func listReplicasOfDatasets(req *edge.Request) {
 	body := req.Fields()
 	body.Require("dids")
-	names, err := rucio.PathScopes(req.HasPathNames).ReadLooseDIDs(body.Object, req.Limits().Items)
+	names, err := body.LooseDIDs(req.HasPathNames, req.Limits().Items)
 	body.Check(err)
 	if len(names) == 0 {
 		body.Check(command.Errorf(command.CodeInvalidValue, "List of DIDs is empty"))

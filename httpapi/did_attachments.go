@@ -27,19 +27,21 @@ func attachmentRoutes() []edge.Route {
 
 // attachChildren serves POST /dids/<scope>/<name>/dids.
 func attachChildren(req *edge.Request) {
-	body, ok := req.DecodeObject()
+	body, ok := req.DecodeFields()
 	if !ok {
 		return
 	}
 	scope, name := req.DID()
 	left := req.Limits().Items
-	a, err := rucio.NewAttachment(body, &left)
+	a, err := body.Attachment(&left)
 	if err != nil {
 		req.Fail(err)
 		return
 	}
 	a.Scope, a.Name = scope, name
-	req.ProposeCreated(command.TypeAttachDIDs, &command.AttachDIDs{Attachments: []*command.Attachment{a}})
+	if req.ProposeFiles(command.TypeAttachDIDs, &command.AttachDIDs{Attachments: []*command.Attachment{a}}) {
+		req.WriteCreated()
+	}
 }
 
 // attachMany serves POST /dids/attachments. The body is a list of attachments, or an object with that
@@ -50,23 +52,20 @@ func attachMany(req *edge.Request) {
 		req.Fail(err)
 		return
 	}
-	attach, err := rucio.NewAttachments(raw, req.Limits().Items)
+	attach, err := rucio.ReadAttachments(req.Keys(), raw, req.Limits().Items)
 	if err != nil {
 		req.Fail(err)
 		return
 	}
-	if len(attach.Attachments) > 0 {
-		if _, ok := req.Propose(command.TypeAttachDIDs, attach); !ok {
-			return
-		}
+	if len(attach.Attachments) == 0 || req.ProposeFiles(command.TypeAttachDIDs, attach) {
+		req.WriteCreated()
 	}
-	req.WriteCreated()
 }
 
 // detachChildren serves DELETE /dids/<scope>/<name>/dids.
 func detachChildren(req *edge.Request) {
 	body := req.Fields()
-	dids, err := rucio.ReadDIDs(body.Object, req.Limits().Items, true)
+	dids, err := body.DIDs(req.Limits().Items, true)
 	body.Check(err)
 	detach := &command.DetachDIDs{}
 	detach.Scope, detach.Name = req.DID()
@@ -134,11 +133,11 @@ func listFilesOfMany(req *edge.Request) {
 	if _, ok := req.Negotiate(edge.TypeLines); !ok {
 		return
 	}
-	body, ok := req.DecodeObject()
+	body, ok := req.DecodeFields()
 	if !ok {
 		return
 	}
-	dids, err := rucio.ReadDIDs(body, req.Limits().Items, false)
+	dids, err := body.DIDs(req.Limits().Items, false)
 	if err != nil {
 		req.Fail(err)
 		return

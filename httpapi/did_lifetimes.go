@@ -8,7 +8,6 @@ import (
 
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
-	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 )
 
 func lifetimeRoutes() []edge.Route {
@@ -98,7 +97,7 @@ func resurrectDIDs(req *edge.Request) {
 	}
 	back := &command.ResurrectDIDs{Limit: workStep}
 	for _, item := range items {
-		scope, name, err := rucio.ReadDID(item)
+		scope, name, err := req.Keys().Open(item).DID()
 		if err != nil {
 			req.Fail(err)
 			return

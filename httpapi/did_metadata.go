@@ -126,7 +126,7 @@ func setMetadata(req *edge.Request) {
 	if raw := body.Object["meta"]; len(raw) > 0 && raw[0] != '{' {
 		body.Check(command.Errorf(command.CodeInvalidObject, "'meta' must be an object, not %s", rucio.Abridge(raw)))
 	}
-	meta, err := rucio.ReadMetadata(body.Object)
+	meta, err := rucio.ReadMetadata(body.Use("meta"))
 	body.Check(err)
 	proposeMetadata(req, body, meta)
 }
@@ -135,7 +135,7 @@ func setMetadata(req *edge.Request) {
 func setMetadataKey(req *edge.Request) {
 	body, key := req.Fields(), req.Param("key")
 	body.Require("value")
-	value, err := rucio.CompactJSON(body.Object["value"])
+	value, err := rucio.CompactJSON(body.Raw("value"))
 	body.Check(err)
 	if body.Err == nil && key == "lifetime" {
 		value, err = lifetimeOf(value)
@@ -170,7 +170,7 @@ func deleteMetadata(req *edge.Request) {
 // setMetadataOfMany serves POST /dids/bulkdidsmeta.
 func setMetadataOfMany(req *edge.Request) {
 	body := req.Fields()
-	change, err := newSetMetadata(body.Object, req.Limits().Items)
+	change, err := newSetMetadata(body, req.Limits().Items)
 	body.Check(err)
 	if body.Err == nil && len(change.Dids) == 0 {
 		req.WriteCreated()
@@ -182,21 +182,21 @@ func setMetadataOfMany(req *edge.Request) {
 	}
 }
 
-func newSetMetadata(body rucio.Object, limit int) (*command.SetMetadata, error) {
-	items, err := rucio.RequiredItems[rucio.Object](body, "dids", limit)
+func newSetMetadata(body *rucio.Fields, limit int) (*command.SetMetadata, error) {
+	items, err := rucio.RequiredItems[rucio.Object](body.Use("dids"), "dids", limit)
 	if err != nil {
 		return nil, err
 	}
 	change := &command.SetMetadata{}
-	for _, item := range items {
-		set := &command.DIDMetadata{}
-		if set.Scope, set.Name, err = rucio.ReadDID(item); err != nil {
+	for _, object := range items {
+		item, set := body.Open(object), &command.DIDMetadata{}
+		if set.Scope, set.Name, err = item.DID(); err != nil {
 			return nil, err
 		}
 		if _, err := item.Required("meta"); err != nil {
 			return nil, err
 		}
-		if set.Set, err = rucio.ReadMetadata(item); err != nil {
+		if set.Set, err = rucio.ReadMetadata(item.Object); err != nil {
 			return nil, err
 		}
 		change.Dids = append(change.Dids, set)
@@ -208,7 +208,7 @@ func newSetMetadata(body rucio.Object, limit int) (*command.SetMetadata, error) 
 // inherit, listed without metadata.
 func getMetadataOfMany(req *edge.Request) {
 	body := req.Fields()
-	dids, err := rucio.ReadDIDs(body.Object, req.Limits().Items, true)
+	dids, err := body.DIDs(req.Limits().Items, true)
 	body.Check(err)
 	inherit := body.FlexibleBool("inherit", false)
 	plugin, err := parsePlugin(cmp.Or(body.OptionalString("plugin"), defaultPlugin))

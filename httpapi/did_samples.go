@@ -20,7 +20,7 @@ func addSample(req *edge.Request) {
 	scope, name := body.RequiredString("input_scope"), body.RequiredString("input_name")
 	datasetScope, datasetName := body.RequiredString("output_scope"), body.RequiredString("output_name")
 	body.RequireValue("nbfiles")
-	size, err := sampleSize(body.Object, "nbfiles", req.Limits().Items-1)
+	size, err := sampleSize(body.Use("nbfiles"), "nbfiles", req.Limits().Items-1)
 	body.Check(err)
 	dataset, err := rucio.NewCollection(rucio.Object{"type": []byte(`"DATASET"`)}, datasetScope, datasetName, 0)
 	body.Check(err)

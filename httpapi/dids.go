@@ -106,9 +106,9 @@ func dynamicDepth(req *edge.Request) (string, error) {
 func addDID(req *edge.Request) {
 	body := req.Fields()
 	scope, name := req.DID()
-	n, err := rucio.NewCollection(body.Object, scope, name, req.Limits().Items)
+	n, err := body.Collection(scope, name, req.Limits().Items)
 	body.Check(err)
-	wanted, err := rules.ForDID(body.Object, scope, name, req.Limits().Items)
+	wanted, err := rules.ReadForDID(body, scope, name, req.Limits().Items)
 	body.Check(err)
 	proposeDIDs(req, &command.AddDIDs{Dids: []*command.NewCollection{n}}, wanted)
 }
@@ -118,11 +118,12 @@ func addDIDs(req *edge.Request) {
 	if _, ok := req.Negotiate(edge.TypeJSON); !ok {
 		return
 	}
-	items, ok := req.DecodeList("dids", req.Limits().Items)
+	objects, ok := req.DecodeList("dids", req.Limits().Items)
 	if !ok {
 		return
 	}
-	add, err := rucio.NewCollections(items, req.Limits().Items)
+	items := req.Keys().OpenAll(objects)
+	add, err := rucio.ReadCollections(items, req.Limits().Items)
 	switch {
 	case err != nil:
 		req.Fail(err)
@@ -133,7 +134,7 @@ func addDIDs(req *edge.Request) {
 	}
 	var wanted []*command.AddRules
 	for i, item := range items {
-		some, err := rules.ForDID(item, add.Dids[i].Scope, add.Dids[i].Name, req.Limits().Items-len(wanted))
+		some, err := rules.ReadForDID(item, add.Dids[i].Scope, add.Dids[i].Name, req.Limits().Items-len(wanted))
 		if err != nil {
 			req.Fail(err)
 			return
@@ -149,7 +150,7 @@ func proposeDIDs(req *edge.Request, add *command.AddDIDs, wanted []*command.AddR
 	if len(wanted) > 0 {
 		t, message = command.TypeAddDIDsWithRules, &command.AddDIDsWithRules{Dids: add, Rules: wanted}
 	}
-	if _, ok := req.Propose(t, message); ok {
+	if req.ProposeFiles(t, message) {
 		expireCreated(req, add.Dids...)
 		req.WriteCreated()
 	}

@@ -27,7 +27,7 @@ func quarantineRoutes() []edge.Route {
 // quarantineFiles records files that are stored at an RSE but are not replicas.
 func quarantineFiles(req *edge.Request) {
 	body := req.Fields()
-	message, err := readQuarantine(body.Object, req.Limits().Items)
+	message, err := readQuarantine(body, req.Limits().Items)
 	body.Check(err)
 	body.CheckGuess(len(message.GetFiles()), "replicas")
 	if body.Err == nil && len(message.Files) == 0 {
@@ -38,28 +38,27 @@ func quarantineFiles(req *edge.Request) {
 }
 
 // readQuarantine parses the body of a request to quarantine files. If the body lists no files, it returns an empty
-// command without validating the other fields.
-func readQuarantine(body rucio.Object, limit int) (*command.Quarantine, error) {
-	items, err := rucio.OptionalItems(body, "replicas", limit)
+// command without validating the other body.
+func readQuarantine(body *rucio.Fields, limit int) (*command.Quarantine, error) {
+	items, err := body.OptionalItems("replicas", limit)
 	if err != nil || len(items) == 0 {
 		return &command.Quarantine{}, err
 	}
-	fields := rucio.Fields{Object: body}
-	message := &command.Quarantine{Rse: fields.OptionalString("rse"), RseId: fields.OptionalString("rse_id")}
-	if fields.Has("rse") == fields.Has("rse_id") {
-		fields.Check(command.Errorf(command.CodeInputValidation, "Either RSE name or RSE id must be specified, but not both"))
+	message := &command.Quarantine{Rse: body.OptionalString("rse"), RseId: body.OptionalString("rse_id")}
+	if body.Has("rse") == body.Has("rse_id") {
+		body.Check(command.Errorf(command.CodeInputValidation, "Either RSE name or RSE id must be specified, but not both"))
 	}
 	for _, item := range items {
-		file := rucio.Fields{Object: item}
+		file := body.Open(item)
 		f := &command.Quarantine_File{Path: file.OptionalString("path"), Scope: file.OptionalString("scope"), Name: file.OptionalString("name")}
 		if f.Path == "" {
 			file.Check(command.Errorf(command.CodeInputValidation, "Replica info must include path"))
 		}
 		f.Bytes = file.OptionalUint("bytes", did.MaxFileBytes, 0)
-		fields.Check(file.Err)
+		body.Check(file.Err)
 		message.Files = append(message.Files, f)
 	}
-	return message, fields.Err
+	return message, body.Err
 }
 
 // quarantinedResponse is one line in the list of quarantined files.
@@ -164,12 +163,12 @@ func deletionProtocols(v state.View, at *rse.RSE, isEarlierMover bool) ([]*rse.P
 func releaseQuarantined(req *edge.Request) {
 	body := req.Fields()
 	release := &command.ReleaseQuarantined{Rse: body.RequiredString("rse")}
-	items, err := rucio.RequiredItems[rucio.Object](body.Object, "replicas", req.Limits().Items)
+	items, err := rucio.RequiredItems[rucio.Object](body.Use("replicas"), "replicas", req.Limits().Items)
 	body.Check(err)
 	for _, item := range items {
-		path, err := item.RequiredString("path")
-		body.Check(err)
-		release.Paths = append(release.Paths, path)
+		file := body.Open(item)
+		release.Paths = append(release.Paths, file.RequiredString("path"))
+		body.Check(file.Err)
 	}
 	req.ProposeEmpty(command.TypeReleaseQuarantined, release)
 }

@@ -26,7 +26,7 @@ func existenceRoutes() []edge.Route {
 // the request. Each DID costs one read of the store.
 func checkExistence(req *edge.Request) {
 	body := req.Fields()
-	dids, err := rucio.ReadDIDs(body.Object, req.Limits().Items, true)
+	dids, err := body.DIDs(req.Limits().Items, true)
 	body.Check(err)
 	expression := body.OptionalString("rse_expression")
 	details := body.FlexibleBool("details", false)

@@ -29,7 +29,7 @@ func replaceTombstones(req *edge.Request) {
 
 func readTombstones(req *edge.Request, timed bool) *command.SetTombstones {
 	body := req.Fields()
-	items, err := rucio.OptionalItems(body.Object, "replicas", req.Limits().Items)
+	items, err := body.OptionalItems("replicas", req.Limits().Items)
 	body.Check(err)
 	body.CheckGuess(len(items), "replicas")
 	if !timed {
@@ -37,15 +37,14 @@ func readTombstones(req *edge.Request, timed bool) *command.SetTombstones {
 	}
 	message := &command.SetTombstones{}
 	for _, item := range items {
-		replica := rucio.Fields{Object: item}
+		replica := body.Open(item)
 		message.Replicas = append(message.Replicas, &command.ReplicaAt{
 			Rse: replica.RequiredString("rse"), Scope: replica.RequiredString("scope"), Name: replica.RequiredString("name"),
 		})
 		if timed {
-			message.Times = append(message.Times, readTombstone(&replica))
-		} else if _, given := item["tombstone"]; given {
+			message.Times = append(message.Times, readTombstone(replica))
+		} else {
 			body.Check(checkImmediate(item))
-			req.IgnoreKeys("tombstone")
 		}
 		body.Check(replica.Err)
 	}

@@ -48,6 +48,13 @@ func addToEachObject(t *testing.T, body, key string, value any) (variants []stri
 	return variants
 }
 
+// strictRoutes refuse an unknown key in some of their objects, as release 0.7.0 does.
+var strictRoutes = []string{
+	"POST /replicas", "PUT /replicas", "DELETE /replicas", "POST /replicas/bad/dids", "PUT /accounts/:account", "POST /import",
+	"PUT /rses/:rse", "POST /rses/:rse/protocols/:scheme", "PUT /rules/:rule", "POST /rules/:rule/move", "POST /dids/attachments",
+	"POST /dids/:scope/*name", "POST /dids/:scope/*name/dids", "PUT /dids/:scope/*name/status",
+}
+
 var misspelledConditions = []string{
 	"DRY_RUN", "dry-run", "dryRun", "If_Version", "if-version", "ifversion", "KEEP_COPIES", "keep-copies", "keepCopies",
 }
@@ -65,7 +72,7 @@ func TestNoWriteIgnoresAConditionInSilence(t *testing.T) {
 		}
 	}
 	require.Greater(t, len(writes), 90)
-	for _, row := range roleRows {
+	for _, row := range slices.Concat(roleRows, nestedRows) {
 		route := row.method + " " + row.path
 		if !writes[route] || strings.Contains(row.target, "dry_run") {
 			continue
@@ -116,6 +123,14 @@ func TestNoWriteIgnoresAConditionInSilence(t *testing.T) {
 		}
 		if route == "POST /config" || route == "POST /traces" {
 			continue // their keys are data
+		}
+		for _, body := range addToEachObject(t, row.body, "colour", "red") {
+			if got, _ := send("", body); got.Code < 300 {
+				assert.Equal(t, "colour", got.Header().Get(edge.HeaderIgnored), "%s %s", route, body)
+			} else if got.Code != plain.Code {
+				assert.Contains(t, strictRoutes, route, body)
+				assert.Contains(t, got.Body.String(), "colour", "%s %s", route, body)
+			}
 		}
 		for _, key := range append([]string{"keep_copies"}, misspelledConditions...) {
 			for _, body := range addToEachObject(t, row.body, key, 1) {

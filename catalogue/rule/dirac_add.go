@@ -37,6 +37,10 @@ func AddFilesWithParents(tx changes.Tx, at kv.Stamp, c *command.AddFilesWithPare
 			return nil, err
 		}
 	}
+	report, err := catalogue.ReportSkipped(tx, at, c.Replicas)
+	if err != nil {
+		return nil, err
+	}
 	for _, r := range p.replicas {
 		if _, err := catalogue.AddReplicas(tx, at, r); err != nil {
 			return nil, err
@@ -51,7 +55,7 @@ func AddFilesWithParents(tx changes.Tx, at kv.Stamp, c *command.AddFilesWithPare
 			return nil, err
 		}
 	}
-	return nil, catalogue.Attach(tx, at, &command.AttachDIDs{Attachments: p.attachments, IgnoreDuplicate: true})
+	return report, catalogue.Attach(tx, at, &command.AttachDIDs{Attachments: p.attachments, IgnoreDuplicate: true})
 }
 
 // collectionName is a map key for a collection. It includes the type, because a command may use one name with two types.

@@ -60,7 +60,8 @@ func AddWithDIDs(tx changes.Tx, at kv.Stamp, c *command.AddDIDsWithRules) ([]byt
 	if dids == nil {
 		dids = &command.AddDIDs{}
 	}
-	if _, err := catalogue.AddDIDs(tx, at, dids); err != nil {
+	report, err := catalogue.AddDIDs(tx, at, dids)
+	if err != nil {
 		return nil, err
 	}
 	// Update the locks of existing rules for the DIDs that were just attached. Do that before the new rules are
@@ -74,7 +75,7 @@ func AddWithDIDs(tx changes.Tx, at kv.Stamp, c *command.AddDIDsWithRules) ([]byt
 			return nil, err
 		}
 	}
-	return nil, nil
+	return report, nil
 }
 
 // addRules creates the rules of a command, and returns their DIDs.

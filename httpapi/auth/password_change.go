@@ -20,7 +20,7 @@ func (s *Service) setPassword(req *edge.Request) {
 		req.Fail(body.Err)
 		return
 	}
-	set, err := s.newPassword(req, body.Object, secret)
+	set, err := s.newPassword(req, body, secret)
 	if err != nil {
 		req.Fail(err)
 		return
@@ -32,11 +32,11 @@ func (s *Service) setPassword(req *edge.Request) {
 const maxRepeatedIdentity = 16 << 10
 
 // newPassword checks that the caller may change the password, and returns the command that stores the new password's hash.
-func (s *Service) newPassword(req *edge.Request, body rucio.Object, secret string) (set *command.SetPassword, err error) {
+func (s *Service) newPassword(req *edge.Request, body *rucio.Fields, secret string) (set *command.SetPassword, err error) {
 	set = &command.SetPassword{Identity: req.Principal.Identity}
 	if body.Has("current") {
 		err = s.proveOwner(req, body, set)
-	} else if set.Identity, err = body.RequiredString("identity"); err == nil {
+	} else if set.Identity, err = body.Use("identity").RequiredString("identity"); err == nil {
 		err = req.Permitted(account.ActionResetPassword, set.Identity[:min(len(set.Identity), maxRepeatedIdentity)])
 	}
 	if err != nil {
@@ -50,10 +50,10 @@ func (s *Service) newPassword(req *edge.Request, body rucio.Object, secret strin
 }
 
 // proveOwner verifies the current password for a password change. A wrong one counts as a failed login.
-func (s *Service) proveOwner(req *edge.Request, body rucio.Object, set *command.SetPassword) error {
-	current, err := body.RequiredString("current")
-	if err != nil {
-		return err
+func (s *Service) proveOwner(req *edge.Request, body *rucio.Fields, set *command.SetPassword) (err error) {
+	current := body.RequiredString("current")
+	if body.Err != nil {
+		return body.Err
 	}
 	if err := req.Permitted(account.ActionChangePassword, set.Identity); err != nil {
 		return err

@@ -13,15 +13,19 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 )
 
-// DecodeObject reads a body that must be a JSON object. If it is not, DecodeObject responds with the
+// DecodeFields reads a body that must be a JSON object. If it is not, DecodeFields responds with the
 // error and ok is false.
-func (req *Request) DecodeObject() (fields rucio.Object, ok bool) {
-	body := req.Fields()
-	if body.Err != nil {
+func (req *Request) DecodeFields() (body *rucio.Fields, ok bool) {
+	if body = req.Fields(); body.Err != nil {
 		req.Fail(body.Err)
-		return nil, false
 	}
-	return body.Object, true
+	return body, body.Err == nil
+}
+
+// DecodeObject is DecodeFields for a handler that refuses unknown keys, or treats them as data.
+func (req *Request) DecodeObject() (fields rucio.Object, ok bool) {
+	body, ok := req.DecodeFields()
+	return body.UseAll(), ok
 }
 
 // AllowKeys raises the limit on the number of JSON keys in the body. Use it only in handlers that are
@@ -31,23 +35,25 @@ func (req *Request) AllowKeys(most int) { req.maxKeys = most }
 // Fields reads a body that must be a JSON object, for a handler that then reads it field by field. It sends no
 // response. An error in the body is stored in the result's Err, as errors in single fields are, and Request.Propose
 // responds with it.
-func (req *Request) Fields() *rucio.Fields {
-	raw, err := req.ReadBody()
-	if err == nil {
-		req.fields.Object, err = rucio.ScanObject(raw)
-	}
-	req.fields.Err = err
-	return &req.fields
-}
+func (req *Request) Fields() *rucio.Fields { return req.openBody(req.ReadBody()) }
 
 // OptionalFields reads a body that is a JSON object or empty, for a handler that then reads it field by field. An
 // empty body has no fields. Errors are stored in the result's Err.
 func (req *Request) OptionalFields() *rucio.Fields {
 	raw, err := req.ReadBody()
-	req.fields = rucio.Fields{Object: rucio.Object{}, Err: err}
-	if err == nil && len(bytes.TrimSpace(raw)) > 0 {
-		req.fields.Object, req.fields.Err = rucio.ScanObject(raw)
+	if len(bytes.TrimSpace(raw)) == 0 {
+		raw = []byte("{}")
 	}
+	return req.openBody(raw, err)
+}
+
+func (req *Request) openBody(raw []byte, err error) *rucio.Fields {
+	var object rucio.Object
+	if err == nil {
+		object, err = rucio.ScanObject(raw)
+	}
+	req.fields = *req.keys.Open(object)
+	req.fields.Err = err
 	return &req.fields
 }
 

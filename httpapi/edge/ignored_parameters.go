@@ -5,9 +5,11 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+
+	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 )
 
-// HeaderIgnored is the response header that lists the query parameters and keys which a request has ignored. A parameter
+// HeaderIgnored is the response header that lists the query parameters and keys which a request has ignored. Each
 // counts as ignored unless the handler has asked for it, so a new route needs no list of its parameters.
 const HeaderIgnored = "X-Dapple-Ignored-Parameters"
 
@@ -18,7 +20,10 @@ const maxIgnored, maxIgnoredName = 16, 40
 func (req *Request) IgnoreQuery(key string) { delete(req.usedValues, key) }
 
 // IgnoreKeys reports keys of the body, or of its items, as ignored.
-func (req *Request) IgnoreKeys(keys ...string) { req.ignoredKeys = append(req.ignoredKeys, keys...) }
+func (req *Request) IgnoreKeys(keys ...string) { req.keys.Ignore(keys...) }
+
+// Keys returns the record of the body's keys. A handler that does not use Fields must open the body's objects there.
+func (req *Request) Keys() *rucio.KeyRecord { return &req.keys }
 
 // useQuery records that the first value of each of the query parameters takes effect.
 func (req *Request) useQuery(keys ...string) {
@@ -37,22 +42,31 @@ func (req *Request) setUsed(key string, n int) {
 
 // reportIgnored sets HeaderIgnored for a successful request. It skips logins, whose whole query may be a secret.
 func (req *Request) reportIgnored(status int) {
-	if len(req.query)+len(req.ignoredKeys) == 0 || status >= http.StatusBadRequest || req.firstSegment() == "auth" && !req.writes() {
+	names := req.keys.Unused()
+	if len(req.query)+len(names) == 0 || status >= http.StatusBadRequest || req.firstSegment() == "auth" && !req.writes() {
 		return
 	}
-	names := slices.Clone(req.ignoredKeys)
+	if names != nil {
+		req.Logger().Debug("keys of a body had no effect", "method", req.Request.Method, "route", req.RoutePath(), "keys", listNames(names))
+	}
 	for key, values := range req.query {
 		used := req.usedValues[key]
 		if used == 0 || slices.ContainsFunc(values[used:], func(value string) bool { return value != values[0] }) {
 			names = append(names, key)
 		}
 	}
-	for i, name := range names {
-		names[i] = url.QueryEscape(name[:min(len(name), maxIgnoredName)])
-	}
 	if names != nil {
-		slices.Sort(names)
-		names = slices.Compact(names)
-		req.Tell(HeaderIgnored, strings.Join(names[:min(len(names), maxIgnored)], ", "))
+		req.Tell(HeaderIgnored, listNames(names))
 	}
+}
+
+// listNames returns names in the form of HeaderIgnored.
+func listNames(names []string) string {
+	escaped := make([]string, len(names))
+	for i, name := range names {
+		escaped[i] = url.QueryEscape(name[:min(len(name), maxIgnoredName)])
+	}
+	slices.Sort(escaped)
+	escaped = slices.Compact(escaped)
+	return strings.Join(escaped[:min(len(escaped), maxIgnored)], ", ")
 }

@@ -58,6 +58,7 @@ func (req *Request) refuseBodyConditions(body []byte) error {
 }
 
 // refuseUnreadConditions is refuseBodyConditions for a route that needs no body, and has not read the one that it got.
+// All keys of that body count as ignored.
 func (req *Request) refuseUnreadConditions() error {
 	if req.bodyEnded || req.Request.ContentLength == 0 {
 		return nil
@@ -66,6 +67,7 @@ func (req *Request) refuseUnreadConditions() error {
 	if err != nil {
 		return err
 	}
+	req.keys.IgnoreUnknown(body, nil)
 	return req.refuseBodyConditions(body)
 }
 

@@ -18,15 +18,21 @@ type Client struct {
 	Address netip.Addr
 }
 
-// ReadClient reads the site and the coordinates in client_location. It ignores the addresses and
+// ReadClient is ReadLocation without a record of the unused keys.
+func ReadClient(fields rucio.Object) (Client, error) {
+	return ReadLocation(&rucio.Fields{Object: fields})
+}
+
+// ReadLocation reads the site and the coordinates in client_location. It ignores the addresses and
 // host names there.
-func ReadClient(fields rucio.Object) (l Client, err error) {
-	location, err := fields.OptionalObject("client_location")
-	if err != nil {
+func ReadLocation(body *rucio.Fields) (l Client, err error) {
+	object, err := body.OptionalObject("client_location")
+	if object == nil {
 		return l, err
 	}
-	if l.Site, err = location.OptionalString("site"); err != nil {
-		return l, err
+	location := body.Open(object)
+	if l.Site = location.OptionalString("site"); location.Err != nil {
+		return l, location.Err
 	}
 	if !location.Has("latitude") || !location.Has("longitude") {
 		return l, nil
@@ -40,11 +46,11 @@ func ReadClient(fields rucio.Object) (l Client, err error) {
 }
 
 // readDegrees reads a latitude or longitude, which must be from -limit to limit.
-func readDegrees(o rucio.Object, key string, limit float64) (float64, error) {
-	value, err := rucio.OptionalField(o, key, "a number", 0.0)
+func readDegrees(o *rucio.Fields, key string, limit float64) (float64, error) {
+	value, err := rucio.OptionalField(o.Use(key), key, "a number", 0.0)
 	if err == nil && (value < -limit || value > limit) {
 		err = command.Errorf(command.CodeInvalidValue,
-			"'%s' must be from %g to %g, not %s", key, -limit, limit, rucio.Abridge(o[key]))
+			"'%s' must be from %g to %g, not %s", key, -limit, limit, rucio.Abridge(o.Raw(key)))
 	}
 	return value, err
 }

@@ -74,7 +74,7 @@ func leaseCopies(req *edge.Request) {
 func renewCopies(req *edge.Request) {
 	body := req.Fields()
 	renew := &command.RenewLeases{Seconds: leaseSeconds(body)}
-	names, err := rucio.RequiredItems[jobName](body.Object, "jobs", req.Limits().Items)
+	names, err := rucio.RequiredStructs[jobName](body, "jobs", req.Limits().Items)
 	body.Check(err)
 	for i := range names {
 		job, err := names[i].parseJob()

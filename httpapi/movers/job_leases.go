@@ -82,7 +82,7 @@ func readMover(body *rucio.Fields) *command.Mover {
 	if object == nil {
 		return nil
 	}
-	fields := &rucio.Fields{Object: object}
+	fields := body.Open(object)
 	m := &command.Mover{
 		Schemes: fields.Strings("schemes", transfer.MaxAbilities), Hosts: fields.Strings("hosts", transfer.MaxAbilities),
 		Folders: fields.Strings("folders", transfer.MaxAbilities), FolderExpression: fields.OptionalString("folder_rses"),
@@ -163,7 +163,7 @@ type reportItem struct {
 // req.Propose reports them.
 func readReports(req *edge.Request) []*command.JobReport {
 	body := req.Fields()
-	items, err := rucio.RequiredItems[reportItem](body.Object, "reports", req.Limits().Items)
+	items, err := rucio.RequiredStructs[reportItem](body, "reports", req.Limits().Items)
 	body.Check(err)
 	reports := make([]*command.JobReport, len(items))
 	for i := range items {

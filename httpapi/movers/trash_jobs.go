@@ -255,7 +255,7 @@ type markerItem struct {
 // reportTrash handles POST /trash/report.
 func reportTrash(req *edge.Request) {
 	body := req.Fields()
-	items, err := rucio.RequiredItems[trashReportItem](body.Object, "reports", job.MaxTrashIDs)
+	items, err := rucio.RequiredStructs[trashReportItem](body, "reports", job.MaxTrashIDs)
 	body.Check(rucio.FixedLimit(err))
 	c := &command.ReportTrash{}
 	for _, item := range items {
@@ -272,7 +272,7 @@ func reportTrash(req *edge.Request) {
 		}
 	}
 	if body.Has("markers") {
-		markers, err := rucio.RequiredItems[markerItem](body.Object, "markers", job.MaxTrashIDs)
+		markers, err := rucio.RequiredStructs[markerItem](body, "markers", job.MaxTrashIDs)
 		body.Check(rucio.FixedLimit(err))
 		for _, item := range markers {
 			c.Markers = append(c.Markers, &command.MarkerReport{Rse: item.RSE, Id: item.ID, Missing: item.Missing})

@@ -38,7 +38,7 @@ type readItem struct {
 func reportVerified(req *edge.Request) {
 	body := req.Fields()
 	c := &command.VerifyReplicas{Rse: body.RequiredString("rse")}
-	items, err := rucio.RequiredItems[readItem](body.Object, "files", req.Limits().Items)
+	items, err := rucio.RequiredStructs[readItem](body, "files", req.Limits().Items)
 	body.Check(err)
 	for _, f := range items {
 		if f.Scope == nil || f.Name == nil || f.Bytes == nil {

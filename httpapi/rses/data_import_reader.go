@@ -65,7 +65,6 @@ func (r *importReader) eachObject(from rucio.Object, key string, read func(name 
 	for _, name := range all.SortedKeys() {
 		item, err := all.OptionalObject(name)
 		if err == nil && item != nil {
-			maps.DeleteFunc(item, func(key string, _ json.RawMessage) bool { return !item.Has(key) })
 			err = read(name, item)
 		}
 		if err := r.mistakes.Add(err, key, name); err != nil {
@@ -75,17 +74,19 @@ func (r *importReader) eachObject(from rucio.Object, key string, read func(name 
 	return nil
 }
 
-func (r *importReader) readRSE(name string, item rucio.Object) (err error) {
+func (r *importReader) readRSE(name string, object rucio.Object) (err error) {
+	item := r.req.Keys().Open(object)
+	dropNulls(object)
 	id := uuid.New()
 	imported := &command.ImportedRSE{Name: name, Uuid: id[:]}
 	r.command.Rses = append(r.command.Rses, imported)
-	if string(item["rse_type"]) == `"UNKNOWN"` { // Rucio's exports may give this RSE type; treat it as not set
-		delete(item, "rse_type")
+	if string(item.Raw("rse_type")) == `"UNKNOWN"` { // Rucio's exports may give this RSE type; treat it as not set
+		delete(item.Object, "rse_type")
 	}
 	// The RSE's autonomous system number (ASN) is stored as a string, but grid information systems export it as a
 	// JSON number.
 	if item.Has("ASN") {
-		item["ASN"] = quotedNumber(item["ASN"])
+		item.Object["ASN"] = quotedNumber(item.Raw("ASN"))
 	}
 	if imported.Settings, err = rseSettings(item); err != nil {
 		return err
@@ -101,16 +102,17 @@ func (r *importReader) readRSE(name string, item rucio.Object) (err error) {
 	if imported.Limits, err = importedLimits(item); err != nil {
 		return err
 	}
-	protocols, err := rucio.OptionalItems(item, "protocols", r.req.Limits().Items)
+	protocols, err := item.OptionalItems("protocols", r.req.Limits().Items)
 	if err != nil {
 		return err
 	}
 	for i, p := range protocols {
-		maps.DeleteFunc(p, func(key string, _ json.RawMessage) bool { return !p.Has(key) })
+		protocol := item.Open(p)
+		dropNulls(p)
 		if p.Has("port") {
 			p["port"] = unquotedNumber(p["port"])
 		}
-		settings, err := protocolSettings(p)
+		settings, err := protocolSettings(protocol)
 		if missing := p.Require("scheme", "hostname", "port"); missing != nil {
 			err = missing
 		}
@@ -124,22 +126,27 @@ func (r *importReader) readRSE(name string, item rucio.Object) (err error) {
 
 // subObject returns the object under key in an imported RSE, without its null fields. beside lists top-level
 // fields of the RSE to copy into the result, because Rucio exports them outside that object.
-func subObject(item rucio.Object, key string, beside ...string) (rucio.Object, error) {
+func subObject(item *rucio.Fields, key string, beside ...string) (rucio.Object, error) {
 	given, err := item.OptionalObject(key)
 	part := rucio.Object{}
 	maps.Copy(part, given)
 	for _, key := range beside {
 		if item.Has(key) {
-			part[key] = item[key]
+			part[key] = item.Raw(key)
 		}
 	}
-	maps.DeleteFunc(part, func(key string, _ json.RawMessage) bool { return !part.Has(key) })
+	dropNulls(part)
 	return part, err
+}
+
+// dropNulls removes the keys whose value is null, because in an import, null changes nothing.
+func dropNulls(object rucio.Object) {
+	maps.DeleteFunc(object, func(key string, _ json.RawMessage) bool { return !object.Has(key) })
 }
 
 // importedAttributes reads the attributes of an imported RSE. It skips a location attribute if the RSE has a
 // top-level field of the same name.
-func importedAttributes(item rucio.Object) (map[string]string, error) {
+func importedAttributes(item *rucio.Fields) (map[string]string, error) {
 	given, err := subObject(item, "attributes", rse.AttributePathAlgorithm, rse.AttributeVerifyChecksum)
 	attributes := map[string]string{}
 	for key, raw := range given {
@@ -153,7 +160,7 @@ func importedAttributes(item rucio.Object) (map[string]string, error) {
 	return attributes, err
 }
 
-func importedLimits(item rucio.Object) (limits []*command.RSELimit, err error) {
+func importedLimits(item *rucio.Fields) (limits []*command.RSELimit, err error) {
 	given, err := subObject(item, "limits", limitMinFreeSpace)
 	for _, name := range given.SortedKeys() {
 		if err == nil {
@@ -167,6 +174,7 @@ func importedLimits(item rucio.Object) (limits []*command.RSELimit, err error) {
 }
 
 func (r *importReader) readDistances(source string, destinations rucio.Object) error {
+	dropNulls(destinations)
 	if r.distances += len(destinations); r.distances > distancesPerItem*r.req.Limits().Items {
 		return command.Errorf(command.CodeTooManyItems, "a document may have %d distances: send the others in another one (%d times --max-items)",
 			distancesPerItem*r.req.Limits().Items, distancesPerItem)
@@ -178,7 +186,7 @@ func (r *importReader) readDistances(source string, destinations rucio.Object) e
 			for key, value := range item {
 				item[key] = unquotedNumber(value)
 			}
-			distance, err = distanceOf(item)
+			distance, err = distanceOf(r.req.Keys().Open(item))
 		}
 		if err := r.mistakes.Add(err, "distances", source, name); err != nil {
 			return err
@@ -199,30 +207,30 @@ func (r *importReader) readAccounts(document rucio.Object) error {
 		return err
 	}
 	for n, item := range items {
-		if err := r.mistakes.Add(r.readAccount(item), fmt.Sprintf("accounts[%d]", n)); err != nil {
+		if err := r.mistakes.Add(r.readAccount(r.req.Keys().Open(item)), fmt.Sprintf("accounts[%d]", n)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (r *importReader) readAccount(item rucio.Object) error {
-	name, err := item.RequiredString("account")
-	if err != nil {
-		return err
+func (r *importReader) readAccount(item *rucio.Fields) error {
+	name := item.RequiredString("account")
+	if item.Err != nil {
+		return item.Err
 	}
 	c := &command.UpdateAccount{Name: name}
 	for key, field := range map[string]**string{"email": &c.Email, "account_type": &c.Type} {
 		if item.Has(key) {
-			text, err := item.RequiredString(key)
-			if err != nil {
-				return err
+			text := item.RequiredString(key)
+			if item.Err != nil {
+				return item.Err
 			}
 			*field = &text
 		}
 	}
 	r.command.Accounts = append(r.command.Accounts, c)
-	identities, err := rucio.OptionalItems(item, "identities", r.req.Limits().Items)
+	identities, err := item.OptionalItems("identities", r.req.Limits().Items)
 	if err != nil {
 		return err
 	}
@@ -237,11 +245,11 @@ func (r *importReader) readAccount(item rucio.Object) error {
 }
 
 func (r *importReader) readIdentity(item rucio.Object, owner *command.UpdateAccount) (*command.AddIdentity, error) {
-	fields := rucio.Fields{Object: item}
+	fields := r.req.Keys().Open(item)
 	add := &command.AddIdentity{
 		Account: owner.Name, Type: fields.RequiredString("type"), Identity: fields.RequiredString("identity"), Email: owner.GetEmail(),
 	}
-	if item.Has("email") {
+	if fields.Has("email") {
 		add.Email = fields.RequiredString("email")
 	}
 	secret := fields.OptionalString("password")

@@ -60,7 +60,7 @@ func updateDistance(req *edge.Request) { setDistance(req, true) }
 
 func setDistance(req *edge.Request, update bool) {
 	body := req.Fields()
-	distance, err := distanceOf(body.Object)
+	distance, err := distanceOf(body)
 	body.Check(err)
 	set := &command.SetDistance{
 		Source: req.Param("rse"), Destination: req.Param("destination"), Distance: distance,
@@ -74,7 +74,7 @@ func setDistance(req *edge.Request, update bool) {
 }
 
 // distanceOf reads the distance, which older clients call ranking.
-func distanceOf(body rucio.Object) (uint32, error) {
+func distanceOf(body *rucio.Fields) (uint32, error) {
 	key := "distance"
 	if !body.Has(key) && body.Has("ranking") {
 		key = "ranking"
@@ -85,8 +85,8 @@ func distanceOf(body rucio.Object) (uint32, error) {
 	if !body.Has(key) {
 		return 0, command.Errorf(command.CodeInvalidObject, "'%s' must be an integer", key)
 	}
-	distance, err := body.OptionalUint(key, math.MaxUint32, 0)
-	return uint32(distance), err
+	distance := body.OptionalUint(key, math.MaxUint32, 0)
+	return uint32(distance), body.Err
 }
 
 func deleteDistance(req *edge.Request) {

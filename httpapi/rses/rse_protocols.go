@@ -124,9 +124,12 @@ func getProtocols(req *edge.Request) {
 
 func addProtocol(req *edge.Request) {
 	body := req.Fields()
-	settings, err := protocolSettings(body.Object)
+	settings, err := protocolSettings(body)
 	body.Check(err)
 	body.Check(refusePassword(settings.GetHostname()))
+	if settings.Scheme != nil && *settings.Scheme != req.Param("scheme") {
+		req.IgnoreKeys("scheme")
+	}
 	settings.Scheme = new(req.Param("scheme"))
 	req.ProposeCreated(command.TypeAddProtocol, &command.AddProtocol{Rse: req.Param("rse"), Protocol: settings})
 }
@@ -137,7 +140,7 @@ func updateProtocol(req *edge.Request) {
 	var err error
 	update.Hostname, update.Port, err = protocolAddress(req)
 	body.Check(err)
-	update.Changes, err = protocolSettings(body.Object)
+	update.Changes, err = protocolSettings(body)
 	body.Check(err)
 	req.ProposeEmpty(command.TypeUpdateProtocols, update)
 }
@@ -168,7 +171,7 @@ func protocolAddress(req *edge.Request) (hostname *string, port *int32, err erro
 }
 
 // protocolSettings reads the properties of a protocol from a body, and ignores other keys.
-func protocolSettings(body rucio.Object) (*command.ProtocolSettings, error) {
+func protocolSettings(body *rucio.Fields) (*command.ProtocolSettings, error) {
 	p := &command.ProtocolSettings{}
 	for _, field := range [...]struct {
 		key   string
@@ -177,14 +180,14 @@ func protocolSettings(body rucio.Object) (*command.ProtocolSettings, error) {
 		if !body.Has(field.key) {
 			continue
 		}
-		text, err := body.RequiredString(field.key)
-		if err != nil {
-			return p, err
+		text := body.RequiredString(field.key)
+		if body.Err != nil {
+			return p, body.Err
 		}
 		*field.value = &text
 	}
 	if body.Has("port") {
-		port, err := portOf(body)
+		port, err := portOf(body.Use("port"))
 		if err != nil {
 			return p, err
 		}
@@ -214,10 +217,10 @@ func portOf(body rucio.Object) (int32, error) {
 }
 
 // setExtendedAttributes stores a protocol's extended attributes as compact JSON. An empty or false value clears them.
-func setExtendedAttributes(body rucio.Object, p *command.ProtocolSettings) error {
+func setExtendedAttributes(body *rucio.Fields, p *command.ProtocolSettings) error {
 	const key = "extended_attributes"
-	raw, found := body[key]
-	if !found {
+	raw := body.Raw(key)
+	if raw == nil {
 		return nil
 	}
 	var compact bytes.Buffer

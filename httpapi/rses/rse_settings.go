@@ -22,15 +22,15 @@ var (
 	}
 )
 
-func rseUpdate(body rucio.Object, update *command.UpdateRSE) (err error) {
-	for key := range body {
+func rseUpdate(body *rucio.Fields, update *command.UpdateRSE) (err error) {
+	for key := range body.Object {
 		if !slices.Contains(mutableSettings[:], key) {
 			return command.Errorf(command.CodeInputValidation, "The key '%s' does not exist for RSE properties.", key)
 		}
 	}
 	if body.Has("name") {
-		if update.NewName, err = body.RequiredString("name"); err != nil {
-			return err
+		if update.NewName = body.RequiredString("name"); body.Err != nil {
+			return body.Err
 		}
 		if err = names.Validate("rse", update.NewName); err != nil {
 			return err
@@ -44,7 +44,7 @@ var rseTypes = []string{rse.TypeDisk, rse.TypeTape}
 
 // rseSettings reads the properties of an RSE, and ignores other keys. Null clears a text or a coordinate, and
 // leaves other properties unchanged.
-func rseSettings(body rucio.Object) (*command.RSESettings, error) {
+func rseSettings(body *rucio.Fields) (*command.RSESettings, error) {
 	s := &command.RSESettings{}
 	if err := setAvailability(body, s); err != nil {
 		return nil, err
@@ -67,11 +67,11 @@ func rseSettings(body rucio.Object) (*command.RSESettings, error) {
 		"city": &s.City, "region_code": &s.RegionCode, "country_name": &s.CountryName, "continent": &s.Continent,
 		"time_zone": &s.TimeZone, "ISP": &s.Isp, "ASN": &s.Asn, "qos_class": &s.QosClass, "rse_type": &s.RseType,
 	} {
-		value, err := body.OptionalString(key)
-		if err != nil {
-			return nil, err
+		value := body.OptionalString(key)
+		if body.Err != nil {
+			return nil, body.Err
 		}
-		if _, found := body[key]; found && (key != "rse_type" || body.Has(key)) {
+		if _, found := body.Object[key]; found && (key != "rse_type" || body.Has(key)) {
 			*field = &value
 		}
 	}
@@ -98,12 +98,12 @@ func firstError(errs ...error) error {
 }
 
 // setAvailability reads "availability", a bit mask of read (4), write (2) and delete (1).
-func setAvailability(body rucio.Object, s *command.RSESettings) error {
+func setAvailability(body *rucio.Fields, s *command.RSESettings) error {
 	if !body.Has("availability") {
 		return nil
 	}
 	// Accept a quoted number too: scripts that convert RSE data from grid information systems write it as a string.
-	n, err := rucio.Object{"availability": unquotedNumber(body["availability"])}.OptionalUint("availability", 7, 0)
+	n, err := rucio.Object{"availability": unquotedNumber(body.Raw("availability"))}.OptionalUint("availability", 7, 0)
 	if err != nil {
 		return err
 	}
@@ -113,8 +113,8 @@ func setAvailability(body rucio.Object, s *command.RSESettings) error {
 }
 
 // settingBool reads a boolean that may be written as 0 or 1.
-func settingBool(body rucio.Object, key string) (bool, error) {
-	switch string(body[key]) {
+func settingBool(body *rucio.Fields, key string) (bool, error) {
+	switch string(body.Raw(key)) {
 	case "0":
 		return false, nil
 	case "1":
@@ -126,9 +126,9 @@ func settingBool(body rucio.Object, key string) (bool, error) {
 
 // setCoordinate reads a latitude or longitude into field, or sets unset if the value is null. It also accepts a
 // number in a JSON string, which Rucio's command-line client sends.
-func setCoordinate(body rucio.Object, key string, field **float64, unset *bool) error {
-	raw, found := body[key]
-	if !found {
+func setCoordinate(body *rucio.Fields, key string, field **float64, unset *bool) error {
+	raw := body.Raw(key)
+	if raw == nil {
 		return nil
 	}
 	if *unset = !body.Has(key); *unset {
@@ -141,10 +141,10 @@ func setCoordinate(body rucio.Object, key string, field **float64, unset *bool) 
 
 // newPathAlgorithm reads the name of the algorithm that derives file paths from DIDs at a new RSE. Below feature
 // level 1, it returns nil.
-func newPathAlgorithm(req *edge.Request, body rucio.Object) (*string, error) {
-	name, err := body.RequiredString(rse.AttributePathAlgorithm)
-	if err != nil {
-		return nil, err
+func newPathAlgorithm(req *edge.Request, body *rucio.Fields) (*string, error) {
+	name := body.RequiredString(rse.AttributePathAlgorithm)
+	if body.Err != nil {
+		return nil, body.Err
 	}
 	if level, err := req.FeatureLevel(); err != nil || level < 1 {
 		return nil, err

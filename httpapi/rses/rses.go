@@ -148,10 +148,10 @@ func addRSE(req *edge.Request) {
 		body.Check(command.Errorf(command.CodeInputValidation,
 			"'availability' can not be specified with 'availability_read', 'availability_write' or 'availability_delete'"))
 	}
-	settings, err := rseSettings(body.Object)
+	settings, err := rseSettings(body)
 	body.Check(err)
 	if body.Err == nil && body.Has(rse.AttributePathAlgorithm) {
-		settings.Lfn2PfnAlgorithm, body.Err = newPathAlgorithm(req, body.Object)
+		settings.Lfn2PfnAlgorithm, body.Err = newPathAlgorithm(req, body)
 	}
 	id := uuid.New()
 	req.ProposeCreated(command.TypeAddRSE, &command.AddRSE{Name: name, Uuid: id[:], Settings: settings})
@@ -160,7 +160,7 @@ func addRSE(req *edge.Request) {
 func updateRSE(req *edge.Request) {
 	body := req.OptionalFields()
 	update := &command.UpdateRSE{Name: req.Param("rse")}
-	body.Check(rseUpdate(body.Object, update))
+	body.Check(rseUpdate(body, update))
 	req.ProposeCreated(command.TypeUpdateRSE, update)
 }
 

@@ -57,8 +57,8 @@ func (s *fastItemScanner) markSeen(field itemFields) error {
 
 // scanChildren parses a JSON list of DIDs to attach, at a tenth of the cost of encoding/json. ok is false if the
 // list is invalid or unusual. The caller must then parse it with encoding/json (decodeChildren).
-func scanChildren(raw []byte, limit int, strict bool) (children []*command.Child, ok bool) {
-	s := childScanner{fastItemScanner: newFastItemScanner(raw), strict: strict, children: []*command.Child{}}
+func scanChildren(keys *KeyRecord, raw []byte, limit int, strict bool) (children []*command.Child, ok bool) {
+	s := childScanner{fastItemScanner: newFastItemScanner(raw), keys: keys, strict: strict, children: []*command.Child{}}
 	ok = s.scanItems(limit, s.nextChild, s.readChildField)
 	return s.children, ok
 }
@@ -66,6 +66,7 @@ func scanChildren(raw []byte, limit int, strict bool) (children []*command.Child
 // childScanner decodes a JSON list of DIDs to attach into command.Child values.
 type childScanner struct {
 	fastItemScanner
+	keys     *KeyRecord
 	strict   bool
 	children []*command.Child
 	chunk    []childItem
@@ -98,6 +99,7 @@ func (s *childScanner) readChildField(i int, item *fileItem, key []byte) error {
 	case field == 0 && s.strict:
 		return errNeedsSlowPath
 	case field == 0:
+		s.keys.Ignore(string(key))
 		return s.skipValue()
 	}
 	if err := s.markSeen(field); err != nil {
@@ -114,6 +116,7 @@ func (s *childScanner) readChildField(i int, item *fileItem, key []byte) error {
 		item.Meta = meta
 		return err
 	case fieldRules:
+		s.keys.Ignore("rules")
 		return s.skipValue()
 	case fieldBytes:
 		s.children[len(s.children)-1].HasBytes = true
@@ -172,7 +175,7 @@ func compactText(value json.RawMessage) (string, error) {
 
 // scanNames quickly parses the scopes and names in a JSON list of DIDs. ok is false if the list is invalid or
 // unusual. The caller must then parse it with encoding/json (decodeNames).
-func scanNames(raw []byte, limit int) (names []did.FullName, ok bool) {
+func scanNames(keys *KeyRecord, raw []byte, limit int) (names []did.FullName, ok bool) {
 	names = []did.FullName{}
 	var item fileItem
 	s := newFastItemScanner(raw)
@@ -184,6 +187,7 @@ func scanNames(raw []byte, limit int) (names []did.FullName, ok bool) {
 	ok = s.scanItems(limit, next, func(i int, item *fileItem, key []byte) error {
 		field := childFields[string(key)]
 		if field != fieldScope && field != fieldName {
+			keys.Ignore(string(key))
 			return s.skipValue()
 		}
 		if err := s.markSeen(field); err != nil {

@@ -135,19 +135,19 @@ func TestChildrenAsByEncodingJSON(t *testing.T) {
 		require.True(t, json.Valid([]byte(tt.raw)), tt.raw)
 		for strict, plain := range map[bool]bool{true: tt.strict, false: tt.loose} {
 			left := listLimit
-			got, err := newChildren([]byte(tt.raw), &left, strict)
-			want, wantErr := decodeChildren([]byte(tt.raw), listLimit, strict)
+			got, err := newChildren(nil, []byte(tt.raw), &left, strict)
+			want, wantErr := decodeChildren(nil, []byte(tt.raw), listLimit, strict)
 			require.Equal(t, wantErr, err, tt.raw)
 			requireSameChildren(t, want, got)
 			if err == nil {
 				require.Equal(t, listLimit-len(want), left, tt.raw)
 				requireOldFields(t, []byte(tt.raw), got)
 			}
-			_, ok := scanChildren([]byte(tt.raw), listLimit, strict)
+			_, ok := scanChildren(nil, []byte(tt.raw), listLimit, strict)
 			require.Equal(t, plain, ok, "strict %v: %s", strict, tt.raw)
 		}
 		names, err := ReadDIDs(Object{"dids": []byte(tt.raw)}, listLimit, true)
-		wantNames, wantErr := decodeNames([]byte(tt.raw), listLimit)
+		wantNames, wantErr := decodeNames(nil, []byte(tt.raw), listLimit)
 		require.Equal(t, wantErr, err, tt.raw)
 		require.Equal(t, wantNames, names, tt.raw)
 	}
@@ -263,14 +263,14 @@ func FuzzChildren(f *testing.F) {
 		got, err := ObjectsOfBody(raw, "list", "dids", listLimit)
 		require.Equal(t, wantErr, err)
 		require.Equal(t, want, got)
-		if children, ok := scanChildren(raw, listLimit, strict); ok {
-			want, err := decodeChildren(raw, listLimit, strict)
+		if children, ok := scanChildren(nil, raw, listLimit, strict); ok {
+			want, err := decodeChildren(nil, raw, listLimit, strict)
 			require.NoError(t, err)
 			requireSameChildren(t, want, children)
 			requireOldFields(t, raw, want)
 		}
-		if names, ok := scanNames(raw, listLimit); ok {
-			want, err := decodeNames(raw, listLimit)
+		if names, ok := scanNames(nil, raw, listLimit); ok {
+			want, err := decodeNames(nil, raw, listLimit)
 			require.NoError(t, err)
 			require.Equal(t, want, names)
 		}
@@ -312,7 +312,7 @@ func BenchmarkDecodeChildrenByEncodingJSON(b *testing.B) {
 		if err := json.Unmarshal(raw, &fields); err != nil {
 			b.Fatal(err)
 		}
-		if children, err := decodeChildren(fields["dids"], 1000, true); err != nil || len(children) != 1000 {
+		if children, err := decodeChildren(nil, fields["dids"], 1000, true); err != nil || len(children) != 1000 {
 			b.Fatal(err)
 		}
 	}

@@ -30,19 +30,19 @@ func validateDID(scope, name string) error {
 	return names.ValidateDID(name)
 }
 
-// ReadDIDs returns the DIDs in the list "dids", at most limit.
-func ReadDIDs(body Object, limit int, required bool) ([]did.FullName, error) {
-	if !required && !body.Has("dids") {
+// DIDs returns the DIDs in the list "dids", at most limit.
+func (f *Fields) DIDs(limit int, required bool) ([]did.FullName, error) {
+	if !required && !f.Has("dids") {
 		return nil, nil
 	}
-	raw, err := body.Required("dids")
+	raw, err := f.Required("dids")
 	if err != nil {
 		return nil, err
 	}
-	if names, ok := scanNames(raw, limit); ok {
+	if names, ok := scanNames(f.record, raw, limit); ok {
 		return names, nil
 	}
-	return decodeNames(raw, limit)
+	return decodeNames(f.record, raw, limit)
 }
 
 // Unique returns the names without duplicates, in their order.
@@ -58,26 +58,26 @@ func Unique(names []did.FullName) []did.FullName {
 }
 
 // decodeNames reads a list of DIDs with encoding/json.
-func decodeNames(raw json.RawMessage, limit int) ([]did.FullName, error) {
+func decodeNames(keys *KeyRecord, raw json.RawMessage, limit int) ([]did.FullName, error) {
 	items, err := DecodeItems[Object](raw, "dids", limit)
 	if err != nil {
 		return nil, err
 	}
 	names := make([]did.FullName, len(items))
 	for i, item := range items {
-		if names[i].Scope, names[i].Name, err = ReadDID(item); err != nil {
+		if names[i].Scope, names[i].Name, err = keys.Open(item).DID(); err != nil {
 			return nil, err
 		}
 	}
 	return names, nil
 }
 
-// NewCollections returns the command for the list of collections in the body of POST /dids. All
+// ReadCollections returns the command for the list of collections in the body of POST /dids. All
 // together may name at most limit children.
-func NewCollections(items []Object, limit int) (*command.AddDIDs, error) {
+func ReadCollections(items []*Fields, limit int) (*command.AddDIDs, error) {
 	add, left := &command.AddDIDs{Bulk: true}, limit
 	for _, item := range items {
-		scope, name, err := ReadDID(item)
+		scope, name, err := item.DID()
 		if err != nil {
 			return nil, err
 		}
@@ -85,29 +85,29 @@ func NewCollections(items []Object, limit int) (*command.AddDIDs, error) {
 		if err != nil {
 			return nil, err
 		}
-		if n.Account, err = item.OptionalString("account"); err != nil {
-			return nil, err
+		if n.Account = item.OptionalString("account"); item.Err != nil {
+			return nil, item.Err
 		}
 		add.Dids = append(add.Dids, n)
 	}
 	return add, nil
 }
 
-// NewCollection returns the collection that the body of POST /dids/<scope>/<name> describes, with
+// Collection returns the collection that the body of POST /dids/<scope>/<name> describes, with
 // at most limit children.
-func NewCollection(body Object, scope, name string, limit int) (*command.NewCollection, error) {
+func (f *Fields) Collection(scope, name string, limit int) (*command.NewCollection, error) {
 	if err := validateDID(scope, name); err != nil {
 		return nil, err
 	}
-	return readCollection(body, scope, name, &limit, true)
+	return readCollection(f, scope, name, &limit, true)
 }
 
 // readCollection reads the description of one new dataset or container from a JSON object. If strict is set, it
 // refuses children with unknown keys, but accepts the collection's type in any letter case.
-func readCollection(body Object, scope, name string, left *int, strict bool) (*command.NewCollection, error) {
-	t, err := body.RequiredString("type")
-	if err != nil {
-		return nil, err
+func readCollection(body *Fields, scope, name string, left *int, strict bool) (*command.NewCollection, error) {
+	t := body.RequiredString("type")
+	if body.Err != nil {
+		return nil, body.Err
 	}
 	if strict {
 		t = strings.ToUpper(t)
@@ -128,10 +128,11 @@ func readCollection(body Object, scope, name string, left *int, strict bool) (*c
 	if err != nil {
 		return nil, err
 	}
-	if n.Monotonic, err = statuses.OptionalBool("monotonic", false); err != nil {
-		return nil, err
+	status := body.Open(statuses)
+	if n.Monotonic = status.OptionalBool("monotonic", false); status.Err != nil {
+		return nil, status.Err
 	}
-	if n.Meta, err = ReadMetadata(body); err != nil {
+	if n.Meta, err = ReadMetadata(body.Use("meta")); err != nil {
 		return nil, err
 	}
 	if err := addLifetime(body, n); err != nil {
@@ -141,32 +142,32 @@ func readCollection(body Object, scope, name string, left *int, strict bool) (*c
 		return nil, err
 	}
 	if body.Has("dids") {
-		n.Children, err = newChildren(body["dids"], left, strict)
+		n.Children, err = newChildren(body.record, body.Raw("dids"), left, strict)
 	}
 	return n, err
 }
 
 // addLifetime adds the body's lifetime, in seconds, to the collection's metadata. 0 and null mean no lifetime.
-func addLifetime(body Object, n *command.NewCollection) error {
+func addLifetime(body *Fields, n *command.NewCollection) error {
 	if !body.Has("lifetime") {
 		return nil
 	}
-	seconds, err := DecodeField[float64](body["lifetime"], "lifetime", "a number of seconds")
+	seconds, err := DecodeField[float64](body.Raw("lifetime"), "lifetime", "a number of seconds")
 	if err != nil || seconds == 0 {
 		return err
 	}
 	if n.Meta == nil {
 		n.Meta = map[string]string{}
 	}
-	n.Meta["lifetime"] = string(body["lifetime"])
+	n.Meta["lifetime"] = string(body.Raw("lifetime"))
 	return nil
 }
 
 // readRSEName reads the optional field "rse". It returns "" if the field is missing.
-func readRSEName(body Object) (string, error) {
-	name, err := body.OptionalString("rse")
-	if err != nil || name == "" {
-		return "", err
+func readRSEName(body *Fields) (string, error) {
+	name := body.OptionalString("rse")
+	if name == "" {
+		return "", body.Err
 	}
 	return name, names.Validate("rse", name)
 }
@@ -185,11 +186,11 @@ func refuseUnknownKeys(what string, item Object, known ...string) error {
 
 // newChildren reads the DIDs to attach, and subtracts their number from left. If strict is set, it refuses
 // unknown keys and null values.
-func newChildren(raw json.RawMessage, left *int, strict bool) ([]*command.Child, error) {
-	children, ok := scanChildren(raw, *left, strict)
+func newChildren(keys *KeyRecord, raw json.RawMessage, left *int, strict bool) ([]*command.Child, error) {
+	children, ok := scanChildren(keys, raw, *left, strict)
 	if !ok {
 		var err error
-		if children, err = decodeChildren(raw, *left, strict); err != nil {
+		if children, err = decodeChildren(keys, raw, *left, strict); err != nil {
 			return nil, err
 		}
 	}
@@ -199,14 +200,14 @@ func newChildren(raw json.RawMessage, left *int, strict bool) ([]*command.Child,
 
 // decodeChildren decodes a list of DIDs to attach with encoding/json. It is the fallback for input that the fast
 // parser in newChildren does not handle, and produces the error messages for invalid input.
-func decodeChildren(raw json.RawMessage, limit int, strict bool) ([]*command.Child, error) {
+func decodeChildren(keys *KeyRecord, raw json.RawMessage, limit int, strict bool) ([]*command.Child, error) {
 	items, err := DecodeItems[Object](raw, "dids", limit)
 	if err != nil {
 		return nil, err
 	}
 	children := make([]*command.Child, len(items))
 	for i, item := range items {
-		if children[i], err = newChild(item, strict); err != nil {
+		if children[i], err = newChild(keys, item, strict); err != nil {
 			return nil, err
 		}
 	}
@@ -219,7 +220,7 @@ var (
 	sha256Pattern = regexp.MustCompile(`\A[a-fA-F0-9]{64}\z`)
 )
 
-func newChild(item Object, strict bool) (*command.Child, error) {
+func newChild(keys *KeyRecord, item Object, strict bool) (*command.Child, error) {
 	if strict {
 		err := refuseUnknownKeys("dids", item, "scope", "name", "type", "meta", "rules", "bytes", "adler32", "md5", "sha256", "state", "pfn")
 		if err != nil {
@@ -236,6 +237,11 @@ func newChild(item Object, strict bool) (*command.Child, error) {
 			return nil, command.Errorf(command.CodeInvalidObject, "Problem validating dids: '%s' is a required property", key)
 		}
 	}
+	for key := range item {
+		if field := childFields[key]; field == 0 || field == fieldRules {
+			keys.Ignore(key)
+		}
+	}
 	f := &command.NewFile{}
 	var err error
 	if f.Scope, f.Name, err = ReadDID(item); err != nil {
@@ -248,8 +254,9 @@ func newChild(item Object, strict bool) (*command.Child, error) {
 		return nil, err
 	}
 	// Releases ignored the key sha256 here, so programs may send any value, such as the Base64 of S3.
-	if sum, _ := item.OptionalString("sha256"); !strict && !sha256Pattern.MatchString(sum) {
+	if sum, _ := item.OptionalString("sha256"); !strict && item.Has("sha256") && !sha256Pattern.MatchString(sum) {
 		delete(item, "sha256")
+		keys.Ignore("sha256")
 	}
 	if err := readChecksums(item, f); err != nil {
 		return nil, err

@@ -7,10 +7,10 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// ReadPathFiles reads the body of POST /dirac/addfiles: at most limit files whose names are paths, in at most
+// PathFiles reads the body of POST /dirac/addfiles: at most limit files whose names are paths, in at most
 // limit collections. If a file is named twice, the first entry counts.
-func ReadPathFiles(body Object, limit int) (*command.AddFilesWithParents, error) {
-	raw, err := body.Required("lfns")
+func (f *Fields) PathFiles(limit int) (*command.AddFilesWithParents, error) {
+	raw, err := f.Required("lfns")
 	if err != nil {
 		return nil, err
 	}
@@ -18,11 +18,11 @@ func ReadPathFiles(body Object, limit int) (*command.AddFilesWithParents, error)
 	if err != nil {
 		return nil, err
 	}
-	ignore, err := body.FlexibleBool("ignore_availability", false)
-	if err != nil {
-		return nil, err
+	ignore := f.FlexibleBool("ignore_availability", false)
+	if f.Err != nil {
+		return nil, f.Err
 	}
-	metadata, err := body.OptionalObject("parents_metadata")
+	metadata, err := f.OptionalObject("parents_metadata")
 	if err != nil {
 		return nil, err
 	}
@@ -31,7 +31,7 @@ func ReadPathFiles(body Object, limit int) (*command.AddFilesWithParents, error)
 		metadata: metadata, limit: limit,
 	}
 	for _, item := range items {
-		if err := r.addFile(item, ignore); err != nil {
+		if err := r.addFile(f.Open(item), ignore); err != nil {
 			return nil, err
 		}
 	}
@@ -53,10 +53,10 @@ type pathReader struct {
 	limit    int
 }
 
-func (r *pathReader) addFile(item Object, ignore bool) error {
-	rse, err := item.RequiredString("rse")
-	if err != nil {
-		return err
+func (r *pathReader) addFile(item *Fields, ignore bool) error {
+	rse := item.RequiredString("rse")
+	if item.Err != nil {
+		return item.Err
 	}
 	f, err := newPathFile(item)
 	if err != nil || r.seenBefore(f.Name, command.TypeFile) {
@@ -72,11 +72,11 @@ func (r *pathReader) addFile(item Object, ignore bool) error {
 	return r.addParents(f.Name)
 }
 
-func newPathFile(item Object) (*command.NewFile, error) {
+func newPathFile(item *Fields) (*command.NewFile, error) {
 	f := &command.NewFile{}
 	var err error
-	if f.Name, err = item.RequiredString("lfn"); err != nil {
-		return nil, err
+	if f.Name = item.RequiredString("lfn"); item.Err != nil {
+		return nil, item.Err
 	}
 	segments := strings.Split(f.Name, "/")
 	if len(segments) < 4 || segments[0] != "" || strings.Contains(f.Name, "//") || strings.HasSuffix(f.Name, "/") {
@@ -86,25 +86,23 @@ func newPathFile(item Object) (*command.NewFile, error) {
 	if err := validateDID(f.Scope, f.Name); err != nil {
 		return nil, err
 	}
-	if err = item.RequireValue("bytes"); err != nil {
+	item.RequireValue("bytes")
+	if f.Bytes = item.OptionalUint("bytes", did.MaxFileBytes, 0); item.Err != nil {
+		return nil, item.Err
+	}
+	if f.Adler32, err = readChecksum(item.Use("adler32"), "adler32", adlerPattern); err != nil {
 		return nil, err
 	}
-	if f.Bytes, err = item.OptionalUint("bytes", did.MaxFileBytes, 0); err != nil {
-		return nil, err
+	if f.Pfn = item.OptionalString("pfn"); item.Err != nil {
+		return nil, item.Err
 	}
-	if f.Adler32, err = readChecksum(item, "adler32", adlerPattern); err != nil {
-		return nil, err
-	}
-	if f.Pfn, err = item.OptionalString("pfn"); err != nil {
-		return nil, err
-	}
-	if f.Meta, err = ReadMetadata(item); err != nil || !item.Has("guid") {
+	if f.Meta, err = ReadMetadata(item.Use("meta")); err != nil || !item.Has("guid") {
 		return f, err
 	}
 	if f.Meta == nil {
 		f.Meta = map[string]string{}
 	}
-	f.Meta["guid"], err = CompactJSON(item["guid"])
+	f.Meta["guid"], err = CompactJSON(item.Raw("guid"))
 	return f, err
 }
 

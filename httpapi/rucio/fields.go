@@ -2,13 +2,15 @@ package rucio
 
 import (
 	"bytes"
+	"encoding/json"
 	"slices"
 
 	"github.com/dapple-catalogue/dapple/command"
 )
 
 // Fields reads an object field by field and keeps the first error, so that a handler checks for it once,
-// after the last field. Its methods are those of Object.
+// after the last field. Its methods are those of Object. They also note in a KeyRecord which keys were read, which a
+// direct access to the Object does not.
 //
 //	body := req.Fields()
 //	add := &command.AddScope{Name: body.RequiredString("name"), Account: body.OptionalString("account")}
@@ -17,6 +19,9 @@ type Fields struct {
 	Object
 	// Err is the first error. If it is set, the values that were read must not be used.
 	Err error
+
+	record *KeyRecord
+	unread map[string]bool // the keys of this object that the record counts as unused
 }
 
 // Check stores err in Err, unless Err is already set.
@@ -26,6 +31,40 @@ func (f *Fields) Check(err error) {
 	}
 }
 
+// Has reports whether the key is present and not null. A null counts as read.
+func (f Fields) Has(key string) bool {
+	has := f.Object.Has(key)
+	if !has {
+		f.Use(key)
+	}
+	return has
+}
+
+// Required returns the raw value of a required key. The value may be null.
+func (f Fields) Required(key string) (json.RawMessage, error) { return f.Use(key).Required(key) }
+
+// RequiredBool returns the boolean under a required key.
+func (f Fields) RequiredBool(key string) (bool, error) { return f.Use(key).RequiredBool(key) }
+
+// OptionalStrings returns a list of at most limit strings, nil if the key is missing or null.
+func (f Fields) OptionalStrings(key string, limit int) ([]string, error) {
+	return f.Use(key).OptionalStrings(key, limit)
+}
+
+// OptionalObject returns an object, nil if the key is missing or null. Open it unless its keys are data.
+func (f Fields) OptionalObject(key string) (Object, error) { return f.Use(key).OptionalObject(key) }
+
+// OptionalItems returns a list of at most limit objects, or nil if the key is missing. Open each of them.
+func (f *Fields) OptionalItems(key string, limit int) ([]Object, error) {
+	return OptionalItems(f.Use(key), key, limit)
+}
+
+// Raw returns the value of a key without decoding it, or nil if the key is missing.
+func (f *Fields) Raw(key string) json.RawMessage { return f.Use(key)[key] }
+
+// DID returns the required fields scope and name, as ReadDID does.
+func (f *Fields) DID() (scope, name string, err error) { return ReadDID(f.Use("scope", "name")) }
+
 // Require checks that the keys are present. Their values may be null.
 func (f *Fields) Require(keys ...string) { f.Check(f.Object.Require(keys...)) }
 
@@ -34,42 +73,42 @@ func (f *Fields) RequireValue(key string) { f.Check(f.Object.RequireValue(key)) 
 
 // RequiredString returns the string under a required key.
 func (f *Fields) RequiredString(key string) string {
-	value, err := f.Object.RequiredString(key)
+	value, err := f.Use(key).RequiredString(key)
 	f.Check(err)
 	return value
 }
 
 // OptionalString returns a string, "" if the key is missing or null.
 func (f *Fields) OptionalString(key string) string {
-	value, err := f.Object.OptionalString(key)
+	value, err := f.Use(key).OptionalString(key)
 	f.Check(err)
 	return value
 }
 
 // OptionalBool returns a boolean, or absent if the key is missing or null.
 func (f *Fields) OptionalBool(key string, absent bool) bool {
-	value, err := f.Object.OptionalBool(key, absent)
+	value, err := f.Use(key).OptionalBool(key, absent)
 	f.Check(err)
 	return value
 }
 
 // FlexibleBool is OptionalBool for a boolean that may be written as 0, 1 or a text.
 func (f *Fields) FlexibleBool(key string, absent bool) bool {
-	value, err := f.Object.FlexibleBool(key, absent)
+	value, err := f.Use(key).FlexibleBool(key, absent)
 	f.Check(err)
 	return value
 }
 
 // OptionalUint returns an integer from 0 to limit, or absent if the key is missing or null.
 func (f *Fields) OptionalUint(key string, limit, absent uint64) uint64 {
-	value, err := f.Object.OptionalUint(key, limit, absent)
+	value, err := f.Use(key).OptionalUint(key, limit, absent)
 	f.Check(err)
 	return value
 }
 
 // OptionalInt returns an integer, or absent if the key is missing or null.
 func (f *Fields) OptionalInt(key string, absent int64) int64 {
-	value, err := f.Object.OptionalInt(key, absent)
+	value, err := f.Use(key).OptionalInt(key, absent)
 	f.Check(err)
 	return value
 }
@@ -87,7 +126,7 @@ func (f *Fields) OptionalTime(key string) int64 {
 
 // Strings returns the list of at most limit strings under a key, or nil if the key is missing. It refuses null.
 func (f *Fields) Strings(key string, limit int) []string {
-	raw, found := f.Object[key]
+	raw, found := f.Use(key)[key]
 	if !found {
 		return nil
 	}

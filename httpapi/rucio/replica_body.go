@@ -14,25 +14,22 @@ import (
 // not contain a letter or digit.
 type PathScopes func(scope string) bool
 
-// ReadLooseDIDs returns at most limit DIDs from the list "dids", or nil if the key is missing. The DIDs are
-// only looked up, so it accepts any scope and name that contain a letter or digit.
-func ReadLooseDIDs(body Object, limit int) ([]did.FullName, error) {
-	return PathScopes(nil).ReadLooseDIDs(body, limit)
-}
-
-// ReadLooseDIDs returns at most limit DIDs from the list "dids", or nil if the key is missing. A DID name normally
-// needs a letter or digit. This method waives that in the scopes that p selects, whose DIDs are named by file paths.
-func (p PathScopes) ReadLooseDIDs(body Object, limit int) ([]did.FullName, error) {
-	raw, found := body["dids"]
-	if !found {
+// LooseDIDs returns at most limit DIDs from the list "dids", or nil if the key is missing. The DIDs are only looked
+// up, so it accepts any scope and name that contain a letter or digit, and any name in the scopes that p selects.
+func (f *Fields) LooseDIDs(p PathScopes, limit int) ([]did.FullName, error) {
+	raw := f.Raw("dids")
+	if raw == nil {
 		return nil, nil
 	}
+	var given itemFields
 	var names []did.FullName
 	scanner := itemScanner{jsonScanner: jsonScanner{b: raw}, key: "dids", what: "r_dids", loose: true, pathScopes: p}
 	err := scanner.scanList(limit, newItem, func(_ int, item *fileItem) error {
 		names = append(names, did.FullName{Scope: item.Scope, Name: item.Name})
+		given |= item.given
 		return nil
 	})
+	f.record.ignoreFields(given &^ (fieldScope | fieldName | fieldType))
 	return names, err
 }
 

@@ -2,7 +2,6 @@ package rucio
 
 import (
 	"encoding/json"
-	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -32,22 +31,25 @@ type ReplicaWrite struct {
 	Compares bool
 
 	unusedFields itemFields
-	unusedKeys   []string
+	keys         KeyRecord
 }
 
 // Ignored returns the keys of the body, and of its items, that the command does not use.
 func (w *ReplicaWrite) Ignored() []string {
-	if w.unusedFields == 0 {
-		return w.unusedKeys
+	w.keys.ignoreFields(w.unusedFields)
+	return w.keys.Unused()
+}
+
+// ignoreFields records the keys of an item's fields as unused.
+func (r *KeyRecord) ignoreFields(fields itemFields) {
+	if fields == 0 {
+		return
 	}
-	keys := slices.Clone(w.unusedKeys)
 	for key, field := range ignorableKeys {
-		if w.unusedFields&field != 0 {
-			keys = append(keys, key)
+		if fields&field != 0 {
+			r.Ignore(key)
 		}
 	}
-	slices.Sort(keys)
-	return keys
 }
 
 // use records that the command uses only the given fields of an item, besides its name and its version.
@@ -55,18 +57,13 @@ func (w *ReplicaWrite) use(item *fileItem, used itemFields) {
 	w.unusedFields |= item.given &^ (used | fieldScope | fieldName | fieldVersion)
 }
 
-// filesAtRSE returns the required fields "rse" and "files". others are the further keys that the caller reads.
-func (w *ReplicaWrite) filesAtRSE(fields Object, others ...string) (rse string, files json.RawMessage, err error) {
+// filesAtRSE returns the required fields "rse" and "files".
+func filesAtRSE(fields *Fields) (rse string, files json.RawMessage, err error) {
 	if fields.Has("keep_copies") {
 		return "", nil, command.Errorf(command.CodeInvalidValue, "'keep_copies' is no key of the body: send DELETE /replicas?keep_copies=N")
 	}
-	for key := range fields {
-		if key != "rse" && key != "files" && !slices.Contains(others, key) {
-			w.unusedKeys = append(w.unusedKeys, key)
-		}
-	}
-	if rse, err = fields.RequiredString("rse"); err != nil {
-		return "", nil, err
+	if rse = fields.RequiredString("rse"); fields.Err != nil {
+		return "", nil, fields.Err
 	}
 	files, err = fields.Required("files")
 	return rse, files, err
@@ -74,7 +71,8 @@ func (w *ReplicaWrite) filesAtRSE(fields Object, others ...string) (rse string, 
 
 // Registration reads a request that registers at most limit files at an RSE. On an error, the command is nil.
 func (w *ReplicaWrite) Registration(fields Object, limit int) (*command.AddReplicas, error) {
-	rse, raw, err := w.filesAtRSE(fields, "ignore_availability")
+	body := w.keys.Open(fields)
+	rse, raw, err := filesAtRSE(body)
 	if err != nil {
 		return nil, err
 	}
@@ -82,9 +80,9 @@ func (w *ReplicaWrite) Registration(fields Object, limit int) (*command.AddRepli
 	if err != nil {
 		return nil, err
 	}
-	ignore, err := fields.FlexibleBool("ignore_availability", false)
-	if err != nil {
-		return nil, err
+	ignore := body.FlexibleBool("ignore_availability", false)
+	if body.Err != nil {
+		return nil, body.Err
 	}
 	return &command.AddReplicas{Rse: rse, Files: files, IgnoreAvailability: ignore}, nil
 }
@@ -110,7 +108,11 @@ func (w *ReplicaWrite) readNewFiles(raw json.RawMessage, limit int) ([]*command.
 		if item.IfVersion = item.version; item.IfVersion != 0 && !item.Replace {
 			return scanner.invalidItemError(i, "'if_version' is allowed only with \"replace\": true")
 		}
-		w.use(item, factFields|fieldState|fieldMeta|fieldTombstone)
+		used := factFields | fieldState | fieldMeta
+		if item.Tombstone != 0 { // null neither removes a tombstone nor prevents the RSE's default
+			used |= fieldTombstone
+		}
+		w.use(item, used)
 		files = append(files, &item.NewFile)
 		return nil
 	})
@@ -123,7 +125,7 @@ func (w *ReplicaWrite) readNewFiles(raw json.RawMessage, limit int) ([]*command.
 // StateChanges builds the command that changes the states of at most limit replicas at an RSE. The command is
 // conditional if any file has if_version.
 func (w *ReplicaWrite) StateChanges(fields Object, limit int) (command.Type, proto.Message, error) {
-	rse, raw, err := w.filesAtRSE(fields)
+	rse, raw, err := filesAtRSE(w.keys.Open(fields))
 	if err != nil {
 		return 0, nil, err
 	}
@@ -169,7 +171,8 @@ func (w *ReplicaWrite) readStateChanges(raw json.RawMessage, limit int) ([]*comm
 // Deletion builds the command that deletes at most limit replicas at an RSE. The command is conditional if any file has
 // if_version.
 func (w *ReplicaWrite) Deletion(fields Object, limit int) (command.Type, proto.Message, error) {
-	rse, raw, err := w.filesAtRSE(fields, "ignore_availability")
+	body := w.keys.Open(fields)
+	rse, raw, err := filesAtRSE(body)
 	if err != nil {
 		return 0, nil, err
 	}
@@ -177,12 +180,12 @@ func (w *ReplicaWrite) Deletion(fields Object, limit int) (command.Type, proto.M
 	if err != nil {
 		return 0, nil, err
 	}
-	ignore, err := fields.FlexibleBool("ignore_availability", false)
+	ignore := body.FlexibleBool("ignore_availability", false)
 	deletion := &command.DeleteReplicas{Rse: rse, Files: files, IgnoreAvailability: ignore}
 	if versions != nil {
-		return command.TypeDeleteReplicasIf, &command.DeleteReplicasIf{Deletion: deletion, Versions: versions}, err
+		return command.TypeDeleteReplicasIf, &command.DeleteReplicasIf{Deletion: deletion, Versions: versions}, body.Err
 	}
-	return command.TypeDeleteReplicas, deletion, err
+	return command.TypeDeleteReplicas, deletion, body.Err
 }
 
 func (w *ReplicaWrite) readDeletions(raw json.RawMessage, limit int) ([]*command.ReplicaName, []uint64, error) {

@@ -39,7 +39,7 @@ func limitRoutes() []edge.Route {
 func setLimit(req *edge.Request) {
 	body := req.Fields()
 	body.Require("bytes")
-	bytes, err := rucio.DecodeField[int64](unquoteNumber(body.Object["bytes"]), "bytes", "a number of bytes, or -1 for no bound")
+	bytes, err := rucio.DecodeField[int64](unquoteNumber(body.Raw("bytes")), "bytes", "a number of bytes, or -1 for no bound")
 	body.Check(err)
 	set := &command.SetAccountLimit{Account: req.Param("account"), Rse: req.Param("rse"), RseExpression: req.Param("expression"), Bytes: bytes}
 	req.ProposeCreated(command.TypeSetAccountLimit, set)

@@ -7,12 +7,17 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 )
 
-// ForDID returns the commands that add the rules listed in the request body of a new DID. It allows at most limit rules.
+// ForDID is ReadForDID without a record of the unused keys.
 func ForDID(body rucio.Object, scope, name string, limit int) ([]*command.AddRules, error) {
+	return ReadForDID(&rucio.Fields{Object: body}, scope, name, limit)
+}
+
+// ReadForDID returns the commands that add the rules listed in the request body of a new DID. It allows at most limit rules.
+func ReadForDID(body *rucio.Fields, scope, name string, limit int) ([]*command.AddRules, error) {
 	if !body.Has("rules") {
 		return nil, nil
 	}
-	items, err := rucio.DecodeItems[rucio.Object](body["rules"], "rules", limit)
+	items, err := rucio.DecodeItems[rucio.Object](body.Raw("rules"), "rules", limit)
 	if err != nil {
 		return nil, err
 	}
@@ -24,7 +29,7 @@ func ForDID(body rucio.Object, scope, name string, limit int) ([]*command.AddRul
 		if text := string(item["grouping"]); text != `"ALL"` && text != `"NONE"` {
 			delete(item, "grouping") // use the default, DATASET, as Rucio does here for any value but ALL and NONE
 		}
-		options, err := newOptions(item)
+		options, err := newOptions(body.Open(item))
 		if err != nil {
 			return nil, err
 		}

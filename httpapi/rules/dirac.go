@@ -3,7 +3,6 @@ package rules
 import (
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
-	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 )
 
 // diracRoutes returns the routes for DIRAC, whose file names are paths.
@@ -14,11 +13,11 @@ func diracRoutes() []edge.Route {
 // addPathFiles serves the DIRAC request that registers files whose names are paths. It also creates the missing
 // datasets and containers that the directories of those paths name, and rules for the new files and datasets.
 func addPathFiles(req *edge.Request) {
-	body, ok := req.DecodeObject()
+	body, ok := req.DecodeFields()
 	if !ok {
 		return
 	}
-	add, err := rucio.ReadPathFiles(body, req.Limits().Items)
+	add, err := body.PathFiles(req.Limits().Items)
 	if err != nil {
 		req.Fail(err)
 		return
@@ -28,5 +27,7 @@ func addPathFiles(req *edge.Request) {
 		return
 	}
 	add.Seed = newIDs(1)
-	req.ProposeCreated(command.TypeAddFilesWithParents, add)
+	if req.ProposeFiles(command.TypeAddFilesWithParents, add) {
+		req.WriteCreated()
+	}
 }

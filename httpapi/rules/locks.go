@@ -1,7 +1,6 @@
 package rules
 
 import (
-	"encoding/json"
 	"iter"
 
 	"github.com/dapple-catalogue/dapple/catalogue/did"
@@ -165,7 +164,7 @@ func listLocksOfMany(req *edge.Request) {
 	if _, ok := req.Negotiate(edge.TypeLines); !ok {
 		return
 	}
-	body, ok := req.DecodeObject()
+	body, ok := req.DecodeFields()
 	if !ok {
 		return
 	}
@@ -173,7 +172,7 @@ func listLocksOfMany(req *edge.Request) {
 		req.Fail(command.Errorf(command.CodeMissingKey, `Can not find the list of DIDs in the data. Use "dids" keyword.`))
 		return
 	}
-	dids, err := readTypedDIDs(body["dids"], req.Limits().Items)
+	dids, err := readTypedDIDs(body, req.Limits().Items)
 	if err != nil {
 		req.Fail(err)
 		return
@@ -197,18 +196,18 @@ type typedDID struct {
 }
 
 // readTypedDIDs reads a list of DIDs, each with an optional type "dataset" or "container".
-func readTypedDIDs(raw json.RawMessage, limit int) ([]typedDID, error) {
-	items, err := rucio.DecodeItems[rucio.Object](raw, "dids", limit)
+func readTypedDIDs(body *rucio.Fields, limit int) ([]typedDID, error) {
+	items, err := rucio.DecodeItems[rucio.Object](body.Raw("dids"), "dids", limit)
 	if err != nil {
 		return nil, err
 	}
 	dids := make([]typedDID, len(items))
-	for i, item := range items {
-		one := &dids[i]
-		if one.Scope, one.Name, err = rucio.ReadDID(item); err != nil {
+	for i, object := range items {
+		item, one := body.Open(object), &dids[i]
+		if one.Scope, one.Name, err = item.DID(); err != nil {
 			return nil, err
 		}
-		switch kind := item["type"]; {
+		switch kind := item.Raw("type"); {
 		case !item.Has("type"):
 		case string(kind) == `"dataset"`:
 			one.kind = command.TypeDataset

@@ -13,7 +13,7 @@ import (
 // reduceRule serves POST /rules/<id>/reduce. It replaces the rule with one that has fewer copies, and responds with
 // the new id.
 func reduceRule(req *edge.Request) {
-	proposeReplacement(req, func(id []byte, body rucio.Object) (command.Type, proto.Message, error) {
+	proposeReplacement(req, func(id []byte, body *rucio.Fields) (command.Type, proto.Message, error) {
 		raw, err := body.Required("copies")
 		if err != nil {
 			return 0, nil, err
@@ -22,18 +22,17 @@ func reduceRule(req *edge.Request) {
 		if err != nil {
 			return 0, nil, err
 		}
-		exclude, err := body.OptionalString("exclude_expression")
-		return command.TypeReduceRule, &command.ReduceRule{Id: id, NewId: newIDs(1), Copies: copies, ExcludeExpression: exclude}, err
+		exclude := body.OptionalString("exclude_expression")
+		return command.TypeReduceRule, &command.ReduceRule{Id: id, NewId: newIDs(1), Copies: copies, ExcludeExpression: exclude}, body.Err
 	})
 }
 
 // moveRule serves POST /rules/<id>/move. It replaces the rule with one at other RSEs, and responds with the new id.
 func moveRule(req *edge.Request) {
-	proposeReplacement(req, func(id []byte, body rucio.Object) (command.Type, proto.Message, error) {
+	proposeReplacement(req, func(id []byte, body *rucio.Fields) (command.Type, proto.Message, error) {
 		move := &command.MoveRule{Id: id, NewId: newIDs(1)}
-		var err error
-		if move.RseExpression, err = body.RequiredString("rse_expression"); err != nil {
-			return 0, nil, err
+		if move.RseExpression = body.RequiredString("rse_expression"); body.Err != nil {
+			return 0, nil, body.Err
 		}
 		options, err := body.OptionalObject("override")
 		if err != nil {
@@ -45,11 +44,11 @@ func moveRule(req *edge.Request) {
 }
 
 // proposeReplacement proposes a command that replaces a rule, and responds with the new rule's id.
-func proposeReplacement(req *edge.Request, read func(id []byte, body rucio.Object) (command.Type, proto.Message, error)) {
+func proposeReplacement(req *edge.Request, read func(id []byte, body *rucio.Fields) (command.Type, proto.Message, error)) {
 	body := req.Fields()
 	id, err := ruleID(req)
 	body.Check(err)
-	t, message, err := read(id, body.Object)
+	t, message, err := read(id, body)
 	body.Check(err)
 	if result, ok := req.Propose(t, message); ok {
 		writeCreated(req, hex.EncodeToString(result.Payload))
@@ -67,13 +66,13 @@ var overridable = map[string]string{
 // newOverride reads the rule options that a request to move a rule overrides. It returns them with the names of
 // their fields in command.RuleOptions. Older clients send activity and source_replica_expression at the top level
 // of the body instead, so it adds those to options.
-func newOverride(options, body rucio.Object) (*command.RuleOptions, []string, error) {
+func newOverride(options rucio.Object, body *rucio.Fields) (*command.RuleOptions, []string, error) {
 	if options == nil {
 		options = rucio.Object{}
 	}
 	for _, key := range [...]string{"activity", "source_replica_expression"} {
 		if _, given := options[key]; !given && body.Has(key) {
-			options[key] = body[key]
+			options[key] = body.Raw(key)
 		}
 	}
 	var fields []string
@@ -87,6 +86,6 @@ func newOverride(options, body rucio.Object) (*command.RuleOptions, []string, er
 	if len(fields) == 0 {
 		return nil, nil, nil
 	}
-	o, err := newOptions(options)
+	o, err := newOptions(body.Open(options))
 	return o, fields, err
 }

@@ -21,11 +21,11 @@ const (
 )
 
 // newRules reads the body of POST /rules. As in Rucio, unknown keys are ignored.
-func newRules(body rucio.Object, limit int) (*command.AddRules, error) {
-	if err := body.Require("dids", "account", "copies", "rse_expression"); err != nil {
+func newRules(body *rucio.Fields, limit int) (*command.AddRules, error) {
+	if err := body.Object.Require("dids", "account", "copies", "rse_expression"); err != nil {
 		return nil, err
 	}
-	if err := refuseNull(body, "locked", "purge_replicas", "ignore_availability", "ask_approval", "asynchronous", "split_container"); err != nil {
+	if err := refuseNull(body.Object, "locked", "purge_replicas", "ignore_availability", "ask_approval", "asynchronous", "split_container"); err != nil {
 		return nil, err
 	}
 	options, err := newOptions(body)
@@ -35,18 +35,18 @@ func newRules(body rucio.Object, limit int) (*command.AddRules, error) {
 	if err := refuseEmpty(body, options); err != nil {
 		return nil, err
 	}
-	dids, err := rucio.ReadDIDs(body, limit, true)
+	dids, err := body.DIDs(limit, true)
 	if err != nil {
 		return nil, err
 	}
 	add := &command.AddRules{Options: options}
-	if add.Imported, err = body.FlexibleBool("imported", false); err == nil && add.Imported {
-		options.IgnoreAccountLimit, err = body.FlexibleBool("ignore_account_limit", false)
+	if add.Imported = body.FlexibleBool("imported", false); add.Imported {
+		options.IgnoreAccountLimit = body.FlexibleBool("ignore_account_limit", false)
 	}
 	for _, d := range dids {
 		add.Dids = append(add.Dids, &command.DIDName{Scope: d.Scope, Name: d.Name})
 	}
-	return add, err
+	return add, body.Err
 }
 
 // refuseNull returns CodeMissingKey if one of the keys is present with the value null. It is meant for
@@ -62,7 +62,7 @@ func refuseNull(body rucio.Object, keys ...string) error {
 
 // refuseEmpty refuses a rule whose account, activity or weight is given as an empty string, instead of treating
 // that option as omitted.
-func refuseEmpty(body rucio.Object, o *command.RuleOptions) error {
+func refuseEmpty(body *rucio.Fields, o *command.RuleOptions) error {
 	switch {
 	case body.Has("account") && o.Account == "":
 		return command.Errorf(command.CodeInvalidObject, "Problem validating rule: the account is empty")
@@ -76,23 +76,22 @@ func refuseEmpty(body rucio.Object, o *command.RuleOptions) error {
 
 // newOptions reads the options of a rule. It reads the boolean options first, because Rucio reports an invalid
 // boolean with a different error than other invalid options.
-func newOptions(body rucio.Object) (*command.RuleOptions, error) {
-	fields := rucio.Fields{Object: body}
+func newOptions(body *rucio.Fields) (*command.RuleOptions, error) {
 	o := &command.RuleOptions{
 		Priority:           defaultPriority,
-		Locked:             fields.FlexibleBool("locked", false),
-		PurgeReplicas:      fields.FlexibleBool("purge_replicas", false),
-		IgnoreAvailability: fields.FlexibleBool("ignore_availability", false),
-		AskApproval:        fields.FlexibleBool("ask_approval", false),
-		SplitContainer:     fields.FlexibleBool("split_container", false),
+		Locked:             body.FlexibleBool("locked", false),
+		PurgeReplicas:      body.FlexibleBool("purge_replicas", false),
+		IgnoreAvailability: body.FlexibleBool("ignore_availability", false),
+		AskApproval:        body.FlexibleBool("ask_approval", false),
+		SplitContainer:     body.FlexibleBool("split_container", false),
 	}
-	fields.FlexibleBool("asynchronous", false) // only validated: large rules are always applied in the background
-	o.Account, o.RseExpression = fields.OptionalString("account"), fields.OptionalString("rse_expression")
-	o.Weight, o.Subscription = fields.OptionalString("weight"), fields.OptionalString("subscription_id")
-	o.SourceExpression, o.Activity = fields.OptionalString("source_replica_expression"), fields.OptionalString("activity")
-	o.Comment, o.Meta = fields.OptionalString("comment"), fields.OptionalString("meta")
-	if fields.Err != nil {
-		return nil, fields.Err
+	body.FlexibleBool("asynchronous", false) // only validated: large rules are always applied in the background
+	o.Account, o.RseExpression = body.OptionalString("account"), body.OptionalString("rse_expression")
+	o.Weight, o.Subscription = body.OptionalString("weight"), body.OptionalString("subscription_id")
+	o.SourceExpression, o.Activity = body.OptionalString("source_replica_expression"), body.OptionalString("activity")
+	o.Comment, o.Meta = body.OptionalString("comment"), body.OptionalString("meta")
+	if body.Err != nil {
+		return nil, body.Err
 	}
 	if utf8.RuneCountInString(o.Comment) > maxComment || utf8.RuneCountInString(o.Meta) > maxMeta {
 		return nil, command.Errorf(command.CodeInvalidObject,
@@ -105,7 +104,7 @@ func newOptions(body rucio.Object) (*command.RuleOptions, error) {
 	if o.Meta != "" {
 		o.Meta = quoteJSON(o.Meta) // as in Rucio, which stores the text as a JSON string
 	}
-	if _, given := body["rse_expression"]; given && !body.Has("rse_expression") {
+	if _, given := body.Object["rse_expression"]; given && !body.Has("rse_expression") {
 		return nil, command.Errorf(command.CodeInvalidObject, "'rse_expression' must be a string, not null")
 	}
 	return o, readNumbers(body, o)
@@ -113,30 +112,28 @@ func newOptions(body rucio.Object) (*command.RuleOptions, error) {
 
 // readNumbers reads the rule options that the command stores as numbers: copies, priority, delay_injection,
 // lifetime, and the one-letter codes of grouping and notify.
-func readNumbers(body rucio.Object, o *command.RuleOptions) error {
-	if raw, given := body["copies"]; given {
+func readNumbers(body *rucio.Fields, o *command.RuleOptions) (err error) {
+	if raw := body.Raw("copies"); raw != nil {
 		copies, err := decodeCopies(raw)
 		if err != nil {
 			return err
 		}
 		o.Copies = copies
 	}
-	if raw, given := body["priority"]; given {
+	if raw := body.Raw("priority"); raw != nil {
 		priority, err := decodePriority(raw)
 		if err != nil {
 			return err
 		}
 		o.Priority = priority
 	}
-	delay, err := body.OptionalInt("delay_injection", 0)
-	if err == nil && math.Abs(float64(delay)) > maxSeconds {
-		err = command.Errorf(command.CodeInvalidObject, "'delay_injection' is over %.0f seconds", maxSeconds)
+	if o.DelayInjection = body.OptionalInt("delay_injection", 0); body.Err != nil {
+		return body.Err
 	}
-	if err != nil {
-		return err
+	if math.Abs(float64(o.DelayInjection)) > maxSeconds {
+		return command.Errorf(command.CodeInvalidObject, "'delay_injection' is over %.0f seconds", maxSeconds)
 	}
-	o.DelayInjection = delay
-	if o.Lifetime, err = readSeconds(body, "lifetime"); err != nil {
+	if o.Lifetime, err = readSeconds(body.Use("lifetime"), "lifetime"); err != nil {
 		return err
 	}
 	grouping, err := readLetter(body, "grouping", map[string]byte{
@@ -191,13 +188,13 @@ func readSeconds(body rucio.Object, key string) (*int64, error) {
 }
 
 // readLetter looks up a key's string value in letters. It returns 0 if the key is missing or null.
-func readLetter(body rucio.Object, key string, letters map[string]byte) (byte, error) {
+func readLetter(body *rucio.Fields, key string, letters map[string]byte) (byte, error) {
 	if !body.Has(key) {
 		return 0, nil
 	}
-	value, err := body.RequiredString(key)
-	if err != nil {
-		return 0, err
+	value := body.RequiredString(key)
+	if body.Err != nil {
+		return 0, body.Err
 	}
 	found, known := letters[value]
 	if !known {

@@ -16,12 +16,12 @@ import (
 // updateRule serves PUT /rules/<id>: it changes options of a rule, or approves or denies it.
 func updateRule(req *edge.Request) {
 	body := req.Fields()
-	options, err := optionsOf(body.Object)
+	options, err := optionsOf(body)
 	body.Check(err)
 	id, err := ruleID(req)
 	body.Check(err)
 	if options.Has("approve") {
-		judgeRule(req, body, id, options)
+		judgeRule(req, body, id, body.Open(options))
 		return
 	}
 	// Count the locks first, because updateLocks decodes them all at once.
@@ -36,7 +36,7 @@ func updateRule(req *edge.Request) {
 }
 
 // optionsOf returns the required object "options" of a request body.
-func optionsOf(body rucio.Object) (rucio.Object, error) {
+func optionsOf(body *rucio.Fields) (rucio.Object, error) {
 	raw, err := body.Required("options")
 	if err != nil {
 		return nil, err
@@ -44,10 +44,10 @@ func optionsOf(body rucio.Object) (rucio.Object, error) {
 	return rucio.DecodeField[rucio.Object](raw, "options", "an object")
 }
 
-func judgeRule(req *edge.Request, body *rucio.Fields, id []byte, options rucio.Object) {
-	approve, err := options.FlexibleBool("approve", false)
-	body.Check(err)
-	reason, err := readComment(options)
+func judgeRule(req *edge.Request, body *rucio.Fields, id []byte, options *rucio.Fields) {
+	approve := options.FlexibleBool("approve", false)
+	body.Check(options.Err)
+	reason, err := readComment(options.Use("comment"))
 	body.Check(err)
 	req.ProposeEmpty(command.TypeJudgeRule, &command.JudgeRule{Id: id, Approve: approve, Reason: reason})
 }

@@ -37,7 +37,7 @@ func ruleRoutes() []edge.Route {
 // addRules serves POST /rules. It creates rules and responds with their ids, as JSON that is labelled text/html
 // like Rucio's.
 func addRules(req *edge.Request) {
-	body, ok := req.DecodeObject()
+	body, ok := req.DecodeFields()
 	if !ok {
 		return
 	}

@@ -24,48 +24,48 @@ const secondsPerDay = 24 * 60 * 60
 const noLifetime = "false"
 
 // newSubscription reads the options of a subscription. Options that are missing keep their values.
-func newSubscription(req *edge.Request, options rucio.Object) (*command.SubscriptionOptions, error) {
-	o, fields := &command.SubscriptionOptions{}, rucio.Fields{Object: options}
+func newSubscription(req *edge.Request, options *rucio.Fields) (*command.SubscriptionOptions, error) {
+	o := &command.SubscriptionOptions{}
 	if options.Has("filter") {
-		filter, err := spacedJSON("filter", options["filter"])
+		filter, err := spacedJSON("filter", options.Raw("filter"))
 		if err != nil {
 			return nil, err
 		}
-		fields.Check(checkFilter(options["filter"]))
+		options.Check(checkFilter(options.Raw("filter")))
 		o.Filter = new(quotedSize.ReplaceAllString(filter, "$1$2"))
 	}
 	if options.Has("replication_rules") {
-		fields.Check(readSubscriptionRules(req, options["replication_rules"], o))
+		options.Check(readSubscriptionRules(req, options.Raw("replication_rules"), o))
 	}
 	if options.Has("comments") {
-		o.Comment = new(fields.OptionalString("comments"))
+		o.Comment = new(options.OptionalString("comments"))
 	}
-	fields.Check(readLifetime(options, o))
+	options.Check(readLifetime(options, o))
 	if options.Has("state") {
-		fields.Check(readState(options, o))
+		options.Check(readState(options, o))
 	}
 	if options.Has("retroactive") {
-		o.Retroactive = new(fields.FlexibleBool("retroactive", false))
+		o.Retroactive = new(options.FlexibleBool("retroactive", false))
 	}
 	if options.Has("priority") {
-		priority, err := decodePriority(unquoteNumber(options["priority"]))
-		fields.Check(err)
+		priority, err := decodePriority(unquoteNumber(options.Raw("priority")))
+		options.Check(err)
 		o.Priority = &priority
 	}
-	return o, fields.Err
+	return o, options.Err
 }
 
 // readLifetime reads a subscription's option "lifetime" into o: a number of days, or false for no expiry. Rucio's
 // client sends null to leave the lifetime unchanged.
-func readLifetime(options rucio.Object, o *command.SubscriptionOptions) error {
-	if string(options["lifetime"]) == noLifetime {
+func readLifetime(options *rucio.Fields, o *command.SubscriptionOptions) error {
+	if string(options.Raw("lifetime")) == noLifetime {
 		o.Endless = true
 		return nil
 	}
 	if !options.Has("lifetime") {
 		return nil
 	}
-	days, err := rucio.DecodeField[float64](options["lifetime"], "lifetime", "a number of days")
+	days, err := rucio.DecodeField[float64](options.Raw("lifetime"), "lifetime", "a number of days")
 	if err != nil {
 		return err
 	}
@@ -81,10 +81,10 @@ func readLifetime(options rucio.Object, o *command.SubscriptionOptions) error {
 }
 
 // readState reads the letter of a subscription's state. Only I, for inactive, has an effect.
-func readState(options rucio.Object, o *command.SubscriptionOptions) error {
-	state, err := options.RequiredString("state")
-	if err != nil {
-		return err
+func readState(options *rucio.Fields, o *command.SubscriptionOptions) error {
+	state := options.RequiredString("state")
+	if options.Err != nil {
+		return options.Err
 	}
 	switch state {
 	case "A", "N", "U", "B":
@@ -98,23 +98,23 @@ func readState(options rucio.Object, o *command.SubscriptionOptions) error {
 
 // checkNewSubscription checks that a new subscription has all required options. It also removes the key state from
 // options, and the keys lifetime and priority if they are empty.
-func checkNewSubscription(options rucio.Object) error {
-	if err := options.Require("filter", "replication_rules", "comments", "lifetime", "retroactive"); err != nil {
+func checkNewSubscription(options *rucio.Fields) error {
+	if err := options.Object.Require("filter", "replication_rules", "comments", "lifetime", "retroactive"); err != nil {
 		return err
 	}
-	if err := refuseNull(options, "retroactive", "dry_run"); err != nil {
+	if err := refuseNull(options.Object, "retroactive", "dry_run"); err != nil {
 		return err
 	}
-	if _, err := options.FlexibleBool("dry_run", false); err != nil {
-		return err
+	if options.FlexibleBool("dry_run", false); options.Err != nil {
+		return options.Err
 	}
-	if isEmpty(options["replication_rules"]) {
+	if isEmpty(options.Raw("replication_rules")) {
 		return command.Errorf(command.CodeInvalidObject, "You must specify a rule")
 	}
-	delete(options, "state") // a new subscription is always active
+	delete(options.Object, "state") // a new subscription is always active
 	for _, key := range [...]string{"lifetime", "priority"} {
-		if isEmpty(options[key]) {
-			delete(options, key)
+		if isEmpty(options.Raw(key)) {
+			delete(options.Object, key)
 		}
 	}
 	return nil
@@ -186,7 +186,7 @@ func readSubscriptionRules(req *edge.Request, raw json.RawMessage, o *command.Su
 		return command.Errorf(command.CodeInvalidObject, "replication_rules should be a list: %v", err)
 	}
 	for _, item := range items {
-		wanted, err := readSubscriptionRule(req, item)
+		wanted, err := readSubscriptionRule(req, req.Keys().Open(item))
 		if err != nil {
 			return err
 		}
@@ -206,22 +206,22 @@ const maxSubscriptionRules = 100
 
 // readSubscriptionRule reads one of a subscription's rules. The activity is required. A copies value of "*" means
 // one copy at each RSE. It changes options.
-func readSubscriptionRule(req *edge.Request, options rucio.Object) (*command.RuleOptions, error) {
+func readSubscriptionRule(req *edge.Request, options *rucio.Fields) (*command.RuleOptions, error) {
 	if options.Has("algorithm") || options.Has("chained_idx") {
 		return nil, command.Errorf(command.CodeInvalidObject,
 			"rules that follow others (algorithm, chained_idx) are not supported")
 	}
-	everywhere := string(options["copies"]) == `"*"`
+	everywhere := string(options.Raw("copies")) == `"*"`
 	for _, key := range [...]string{"copies", "lifetime", "delay_injection"} {
-		if value, given := options[key]; given {
-			options[key] = unquoteNumber(value)
+		if value := options.Raw(key); value != nil {
+			options.Object[key] = unquoteNumber(value)
 		}
 	}
 	if everywhere {
-		options["copies"] = json.RawMessage("1")
+		options.Object["copies"] = json.RawMessage("1")
 	}
-	if comment, given := options["comments"]; given {
-		options["comment"] = comment
+	if comment := options.Raw("comments"); comment != nil {
+		options.Object["comment"] = comment
 	}
 	wanted, err := newOptions(options)
 	switch {

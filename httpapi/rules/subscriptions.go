@@ -39,6 +39,9 @@ func addSubscription(req *edge.Request) {
 	if !ok {
 		return
 	}
+	if options.Has("state") {
+		req.IgnoreKeys("state")
+	}
 	err := checkNewSubscription(options)
 	var read *command.SubscriptionOptions
 	if err == nil {
@@ -65,10 +68,10 @@ func updateSubscription(req *edge.Request) {
 	}
 	// The Go client of release 0.2.0 deactivates a subscription by sending the lifetime 0, so detect it by its
 	// headers. Later Go clients send a negative lifetime, and for Rucio's clients 0 means no change.
-	if string(options["lifetime"]) == "0" && req.GetHeader("Idempotency-Key") != "" && strings.HasPrefix(req.GetHeader("User-Agent"), "Go-http-client/") {
-		options["state"] = []byte(`"I"`)
+	if string(options.Raw("lifetime")) == "0" && req.GetHeader("Idempotency-Key") != "" && strings.HasPrefix(req.GetHeader("User-Agent"), "Go-http-client/") {
+		options.Object["state"] = []byte(`"I"`)
 	}
-	dropUnchanged(options)
+	dropUnchanged(options.Object)
 	read, err := newSubscription(req, options)
 	if err != nil {
 		req.Fail(err)
@@ -78,17 +81,17 @@ func updateSubscription(req *edge.Request) {
 	req.ProposeCreated(command.TypeUpdateSubscription, update)
 }
 
-func decodeSubscription(req *edge.Request) (options rucio.Object, ok bool) {
-	body, ok := req.DecodeObject()
+func decodeSubscription(req *edge.Request) (options *rucio.Fields, ok bool) {
+	body, ok := req.DecodeFields()
 	if !ok {
 		return nil, false
 	}
-	options, err := optionsOf(body)
+	object, err := optionsOf(body)
 	if err != nil {
 		req.Fail(err)
 		return nil, false
 	}
-	return options, true
+	return body.Open(object), true
 }
 
 // listSubscriptions lists subscriptions, filtered by the account and name in the path. The account may have the

@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"maps"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -154,6 +155,9 @@ func newSearch(req *edge.Request) (search *query.Search, form foundForm, err err
 	return search, form, err
 }
 
+// fileListOption matches the options of GET /files that a search would take for metadata, and then find nothing.
+var fileListOption = regexp.MustCompile(`^(sort=-?(bytes|created_at|updated_at)|with=(,?(pfns|meta|times))+)$`)
+
 // searchConditions parses the conditions of a search into groups, of which one must match. Identical
 // query parameters count once.
 func searchConditions(req *edge.Request) ([][]query.Condition, error) {
@@ -163,6 +167,10 @@ func searchConditions(req *edge.Request) ([][]query.Condition, error) {
 		case "filters", "type", "limit", "offset", "long", "recursive", queryMixedKeys:
 		default:
 			for _, value := range slices.Compact(slices.Sorted(slices.Values(req.QueryArray(key)))) {
+				if fileListOption.MatchString(key + "=" + value) {
+					return nil, command.Errorf(command.CodeInvalidValue, "%s=%.64s is an option of GET /files/SCOPE, which a search does not have: "+
+						"to search for metadata with the key '%s', put it into 'filters'", key, value, key)
+				}
 				all = append(all, query.Condition{Key: key, Value: value})
 			}
 		}

@@ -40,3 +40,13 @@ func TestIgnoredParametersAreNamed(t *testing.T) {
 	}
 	require.Less(t, len(ts.Do("GET", "/rses?"+many.String(), "").Want(t, 200, "").Header().Get(header)), 2048)
 }
+
+func TestSearchRefusesOptionsOfTheFileList(t *testing.T) {
+	ts := newReplicaServer(t)
+	for _, option := range []string{"sort=-created_at", "sort=bytes", "with=meta", "with=pfns,times"} {
+		require.Contains(t, ts.Do("GET", "/dids/s/dids/search?"+option, "").Want(t, 400, "ValueError").Body.String(), "GET /files")
+	}
+	for _, condition := range []string{"sort=apple", "with=metal", "filters=[{'sort':'bytes'}]"} {
+		ts.Do("GET", "/dids/s/dids/search?"+condition, "").Want(t, 200, "")
+	}
+}

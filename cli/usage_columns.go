@@ -24,20 +24,25 @@ func newQuotaUse(files, locked, unlocked int64, limit string) quotaUse {
 
 func (u quotaUse) total() uint64 { return u.locked + u.unlocked }
 
-// usageColumns returns the columns of a table of used space, beginning with those in first. On a terminal, USED
-// includes the unlocked bytes, which get a column if a row has any. In a pipe, scripts rely on the same columns for all
-// data, and on USED as the space that rules lock.
+// usageColumns returns the columns of a table of used space, beginning with those in first. It adds columns only if a
+// row has unlocked bytes. On a terminal, USED then includes them. In a pipe, scripts rely on USED as the space that
+// rules lock, so the total comes last.
 func usageColumns[T any](s *Streams, rows []T, use func(*T) quotaUse, first ...Column[T]) []Column[T] {
 	size := func(title string, bytes func(quotaUse) uint64) Column[T] {
 		return Col(title, func(row *T) string { return humanize.Bytes(bytes(use(row))) })
 	}
 	files := Col("FILES", func(row *T) string { return strconv.FormatInt(use(row).files, 10) })
 	limit := Col("LIMIT", func(row *T) string { return use(row).limit })
-	if !isTerminal(s.Out) || !slices.ContainsFunc(rows, func(row T) bool { return use(&row).unlocked > 0 }) {
-		return append(first, files, size("USED", func(u quotaUse) uint64 { return u.locked }), limit)
+	locked := size("USED", func(u quotaUse) uint64 { return u.locked })
+	unlocked := size("WITHOUT RULE", func(u quotaUse) uint64 { return u.unlocked })
+	switch {
+	case !slices.ContainsFunc(rows, func(row T) bool { return use(&row).unlocked > 0 }):
+		return append(first, files, locked, limit)
+	case isTerminal(s.Out):
+		files.title = "FILES IN RULES"
+		return append(first, files, size("USED", quotaUse.total), limit, unlocked)
 	}
-	files.title = "FILES IN RULES"
-	return append(first, files, size("USED", quotaUse.total), limit, size("WITHOUT RULE", func(u quotaUse) uint64 { return u.unlocked }))
+	return append(first, files, locked, limit, unlocked, size("TOTAL USED", quotaUse.total))
 }
 
 // usageFields returns the lines of dapple account show for one RSE. As in a table, the line usage includes the

@@ -26,8 +26,8 @@ func TestUsedSpaceIsWhatTheQuotaCheckCounts(t *testing.T) {
 	require.Error(t, register("more", 1))
 
 	for _, words := range []string{"usage app", "rse accounts NORTH", "report usage"} {
-		require.Contains(t, s.prints(words), "FILES USED LIMIT\n", words)
-		require.Contains(t, s.prints(words), " 1 100 B 1.0 kB\n", words)
+		require.Contains(t, s.prints(words), "FILES USED LIMIT WITHOUT RULE TOTAL USED\n", words)
+		require.Contains(t, s.prints(words), " 1 100 B 1.0 kB 900 B 1.0 kB\n", words)
 		require.Contains(t, s.prints(words+" --json"), `"bytes_unlocked":900`, words)
 	}
 	require.Equal(t, "account,rse,files,bytes,bytes_limit,bytes_unlocked\napp,NORTH,1,100,1000,900\n", s.prints("report usage --csv"))

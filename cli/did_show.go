@@ -178,7 +178,7 @@ type didFilesCmd struct {
 	Format     `embed:""`
 	Limit      int     `env:"-" help:"Maximum number of lines." placeholder:"N"`
 	MD5Sum     bool    `name:"md5sum" env:"-" help:"Print a list for md5sum -c, with the paths that dapple get gives the files."`
-	IgnoreLost bool    `env:"-" help:"With --md5sum, do not fail if lost files have left the dataset."`
+	IgnoreLost bool    `env:"-" help:"With --md5sum, do not fail if lost files have left the dataset, or deleted files a closed one."`
 	DID        didName `arg:"" name:"scope:name" help:"The dataset, container or file."`
 }
 

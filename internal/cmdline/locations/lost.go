@@ -11,17 +11,26 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/files/filetree"
 )
 
-// CheckNoneLost returns an error if a dataset, or a dataset of a container, is incomplete because a file was lost.
+// CheckNoneLost returns an error if a dataset, or a dataset of a container, is incomplete because a file was lost,
+// or was deleted after the dataset was closed.
 // If the catalogue may not have recorded the collection's lost files, any lost file in its scope is an error.
 func CheckNoneLost(ctx context.Context, api *client.Client, collection client.DIDName, warn func(string)) error {
 	counts, err := api.Completeness(ctx, collection)
 	switch {
 	case counts.Lost != "":
 		return ExplainLost(ctx, api, collection, counts.Lost, ", or add --ignore-lost")
-	case errors.Is(err, client.ErrNeedsUpgrade), err == nil && !counts.KnowsLost:
-		return checkScopeForLost(ctx, api, collection.Scope, warn)
+	case errors.Is(err, client.ErrNeedsUpgrade):
+	case err != nil:
+		return err
+	case counts.Missing > 0 || counts.Partial:
+		if err := checkClosedDatasets(ctx, api, collection, map[client.DIDName]bool{}); err != nil {
+			return err
+		}
 	}
-	return err
+	if counts.KnowsLost {
+		return nil
+	}
+	return checkScopeForLost(ctx, api, collection.Scope, warn)
 }
 
 // ExplainLost returns the error for a collection that is incomplete, because a file is lost or its content is

@@ -28,11 +28,11 @@ var indexedValues = map[string]struct{ stored, asked []string }{
 		[]string{`"` + guidOf(0) + `"`, `"` + guidOf(1) + `"`, `"` + guidOf(2) + `"`},
 		[]string{guidOf(0), strings.ToUpper(guidOf(1)), "-" + guidOf(2), guidOf(3), "*c", "None"},
 	},
-	"project":    {[]string{`"a"`, `"5"`, `"5.0"`, `"\u00e4"`}, []string{"a", "5", "5.0", "ä", "a*", "None"}},
-	"run_number": {[]string{`5`, `"5"`, `50`, `0`}, []string{"5", "5.0", "5e1", "-0", "7"}},
+	"project":    {[]string{`"a"`, `"5"`, `"5.0"`, `"\u00e4"`}, []string{"a", "5", "5.0", "ä", "a*", "None", `"5"`}},
+	"run_number": {[]string{`5`, `"5"`, `50`, `0`}, []string{"5", "5.0", "5e1", "-0", "7", `"5"`}},
 	"own": {
-		[]string{`5`, `"5.0"`, `0.5e1`, `true`, `"true"`, `"True"`, `"x"`, `[1]`, `null`, `"2026-01-02"`, `"Fri, 02 Jan 2026 00:00:00 UTC"`},
-		[]string{"5", "+05", "True", "true", "x", "[1]", "null", "2026-01-02T01:00:00+01:00", "2026-01-02", "None", "*"},
+		[]string{`5`, `"5.0"`, `0.5e1`, `true`, `"true"`, `"True"`, `"x"`, `"'x'"`, `[1]`, `null`, `"2026-01-02"`, `"Fri, 02 Jan 2026 00:00:00 UTC"`},
+		[]string{"5", "+05", "True", "true", "x", "[1]", "null", "2026-01-02T01:00:00+01:00", "2026-01-02", "None", "*", `"5.0"`, `'x'`, `"True"`},
 	},
 }
 

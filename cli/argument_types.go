@@ -101,6 +101,7 @@ func (d *Duration) UnmarshalText(text []byte) error {
 type setting struct {
 	key   string
 	value any
+	text  string // the value as it was written
 }
 
 // UnmarshalText reads the argument for kong.
@@ -109,7 +110,7 @@ func (s *setting) UnmarshalText(text []byte) error {
 	if !found || key == "" {
 		return fmt.Errorf("%q is not KEY=VALUE", text)
 	}
-	*s = setting{key, value}
+	*s = setting{key, value, value}
 	decoder := json.NewDecoder(strings.NewReader(value))
 	decoder.UseNumber()
 	var parsed any

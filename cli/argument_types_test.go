@@ -22,7 +22,7 @@ func TestSettings(t *testing.T) {
 	} {
 		var s setting
 		require.NoError(t, s.UnmarshalText([]byte(text)))
-		require.Equal(t, setting{"k", want}, s, text)
+		require.Equal(t, setting{"k", want, text[len("k="):]}, s, text)
 	}
 	for _, text := range []string{"k", "=v", ""} {
 		require.Error(t, new(setting).UnmarshalText([]byte(text)), text)

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -18,6 +19,7 @@ type didMetaCmd struct {
 	Session `embed:""`
 	Format  `embed:""`
 	Delete  []string  `env:"-" help:"Keys to delete. With checksum.sha256, an administrator drops a wrong SHA-256 of a file." placeholder:"KEY"`
+	Text    bool      `env:"-" help:"Store the values as text, even if they look like numbers, true, false or null."`
 	Yes     bool      `env:"-" help:"With the key lifetime, which makes the DID expire: do not ask on a terminal."`
 	DID     didName   `arg:"" name:"scope:name" help:"The DID."`
 	Set     []setting `arg:"" optional:"" name:"key=value" help:"Metadata to set. If you give neither this nor --delete, the command shows the metadata."`
@@ -25,6 +27,9 @@ type didMetaCmd struct {
 
 // Run changes the metadata, or shows them.
 func (m *didMetaCmd) Run(ctx context.Context, s *Streams) error {
+	if m.Text && len(m.Set) == 0 {
+		return usageError("--text is for the values to set: give KEY=VALUE")
+	}
 	did := client.DIDName(m.DID)
 	return m.Do(s, func(api *client.Client) error {
 		if len(m.Set)+len(m.Delete) == 0 {
@@ -36,10 +41,7 @@ func (m *didMetaCmd) Run(ctx context.Context, s *Streams) error {
 		}
 		values := map[string]any{}
 		for _, set := range m.Set {
-			values[set.key] = set.value
-			if text, isText := set.value.(string); isText {
-				values[set.key] = where.Value(set.key, text)
-			}
+			values[set.key] = m.valueOf(s, set)
 		}
 		if err := m.convertAndConfirmLifetime(ctx, s, api, values); err != nil {
 			return err
@@ -54,6 +56,21 @@ func (m *didMetaCmd) Run(ctx context.Context, s *Streams) error {
 		}
 		return s.confirmSuccess(api.SetMetadata(ctx, did, values), "changed the metadata of %s", m.DID)
 	})
+}
+
+// likeVersion matches a number that equals another one which is a different version: 1.10 equals 1.1.
+var likeVersion = regexp.MustCompile(`^[0-9]+\.[1-9][0-9]*0$`)
+
+// valueOf returns the value to store for an argument.
+func (m *didMetaCmd) valueOf(s *Streams, set setting) any {
+	if _, isText := set.value.(string); isText || m.Text {
+		return where.Value(set.key, set.text)
+	}
+	if likeVersion.MatchString(set.text) && set.key != "version" { // that built-in key stores text
+		s.printWarnings([]string{fmt.Sprintf("%s=%s is read as a number, which equals %s: if it is a version, set it with --text",
+			set.key, set.text, strings.TrimRight(set.text, "0"))})
+	}
+	return set.value
 }
 
 // deleteKey deletes a metadata key, or drops the file's SHA-256.

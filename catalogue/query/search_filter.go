@@ -41,6 +41,9 @@ type condition struct {
 	none      bool // the condition matches DIDs that have no value for the key
 	number    did.Decimal
 	micros    int64 // the value in microseconds, if it is a time
+	// quoted is set if the value is in quotation marks, and exact is then the text between them.
+	quoted bool
+	exact  string
 }
 
 // searchKind says how the values of a key are compared.
@@ -115,11 +118,12 @@ func (c *condition) resolveKey(onlyOwn bool) error {
 
 // parseValue parses the condition's value as a number, boolean or time, if its kind is one of these.
 func (c *condition) parseValue() error {
+	c.readQuotes()
 	ok, form := true, ""
 	switch c.kind {
 	case searchNumber:
 		form = "a number"
-		c.number, ok = did.ParseDecimal(c.text)
+		c.number, ok = did.ParseDecimal(cmp.Or(c.exact, c.text))
 	case searchBoolean:
 		form = "True or False"
 		switch strings.ToLower(c.text) {
@@ -142,6 +146,14 @@ func (c *condition) parseValue() error {
 		return command.Errorf(command.CodeInvalidFilter, "the filter '%s' cannot be compared with '%.80s': it takes %s, or None", c.key, c.text, form)
 	}
 	return nil
+}
+
+// readQuotes recognizes a metadata value in single or double quotation marks, which Rucio takes as text.
+func (c *condition) readQuotes() {
+	last := len(c.text) - 1
+	if last > 0 && (c.text[0] == '"' || c.text[0] == '\'') && c.text[last] == c.text[0] && !isName(c.key) {
+		c.quoted, c.exact = true, c.text[1:last]
+	}
 }
 
 // subject is a DID that conditions are applied to. Its metadata is read at most once.
@@ -184,7 +196,12 @@ func (c *condition) holdsFor(s *subject) (bool, error) {
 	return c.holdsText(value), nil
 }
 
+// holdsText compares a value as text. A quoted condition equals the text between its quotation marks, and also
+// a value that was stored with them.
 func (c *condition) holdsText(value string) bool {
+	if c.quoted && (value == c.exact || c.isOrdering()) {
+		return c.acceptsOrder(strings.Compare(value, c.exact))
+	}
 	if c.wild {
 		return c.matchWildcard(value) == (c.operator == opEqual)
 	}
@@ -213,8 +230,8 @@ func (c *condition) holdsJSON(value string) bool {
 	if strings.HasPrefix(value, `"`) && json.Unmarshal([]byte(value), &text) != nil {
 		return false
 	}
-	if c.wild {
-		return c.matchWildcard(text) == (c.operator == opEqual)
+	if c.wild || c.quoted {
+		return c.holdsText(text)
 	}
 	if want, ok := did.ParseDecimal(c.text); ok {
 		n, isNumber := did.ParseDecimal(text)

@@ -18,9 +18,15 @@ func (s *Search) indexTerms(v kv.View) (terms []metaindex.Term, err error) {
 		if err != nil || c == nil {
 			return nil, err
 		}
+		texts := []string{c.text}
+		if c.quoted {
+			texts = append(texts, c.exact)
+		}
 		for _, t := range g.types {
-			if term := did.SearchTerm(c.key, c.text, t); !slices.Contains(terms, term) {
-				terms = append(terms, term)
+			for _, text := range texts {
+				if term := did.SearchTerm(c.key, text, t); !slices.Contains(terms, term) {
+					terms = append(terms, term)
+				}
 			}
 		}
 	}

@@ -14,6 +14,9 @@ import (
 // timeKeys are the built-in keys whose values are times.
 var timeKeys = []string{"accessed_at", "closed_at", "created_after", "created_at", "created_before", "deleted_at", "eol_at", "expired_at", "updated_at"}
 
+// nameKeys are the keys for which the API takes quotation marks as part of the value.
+var nameKeys = []string{"account", "name", "scope"}
+
 var (
 	// plainTime matches the times that the API accepts without conversion.
 	plainTime    = regexp.MustCompile(`^[0-9]{4}-[0-9]{2}-[0-9]{2}([ T][0-9]{2}:[0-9]{2}:[0-9]{2})?$`)
@@ -64,7 +67,7 @@ func (c Condition) doubtOfValue() string {
 		return fmt.Sprintf("%s is compared with the text %q; if that has another condition, give each condition separately", c.Key, c.Value)
 	case err != nil:
 		return err.Error()
-	case inQuotes.MatchString(c.Value):
+	case inQuotes.MatchString(c.Value) && slices.Contains(nameKeys, c.Key):
 		return fmt.Sprintf("%s is compared with the text %s, including its quotation marks", c.Key, c.Value)
 	case decimalComma.MatchString(c.Value):
 		return fmt.Sprintf("%s is compared with the text %q; write decimals with a point", c.Key, c.Value)

@@ -22,7 +22,7 @@ func TestTimesOfBuiltInKeys(t *testing.T) {
 func TestDoubtNamesTheCause(t *testing.T) {
 	for text, cause := range map[string]string{
 		"bytes>1.000": "ambiguous", "bytes>1,5kB": "ambiguous", "created_at>04.03.2024": "day and month",
-		"created_at=2024-03-04": "midnight", "temp=12,5": "with a point", `organism="rat"`: "quotation marks",
+		"created_at=2024-03-04": "midnight", "temp=12,5": "with a point", `name="rat"`: "quotation marks",
 		"organism=rat and temp>1": "separately", "temp>0,temp<20": "separately", "a=1 b=2": "separately",
 	} {
 		c, err := Parse(text)

@@ -4,6 +4,7 @@ package where
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/internal/text/units"
@@ -138,13 +139,24 @@ func ParseLine(line string) (all []Condition, err error) {
 			return nil, fmt.Errorf("%q is not KEY=VALUE, or a comparison such as temp>=10", rest)
 		}
 		c := Condition{Key: parts[1], Operator: parts[2]}
-		c.Value, rest = cutValue(rest[len(parts[0]):])
+		written := rest[len(parts[0]):]
+		c.Value, rest = cutValue(written)
+		if quoted.MatchString(written) && c.convertsNumber() {
+			c.Value = `"` + c.Value + `"`
+		}
 		if err := c.checkComparison(); err != nil {
 			return nil, err
 		}
 		all = append(all, c.withAPIValue())
 	}
 	return all, nil
+}
+
+// convertsNumber reports whether the API would also find other spellings of the value, such as 1.10 for 1.1, unless
+// it is in quotation marks.
+func (c Condition) convertsNumber() bool {
+	c = c.Plain()
+	return number.MatchString(c.Value) && !c.isOrdering() && c.Key != "bytes" && !slices.Contains(nameKeys, c.Key)
 }
 
 func cutValue(text string) (value, rest string) {

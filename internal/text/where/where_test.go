@@ -39,6 +39,7 @@ func TestDoubt(t *testing.T) {
 func TestParseLine(t *testing.T) {
 	for line, want := range map[string][]Condition{
 		" organism=house mouse temp >= 10 ": {{"organism", "=", "house mouse"}, {"temp", ">=", "10"}},
+		`v='1.1' name="7" n>"9"`:            {{"v", "=", `"1.1"`}, {"name", "=", "7"}, {"n", ">", "9"}},
 		"a>1 AND a<5":                       {{"a", ">", "1"}, {"a", "<", "5"}},
 		`note="x y=z" url=https://h/p?q=1`:  {{"note", "=", "x y=z"}, {"url", "=", "https://h/p?q=1"}},
 		"day<2024-03-04 06:00:00":           {{"day", "<", "2024-03-04 06:00:00"}},

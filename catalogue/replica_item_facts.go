@@ -119,7 +119,8 @@ func checkNotPostponed(edits *ReplicaEdits, r EditedReplica, f *command.ReplicaC
 }
 
 // checkURL returns CodeFileMismatch if f has a PFN that leads to none of the paths. The first path is the one in the
-// replica's record. The PFN is read as in a registration, but may also have a protocol that only reads.
+// replica's record. The PFN is read as in a registration, but may also have a protocol that only reads. Since
+// feature level 15, it may be any URL that the API gives out for the replica.
 func checkURL(v kv.View, element *rse.RSE, f *command.NewFile, paths ...string) error {
 	if f.Pfn == "" {
 		return nil
@@ -139,6 +140,15 @@ func checkURL(v kv.View, element *rse.RSE, f *command.NewFile, paths ...string) 
 	}
 	for _, path := range paths {
 		if given != "" && names.PlainPath(given) == names.PlainPath(storedPathOf(element, f.Scope, f.Name, path)) {
+			return nil
+		}
+	}
+	level15, err := kv.Reached(v, kv.Level15)
+	if err != nil {
+		return err
+	}
+	for _, path := range paths {
+		if level15 && element.HasURL(storedPathOf(element, f.Scope, f.Name, path), f.Pfn) {
 			return nil
 		}
 	}

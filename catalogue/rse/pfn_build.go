@@ -123,6 +123,11 @@ func CleanPFN(pfn string) string {
 		pfn = srmPort.ReplaceAllLiteralString(pfn, "/")
 		pfn = srmService.ReplaceAllLiteralString(pfn, "")
 	}
+	return WithoutSignature(pfn)
+}
+
+// WithoutSignature removes the query of a signed URL from a PFN.
+func WithoutSignature(pfn string) string {
 	for _, mark := range signedQuery {
 		pfn, _, _ = strings.Cut(pfn, mark)
 	}

@@ -25,7 +25,7 @@ func (l *replicaList) addLinks(p *page, scope string) error {
 			}
 			if literal, err := hasPathNames(); err != nil {
 				return err
-			} else if literal {
+			} else if literal || strings.Contains(path, "#") {
 				r.Links[pfn] = scheme + "://" + host + (&url.URL{Path: "/" + path}).EscapedPath()
 			}
 		}

@@ -108,7 +108,7 @@ func (r *replicaLists) bestURL(req *edge.Request, v *edge.QueryView, l *replicaL
 		}
 		pfn := f.PFNs[best].PFN
 		literal, err := account.HasPathNames(v, f.Scope)
-		if literal {
+		if literal || rse.NeedsEscapes(pfn) {
 			pfn = rse.EscapePFN(pfn)
 		}
 		return browserURL(pfn), err

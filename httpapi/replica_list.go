@@ -314,7 +314,7 @@ func (l *replicaListing) writeReplicas(st *edge.Stream, v kv.View, list *query.R
 }
 
 // makeURLs replaces the PFNs of a file with the URLs to send to the client, signed where the RSE requires it. In a
-// metalink, it URL-escapes the unsigned PFNs of a file whose name is a path, because Rucio's download client and
+// metalink, it URL-escapes the unsigned PFNs that are literal text, because Rucio's download client and
 // others use them unchanged. After signing, it detects duplicates again, because equal PFNs of two RSEs may get
 // different signatures.
 func (l *replicaListing) makeURLs(v kv.View, signer *signing.List, f *query.ListedFile) error {
@@ -332,7 +332,8 @@ func (l *replicaListing) makeURLs(v kv.View, signer *signing.List, f *query.List
 		case signer.Enabled():
 			address = signer.Sign(p.RSE, p.PFN)
 		}
-		if changed = changed || address != p.PFN; address == p.PFN && literal && l.isMetalink() {
+		escapes := literal || !p.RSE.Deterministic && !p.InArchive() && rse.NeedsEscapes(p.PFN)
+		if changed = changed || address != p.PFN; address == p.PFN && escapes && l.isMetalink() {
 			address = rse.EscapePFN(p.PFN)
 		}
 		p.PFN = address

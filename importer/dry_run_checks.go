@@ -212,7 +212,7 @@ func (h *rehearsal) checkRegistration(ctx context.Context, items []*item, accept
 	for _, i := range items {
 		for n := range i.replicas {
 			one := &i.replicas[n]
-			err := cmp.Or(h.checkReplica(i, one), h.checkPermission(ctx, "add_replicas", one.rse, i.file.Scope), h.checkFile(ctx, i))
+			err := cmp.Or(h.checkReplica(ctx, i, one), h.checkPermission(ctx, "add_replicas", one.rse, i.file.Scope), h.checkFile(ctx, i))
 			if ok, err := h.handleCheckResult(i, "at "+one.rse, err); err != nil {
 				return err
 			} else if !ok {
@@ -266,7 +266,7 @@ func (h *rehearsal) checkName(i *item, t command.DIDType, d client.DIDName) erro
 	return err
 }
 
-func (h *rehearsal) checkReplica(i *item, one *replica) error {
+func (h *rehearsal) checkReplica(ctx context.Context, i *item, one *replica) error {
 	at := one.at
 	switch {
 	case at == nil:
@@ -287,9 +287,32 @@ func (h *rehearsal) checkReplica(i *item, one *replica) error {
 		return itemError{fmt.Errorf("the PFN %s belongs to no protocol of %s", one.pfn, at.Name)}
 	}
 	if owner, taken := h.paths.Get([2]string{one.rse, path}); taken && owner != i.didName() {
-		return itemError{fmt.Errorf("the path %s belongs to another file, %s:%s", path, owner.Scope, owner.Name)}
+		elsewhere, err := h.isAtOtherPath(ctx, i, one, owner)
+		if err != nil {
+			return err
+		}
+		if !elsewhere {
+			return itemError{fmt.Errorf("the path %s belongs to another file, %s:%s", path, owner.Scope, owner.Name)}
+		}
 	}
 	return asItemError(h.schemas[0].CheckPath(path))
+}
+
+// isAtOtherPath reports whether the file that a lookup has found at a replica's PFN is another stored file. The lookup
+// decodes escapes, but in scopes whose names are paths, a%20b and "a b" are two files.
+func (h *rehearsal) isAtOtherPath(ctx context.Context, i *item, one *replica, owner client.DIDName) (bool, error) {
+	if !i.pathNames || !h.run.destinations.scopes[owner.Scope].PathNames {
+		return false, nil
+	}
+	known := map[client.DIDName]knownDID{}
+	if err := h.run.lookUpReplicas(ctx, []client.DIDName{owner}, known, webSchemes...); err != nil {
+		return false, err
+	}
+	own, _ := one.at.WholePathOfPFN(one.pfn)
+	return slices.ContainsFunc(known[owner].pfns, func(pfn string) bool {
+		other, _ := one.at.WholePathOfPFN(pfn)
+		return !samePath(own, other) && names.PlainPath(own) == names.PlainPath(other)
+	}), nil
 }
 
 // checkAttachments checks that the server would attach the files to their dataset. All pairs have

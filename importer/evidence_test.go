@@ -314,7 +314,7 @@ func TestLocationsUnderSpareTitles(t *testing.T) {
 		{"ONE", "file,size\nf,1\n", "f", "", ""},
 		{"ONE", "name,size,url\ng,1,https://other.example/g\n", "g", "", "not imported: url"},
 		{"LOOSE", "url,size\nhttps://other.example/pub/h,1\n", "", "", "is not in the folder of LOOSE"},
-		{"LOOSE", "name,size,link\ni,1," + folder + "i\n", "", "", "--column 'TITLE=pfn'"},
+		{"LOOSE", "name,size,link\ni,1," + folder + "i\n", "", "", "--column 'TITLE=url'"},
 	} {
 		got := s.importLists(t, Config{RSE: c.rse}, "in", c.list)
 		require.Contains(t, got.said(), c.said, c)

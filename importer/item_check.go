@@ -33,6 +33,7 @@ func (r *importRun) prepareItem(ctx context.Context, i *item) error {
 		i.datasets = []client.DIDName{r.cfg.Dataset}
 	}
 	r.useURLColumn(i)
+	r.decodeURLs(i)
 	if err := cmp.Or(r.checkValues(i), r.checkSHA256(i), r.checkPathsAreFiles(i)); err != nil {
 		return itemError{err}
 	}
@@ -102,7 +103,7 @@ func (r *importRun) checkPathsAreFiles(i *item) error {
 	for _, one := range i.replicas {
 		switch base := path.Base(one.path); {
 		case wholeURL.MatchString(one.path):
-			return fmt.Errorf("the path %q is a whole URL: import its column with --column 'TITLE=pfn'", one.path)
+			return fmt.Errorf("the path %q is a whole URL: import its column with --column 'TITLE=url'", one.path)
 		case strings.HasSuffix(one.path+one.pfn, "/") && !one.listed:
 			return fmt.Errorf("%q is a folder: add the name of the file to it", one.path+one.pfn)
 		case one.path != "" && classOf(i.file.Name) == fileCell && classOf(base) != fileCell && !strings.Contains(base, path.Base(i.file.Name)) && !objectID.MatchString(base):
@@ -155,7 +156,7 @@ func (r *importRun) prepareReplica(ctx context.Context, i *item, one *replica) e
 	if hasFullName && one.path+one.pfn == "" {
 		one.path = i.file.Name
 	}
-	if one.path == "" && !one.namesFile && !i.sha256IsMeta && r.rehearsal == nil {
+	if one.path == "" && !one.isURL && !i.sha256IsMeta && r.rehearsal == nil {
 		return nil
 	}
 	if one.at, err = r.destinations.readRSE(ctx, one.rse); err != nil {

@@ -66,6 +66,9 @@ type objectParts struct {
 	// location is the value of a spare title that names the file, or "".
 	location     string
 	calledSHA256 bool
+	// url and urlIsMeta are as in an item.
+	url       string
+	urlIsMeta bool
 }
 
 // checkAlgorithms refuses a checksum of another algorithm in a JSON object, and reports whether a checksum is called
@@ -121,7 +124,9 @@ func (o parseOptions) splitObject(text []byte) (rest []byte, parts objectParts, 
 		if key != "" && !bytes.Equal(value, []byte("null")) {
 			meta[key], err = value, cmp.Or(err, o.checkControl(key))
 		}
-		if known || key == "" {
+		if o.isURLKey(titles, n) && json.Unmarshal(value, &parts.url) == nil {
+			parts.urlIsMeta = key != ""
+		} else if known || key == "" {
 			others[title] = value
 		}
 	}
@@ -152,8 +157,19 @@ func (o parseOptions) explainKeys(text []byte, err error) error {
 
 // hasNameKey reports whether one of the keys of a JSON object stands for the file's name.
 func (o parseOptions) hasNameKey(titles []string) bool {
+	return o.hasKey(titles, "name", "did", "path")
+}
+
+// isURLKey reports whether a key of a JSON object stands for url, and no other key says where the file is.
+func (o parseOptions) isURLKey(titles []string, n int) bool {
+	return strings.EqualFold(o.meaningOf(titles, n), titleURL) && n == o.findSpareTitle(titles, titleURL) &&
+		!o.hasKey(titles, "pfn", "path", "replicas", "rses")
+}
+
+// hasKey reports whether one of the keys of a JSON object has one of the meanings.
+func (o parseOptions) hasKey(titles []string, meanings ...string) bool {
 	for n := range titles {
-		if slices.Contains([]string{"name", "did", "path"}, strings.ToLower(o.meaningOf(titles, n))) {
+		if slices.Contains(meanings, strings.ToLower(o.meaningOf(titles, n))) {
 			return true
 		}
 	}

@@ -138,6 +138,9 @@ type replica struct {
 	// pathIsSpare is set if the path only repeats the file's name, so that a deterministic RSE does not check it.
 	// namesFile is set if the file's name is to be derived from the PFN.
 	pathIsSpare, namesFile bool
+	// isURL is set if the PFN was given as a URL. written is that URL if it differs from the PFN, or nil.
+	isURL   bool
+	written *writtenURL
 	// at is the replica's RSE, as read from the catalogue. It is read only if the replica has a path, the file's name
 	// or SHA-256 depends on it, or the import is a dry run. It is nil otherwise.
 	at *rse.RSE
@@ -197,8 +200,12 @@ func (o parseOptions) parseObject(text []byte) (*item, error) {
 		l.setMeta(key, value)
 	}
 	i, err := o.buildItem(&l)
-	if err != nil || l.SHA256 == nil {
-		return i, err
+	if err != nil {
+		return nil, err
+	}
+	i.url, i.urlIsMeta = parts.url, parts.urlIsMeta
+	if l.SHA256 == nil {
+		return i, nil
 	}
 	isMeta := o.metaKey("sha256", false) != ""
 	i.needsSHA256 = i.needsSHA256 || !isMeta

@@ -86,8 +86,8 @@ func (r *importRun) lookUpSHA256(ctx context.Context, items []*item, known map[c
 var errCollection = itemError{errors.New("a name is that of a collection")}
 
 // lookUpReplicas adds the files among some names to known, with their replicas and their SHA-256. The metadata of a
-// file includes neither.
-func (r *importRun) lookUpReplicas(ctx context.Context, dids []client.DIDName, known map[client.DIDName]knownDID) error {
+// file includes neither. It lists the local PFNs, and those of the given schemes.
+func (r *importRun) lookUpReplicas(ctx context.Context, dids []client.DIDName, known map[client.DIDName]knownDID, schemes ...string) error {
 	if r.destinations == nil {
 		return nil
 	}
@@ -96,7 +96,7 @@ func (r *importRun) lookUpReplicas(ctx context.Context, dids []client.DIDName, k
 		for _, name := range some {
 			asked[name] = true
 		}
-		query := client.ReplicaQuery{DIDs: some, Schemes: []string{"file"}, Domain: "all", AllStates: true, IgnoreAvailability: true, OnlyOwn: true}
+		query := client.ReplicaQuery{DIDs: some, Schemes: append([]string{"file"}, schemes...), Domain: "all", AllStates: true, IgnoreAvailability: true, OnlyOwn: true}
 		for file, err := range r.nextClient().ListReplicas(ctx, query) {
 			if errors.Is(err, client.ErrNotFound) {
 				break // none of the names is known

@@ -104,7 +104,7 @@ func (r *importRun) recordResults(b batch, added []client.Added, registered *acc
 }
 
 // adviceLocation is for a replica without a path at an RSE that is not deterministic.
-const adviceLocation = "choose its column with --column 'TITLE=path', or for whole URLs with --column 'TITLE=pfn'"
+const adviceLocation = "choose its column with --column 'TITLE=path', or for whole URLs with --column 'TITLE=url'"
 
 // refuseItem reports an item as refused. where names the part that failed, such as "at RSE".
 func (r *importRun) refuseItem(i *item, where string, err error) {

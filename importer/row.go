@@ -96,7 +96,7 @@ func setIfConsistent[T ~string](to *T, value T) error {
 
 // toReplica returns the replica that the row describes.
 func (l *line) toReplica() replica {
-	one := replica{rse: l.RSE, state: l.State, pfn: l.PFN, listed: l.listed, namesFile: l.namedByURL}
+	one := replica{rse: l.RSE, state: l.State, pfn: l.PFN, listed: l.listed, namesFile: l.namedByURL, isURL: l.namedByURL}
 	switch {
 	case l.PFN != "":
 	case l.nameIsPath:

@@ -19,14 +19,19 @@ const (
 // spareTitles are in the order of their precedence.
 var spareTitles = []string{titleFile, titleURL}
 
-// findSpareTitle returns the column that has a spare title and no meaning from Config.Columns, or -1.
-func (t *table) findSpareTitle(spare string) int {
-	for n, title := range t.titles {
-		if strings.EqualFold(title, spare) && t.renamed[n] == nil {
+// findSpareTitle returns the column that has a spare title and no meaning from Config.Columns, or -1. A column that
+// Config.Columns calls url replaces one with that title.
+func (o parseOptions) findSpareTitle(titles []string, spare string) int {
+	found := -1
+	for n, title := range titles {
+		switch r := o.findRenaming(titles, n); {
+		case r != nil && r.meaning == titleURL && spare == titleURL:
 			return n
+		case r == nil && found < 0 && strings.EqualFold(title, spare):
+			found = n
 		}
 	}
-	return -1
+	return found
 }
 
 // withSpareTitle returns the table with a spare title as the column of names. It returns t if t needs or has none.
@@ -35,7 +40,7 @@ func (t *table) withSpareTitle() *table {
 		return t
 	}
 	for _, spare := range spareTitles {
-		n := t.findSpareTitle(spare)
+		n := t.findSpareTitle(t.titles, spare)
 		if n < 0 {
 			continue
 		}
@@ -54,7 +59,7 @@ func (t *table) withSpareTitle() *table {
 
 // findURLColumn returns the column url if it may have the PFNs of files that another column names, or -1.
 func (t *table) findURLColumn() int {
-	n := t.findSpareTitle(titleURL)
+	n := t.findSpareTitle(t.titles, titleURL)
 	if n < 0 || t.columns[n].set != nil || t.findColumn(columnPFN) >= 0 || t.findColumn(columnPath) >= 0 {
 		return -1
 	}
@@ -73,8 +78,11 @@ func (o parseOptions) takeSpareKey(all map[string]json.RawMessage, titles []stri
 		return ""
 	}
 	for _, spare := range spareTitles {
-		n := slices.IndexFunc(titles, func(title string) bool { return strings.EqualFold(title, spare) })
-		if n >= 0 && o.findRenaming(titles, n) == nil && json.Unmarshal(all[titles[n]], &location) == nil {
+		n := o.findSpareTitle(titles, spare)
+		if n >= 0 && json.Unmarshal(all[titles[n]], &location) == nil {
+			if r := o.findRenaming(titles, n); r != nil {
+				r.used = true
+			}
 			delete(all, titles[n])
 			break
 		}
@@ -85,11 +93,16 @@ func (o parseOptions) takeSpareKey(all map[string]json.RawMessage, titles []stri
 // urlHost matches the part of a URL before its path.
 var urlHost = regexp.MustCompile(wholeURL.String() + `[^/]*`)
 
+// pathOfURL returns all that follows the host of a URL, without leading slashes.
+func pathOfURL(address string) string {
+	return strings.TrimLeft(address[len(urlHost.FindString(address)):], "/")
+}
+
 // setLocation reads a value that both names a file and says where it is: a path or a URL.
 func setLocation(l *line, cell string) error {
-	if host := urlHost.FindString(cell); host != "" {
+	if wholeURL.MatchString(cell) {
 		l.namedByURL = true
-		return cmp.Or(setIfConsistent(&l.PFN, cell), setName(l, strings.TrimLeft(cell[len(host):], "/")))
+		return cmp.Or(setIfConsistent(&l.PFN, cell), setName(l, pathOfURL(cell)))
 	}
 	l.nameIsPath = true
 	return setName(l, cell)
@@ -112,7 +125,7 @@ func (r *importRun) useURLColumn(i *item) {
 	}
 	if r.destinations != nil && len(i.replicas) > 0 && !strings.HasPrefix(i.file.Name, "/") {
 		if deterministic, known := r.destinations.rses[i.replicas[0].rse]; known && !deterministic {
-			i.replicas[0].pfn, i.replicas[0].path = i.url, ""
+			i.replicas[0].pfn, i.replicas[0].path, i.replicas[0].isURL = i.url, "", true
 			return
 		}
 	}

@@ -70,8 +70,18 @@ func (t *table) spacedCells(cells []string, text []byte) []string {
 // keepSpaces restores the leading and trailing spaces of a file's name and path. Call it only if
 // the file's scope accepts paths as names.
 func (r *importRun) keepSpaces(i *item) {
-	if s := i.spaced; s != nil && s.file.Scope == i.file.Scope {
-		i.file.Name, i.replicas = s.file.Name, s.replicas
-		r.addWarning(i, "spaces at the ends of a name or path are kept, because the scope accepts any path: if they are a mistake, remove them", strconv.Quote(s.file.Name))
+	s := i.spaced
+	if s == nil || s.file.Scope != i.file.Scope {
+		return
 	}
+	switch {
+	case len(i.replicas) == 0 || !i.replicas[0].isURL:
+		i.replicas = s.replicas
+	case i.replicas[0].namesFile && webURL.MatchString(i.replicas[0].pfn):
+		return // a space of the name would be escaped
+	case i.replicas[0].namesFile:
+		i.replicas = s.replicas
+	}
+	i.file.Name = s.file.Name
+	r.addWarning(i, "spaces at the ends of a name or path are kept, because the scope accepts any path: if they are a mistake, remove them", strconv.Quote(s.file.Name))
 }

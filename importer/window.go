@@ -13,8 +13,11 @@ import (
 // datasets.
 func (r *importRun) importWindow(ctx context.Context, items []*item) error {
 	registered := &acceptedFiles{accepted: make(map[*item]bool, len(items))}
-	items, err := r.completeFromCatalogue(ctx, items, registered.accepted)
+	items, err := r.compareURLs(ctx, items)
 	if err != nil {
+		return err
+	}
+	if items, err = r.completeFromCatalogue(ctx, items, registered.accepted); err != nil {
 		return err
 	}
 	if items, err = r.weighChecksums(ctx, items); err != nil {

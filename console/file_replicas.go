@@ -36,6 +36,8 @@ type replica struct {
 	Links map[string]string
 	// Readable is set if the API offers the replica to clients.
 	Readable bool
+	// Tape is set if the RSE is a tape archive.
+	Tape bool
 	// Declared is the declaration, such as BAD or SUSPICIOUS, that still applies to the replica, or nil.
 	Declared *badReplica
 	// Tombstone is the time from which movers may delete the replica once no rule locks it, or "".
@@ -57,6 +59,8 @@ func (r *replica) urgencyRank() int {
 		return at
 	case r.State == "AVAILABLE" && (!r.Readable || r.Declared != nil):
 		return len(replicaUrgency)
+	case r.Tape: // last, so that the first link leads to a disk
+		return len(replicaUrgency) + 2
 	}
 	return len(replicaUrgency) + 1
 }
@@ -70,6 +74,12 @@ type listedReplicas struct {
 	// Versions holds the revision of each replica's last change, by RSE.
 	Versions map[string]uint64
 	Verdicts map[string]client.Verdict
+	PFNs     map[string]struct{ RSE, Type string }
+}
+
+// isTape reports whether a listed PFN shows that an RSE is a tape archive.
+func (l *listedReplicas) isTape(rse string) bool {
+	return slices.ContainsFunc(l.RSEs[rse], func(pfn string) bool { return l.PFNs[pfn].RSE == rse && l.PFNs[pfn].Type == "TAPE" })
 }
 
 // readReplicas lists a file's own replicas in all states, and its readable copies in archives.
@@ -94,12 +104,12 @@ func (p *page) readReplicas(scope, name string) (l replicaList, err error) {
 	p.markNotCopied(own)
 	for rse, state := range own.States {
 		_, reached := readable.States[rse]
-		l.Replicas = append(l.Replicas, replica{RSE: rse, State: state, Since: own.Updated[rse], PFNs: own.RSEs[rse], Readable: reached && state == "AVAILABLE"})
+		l.Replicas = append(l.Replicas, replica{RSE: rse, State: state, Since: own.Updated[rse], PFNs: own.RSEs[rse], Readable: reached && state == "AVAILABLE", Tape: own.isTape(rse)})
 	}
 	for rse, pfns := range readable.RSEs {
 		pfns = slices.DeleteFunc(pfns, func(pfn string) bool { return slices.Contains(own.RSEs[rse], pfn) })
 		if len(pfns) > 0 {
-			l.Replicas = append(l.Replicas, replica{RSE: rse, State: "AVAILABLE", PFNs: pfns, Readable: true})
+			l.Replicas = append(l.Replicas, replica{RSE: rse, State: "AVAILABLE", PFNs: pfns, Readable: true, Tape: readable.isTape(rse)})
 		}
 	}
 	if err := l.addLinks(p, scope); err != nil {

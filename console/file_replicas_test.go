@@ -26,6 +26,23 @@ func TestPageOfAFileShowsTombstones(t *testing.T) {
 	require.NotContains(t, page, "Tombstone</span>")
 }
 
+func TestTapesAreMarkedAndComeLast(t *testing.T) {
+	base, root := newCatalogue(t, "f")
+	ctx := t.Context()
+	require.NoError(t, root.AddRSE(ctx, "ARCHIVE", client.RSESettings{Type: "TAPE"}))
+	require.NoError(t, root.AddProtocol(ctx, "ARCHIVE", client.Protocol{
+		Scheme: "https", Hostname: "tape.example", Prefix: "/", Impl: "rucio.rse.protocols.gfal.Default", WAN: client.Priorities{Read: 1},
+	}))
+	require.NoError(t, root.AddReplicas(ctx, "ARCHIVE", []client.NewFile{{Scope: "s", Name: "f", Bytes: 1}}))
+	v := newVisitor(t, base)
+	v.logIn("")
+	const marked = `>ARCHIVE</a> <span class="pill plain">Tape</span>`
+	_, page, _ := v.get("/ui/dids/s/f")
+	require.Regexp(t, `(?s)>DISK</a></td>.*`+marked, page)
+	_, page, _ = v.get("/ui/rses")
+	require.Contains(t, page, marked)
+}
+
 // TestReplicasInAllStates looks at a file whose copies are in every state.
 func TestReplicasInAllStates(t *testing.T) {
 	base, root := newCatalogue(t, "f")

@@ -131,7 +131,8 @@ func (d *didDeleteCmd) Run(ctx context.Context, s *Streams) error {
 		if d.After > 0 {
 			return s.confirmSuccess(nil, "%s will be deleted after %s", describeDIDs(ending), time.Duration(d.After))
 		}
-		return s.confirmSuccess(nil, "deleted %s; dapple did restore brings datasets and containers back", describeDIDs(ending))
+		return s.confirmSuccess(nil, "deleted %s; dapple did restore brings datasets and containers back. "+
+			"Their files stay registered until movers or you delete the replicas", describeDIDs(ending))
 	})
 }
 

@@ -64,6 +64,7 @@ func (c *rseSetProtocolCmd) Run(ctx context.Context, s *Streams) error {
 	if err != nil {
 		return usageError("%w", err)
 	}
+	warnOfMissingBucket(s, wanted)
 	if parts := strings.Split(c.Impl, "."); c.Impl != "" && (len(parts) < 2 || slices.Contains(parts, "")) {
 		return usageError("--impl %q is not MODULE.CLASS, such as rucio.rse.protocols.webdav.Default", c.Impl)
 	}
@@ -172,6 +173,15 @@ func parseProtocol(address string) (client.Protocol, error) {
 		return p, usageError("%w", err)
 	}
 	return p, nil
+}
+
+// warnOfMissingBucket warns of an address such as s3://BUCKET, which is the form that backups and other S3 tools take.
+func warnOfMissingBucket(s *Streams, protocols ...client.Protocol) {
+	for _, p := range protocols {
+		if (p.Scheme == "s3" || p.Scheme == "s3s") && strings.Trim(p.Prefix, "/") == "" {
+			s.printWarnings([]string{fmt.Sprintf("the address names no bucket, because %s is taken as the server: write %s://HOST/BUCKET", p.Hostname, p.Scheme)})
+		}
+	}
 }
 
 // addressOf formats a protocol as the URL that dapple rse add --protocol accepts.

@@ -130,6 +130,8 @@ func (o parseOptions) detectFormat(head []byte) listReader {
 		return o.newListingReader(form, head)
 	case t.known >= minKnownColumns:
 		return t.eachRow
+	case t.findColumn(columnSize) >= 0 && t.withSpareTitle().known >= minKnownColumns:
+		return t.withSpareTitle().eachRow // quoted titles also look like a line of an S3 inventory
 	case form.Begins(head) && !numberedHeader.Match(head):
 		return o.newListingReader(form, head)
 	case t.withSpareTitle().known >= minKnownColumns:

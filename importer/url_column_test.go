@@ -29,6 +29,7 @@ func TestColumnOfURLs(t *testing.T) {
 		{list: named("link", "f", "f%201"), column: "link=url", name: "f", path: "f 1"},
 		{list: `{"did": "lab:g", "size": 1, "url": "` + folder + `g%201"}`, name: "g", path: "g 1"},
 		{list: `{"scope": "lab", "size": 1, "link": "` + folder + `h%201"}`, column: "link=url", name: "h 1", path: "h 1"},
+		{list: `"scope","size","url"` + "\n" + `"lab","1","` + folder + `q%201"`, name: "q 1", path: "q 1"},
 		{list: unnamed("i%201 ", "1"), name: "i 1", path: "i 1"},
 		{list: named("url", "x", "x?download=1"), said: "has a query"},
 		{list: named("url", "x", "x?X-Amz-Signature=0&versionId=2"), said: "has a query"},

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"io/fs"
+	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
@@ -151,4 +152,25 @@ func TestStaleFilesAreRemoved(t *testing.T) {
 	info, err := os.Stat(p.Locate("c.backup"))
 	require.NoError(t, err)
 	require.Equal(t, os.FileMode(0o600), info.Mode().Perm())
+}
+
+// Amazon refuses a part without a checksum in a bucket with Object Lock.
+func TestBackupToALockedBucket(t *testing.T) {
+	t.Setenv("AWS_ACCESS_KEY_ID", "user")
+	t.Setenv("AWS_SECRET_ACCESS_KEY", "secret")
+	store := s3mem.New()
+	require.NoError(t, store.CreateBucket("bucket"))
+	handler := gofakes3.New(store).Server()
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodPut && r.Header.Get("Content-MD5") == "" {
+			w.WriteHeader(http.StatusBadRequest)
+			return
+		}
+		handler.ServeHTTP(w, r)
+	}))
+	t.Cleanup(server.Close)
+	place, err := Open("s3://bucket", S3{Endpoint: server.URL, Region: "eu", part: 5 << 20})
+	require.NoError(t, err)
+	require.NoError(t, place.Put(t.Context(), "a.backup", text("content")))
+	require.Equal(t, "content", read(t, place, "a.backup"))
 }

@@ -262,6 +262,7 @@ func TestScrubGoesPastBadFiles(t *testing.T) {
 		require.NoError(t, os.Remove(filepath.Join(one, "data", name)))
 	}
 	require.NoError(t, os.Mkdir(filepath.Join(one, "data", "d"), 0o755))
+	store(t, one, "d/other", "content", time.Now())
 	done, found := s.survey()
 	require.Equal(t, Findings{Read: 5, Damaged: 2, Missing: 1, Unreadable: 1, Unreached: 1}, found)
 	require.EqualValues(t, 1, done.Damaged)

@@ -8,13 +8,14 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
 )
 
 // Stat returns the file's size and modification time. It follows symbolic links. A broken link inside a trash
-// folder counts as an empty file, so that it can be purged.
+// folder counts as an empty file, so that it can be purged. An empty folder counts as a missing file.
 func (r *folderReplica) Stat(context.Context) (Info, error) {
 	info, err := r.statRegularFile()
 	if errors.Is(err, fs.ErrNotExist) && strings.Contains(r.path, "/"+TrashFolder+"/") {
@@ -39,6 +40,8 @@ func (r *folderReplica) statRegularFile() (fs.FileInfo, error) {
 			return nil, broken
 		}
 		return nil, missingError{err}
+	case err == nil && info.IsDir() && r.listEmptyFolders() != nil:
+		return nil, missingError{fmt.Errorf("%s is an empty folder", r.path)}
 	case err == nil && !info.Mode().IsRegular():
 		return nil, fmt.Errorf("%s is a folder or a device, not a file", r.path)
 	}
@@ -66,6 +69,7 @@ func (r *folderReplica) Rename(ctx context.Context, to Stored) error {
 	if ctx.Err() != nil {
 		return fmt.Errorf("%s is not renamed, because another mover may have made a new copy: %w", r.path, context.Cause(ctx))
 	}
+	target.removeEmptyFolders()
 	if _, err := r.root.Readlink(r.name); err == nil {
 		return r.moveLink(target, info)
 	}
@@ -100,25 +104,35 @@ func SyncNames(files []Replica) {
 	}
 }
 
-// removeEmptyFolders deletes a folder that occupies the file's name, if it contains no files at any depth. Deletions
-// leave such folders behind.
-func (r *folderReplica) removeEmptyFolders(ctx context.Context) bool {
+// listEmptyFolders returns a folder that occupies the file's name, and then those below it, if they contain no files.
+// Deletions leave such folders behind.
+func (r *folderReplica) listEmptyFolders() (folders []string) {
 	// Check for a real folder first, because WalkDir would follow a symbolic link with this name.
-	if is, _ := r.IsFolder(ctx); !is {
-		return false
+	if info, _ := r.root.Lstat(r.name); info == nil || !info.IsDir() {
+		return nil
 	}
-	var folders []string
 	err := fs.WalkDir(r.root.FS(), r.name, func(name string, entry fs.DirEntry, err error) error {
 		if folders = append(folders, name); err == nil && !entry.IsDir() {
 			return ErrExists
 		}
 		return err
 	})
-	for i := len(folders) - 1; i >= 0 && err == nil; i-- {
-		// Use rmdir, not Remove: if another process has just replaced the folder with a file, Remove would delete it.
-		err = syscall.Rmdir(r.folder.path + "/" + folders[i])
+	if err != nil {
+		return nil
 	}
-	return err == nil
+	return folders
+}
+
+// removeEmptyFolders deletes the folders of listEmptyFolders, and reports whether that has freed the file's name.
+func (r *folderReplica) removeEmptyFolders() bool {
+	folders := r.listEmptyFolders()
+	for _, name := range slices.Backward(folders) {
+		// Use rmdir, not Remove: if another process has just replaced the folder with a file, Remove would delete it.
+		if syscall.Rmdir(r.folder.path+"/"+name) != nil {
+			return false
+		}
+	}
+	return len(folders) > 0
 }
 
 // syncFolder syncs the file's parent folder, so that the name survives a crash. It ignores errors, because not every

@@ -61,9 +61,14 @@ func (r *folderReplica) Open(_ context.Context, exact bool) (io.ReadCloser, erro
 	if err != nil {
 		return nil, r.explainLink(err)
 	}
-	if exact {
-		dropCache(file)
+	if !exact {
+		return file, nil
 	}
+	if info, err := file.Stat(); err == nil && info.IsDir() {
+		_, err = r.statRegularFile()
+		return nil, errors.Join(cmp.Or[error](err, syscall.EISDIR), file.Close())
+	}
+	dropCache(file)
 	return file, nil
 }
 
@@ -93,7 +98,7 @@ func (r *folderReplica) Write(ctx context.Context, c Content) error {
 	}
 	// On a disk that ignores case, refuse an existing folder whose name differs in case: a storage check would list the
 	// file under a path that no replica has.
-	if err := r.respellEmptyFolders(ctx, folder); err != nil {
+	if err := r.respellEmptyFolders(folder); err != nil {
 		return err
 	}
 	if c.Resumable {
@@ -113,7 +118,7 @@ func (r *folderReplica) Write(ctx context.Context, c Content) error {
 		if c.Displace == nil {
 			return r.root.Rename(part, r.name)
 		}
-		err := c.claimName(ctx, func() error { return r.takeName(ctx, part) })
+		err := c.claimName(ctx, func() error { return r.takeName(part) })
 		if err == nil && (c.duplicate || c.Resumable && !c.SyncLater) {
 			r.syncFolder()
 		}
@@ -122,9 +127,9 @@ func (r *folderReplica) Write(ctx context.Context, c Content) error {
 }
 
 // takeName renames the temporary file part to the file's final name. It returns ErrExists if that name is in use.
-func (r *folderReplica) takeName(ctx context.Context, part string) error {
+func (r *folderReplica) takeName(part string) error {
 	err := r.root.RenameNew(part, r.name)
-	if errors.Is(err, ErrExists) && r.removeEmptyFolders(ctx) {
+	if errors.Is(err, ErrExists) && r.removeEmptyFolders() {
 		return r.root.RenameNew(part, r.name)
 	}
 	return err
@@ -204,7 +209,7 @@ func (r *folderReplica) Confirm(_ context.Context, shown error) error {
 	if _, err := r.root.Stat(path.Dir(r.name)); err != nil {
 		return fmt.Errorf("%s is missing with its folder: mount its disk, or make the folder if it is gone for good: %w", r.path, err)
 	}
-	if _, err := r.root.Lstat(r.name); !errors.Is(err, fs.ErrNotExist) {
+	if _, err := r.root.Lstat(r.name); !errors.Is(err, fs.ErrNotExist) && r.listEmptyFolders() == nil {
 		return cmp.Or(err, fmt.Errorf("%s was missing and is there, or is a symbolic link that leads nowhere", r.path))
 	}
 	return nil

@@ -168,7 +168,7 @@ func CheckSpelling(file Replica) error {
 
 // respellEmptyFolders returns an error if a component of the path folder exists on the disk in different case, and has
 // files. If it has none, as after a rename, respellEmptyFolders makes it again with the right spelling.
-func (r *folderReplica) respellEmptyFolders(ctx context.Context, folder string) error {
+func (r *folderReplica) respellEmptyFolders(folder string) error {
 	refusal := errors.New("not written")
 	err := r.checkSpelling(folder, refusal)
 	if !errors.Is(err, refusal) {
@@ -178,7 +178,7 @@ func (r *folderReplica) respellEmptyFolders(ctx context.Context, folder string) 
 	for outermost.name = folder; r.checkSpelling(path.Dir(outermost.name), refusal) != nil; {
 		outermost.name = path.Dir(outermost.name)
 	}
-	if !outermost.removeEmptyFolders(ctx) {
+	if !outermost.removeEmptyFolders() {
 		return err
 	}
 	if err := r.root.MkdirAll(folder, folderMode); err != nil {

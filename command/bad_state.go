@@ -52,6 +52,10 @@ const (
 	ReasonNotFound = "a mover does not find the file"
 )
 
+// ReasonUnreadable ends the reason of a report about a local file whose read has failed, as with an I/O error. A cable
+// or a mount may be the cause, so such reports never make a replica bad.
+const ReasonUnreadable = "it cannot be read"
+
 // IsFindingReason reports whether the reason in a report of a bad or suspicious replica shows that the report comes
 // from a tool that has tried to read the whole file.
 func IsFindingReason(reason string) bool {

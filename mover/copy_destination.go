@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"syscall"
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/files/checksum"
@@ -125,7 +126,7 @@ func (c *copier) learnChecksums(ctx context.Context, job *copyJob) (source strin
 		case errors.Is(err, errChanged):
 			c.found.countResult(f, err)
 			c.scrubber.logFinding(f, err)
-		case errors.Is(err, storage.ErrDamaged), errors.Is(err, storage.ErrMissing):
+		case errors.Is(err, storage.ErrDamaged), errors.Is(err, storage.ErrMissing), errors.Is(err, syscall.EIO):
 			c.scrubber.queueSuspect(one.RSE, &job.Job)
 		}
 		job.Sources = job.Sources[1:]

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
@@ -70,7 +71,7 @@ var errUnproven = errors.New("not declared bad")
 
 // examineFile reads a file, and adds it to the batch of verified replicas if it matches the catalogue. Otherwise
 // it returns what is wrong, and tells the catalogue: an edited file is marked as changed, a file with proven
-// damage is declared bad, and any other wrong or missing file is declared suspicious.
+// damage is declared bad, and any other wrong or missing file is declared suspicious. So is a file with an I/O error.
 func (scr *scrubber) examineFile(ctx context.Context, f *storedFile, batch *verifiedBatch) error {
 	if at, known := scr.damagedAt.Load(f.key()); known && time.Since(at.(time.Time)) < knownDamaged {
 		return errDeclared
@@ -93,7 +94,7 @@ func (scr *scrubber) examineFile(ctx context.Context, f *storedFile, batch *veri
 		scr.rememberIntact(f)
 		batch.addFile(f, sums, false)
 		return nil
-	case !errors.Is(err, storage.ErrDamaged) && !errors.Is(err, storage.ErrMissing):
+	case !errors.Is(err, storage.ErrDamaged) && !errors.Is(err, storage.ErrMissing) && !errors.Is(err, syscall.EIO):
 		return err
 	}
 	away := scr.markers.checkStorage(ctx, f.RSE)
@@ -105,6 +106,8 @@ func (scr *scrubber) examineFile(ctx context.Context, f *storedFile, batch *veri
 	// been correct.
 	case failed != nil || claimed[f.RSE]:
 		return errors.Join(err, failed)
+	case errors.Is(err, syscall.EIO):
+		return errors.Join(fmt.Errorf("%w: %w", errUnreadable, err), scr.declareSuspiciousOnce(ctx, f, command.ReasonReadOnce+command.ReasonUnreadable))
 	// An emptied folder without a marker may only be unmounted. Report its files once, because repeated reports can
 	// make a replica bad.
 	case away != nil:
@@ -114,6 +117,9 @@ func (scr *scrubber) examineFile(ctx context.Context, f *storedFile, batch *veri
 	}
 	return scr.judgeMismatch(ctx, f, replica, err)
 }
+
+// errUnreadable is the error for a file with an I/O error, on a storage that is not away.
+var errUnreadable = errors.New(command.ReasonUnreadable)
 
 // errDeclared is the error for a damaged file that the mover has reported to the catalogue.
 var errDeclared = fmt.Errorf("%w, and was declared", storage.ErrDamaged)
@@ -176,10 +182,15 @@ func (scr *scrubber) declareSuspicious(ctx context.Context, f *storedFile, reaso
 func (scr *scrubber) declareSuspiciousOnce(ctx context.Context, f *storedFile, reason string) error {
 	reason = f.newDeclaration(reason).Reason
 	known, _ := client.Collect(scr.cfg.Client.ListDeclarations(ctx, client.DeclarationQuery{State: "S", RSE: f.RSE, File: f.name(), Open: true, Details: true}))
-	if last := len(known) - 1; last >= 0 && known[last].Verdict != "" && known[last].Reason != nil && *known[last].Reason == reason {
+	if last := len(known) - 1; last >= 0 && known[last].Verdict != "" && known[last].Reason != nil && isSameFinding(*known[last].Reason, reason) {
 		return nil
 	}
 	return scr.declareSuspicious(ctx, f, reason)
+}
+
+// isSameFinding reports whether two reasons are equal, or both say that the file cannot be read.
+func isSameFinding(a, b string) bool {
+	return a == b || strings.HasSuffix(a, command.ReasonUnreadable) && strings.HasSuffix(b, command.ReasonUnreadable)
 }
 
 // describeDifference says how a file differs from the catalogue.

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
@@ -147,12 +148,17 @@ func (del *deleter) checkCopy(ctx context.Context, candidate *purgeCandidate, ot
 }
 
 // reportWrongCopy reports the copy of a job's file at an RSE as suspicious, if the error found shows that it is damaged
-// or missing, and if that storage is not away by now.
+// or missing or has an I/O error, and if that storage is not away by now.
 func (del *deleter) reportWrongCopy(ctx context.Context, job client.Job, rse string, found error) {
-	reason := command.ReasonNotFound
-	if errors.Is(found, storage.ErrDamaged) {
+	var reason string
+	switch {
+	case errors.Is(found, storage.ErrDamaged):
 		reason = command.ReasonReadOnce + describeDifference(found)
-	} else if !errors.Is(found, storage.ErrMissing) {
+	case errors.Is(found, storage.ErrMissing):
+		reason = command.ReasonNotFound
+	case errors.Is(found, syscall.EIO):
+		reason = command.ReasonReadOnce + command.ReasonUnreadable
+	default:
 		return
 	}
 	if errors.Is(del.markers.checkStorage(ctx, rse), marker.ErrAway) {

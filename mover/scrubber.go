@@ -278,7 +278,7 @@ func (scr *scrubber) scrubFile(ctx context.Context, f *storedFile, run *scrubRun
 	}
 	scr.found.countResult(f, found)
 	scr.logFinding(f, found)
-	if found == nil || slices.ContainsFunc([]error{errChanged, errDisputed, storage.ErrDamaged, storage.ErrMissing}, func(about error) bool {
+	if found == nil || slices.ContainsFunc([]error{errChanged, errDisputed, errUnreadable, storage.ErrDamaged, storage.ErrMissing}, func(about error) bool {
 		return errors.Is(found, about)
 	}) {
 		return nil

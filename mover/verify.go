@@ -178,7 +178,7 @@ func (v *verifier) verifyCopy(ctx context.Context, f *storedFile) (Result, error
 		return v.explainMismatch(ctx, f, replica, err)
 	// Report a local file that cannot be read, unless the cause is only this user's lack of permission.
 	case storage.InFolder(replica) && !errors.Is(err, fs.ErrPermission):
-		v.reportFinding(ctx, f, "it cannot be read")
+		v.reportFinding(ctx, f, command.ReasonUnreadable)
 	}
 	return Unreadable, err
 }

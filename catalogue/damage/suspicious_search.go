@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/internal/custody"
@@ -150,6 +151,7 @@ func (s *suspect) decideDeclaration(v kv.View, element *rse.RSE, now int64) (*co
 
 // countReports returns how many reports call a replica suspicious. It counts every report of an account that is trusted at the
 // RSE or owns the file or its scope, but only one report per other account. Below feature level 10, it counts all reports.
+// An I/O error says nothing about the content, so its report never counts.
 func countReports(v kv.View, element *rse.RSE, ref kv.Ref, file *did.DID, now int64) (uint64, error) {
 	var (
 		counted   did.Suspicion
@@ -162,6 +164,9 @@ func countReports(v kv.View, element *rse.RSE, ref kv.Ref, file *did.DID, now in
 		}
 		refuted := file.Replicas[i].Verified != 0 && d.Created <= file.Replicas[i].Verified
 		if refuted || d.Created < file.Replicas[i].Created || d.State == command.BadStateSuspicious && strangers[d.Account] {
+			continue
+		}
+		if d.State == command.BadStateSuspicious && command.IsFindingReason(d.Reason) && strings.HasSuffix(d.Reason, command.ReasonUnreadable) {
 			continue
 		}
 		// An untrusted account can report a replica as suspicious only once: strangers lists those that have. If

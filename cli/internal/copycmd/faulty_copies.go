@@ -13,13 +13,15 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// faultReporter makes a copy suspect that was found missing or damaged, so that no purge relies on it. It must see the
-// storage's marker, because this host may only lack the disk.
-type faultReporter func(f *client.Replicas, rse, pfn string)
+// faultReporter makes a copy suspect that was found missing, damaged or unreadable, so that no purge relies on it. It
+// must see the storage's marker, because this host may only lack the disk.
+type faultReporter func(f *client.Replicas, rse, pfn, finding string)
+
+const missingOrDamaged = "dapple get or put has found it missing or damaged"
 
 func newFaultReporter(ctx context.Context, api *client.Client, files *storage.Replicas) faultReporter {
 	listStorages := sync.OnceValues(func() ([]client.MarkedStorage, error) { return api.MarkedStorages(ctx) })
-	return func(f *client.Replicas, rse, pfn string) {
+	return func(f *client.Replicas, rse, pfn, finding string) {
 		if f.Verdicts[rse] != client.VerdictGood { // repeated reports can make a replica bad
 			return
 		}
@@ -31,7 +33,7 @@ func newFaultReporter(ctx context.Context, api *client.Client, files *storage.Re
 			}
 			at := marker.Storage{Root: s.PFNs[i], Files: files}
 			if id, _ := filetree.Ask(at.Location(), func() (string, error) { return at.Read(ctx) }); id == s.Marker {
-				_, _ = api.DeclareSuspiciousAt(ctx, rse, []client.DIDName{{Scope: f.Scope, Name: f.Name}}, command.ReasonReadOnce+"dapple get or put has found it missing or damaged")
+				_, _ = api.DeclareSuspiciousAt(ctx, rse, []client.DIDName{{Scope: f.Scope, Name: f.Name}}, command.ReasonReadOnce+finding)
 				f.Verdicts[rse] = client.VerdictSuspect
 			}
 		}

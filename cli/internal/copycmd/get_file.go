@@ -14,6 +14,7 @@ import (
 	"syscall"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
 	"github.com/dapple-catalogue/dapple/internal/files/checksum"
 	"github.com/dapple-catalogue/dapple/internal/files/filetree"
@@ -191,7 +192,9 @@ func (d *download) readAny(ctx context.Context, f *client.Replicas, sources []so
 	for _, from := range sources {
 		got, err := d.readFrom(ctx, f, from, p)
 		if errors.Is(err, storage.ErrMissing) || errors.Is(err, storage.ErrDamaged) {
-			d.reportFault(f, from.rse, from.pfn)
+			d.reportFault(f, from.rse, from.pfn, missingOrDamaged)
+		} else if errors.Is(err, syscall.EIO) && !errors.As(err, new(targetError)) {
+			d.reportFault(f, from.rse, from.pfn, command.ReasonUnreadable)
 		}
 		if err == nil && len(failures) > 0 && !d.isKnownAbsent(sources[0].rse, failures) {
 			d.report.printNote("warning: %s:%s came from %s after a failure %v", f.Scope, f.Name, from.rse, errors.Join(failures...))

@@ -134,7 +134,7 @@ func (u *upload) checkSize(ctx context.Context, f *localFile, rse string, at sto
 		return err
 	})
 	if errors.As(err, new(conflictError)) || errors.Is(err, storage.ErrMissing) && rse != u.to.RSE.RSE {
-		u.reportFault(f.known, rse, f.pfn)
+		u.reportFault(f.known, rse, f.pfn, missingOrDamaged)
 	}
 	return err
 }

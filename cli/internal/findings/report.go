@@ -15,6 +15,9 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/files/filetree"
 )
 
+// UnreadableAdvice says how to repair a copy with an I/O error, which movers never replace by themselves.
+const UnreadableAdvice = "If an I/O error persists, let a mover replace that copy: dapple replica bad RSE SCOPE:NAME --reason TEXT"
+
 // ExitCode is the exit code of a command that found a file that differs from the catalogue.
 const ExitCode = 21
 

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/cli/internal/findings"
@@ -53,6 +54,8 @@ type run struct {
 	attributes map[string]map[string]any
 	// edited is set if a file in a catalogued folder is changed or missing.
 	edited atomic.Bool
+	// metIOError is set if the read of a copy has failed with an I/O error.
+	metIOError atomic.Bool
 	// skipped counts the copies that were not read because their storage is not mounted. reportedAway has a key
 	// for each of their RSEs.
 	skipped      atomic.Int64
@@ -171,6 +174,9 @@ func (r *run) takeResult(file client.DIDName, rse string, result mover.Result, c
 	if result == mover.Damaged || result == mover.Changed {
 		r.differing.add(file)
 	}
+	if result == mover.Unreadable && errors.Is(cause, syscall.EIO) {
+		r.metIOError.Store(true)
+	}
 	if result == mover.Right {
 		r.right.Add(1)
 	} else {
@@ -218,6 +224,9 @@ func (r *run) printAdvice(ctx context.Context, s *cli.Streams, result *summary) 
 	}
 	if ignored := len(r.ignoredRules); ignored > 0 {
 		fmt.Fprintf(s.Err, "note: left out %s of a stranger, for which copies are missing\n", findings.Number(int64(ignored), "rule/rules"))
+	}
+	if r.metIOError.Load() {
+		fmt.Fprintln(s.Err, findings.UnreadableAdvice)
 	}
 	if result.Damaged+result.Missing+result.Changed > explained {
 		fmt.Fprintln(s.Err, "to replace damaged and missing copies with good ones, run a mover or, for folders:", wait)

@@ -9,9 +9,8 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
-
-	"github.com/dustin/go-humanize"
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/files/checksum"
@@ -105,24 +104,10 @@ func (c *copier) leaseCopies(ctx context.Context, limit int, except []string) (t
 			if err == nil {
 				c.copied.Add(1)
 			}
-			return source, c.explainFull(ctx, one.RSE, err)
+			return source, err
 		}
 	}
 	return tasks, leased.More, err
-}
-
-// explainFull names the last copies that an RSE keeps in its trash, if a copy to it has failed for lack of space.
-func (c *copier) explainFull(ctx context.Context, rse string, failure error) error {
-	if !storage.IsFull(failure) {
-		return failure
-	}
-	usage, _ := c.cfg.Client.TrashUsageAt(ctx, rse) // after an error, the failure needs no addition
-	if usage == nil || !usage.KeepsLastCopies || usage.Files == 0 {
-		return failure
-	}
-	// The catalogue stores only the beginning of a reason.
-	return fmt.Errorf("%s is full, and %s of the %s in its trash are kept as last copies; dapple trash empty --rse %[1]s destroys them: %[4]w",
-		rse, humanize.Bytes(usage.KeptBytes), humanize.Bytes(usage.Bytes), failure)
 }
 
 // makeCopy copies the job's file from the nearest source replica that works, and returns the RSE of that source.
@@ -160,7 +145,7 @@ func (c *copier) trySources(ctx context.Context, job *copyJob, to storage.Replic
 				side = "writing at " + job.RSE
 			}
 		}
-		if errors.Is(err, errCorrupt) || errors.Is(err, storage.ErrMissing) {
+		if errors.Is(err, errCorrupt) || errors.Is(err, storage.ErrMissing) || job.atSource.Load() && errors.Is(err, syscall.EIO) {
 			c.scrubber.queueSuspect(source.RSE, &job.Job)
 		}
 		// ErrDeleting means that the destination has not responded to a DELETE of a leftover file. Do not try the

@@ -82,7 +82,7 @@ type deletionJob struct {
 
 // errUnderWay is the error for a deletion that the mover abandoned while the storage may still carry it out. The
 // job is not reported, so the catalogue allows no new copy at that path until the lease ends.
-var errUnderWay = errors.New("the storage may still delete the file")
+var errUnderWay = errors.New("the storage may still carry out the request")
 
 func (j *deletionJob) key() string { return contentKey(&j.DeletionJob) }
 

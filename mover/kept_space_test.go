@@ -2,6 +2,7 @@ package mover
 
 import (
 	"net/http"
+	"strings"
 	"sync/atomic"
 	"testing"
 
@@ -41,4 +42,5 @@ func TestKeptCopiesExplainAFullStorage(t *testing.T) {
 	s.want(file, "WEB")
 	s.run()
 	require.Contains(t, s.failure(file, "WEB"), "its trash keeps 7 B of last copies, which dapple trash empty --rse WEB destroys")
+	require.Equal(t, 1, strings.Count(s.failure(file, "WEB"), "WEB is full"))
 }

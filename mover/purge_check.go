@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"net"
 	"slices"
@@ -12,7 +13,6 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/files/checksum"
-	"github.com/dapple-catalogue/dapple/internal/files/marker"
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
@@ -70,12 +70,13 @@ func (del *deleter) requireReadCopy(ctx context.Context, c *purgeCandidate) erro
 	)
 	for _, other := range c.others.Copies {
 		file, err := del.lookAtCopy(ctx, c, other)
-		if err == nil && !other.Tape {
+		if err == nil {
+			err = del.checkReadable(ctx, c, other, file)
+		}
+		if err == nil {
 			if err := del.checkOwnContent(ctx, c); err != nil {
 				return err
 			}
-		}
-		if err == nil {
 			err = del.readRemaining(ctx, c, other, file)
 		}
 		switch {
@@ -92,6 +93,20 @@ func (del *deleter) requireReadCopy(ctx context.Context, c *purgeCandidate) erro
 		}
 	}
 	return del.requireVerifiedCopy(ctx, c, unread, faults)
+}
+
+// checkReadable reads one byte of another copy, so that the mover does not read the whole candidate in vain.
+func (del *deleter) checkReadable(ctx context.Context, c *purgeCandidate, other remainingCopy, file storage.Stored) error {
+	if other.Tape {
+		return errTape
+	}
+	if c.others.Bytes == 0 {
+		return nil
+	}
+	err := del.awaitWithin(ctx, del.cfg.Stall, func(ctx context.Context) error { return storage.ReadFirstByte(ctx, file) }, file)
+	del.silentLooks.noteResult(ctx, other.RSE, err)
+	del.reportWrongCopy(ctx, c.others.Job, other.RSE, err)
+	return err
 }
 
 // requireVerifiedCopy returns nil if one of the copies that the mover cannot read was verified since the candidate
@@ -116,7 +131,8 @@ func (del *deleter) requireVerifiedCopy(ctx context.Context, c *purgeCandidate, 
 		name := c.others.Scope + ":" + c.others.Name
 		return &keptError{reason: fmt.Sprintf("the mover cannot read the copy at %s; run dapple verify --rses %[1]s %s", unread[0].RSE, name)}
 	}
-	return &keptError{reason: "it may be the last copy, because no good and lasting replica has its content; restore it, or run dapple trash empty"}
+	return &keptError{reason: "it may be the last copy, because no catalogued folder, and no RSE with keep_last_copies, has a good copy of it; " +
+		"restore it, or run dapple trash empty"}
 }
 
 func keepUnique() error {
@@ -145,6 +161,8 @@ func (del *deleter) checkOwnContent(ctx context.Context, c *purgeCandidate) erro
 		return nil
 	case errors.Is(err, storage.ErrDamaged):
 		return keepUnique()
+	case storage.IsArchived(err):
+		return &keptError{reason: "its store has archived it, so the mover cannot compare it with the other copy; to destroy it, run dapple trash empty"}
 	}
 	return err
 }
@@ -175,8 +193,10 @@ func (w *worker) readAllChecksums(ctx context.Context, file storage.Replica, wan
 }
 
 // isOutOfReach reports whether an error says only that this mover cannot read a copy, and nothing against the copy.
+// A status from 500 counts against it, because servers report the I/O errors of their disks that way.
 func isOutOfReach(err error) bool {
 	_, isNetwork := errors.AsType[*net.OpError](err)
+	isDropped := storage.IsUnanswered(err) && errors.Is(err, io.EOF)
 	return errors.Is(err, errElsewhere) || errors.Is(err, errTape) || errors.Is(err, errStalled) || errors.Is(err, fs.ErrPermission) ||
-		isNetwork || storage.IsServerFault(err) && !errors.Is(err, marker.ErrAway)
+		isNetwork || isDropped || storage.IsArchived(err)
 }

@@ -167,6 +167,10 @@ func TestRestoreByCopyCanBeRepeated(t *testing.T) {
 		require.NoError(t, s.RestoreTrash(t.Context(), []uint64{s.trash()[0].ID}))
 		require.Equal(t, failures, s.run().Failed)
 	}
+	require.Equal(t, map[string]string{"WEB": "AVAILABLE"}, s.states(clientName("f")))
+	require.Contains(t, s.reasons()["f"], "a restore found equal content")
+	require.NoError(t, s.EmptyTrash(t.Context(), []uint64{s.trash()[0].ID}))
+	s.run()
 	requireText(t, "content", web, "data", "f")
 	require.Empty(t, s.trash())
 	require.Empty(t, trashOnDisk(t, web))

@@ -28,8 +28,8 @@ type listedPackage struct {
 	GoFiles, Imports        []string
 }
 
-// TestOnlyThePurgeDestroysFiles reads all packages of the program that use package storage. A new way to delete, rename
-// or overwrite a file must go through deleter.renameFile or deleter.purgeFile.
+// TestOnlyThePurgeDestroysFiles reads package storage and all its users. A new way to delete, rename or overwrite a file
+// must go through deleter.renameFile or deleter.purgeFile, or be listed here with the reason why it loses nothing.
 func TestOnlyThePurgeDestroysFiles(t *testing.T) {
 	testrun.Slow(t)
 	t.Parallel()
@@ -39,7 +39,7 @@ func TestOnlyThePurgeDestroysFiles(t *testing.T) {
 	for decoder := json.NewDecoder(bytes.NewReader(listed)); decoder.More(); {
 		var p listedPackage
 		require.NoError(t, decoder.Decode(&p))
-		if exports[p.ImportPath] = p.Export; slices.Contains(p.Imports, module+"storage") {
+		if exports[p.ImportPath] = p.Export; slices.Contains(p.Imports, module+"storage") || touchesStoredFiles(strings.TrimPrefix(p.ImportPath, module)) {
 			users = append(users, p)
 		}
 	}
@@ -72,6 +72,56 @@ func TestOnlyThePurgeDestroysFiles(t *testing.T) {
 		// not do that in a catalogued folder. TestUndoKeepsEditsThatHaveNoOtherCopy looks for the edit on the disk.
 		"cli/internal/removal.writeOriginal: Write", "cli/internal/removal.writeOriginal: Content that overwrites",
 		"cli/internal/removal.writeOriginal: Rename",
+
+		// These pass the catalogue's terms to checkPurge.
+		"mover.applyFate: purgeFile", "mover.displaceFile: purgeFile", "mover.purgeEntry: purgeFile",
+		"mover.trashDarkFile: purgeFile", "mover.trashDarkFile: purgeFile",
+
+		// A dangling link has no content.
+		"mover.deleteLink: purgeFile",
+
+		// These tidy an entry's folders, on a server only after they have taken the file out.
+		"mover.moveBack: removeFolders", "mover.purgeEntry: removeFolders", "mover.trashDarkFile: removeFolders",
+		"mover.removeFolders: RemoveTrashFolders", "mover.removeLocalFolders: removeFolders",
+
+		// These carry out a caller's deletion or upload, or only compare a method.
+		"storage.Delete: Remove", "storage.Delete: RemoveObject", "storage.Delete: removeFile",
+		"storage.Delete: removeName", "storage.Delete: removeName", "storage.removeFile: Remove",
+		"storage.removeName: MethodDelete", "storage.RemoveTrashFolders: MethodDelete", "storage.RemoveTrashFolders: Remove",
+		"storage.removeEmptyFolders: Rmdir", "storage.uploadFile: sendPut", "storage.putInNew: sendPut",
+		"storage.sendPut: MethodPut", "storage.RoundTrip: MethodDelete", "storage.RoundTrip: MethodPut",
+		"storage.checkTwin: MethodDelete",
+
+		// A move overwrites nothing. It removes its source only after it has checked the target, or else its own copy.
+		"storage.Rename: Delete", "storage.Rename: Delete", "storage.copyFrom: Content that overwrites",
+		"storage.moveLink: Remove", "storage.moveLink: Remove", "storage.moveMakingFolder: sendMove",
+		"storage.moveMakingFolder: sendMove", "storage.renameBetween: Renameat2", "storage.renameByCopy: Content that overwrites",
+		"storage.renameByCopy: Delete", "storage.renameByCopy: Delete", "storage.renameByCopy: Write",
+		"storage.renameByLink: Remove", "storage.renameByLink: Remove", "storage.renameByLink: Rename",
+		"storage.renameNew: sendMove",
+
+		// These overwrite only without Content.Displace. With it, a broken upload goes to the trash.
+		"storage.Write: Rename", "storage.renameOver: removeName", "storage.renameOver: sendMove",
+		"storage.renameOver: sendMove", "storage.writeBeside: removeName", "storage.writeBeside: renameOver",
+		"storage.writeInPlace: removeName", "storage.deletePart: Delete",
+
+		// These handle temporary files with names of their own, and backups.
+		"storage.RemoveParts: RemoveIncompleteUpload", "storage.removeParts: Remove", "storage.removeBeside: Remove",
+		"storage.removeBeside: removeName", "storage.removeLocalCopy: removeName", "storage.probe: Content that overwrites",
+		"storage.probe: Content that overwrites", "storage.probe: Remove", "storage.probe: removeName",
+		"storage.probe: sendPut", "storage.probe: sendPut", "storage.replaceFile: Remove",
+		"storage.Put: Rename", "storage.removeStale: Remove",
+
+		// get and put remove their own temporary files. get replaces a file only with --overwrite.
+		"cli/internal/copycmd.abandonFile: Remove", "cli/internal/copycmd.close: Remove", "cli/internal/copycmd.listFiles: Remove",
+		"cli/internal/copycmd.lockFile: Remove", "cli/internal/copycmd.removeParts: RemoveParts", "cli/internal/copycmd.renameToFinal: Remove",
+		"cli/internal/copycmd.renameToFinal: Rename", "cli/internal/copycmd.updateSize: Truncate", "cli/internal/copycmd.writerAt: Truncate",
+
+		// free unlinks an original after it has read an equal copy, or a second name of the same inode.
+		"cli/internal/freecmd.removeOriginal: Remove", "cli/internal/freecmd.renameBack: Remove", "cli/internal/freecmd.renameUnlessTaken: Rename",
+
+		// This removes its own probe.
+		"cli/internal/removal.isWritable: Remove",
 	}, found)
 }
 
@@ -99,14 +149,36 @@ func dangersIn(pkg string, file *ast.File, info *types.Info) (found []string) {
 	return found
 }
 
+// destroyers are the names, by package, that delete, truncate or move a file, or that lead straight to such a call.
+var destroyers = map[string][]string{
+	"os":      {"Remove", "RemoveAll", "Rename", "Truncate", "O_TRUNC"},
+	"syscall": {"Rmdir", "Unlink", "Unlinkat", "Rename", "Renameat"},
+	"unix":    {"Rmdir", "Unlink", "Unlinkat", "Rename", "Renameat", "Renameat2"},
+	"http":    {"MethodDelete", "MethodPut"},
+	"minio":   {"RemoveObject", "RemoveObjects", "RemoveIncompleteUpload"},
+	"storage": {"RemoveTrashFolders", "RemoveParts", "removeName", "removeFile", "renameOver", "sendMove", "sendPut"},
+	"mover":   {"purgeFile", "removeFolders"},
+}
+
+// touchesStoredFiles reports whether a package handles stored files or originals with calls of the operating system or of HTTP.
+func touchesStoredFiles(pkg string) bool {
+	return slices.Contains([]string{
+		"storage", "storagecheck", "mover", "internal/files/marker", "cli/internal/copycmd", "cli/internal/freecmd", "cli/internal/originals",
+		"cli/internal/removal", "cli/internal/renaming", "cli/internal/trashcmd",
+	}, pkg)
+}
+
 // isDangerous goes by signatures, so that another interface does not hide a call.
 func isDangerous(pkg string, used types.Object) bool {
+	if used.Pkg() != nil && touchesStoredFiles(pkg) && slices.Contains(destroyers[used.Pkg().Name()], used.Name()) {
+		return true
+	}
 	function, is := used.(*types.Func)
 	if !is || used.Pkg() == nil {
 		return false
 	}
 	if used.Pkg().Path() == "os" {
-		return pkg == "mover" && slices.Contains([]string{"Remove", "RemoveAll", "Rename", "Truncate", "Create", "OpenFile", "WriteFile"}, used.Name())
+		return pkg == "mover" && slices.Contains([]string{"Create", "OpenFile", "WriteFile"}, used.Name())
 	}
 	call := used.Name()
 	for parameter := range function.Signature().Params().Variables() {

@@ -68,7 +68,7 @@ type trashReport struct {
 	Reason  string `json:"reason,omitempty"`
 	// Missing is set if the file is not in the trash, so that the entry can be forgotten.
 	Missing bool `json:"missing,omitempty"`
-	// Unmoved is set if the file stays at its path until it is purged.
+	// Unmoved is set if the file stays at its path until it is purged or, after a restore, stays in the trash.
 	Unmoved bool `json:"unmoved,omitempty"`
 }
 
@@ -143,7 +143,7 @@ func (del *deleter) moveToTrash(ctx context.Context, entry trashEntry, file stor
 	if !isUnanswered(err) {
 		switch _, arrived := del.describeOwnFile(ctx, to); {
 		case errors.Is(arrived, storage.ErrMissing):
-			del.removeFolders(ctx, to)
+			del.removeLocalFolders(ctx, to)
 			if entry.MayStay && storage.IsImmovable(err) {
 				return nil, fmt.Errorf("%w: %w", errUnmoved, err)
 			}
@@ -165,8 +165,15 @@ func (del *deleter) moveToTrash(ctx context.Context, entry trashEntry, file stor
 	return nil, fmt.Errorf("the file is not moved to the trash: %w", err)
 }
 
-// removeFolders removes the directories in the trash that held a file, if they are empty now that the file has left
-// the trash.
+// removeLocalFolders removes the empty folders of a file that seems to be missing from the trash. It leaves those on a
+// server, which may only hide the file, and would delete it with its folder.
+func (del *deleter) removeLocalFolders(ctx context.Context, file storage.Stored) {
+	if storage.InFolder(file) {
+		del.removeFolders(ctx, file)
+	}
+}
+
+// removeFolders removes the folders of a file that this mover has just taken out of the trash.
 func (del *deleter) removeFolders(ctx context.Context, file storage.Stored) {
 	// Ignore errors: at worst, empty folders are left behind.
 	_ = del.changeStorage(ctx, del.cfg.Stall, func(ctx context.Context) error {

@@ -34,6 +34,8 @@ type trashJob struct {
 	Remaining *remaining `json:"remaining"`
 	// missing is set if the mover did not find the deleted file in the trash, where the catalogue expects it.
 	missing bool
+	// leftInTrash is set if a restore has succeeded without taking the file out of the trash.
+	leftInTrash bool
 	// ExtraSeconds is the time by which the catalogue has extended the lease, so that the mover can read the file.
 	ExtraSeconds int `json:"extra_seconds"`
 	// outcome and reason, if set, are reported for a job that has neither failed nor purged its file.
@@ -123,6 +125,7 @@ func (w *trashWork) runLeased(running context.Context, job *trashJob, end time.T
 		w.restored.Add(1)
 	case running.Err() == nil && !errors.Is(err, errUnderWay):
 		w.abandoned.Add(1)
+		return fmt.Errorf("not restored: %w", err)
 	}
 	return err
 }
@@ -151,7 +154,7 @@ func (w *trashWork) reportJobs(ctx context.Context, reports []client.JobReport) 
 				job := known.(*trashJob)
 				all = append(all, trashReport{
 					ID: job.ID, Lease: job.Lease, Outcome: cmp.Or(job.outcome, r.Outcome), Reason: cmp.Or(job.reason, r.Reason),
-					Missing: r.Outcome == client.JobDone && job.missing,
+					Missing: r.Outcome == client.JobDone && job.missing, Unmoved: job.leftInTrash,
 				})
 			}
 		}
@@ -215,7 +218,7 @@ func (w *trashWork) runJob(ctx context.Context, job *trashJob) (err error) {
 // restoreFile moves a file back from the trash if it has the recorded size, and no replica has its original path.
 func (w *trashWork) restoreFile(ctx context.Context, f *trashedFile) error {
 	if uint64(f.info.Size) != f.Bytes {
-		return fmt.Errorf("not restored: the file in the trash has %d bytes instead of %d", f.info.Size, f.Bytes)
+		return fmt.Errorf("the file in the trash has %d bytes instead of %d", f.info.Size, f.Bytes)
 	}
 	users, err := w.findPathUsers(ctx, f.RSE, f.placePFN)
 	if err != nil {
@@ -227,25 +230,40 @@ func (w *trashWork) restoreFile(ctx context.Context, f *trashedFile) error {
 	})
 	other, err := w.findOtherUser(ctx, users, client.Job{Scope: f.Scope, Name: f.Name})
 	if other != nil {
-		return fmt.Errorf("not restored: the path is in use by %s", other)
+		return fmt.Errorf("the path is in use by %s", other)
 	}
 	if err != nil || f.isUnmoved() {
 		return err
 	}
-	return w.moveBack(ctx, f)
+	err = w.moveBack(ctx, f)
+	switch {
+	case errors.Is(err, storage.ErrExists):
+		return w.acceptPresentFile(ctx, f)
+	case errors.Is(err, storage.ErrUnconfirmed): // keep the lease, so that a later attempt finds the file at its path
+		return fmt.Errorf("%w: %w", err, errUnderWay)
+	}
+	return err
+}
+
+var errPathOccupied = errors.New("the path is in use by a file on the storage; move that file away")
+
+// acceptPresentFile lets a restore succeed if the original path has the content already, as after an interrupted move
+// by copy. The trashed file stays, because a cache may be serving that very file under its old path.
+func (w *trashWork) acceptPresentFile(ctx context.Context, f *trashedFile) error {
+	there, err := w.describeOwnFile(ctx, f.place)
+	if err != nil {
+		return fmt.Errorf("%w: %w", errPathOccupied, err)
+	}
+	if storage.LeadsTo(f.place, f.file) || there.Size != f.info.Size || w.checkContained(ctx, f.file, f.place) != nil {
+		return errPathOccupied
+	}
+	f.leftInTrash = true
+	w.cfg.Logger.Warn("a restored file also stays in the trash, because its path has the same content already", "pfn", f.pfn)
+	return nil
 }
 
 func (w *trashWork) moveBack(ctx context.Context, f *trashedFile) error {
 	err := w.renameFile(ctx, f.file, f.place, f.info.Size)
-	if errors.Is(err, storage.ErrExists) {
-		// The file at the original path may be from an earlier attempt to restore it, because a move may
-		// be a copy. If it matches, only the copy in the trash remains to be deleted.
-		there, failed := w.describeOwnFile(ctx, f.place)
-		if failed != nil || storage.LeadsTo(f.place, f.file) || there.Size != f.info.Size || w.checkContained(ctx, f.file, f.place) != nil {
-			return errors.New("not restored: the path is in use by a file on the storage; move that file away")
-		}
-		err = w.purgeFile(ctx, &purgeCandidate{file: f.file})
-	}
 	if err == nil {
 		w.removeFolders(ctx, f.file)
 	}
@@ -349,13 +367,13 @@ func (w *trashWork) judgeMissing(ctx context.Context, f *trashedFile) error {
 		return err
 	case f.State == client.TrashRestoring:
 		if err != nil || checkDescription(info, &client.DeletionJob{Bytes: f.Bytes, Adler32: f.Adler32, MD5: f.MD5}) != nil {
-			return errors.New("not restored: the file is not in the trash")
+			return errors.New("the file is not in the trash")
 		}
 	case err != nil && w.markers.confirmMissing(ctx, f.RSE, f.placePFN, f.Path) != nil:
 		if err := w.markers.confirmMissing(ctx, f.RSE, f.pfn, f.TrashPath); err != nil {
 			return err
 		}
 	}
-	w.removeFolders(ctx, f.file)
+	w.removeLocalFolders(ctx, f.file)
 	return nil
 }

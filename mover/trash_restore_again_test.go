@@ -28,7 +28,18 @@ func TestRestoreFindsItsFileInPlace(t *testing.T) {
 	overwrite(t, place, "content", 0)
 	require.NoError(t, s.RestoreTrash(t.Context(), []uint64{entry.ID}))
 	require.Zero(t, s.run().Failed)
-	require.Empty(t, s.trash())
+	requireText(t, "content", folder, entry.TrashPath)
 	requireText(t, "content", place)
 	require.Equal(t, map[string]string{"LOCAL": "AVAILABLE"}, s.states(file))
+}
+
+func TestFailedRestoreOfAKeptFileKeepsItsReason(t *testing.T) {
+	s, one := newKeepingSite(t)
+	s.giveUp("ONE", s.put("ONE", one, "f", "content"))
+	s.run()
+	store(t, one, "f", "another file", time.Now())
+	require.NoError(t, s.RestoreTrash(t.Context(), []uint64{s.trash()[0].ID}))
+	require.EqualValues(t, 1, s.run().Failed)
+	s.run()
+	require.Contains(t, s.reasons()["f"], "not restored: the path is in use")
 }

@@ -35,12 +35,19 @@ func isAtQuota(err error) bool {
 // the file to an archive storage class or finds it too large. The storage can still delete the file.
 func IsImmovable(err error) bool {
 	var object minio.ErrorResponse
-	return IsFull(err) || errors.As(err, &object) && (object.Code == "InvalidObjectState" || object.Code == "EntityTooLarge")
+	return IsFull(err) || IsArchived(err) || errors.As(err, &object) && object.Code == "EntityTooLarge"
 }
 
-// IsUnanswered reports whether a request has got no response from the storage itself, which may still carry it out.
+// IsArchived reports whether an object cannot be read because its store has moved it to an archive storage class.
+func IsArchived(err error) bool {
+	var object minio.ErrorResponse
+	return errors.As(err, &object) && object.Code == "InvalidObjectState"
+}
+
+// IsUnanswered reports whether a failed request may have taken effect, or still may: the storage itself has not
+// responded, or does not show the result of a request that it has accepted.
 func IsUnanswered(err error) bool {
-	return errors.As(err, new(*url.Error)) || hasStatus(err, http.StatusBadGateway, http.StatusGatewayTimeout)
+	return errors.As(err, new(*url.Error)) || hasStatus(err, http.StatusBadGateway, http.StatusGatewayTimeout) || errors.Is(err, ErrUnconfirmed)
 }
 
 // badCopy is the error for a file that was just written and differs from its source. It matches ErrDamaged. short

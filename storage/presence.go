@@ -44,6 +44,34 @@ func SizeOf(ctx context.Context, file Stored) (int64, error) {
 	return response.ContentLength, checkPath(r.url, response)
 }
 
+// ReadFirstByte shows whether a storage delivers the content of a file, which must not be empty.
+func ReadFirstByte(ctx context.Context, file Replica) error {
+	body, err := openFirstByte(ctx, file)
+	if err != nil {
+		return err
+	}
+	defer body.Close()
+	_, err = io.CopyN(io.Discard, body, 1)
+	return err
+}
+
+func openFirstByte(ctx context.Context, file Replica) (io.ReadCloser, error) {
+	const firstByte = "bytes=0-0"
+	switch r := file.(type) {
+	case *bucketReplica:
+		var options minio.GetObjectOptions
+		options.Set("Range", firstByte)
+		body, _, _, err := r.coreClient().GetObject(ctx, r.name, r.key, options)
+		return body, r.explainError(r.key, err)
+	case *webReplica:
+		// A server may refuse only the range. Open reports any other error.
+		if response, err := r.sendToHolder(ctx, http.MethodGet, http.Header{"Range": {firstByte}}); err == nil {
+			return response.Body, nil
+		}
+	}
+	return file.Open(ctx, true)
+}
+
 // LeadsTo reports whether the local path of other leads to the local file through symbolic links or mounts, so that
 // deleting file would take other too. A hard link in another folder outlives the file.
 func LeadsTo(other, file Replica) bool {

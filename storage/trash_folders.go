@@ -9,7 +9,8 @@ import (
 )
 
 // RemoveTrashFolders removes the folders of a file that has left the trash, as far as they are empty. Each entry of
-// the trash has folders of its own. A folder that cannot be removed stays.
+// the trash has folders of its own. A folder that cannot be removed stays. On a server, call it only after taking the
+// file out yourself: a 404 may come from a cache, and the deletion of a folder is recursive.
 func RemoveTrashFolders(ctx context.Context, file Replica) {
 	switch file := file.(type) {
 	case *folderReplica:

@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -48,11 +49,14 @@ func (r *webReplica) Rename(ctx context.Context, to Stored) error {
 		return err
 	}
 	holder, err := target.findHolder(ctx)
-	if err == nil && holder == "" {
-		err = fmt.Errorf("MOVE %s: the server reports success, but %s does not exist", formatURL(r.url), formatURL(target.url))
+	if holder == "" {
+		return fmt.Errorf("MOVE %s: %w, but %w", formatURL(r.url), ErrUnconfirmed, cmp.Or(err, fmt.Errorf("%s does not exist", formatURL(target.url))))
 	}
 	return err
 }
+
+// ErrUnconfirmed is the error for a successful MOVE whose target does not show. A cache may repeat an earlier 404.
+var ErrUnconfirmed = errors.New("the server reports success")
 
 // moveMakingFolder renames the file, and makes the new folder if the server refuses at first. Apache
 // answers 409 or 500 without the folder, and nginx 500.

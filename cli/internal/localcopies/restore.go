@@ -162,6 +162,9 @@ func (r *Restore) requestBatch(ctx context.Context, entries []client.TrashEntry)
 // stateRestored is the state shown for a trash entry that has left the trash after its restore was requested.
 const stateRestored = "RESTORED"
 
+// foundInPlace is in the error of an entry that stays after a successful restore.
+const foundInPlace = "a restore found equal content at its path"
+
 // Wait waits until each accepted restore has finished or failed, and updates the states in Accepted. It restores
 // the files in the user's named folders itself, and prints which other RSEs need a mover.
 func (r *Restore) Wait(ctx context.Context) error {
@@ -219,7 +222,7 @@ func (r *Restore) updateStates(ctx context.Context) error {
 		e := &r.Accepted[i]
 		switch now, found := left[e.ID]; {
 		case e.State != client.TrashRestoring:
-		case !found:
+		case !found, now.State == client.TrashKept && strings.Contains(now.Error, foundInPlace):
 			e.State = stateRestored
 		case now.State != client.TrashRestoring:
 			*e = now

@@ -156,6 +156,9 @@ func (a *rseAttributeCmd) Run(ctx context.Context, s *Streams) error {
 			defer s.printWarnings(rseattr.Notes(all))
 			return printItem(s, &a.Format, all, valueFields(all)...)
 		}
+		if err := a.warnOfKeepingEnd(ctx, s, api); err != nil {
+			return err
+		}
 		for _, key := range a.Delete {
 			if err := api.DeleteRSEAttribute(ctx, a.RSE, key); err != nil {
 				return err

@@ -68,6 +68,8 @@ type drain struct {
 	own    rseSet
 	began  time.Time
 	files  int64 // number of files of the rules that this run has moved
+	// announced has the RSE expressions for which warnOfMove has run.
+	announced map[string]bool
 }
 
 // Run moves the rules off the RSE. It returns once every rule has moved or cannot move.
@@ -85,7 +87,7 @@ func (c *rseDrainCmd) Run(ctx context.Context, s *Streams) error {
 	if err != nil {
 		return err
 	}
-	d := &drain{rseDrainCmd: c, progress: s.Err, report: line, before: map[string]rseSet{}, began: time.Now()}
+	d := &drain{rseDrainCmd: c, progress: s.Err, report: line, before: map[string]rseSet{}, began: time.Now(), announced: map[string]bool{}}
 	d.drainForecast = drainForecast{streams: s, asked: map[string]bool{}, planned: map[[2]string]float64{}}
 	// For people, print only the rules that could not move, and only when the drain has finished.
 	atEnd := !c.ForPrograms() && !c.DryRun
@@ -251,6 +253,12 @@ func (d *drain) moveRule(ctx context.Context, r *client.Rule) (moves bool, err e
 	if expression == "" {
 		return false, d.markStaying(r, fmt.Sprintf("it needs %d other RSEs that can be written to and have no copy for another rule: name some with --to", r.Copies))
 	}
+	if !d.announced[expression] {
+		d.announced[expression] = true
+		if err := warnOfMove(ctx, d.streams, d.api, []string{d.RSE}, expression); err != nil {
+			return false, err
+		}
+	}
 	moved := &drainedRule{ID: r.ID, Account: r.Account, DID: r.Scope + ":" + r.Name, Result: "MOVES", RSEExpression: expression}
 	if d.DryRun {
 		if err := d.warnIfRefused(ctx, r, expression); err != nil {
@@ -298,7 +306,7 @@ func (d *drain) reportOutcome(ctx context.Context, files int64) error {
 	if err != nil {
 		return err
 	}
-	trashed := map[client.DIDName]bool{}
+	trashed, lastInTrash := map[client.DIDName]bool{}, 0
 	if usage, err := d.api.TrashUsageAt(ctx, d.RSE); err == nil && usage != nil && usage.Files > 0 {
 		fmt.Fprintf(d.progress, "the trash of %s has %d files, which may have no other copy: see dapple trash list --rse %[1]s\n", d.RSE, usage.Files)
 		for e, err := range d.api.ListTrash(ctx, client.TrashQuery{RSEExpression: d.RSE}) {
@@ -307,6 +315,9 @@ func (d *drain) reportOutcome(ctx context.Context, files int64) error {
 			}
 			if e.Replica && e.State != client.TrashPurging {
 				trashed[client.DIDName{Scope: e.Scope, Name: e.Name}] = true
+			}
+			if e.LastCopy && e.State != client.TrashPurging {
+				lastInTrash++
 			}
 		}
 	}
@@ -322,6 +333,11 @@ func (d *drain) reportOutcome(ctx context.Context, files int64) error {
 			"or lack an edit. Add rules for those that you want to keep, and delete the others. To keep an edit, use dapple add --accept. "+
 			"For those in its trash, use dapple trash restore or dapple trash empty", d.RSE, left.lastCopies, left.lastCopy)
 	}
+	return d.reportUnneeded(ctx, others, lastInTrash)
+}
+
+// reportUnneeded says that the RSE may be switched off, and what would be lost with it.
+func (d *drain) reportUnneeded(ctx context.Context, others *otherStorages, lastInTrash int) error {
 	for _, rse := range slices.Sorted(maps.Keys(others.unseenFiles)) {
 		fmt.Fprintf(d.progress, "%d files rely on %s unseen, because this command can read no marker there: check their copies with dapple verify\n",
 			others.unseenFiles[rse], rse)
@@ -332,6 +348,11 @@ func (d *drain) reportOutcome(ctx context.Context, files int64) error {
 	}
 	if attributes[locations.InPlace] == true {
 		fmt.Fprintf(d.progress, "%s is a catalogued folder: files that were created or edited since the last dapple add have no other copy\n", d.RSE)
+	}
+	if lastInTrash > 0 && attributes[client.AttributeKeepLastCopies] == true {
+		fmt.Fprintf(d.progress, "no rule needs %s, but its trash keeps %d files as last copies: before you switch it off, "+
+			"restore those that you need, or run dapple trash empty --rse %[1]s\n", d.RSE, lastInTrash)
+		return nil
 	}
 	fmt.Fprintf(d.progress, "%s may be switched off: no rule needs it, and all its files have copies elsewhere\n", d.RSE)
 	return nil

@@ -201,12 +201,25 @@ type ruleMoveCmd struct {
 func (m *ruleMoveCmd) Run(ctx context.Context, s *Streams) error {
 	s = m.Text(s)
 	return m.doRule(ctx, s, func(api *client.Client, id string) error {
+		from := findRuleRSEs(ctx, api, id) // the rule may be gone right after the move
 		successor, err := api.MoveRule(ctx, id, m.Expression)
 		if err == nil {
 			fmt.Fprintln(s.Out, successor)
+			_ = warnOfMove(ctx, s, api, from, m.Expression) // the rule has moved, so the command must succeed
 		}
 		return m.Print(noRSEMatches(err, m.Expression), map[string]any{"id": successor})
 	})
+}
+
+// findRuleRSEs returns the RSEs at which a rule has copies, for a warning. It returns none if the request fails.
+func findRuleRSEs(ctx context.Context, api *client.Client, id string) (rses []string) {
+	neighbours, _ := api.RuleNeighbours(ctx, id)
+	for _, n := range neighbours {
+		if n.RuleID == id {
+			rses = append(rses, n.RSE)
+		}
+	}
+	return rses
 }
 
 type ruleApproveCmd struct {

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/cli"
+	"github.com/dapple-catalogue/dapple/cli/internal/findings"
 	"github.com/dapple-catalogue/dapple/cli/internal/storageflags"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
@@ -117,6 +118,9 @@ func (m *moverCmd) runMover(ctx context.Context, v *serviceOutput, log *slog.Log
 	summary := newMoverSummary(work, &totals)
 	if m.Once && m.Copy && err == nil {
 		err = summary.countLeft(ctx, catalogue, work, m.RSEs)
+	}
+	if m.Once {
+		printAlarms(ctx, v.err, catalogue, m.RSEs)
 	}
 	return m.printOutcome(v, summary, err)
 }
@@ -281,11 +285,23 @@ func (m *moverCmd) printFindings(w io.Writer, s *moverSummary) {
 		}
 	}
 	note(f.Checksummed, "files have got their first checksum")
-	note(f.Unreadable, "files could not be read; the log says why")
+	note(f.Unreadable, "files could not be read; the log says why. "+findings.UnreadableAdvice)
 	note(f.Vouched, "unvouched replicas were read and are right")
 	if m.Once {
 		note(f.Unfinished, "RSEs were not read to the end; the log says why")
 		note(f.Unreached, "RSEs were not read, because this mover does not reach their files; a file:// RSE needs --folder")
 		note(int64(s.Waiting), "copies still wait: dapple rule show ID says why; a file:// RSE needs --folder")
+	}
+}
+
+// printAlarms prints the alarms about space at the RSEs of an expression, or at all RSEs, where a script finds them.
+func printAlarms(ctx context.Context, w io.Writer, c *client.Client, rses string) {
+	// The mover has done its work, so a failure of these requests does not fail the command.
+	usages, _ := c.TrashUsages(ctx)
+	own, _ := client.Collect(c.ListRSEs(ctx, rses))
+	for _, usage := range usages {
+		if usage.Alarm != "" && slices.ContainsFunc(own, func(r client.RSE) bool { return r.RSE == usage.RSE }) {
+			fmt.Fprintln(w, "warning:", usage.Alarm)
+		}
 	}
 }

@@ -149,7 +149,7 @@ func (a *acceptance) judgeChanged(ctx context.Context, f *difference, known *rem
 	if err != nil {
 		return err
 	}
-	kept := slices.DeleteFunc(slices.Sorted(slices.Values(f.rightAt)), func(rse string) bool { return !known.HasTrash[rse] })
+	kept := slices.DeleteFunc(slices.Sorted(slices.Values(f.rightAt)), func(rse string) bool { return known.TrashDays[rse] == 0 })
 	shared := slices.IndexFunc(f.otherRSEs, known.IsInPlace)
 	switch unfinished := a.unfinished.explainUnfinished(local, info); {
 	case !f.isEdited, a.stamps.has(f.Path, filetree.File{Sums: f.Sums, Modified: info.ModTime()}):
@@ -181,7 +181,7 @@ func (a *acceptance) judgeChanged(ctx context.Context, f *difference, known *rem
 		if !strings.Contains(f.DID.Name, "*") { // trash restore would take the name for a pattern, and revert other files
 			a.undoable = append(a.undoable, locations.Quote(f.DID.Scope+":"+f.DID.Name))
 		}
-		a.printMessage("replace %s: its old content stays in the trash of %s", f.Path, strings.Join(kept, ", "))
+		a.printMessage("replace %s: its old content stays in the trash of %s until it expires on %s", f.Path, strings.Join(kept, ", "), known.TrashExpiry(kept))
 	}
 	return nil
 }

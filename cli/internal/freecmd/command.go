@@ -112,6 +112,7 @@ func (c *Command) planAndFree(ctx context.Context, s *cli.Streams, r *run, paths
 	planned, err := r.makePlan(ctx, paths)
 	if r.line.Stop(); err == nil && len(planned) > 0 {
 		r.printPlan(planned)
+		r.warnOfUnprotected(ctx, planned)
 		if err = c.confirmPlan(ctx, s); err == nil {
 			r.line = progress.Show(s.Err, r.formatProgress)
 			r.report.ShowAbove(r.line)
@@ -199,6 +200,22 @@ func (r *run) printPlan(planned []*original) {
 	}
 	r.printMessage("plan: remove %s (%s) from %s%s; rules keep copies at %s", findings.Number(int64(present), "file/files"), humanize.Bytes(bytes),
 		r.place.Name, forget, strings.Join(slices.Sorted(maps.Keys(rses)), ", "))
+}
+
+// warnOfUnprotected warns of the files that will have no copy at an RSE that keeps last copies.
+func (r *run) warnOfUnprotected(ctx context.Context, planned []*original) {
+	protected, err := keeping.RSEs(ctx, r.API)
+	if err != nil {
+		r.printMessage("warning: the remaining copies may be at RSEs that do not keep last copies: %v", err)
+		return
+	}
+	unprotected := slices.DeleteFunc(slices.Clone(planned), func(f *original) bool {
+		return slices.ContainsFunc(f.kept.good, func(rse string) bool { return protected[rse] })
+	})
+	if len(unprotected) > 0 {
+		r.printMessage("warning: %s will have no copy at an RSE that keeps last copies, so a later deletion can be final; to prevent that: dapple rse attribute %s %s=true",
+			findings.Number(int64(len(unprotected)), "file/files"), unprotected[0].kept.rses[0], client.AttributeKeepLastCopies)
+	}
 }
 
 func (c *Command) confirmPlan(ctx context.Context, s *cli.Streams) error {

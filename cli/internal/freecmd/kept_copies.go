@@ -76,6 +76,8 @@ func (r *run) findLockedHere(ctx context.Context, files []client.DIDName) (locke
 // none, and says why.
 type keptCopies struct {
 	rses []string
+	// good are all other RSEs with a good copy, with or without a rule.
+	good []string
 	// needed is the largest number of copies that one of these rules asks for.
 	needed  int
 	whyNone error
@@ -110,6 +112,11 @@ func (r *run) findKeptCopies(ctx context.Context, files []*original) (map[client
 		default:
 			if found = chooseCopies(f, now); found.needed == 0 {
 				found.whyNone = r.explainNoRule(ctx, now)
+			}
+		}
+		for rse, verdict := range now.Verdicts {
+			if verdict == client.VerdictGood && rse != r.place.Name {
+				found.good = append(found.good, rse)
 			}
 		}
 		all[did] = found

@@ -12,12 +12,14 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"syscall"
 
 	"github.com/dapple-catalogue/dapple/cli/internal/originals"
 	"github.com/dapple-catalogue/dapple/cli/internal/removal"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/files/checksum"
 	"github.com/dapple-catalogue/dapple/internal/files/filetree"
+	"github.com/dapple-catalogue/dapple/internal/files/marker"
 	"github.com/dapple-catalogue/dapple/internal/files/watchdog"
 	"github.com/dapple-catalogue/dapple/mover"
 	"github.com/dapple-catalogue/dapple/storage"
@@ -29,6 +31,7 @@ var (
 	errChanged    = errors.New("it differs from the catalogue; if you have edited it, first run dapple add with --accept")
 	errNotRegular = errors.New("it is no longer a regular file; put the file back, or run dapple did delete")
 	errStalled    = errors.New("its storage sends no data")
+	errInMemory   = errors.New("it is on a file system in memory, such as tmpfs, which a restart empties")
 	// errCatalogue marks a failed request to the catalogue, which ends the run.
 	errCatalogue = errors.New("the catalogue cannot confirm the copy")
 )
@@ -221,14 +224,17 @@ func (m *remover) confirmCopy(ctx context.Context, f *original, own *inspected) 
 
 // isFaulty reports whether a failed read has shown that a copy is none.
 func isFaulty(err error) bool {
-	return errors.Is(err, storage.ErrShared) || errors.Is(err, removal.ErrLink) || errors.Is(err, storage.ErrDamaged) || errors.Is(err, storage.ErrMissing)
+	return errors.Is(err, storage.ErrShared) || errors.Is(err, removal.ErrLink) || errors.Is(err, storage.ErrDamaged) || errors.Is(err, storage.ErrMissing) ||
+		errors.Is(err, syscall.EIO) || errors.Is(err, errInMemory)
 }
 
 func explainFault(f *original, rse string, err error) string {
 	switch {
 	case errors.Is(err, storage.ErrShared):
 		return "its copy at " + rse + " is the same file under another address; keep a copy at another RSE with dapple rule add"
-	case errors.Is(err, removal.ErrLink):
+	case errors.Is(err, syscall.EIO):
+		return "its copy at " + rse + " has an I/O error; first run: dapple verify " + f.quotedDID()
+	case errors.Is(err, removal.ErrLink), errors.Is(err, errInMemory):
 		return "its copy at " + rse + " does not count: " + err.Error()
 	case errors.Is(err, storage.ErrDamaged):
 		return "its copy at " + rse + " differs; first run: dapple verify " + f.quotedDID()
@@ -256,6 +262,9 @@ func (m *remover) readCopy(ctx context.Context, f *original, rse string, own *in
 		if err := removal.CheckNoLink(pfns, nil); err != nil {
 			return nil, err
 		}
+		if own != nil && m.isLessDurable(f, pfns) {
+			return nil, errInMemory
+		}
 		if own != nil && m.showsAside(ctx, f, pfns) {
 			return nil, storage.ErrShared
 		}
@@ -277,6 +286,12 @@ func (m *remover) readCopy(ctx context.Context, f *original, rse string, own *in
 		return storage.ErrDamaged
 	}
 	return err
+}
+
+// isLessDurable reports whether a copy is on a file system in memory, and the original is not.
+func (m *remover) isLessDurable(f *original, pfns []string) bool {
+	inMemory := slices.ContainsFunc(pfns, func(pfn string) bool { return isInMemory(marker.LocalPath(pfn)) })
+	return inMemory && !isInMemory(m.localPath(originals.Aside(f.path)))
 }
 
 // showsAside reports whether a storage has the renamed original beside its copy. It then serves or mounts the catalogued

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
 )
@@ -37,4 +38,13 @@ func (h Host) sayKept(ctx context.Context, files []string) {
 	if rses := p.keepingRSEs(p.Files...); rses != "" {
 		fmt.Fprintf(h.Err, "the last copies at %s will stay in the trash until you run dapple trash empty\n", rses)
 	}
+}
+
+// TrashExpiry returns the date on which a file that is deleted now expires in the last of the trashes of some RSEs.
+func (p *Plan) TrashExpiry(rses []string) string {
+	var days float64
+	for _, rse := range rses {
+		days = max(days, p.TrashDays[rse])
+	}
+	return time.Now().UTC().Add(time.Duration(days * float64(24*time.Hour))).Format(time.DateOnly)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
 
 	"github.com/dapple-catalogue/dapple/client"
@@ -79,7 +80,8 @@ func (h Host) warnUnchecked(cause error) bool {
 	return true
 }
 
-// warnOfUnkept warns of the files in dids that have no original, and that no rule keeps apart from the ending ones.
+// warnOfUnkept warns of the files in dids that have no original and no permanent replica, and that no rule keeps apart
+// from the ending ones.
 func (h Host) warnOfUnkept(ctx context.Context, end *ruleEnd, dids []client.DIDName) bool {
 	unkept, err := h.findUnkept(ctx, end, dids)
 	if err != nil {
@@ -113,23 +115,67 @@ func (h Host) findUnkept(ctx context.Context, end *ruleEnd, dids []client.DIDNam
 		return nil, err
 	}
 	end.sparesOriginals = level >= originalsLevel
-	for some := range slices.Chunk(dids, Batch) {
-		query := client.ReplicaQuery{DIDs: some, Domain: "all", AllStates: true, IgnoreAvailability: true, Verdicts: true, Keepers: true, OnlyOwn: true}
-		for f, err := range h.API.ListReplicas(ctx, query) {
-			switch name := f.Scope + ":" + f.Name; {
-			case err != nil:
+	var doubtful []client.Replicas
+	for f, err := range h.listWithKeepers(ctx, dids) {
+		switch {
+		case err != nil:
+			return nil, err
+		case len(unkept) == maxLastCopies, len(unkept)+len(doubtful) == 0 && end.leavesSibling(&f):
+			return unkept, nil
+		case len(f.States) == 0, folders.hasOriginal(&f, named):
+		case f.Keepers == nil:
+			return nil, ErrNoKeepers
+		case !end.leavesRule(&f) && !end.leavesOriginal(&f):
+			doubtful = append(doubtful, f)
+		}
+		if len(doubtful) == Batch {
+			if unkept, err = folders.appendImpermanent(ctx, unkept, doubtful); err != nil {
 				return nil, err
-			case len(unkept) == maxLastCopies, len(unkept) == 0 && end.leavesSibling(&f):
-				return unkept, nil
-			case len(f.States) == 0, folders.hasOriginal(&f, named):
-			case f.Keepers == nil:
-				return nil, ErrNoKeepers
-			case !end.leavesRule(&f) && !end.leavesOriginal(&f) && !slices.Contains(unkept, name):
-				unkept = append(unkept, name)
+			}
+			doubtful = nil
+		}
+	}
+	return folders.appendImpermanent(ctx, unkept, doubtful)
+}
+
+func (h Host) listWithKeepers(ctx context.Context, dids []client.DIDName) iter.Seq2[client.Replicas, error] {
+	return func(yield func(client.Replicas, error) bool) {
+		for some := range slices.Chunk(dids, Batch) {
+			query := client.ReplicaQuery{DIDs: some, Domain: "all", AllStates: true, IgnoreAvailability: true, Verdicts: true, Keepers: true, OnlyOwn: true}
+			for f, err := range h.API.ListReplicas(ctx, query) {
+				if !yield(f, err) {
+					return
+				}
 			}
 		}
 	}
-	return unkept, nil
+}
+
+// appendImpermanent appends the names of the files that have no good replica which stays without a rule, up to
+// maxLastCopies. It leaves originals to hasOriginal and leavesOriginal, which are stricter.
+func (p *Plan) appendImpermanent(ctx context.Context, names []string, files []client.Replicas) ([]string, error) {
+	if len(files) == 0 {
+		return names, nil
+	}
+	dids := make([]client.DIDName, len(files))
+	for i := range files {
+		dids[i] = NameOf(&files[i])
+	}
+	held, err := locations.Replicas(ctx, p.API, dids)
+	if err != nil {
+		return nil, err
+	}
+	for i, f := range files {
+		name, stays := f.Scope+":"+f.Name, false
+		for rse, r := range held[dids[i]] {
+			isOriginal := p.IsInPlace(rse) || f.Keepers.Originals[rse] != ""
+			stays = stays || r.Stays() && f.Verdicts[rse] == client.VerdictGood && !isOriginal
+		}
+		if !stays && len(names) < maxLastCopies && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	return names, nil
 }
 
 // surveyCataloguedFolders returns a Plan without files, which knows the RSEs that hold originals.

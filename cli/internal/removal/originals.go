@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"os"
 	"path"
@@ -70,7 +71,7 @@ func (p *Plan) WarnOfLastCopies() {
 			continue
 		}
 		for rse, state := range f.States {
-			if state == "AVAILABLE" && p.HasTrash[rse] {
+			if state == "AVAILABLE" && p.TrashDays[rse] > 0 {
 				fate = "so its last copies expire with the trash"
 			}
 		}
@@ -86,10 +87,11 @@ func (p *Plan) WarnOfLastCopies() {
 func (p *Plan) warnOfRollBack() {
 	named, _ := locations.Named(p.API) // Locate has reported an error
 	for i := range p.Files {
-		f, until := &p.Files[i], "and only until it expires"
+		f := &p.Files[i]
 		if len(f.States) == 0 || p.hasOriginal(f, named) {
 			continue
 		}
+		until := "and only until it expires on " + p.TrashExpiry(slices.Collect(maps.Keys(f.States)))
 		if p.keepingRSEs(*f) != "" {
 			until = "until you run dapple trash empty"
 		}

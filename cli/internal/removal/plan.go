@@ -45,9 +45,8 @@ type Plan struct {
 	// Folders are the usable folders of the files' RSEs, and Unreached says for each other folder why it is not usable, by RSE.
 	Folders   []string
 	Unreached map[string]error
-	// HasTrash holds the RSEs at which a deleted file would be kept in a trash folder, from which it can be
-	// restored.
-	HasTrash map[string]bool
+	// TrashDays says, by RSE, for how long a deleted file can be restored. It is 0 without a trash.
+	TrashDays map[string]float64
 
 	places map[string]*locations.Place
 	// keepsLastCopies holds the RSEs whose trash keeps a last copy until a person empties it.
@@ -87,7 +86,7 @@ func newRefusal(kind *client.Error, cause string) error {
 }
 
 func (h Host) newPlan() *Plan {
-	p := &Plan{Host: h, Unreached: map[string]error{}, HasTrash: map[string]bool{}, places: map[string]*locations.Place{}}
+	p := &Plan{Host: h, Unreached: map[string]error{}, TrashDays: map[string]float64{}, places: map[string]*locations.Place{}}
 	p.copies, p.originals, p.keepsLastCopies = map[string][]client.DIDName{}, map[string][]client.DIDName{}, map[string]bool{}
 	return p
 }
@@ -127,7 +126,7 @@ func (p *Plan) surveyRSEs(ctx context.Context) error {
 			p.originals[rse] = p.copies[rse]
 			delete(p.copies, rse)
 		} else if usage, err := p.API.TrashUsageAt(ctx, rse); err == nil && usage != nil {
-			p.HasTrash[rse], p.keepsLastCopies[rse] = usage.Days > 0, usage.KeepsLastCopies
+			p.TrashDays[rse], p.keepsLastCopies[rse] = usage.Days, usage.KeepsLastCopies
 		}
 		if place.Folder == "" {
 			continue
@@ -248,7 +247,8 @@ func (p *Plan) checkAllowed(ctx context.Context) error {
 		} else if !may.Allowed {
 			cause := fmt.Sprintf("your account lacks the permission %s, which needs '%s' (see dapple account may)", need[0], may.Permission)
 			if need[0] != "detach_dids" {
-				cause += ". An application can instead take its replicas out of the catalogue: dapple replica delete"
+				cause += ". An application can instead take its replicas out of the catalogue: dapple replica delete. " +
+					"If a rule keeps them, as after dapple put, end that rule with dapple rule delete --purge"
 			}
 			return newRefusal(&client.Error{Status: http.StatusUnauthorized, Class: "AccessDenied"}, cause)
 		}

@@ -81,7 +81,7 @@ func (p *Plan) RollBack(ctx context.Context, restore func(context.Context) error
 	}
 	for _, f := range p.Files {
 		copies := slices.DeleteFunc(slices.Collect(maps.Keys(f.States)), func(rse string) bool { return p.IsInPlace(rse) || f.States[rse] != "AVAILABLE" })
-		if len(copies) > 0 && !slices.ContainsFunc(copies, func(rse string) bool { return p.HasTrash[rse] || p.keepsLastCopies[rse] }) {
+		if len(copies) > 0 && !slices.ContainsFunc(copies, func(rse string) bool { return p.TrashDays[rse] > 0 || p.keepsLastCopies[rse] }) {
 			return Refusal("no trash would have the present content of %s:%s. To keep it: dapple rse attribute %s trash_days=7", f.Scope, f.Name, slices.Min(copies))
 		}
 	}

@@ -74,8 +74,16 @@ func warnOfLastCopies(ctx context.Context, api *client.Client, w io.Writer, entr
 		return
 	}
 	var last lastCopies
+	var earlier []client.TrashEntry
 	for i := range entries {
-		last.add(&entries[i])
+		if last.add(&entries[i]); entries[i].EarlierContent && !entries[i].LastCopy {
+			earlier = append(earlier, entries[i])
+		}
 	}
-	fmt.Fprintln(w, &last)
+	if last.files > 0 || len(earlier) == 0 {
+		fmt.Fprintln(w, &last)
+	}
+	if len(earlier) > 0 {
+		fmt.Fprintln(w, "earlier content of edited or replaced files, which may have no other copy:", describeEntries(earlier))
+	}
 }

@@ -1,0 +1,5 @@
+//go:build !linux
+
+package freecmd
+
+func isInMemory(string) bool { return false }

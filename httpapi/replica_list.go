@@ -154,13 +154,13 @@ func pfnOrder(name string) (geo.Order, error) {
 
 // readBody parses the JSON body of a request to list replicas into l.
 func (l *replicaListing) readBody(body *rucio.Fields, limit int, scopes rucio.PathScopes) {
-	dids, err := scopes.ReadLooseDIDs(body.Object, limit)
+	dids, err := body.LooseDIDs(scopes, limit)
 	body.Check(err)
 	body.CheckGuess(len(dids), "dids", "schemes", "client_location")
-	schemes, err := listedSchemes(body.Object, limit)
+	schemes, err := listedSchemes(body.Use("schemes"), limit)
 	body.Check(err)
 	expression := body.OptionalString("rse_expression")
-	domain, err := listedDomain(body.Object)
+	domain, err := listedDomain(body.Use("domain"))
 	body.Check(err)
 	_, asksUnavailable := body.Object["unavailable"]
 	l.query = query.ReplicaQuery{
@@ -173,7 +173,7 @@ func (l *replicaListing) readBody(body *rucio.Fields, limit int, scopes rucio.Pa
 		Verdicts:           body.FlexibleBool("verdicts", false),
 	}
 	l.versions, l.times = body.FlexibleBool("versions", false), body.FlexibleBool("times", false)
-	l.client, err = geo.ReadClient(body.Object)
+	l.client, err = geo.ReadLocation(body)
 	body.Check(err)
 	l.query.Site, l.cacheSite = l.client.Site, l.client.Site
 	// Sign the URLs of object stores by default, as Rucio does, except in a protobuf response. Rucio has no such
@@ -182,9 +182,9 @@ func (l *replicaListing) readBody(body *rucio.Fields, limit int, scopes rucio.Pa
 		l.signedFor, l.signsByDefault = signing.DefaultSeconds, !body.Has("signature_lifetime")
 	}
 	l.signedFor = body.OptionalInt("signature_lifetime", l.signedFor)
-	l.query.UpdatedAfter, err = updatedAfter(body.Object)
+	l.query.UpdatedAfter, err = updatedAfter(body.Use("updated_after"))
 	body.Check(err)
-	l.sample, err = sampleSize(body.Object, "nrandom", limit)
+	l.sample, err = sampleSize(body.Use("nrandom"), "nrandom", limit)
 	body.Check(err)
 }
 

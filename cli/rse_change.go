@@ -51,6 +51,7 @@ func (a *rseAddCmd) Run(ctx context.Context, s *Streams) error {
 			return usageError("--protocol %s is given twice", address)
 		}
 	}
+	warnOfMissingBucket(s, protocols...)
 	deterministic := !a.NonDeterministic
 	return a.Do(s, func(api *client.Client) error {
 		if err := a.checkKeeping(ctx, api); err != nil {
@@ -89,6 +90,7 @@ func (a *rseAddCmd) addLocation(ctx context.Context, s *Streams) error {
 	if err != nil {
 		return usageError("%w", err)
 	}
+	warnOfMissingBucket(s, protocol)
 	return a.DoFresh(s, func(api *client.Client) error {
 		if err := a.checkKeeping(ctx, api); err != nil {
 			return err

@@ -1,10 +1,11 @@
-// Package ruleends finds the time until which each rule covers a file. Replica lists and the purge of a trash entry
-// both use it, so they agree on which rules last. Its work grows with the collections above the file, so apply must
-// not use it.
+// Package ruleends finds the time until which each rule covers a file. Its work grows with the collections above the
+// file, so apply must not use it.
 package ruleends
 
 import (
+	"maps"
 	"math"
+	"slices"
 
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
@@ -14,33 +15,36 @@ import (
 // Never is the end of a rule that has no lifetime, and covers a file through DIDs that have none.
 const Never = math.MaxInt64
 
-// maxCached bounds the memory of a Search, which drops its cache once that has this many collections and rules.
+// maxCached bounds the memory of a Search, which drops its cache once that has this many collections, rules and parents.
 const maxCached = 100_000
 
 // Ends has, by rule number, the log time until which each rule covers a DID.
 type Ends map[uint64]int64
 
+// collection holds the facts of one collection, and nothing of the collections above it.
+type collection struct {
+	rules   Ends
+	expiry  int64
+	parents []kv.Ref
+}
+
 // Search finds the Ends of files in one view.
 type Search struct {
 	v kv.View
-	// collections caches the Ends of collections. cached counts its entries and their rules.
-	collections map[kv.Ref]Ends
+	// collections is a cache. cached counts its entries, with their rules and parents.
+	collections map[kv.Ref]*collection
 	cached      int
+	// inherited is the result of the latest walk, which began at parents. The files of a dataset usually share it.
+	parents   []kv.Ref
+	inherited Ends
 }
 
 // NewSearch returns a Search with an empty cache.
-func NewSearch(v kv.View) *Search { return &Search{v: v, collections: map[kv.Ref]Ends{}} }
+func NewSearch(v kv.View) *Search { return &Search{v: v, collections: map[kv.Ref]*collection{}} }
 
 // Find returns the rules of a file and of the collections above it, except those that are being removed. If a rule
 // covers the file by several ways, the longest-lasting way counts. The caller may change the result.
 func (s *Search) Find(ref kv.Ref, d *did.DID) (Ends, error) {
-	if s.cached > maxCached {
-		*s = *NewSearch(s.v)
-	}
-	return s.findEnds(ref, d)
-}
-
-func (s *Search) findEnds(ref kv.Ref, d *did.DID) (Ends, error) {
 	ends, err := s.findOwnEnds(ref, d)
 	if err != nil {
 		return nil, err
@@ -49,29 +53,96 @@ func (s *Search) findEnds(ref kv.Ref, d *did.DID) (Ends, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, parent := range parents {
-		above, err := s.findCollectionEnds(parent)
+	if !slices.Equal(parents, s.parents) {
+		inherited, err := s.findInheritedEnds(parents)
 		if err != nil {
 			return nil, err
 		}
-		for number, end := range above {
-			ends[number] = max(ends[number], end)
-		}
+		s.parents, s.inherited = parents, inherited
 	}
+	maps.Copy(ends, s.inherited)
 	if len(ends) == 0 {
 		return ends, nil
 	}
-	meta, err := did.LoadMetadata(s.v, ref, d)
+	expiry, err := s.findExpiry(ref, d)
 	if err != nil {
 		return nil, err
 	}
-	expiry, expires, err := did.ExpiryOf(meta)
-	if expires {
-		for number, end := range ends {
-			ends[number] = min(end, expiry)
+	for number, end := range ends {
+		ends[number] = min(end, expiry)
+	}
+	return ends, nil
+}
+
+// findInheritedEnds returns the rules of a file's parents and of the collections above them.
+func (s *Search) findInheritedEnds(parents []kv.Ref) (Ends, error) {
+	if s.cached > maxCached {
+		*s = *NewSearch(s.v)
+	}
+	order, err := s.appendTopDown(nil, parents, map[kv.Ref]bool{})
+	if err != nil {
+		return nil, err
+	}
+	// reached has the time until which some way leads from the file to each collection.
+	reached := make(map[kv.Ref]int64, len(order))
+	for _, parent := range parents {
+		reached[parent] = Never
+	}
+	ends := Ends{}
+	for _, ref := range slices.Backward(order) {
+		c := s.collections[ref]
+		until := min(reached[ref], c.expiry)
+		for number, end := range c.rules {
+			ends[number] = min(end, until)
+		}
+		for _, parent := range c.parents {
+			reached[parent] = max(reached[parent], until)
 		}
 	}
-	return ends, err
+	return ends, nil
+}
+
+// appendTopDown appends refs and the collections above them, each once and after all its parents, and caches them.
+func (s *Search) appendTopDown(order, refs []kv.Ref, seen map[kv.Ref]bool) (_ []kv.Ref, err error) {
+	for _, ref := range refs {
+		if seen[ref] {
+			continue
+		}
+		seen[ref] = true
+		c := s.collections[ref]
+		if c == nil {
+			if c, err = s.loadCollection(ref); err != nil {
+				return nil, err
+			}
+			s.collections[ref] = c
+			s.cached += 1 + len(c.rules) + len(c.parents)
+		}
+		if order, err = s.appendTopDown(order, c.parents, seen); err != nil {
+			return nil, err
+		}
+		order = append(order, ref)
+	}
+	return order, nil
+}
+
+// loadCollection reads a collection. One that is missing or hidden has neither rules nor parents.
+func (s *Search) loadCollection(ref kv.Ref) (*collection, error) {
+	d, found, err := did.Load(s.v, ref)
+	if err != nil {
+		return nil, err
+	}
+	c := &collection{}
+	if !found || d.Hidden {
+		return c, nil
+	}
+	if c.rules, err = s.findOwnEnds(ref, d); err != nil {
+		return nil, err
+	}
+	if c.expiry, err = s.findExpiry(ref, d); err != nil {
+		return nil, err
+	}
+	c.parents, err = did.ListParents(s.v, ref, d)
+	return c, err
 }
 
 // findOwnEnds returns the rules of a DID itself, with their own expiry times.
@@ -95,21 +166,15 @@ func (s *Search) findOwnEnds(ref kv.Ref, d *did.DID) (Ends, error) {
 	return ends, nil
 }
 
-func (s *Search) findCollectionEnds(ref kv.Ref) (Ends, error) {
-	if ends, known := s.collections[ref]; known {
-		return ends, nil
-	}
-	d, found, err := did.Load(s.v, ref)
+// findExpiry returns the end of a DID's lifetime, or Never.
+func (s *Search) findExpiry(ref kv.Ref, d *did.DID) (int64, error) {
+	meta, err := did.LoadMetadata(s.v, ref, d)
 	if err != nil {
-		return nil, err
+		return 0, err
 	}
-	ends := Ends{}
-	if found && !d.Hidden {
-		if ends, err = s.findEnds(ref, d); err != nil {
-			return nil, err
-		}
+	expiry, expires, err := did.ExpiryOf(meta)
+	if !expires {
+		return Never, err
 	}
-	s.collections[ref] = ends
-	s.cached += 1 + len(ends)
-	return ends, nil
+	return expiry, err
 }

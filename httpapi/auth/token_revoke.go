@@ -44,8 +44,11 @@ func (s *Service) revocationOf(req *edge.Request, text string) (*command.RevokeT
 		return s.oidcRevocation(req, issuer, text)
 	}
 	held, err := s.tokens.revocableClaims(req, text)
-	if err != nil {
+	if edge.CodeOf(err) == command.CodeCannotAuthenticate {
 		return nil, command.Errorf(command.CodeInvalidValue, "'token' is no valid token of this cluster")
+	}
+	if err != nil {
+		return nil, err
 	}
 	// Renewed tokens share this token's id, so keep the revocation until the login cannot be renewed any more.
 	ends := held.loginEnds(s.tokens.loginLifetime)

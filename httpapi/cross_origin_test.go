@@ -58,7 +58,7 @@ func TestCrossOrigin(t *testing.T) {
 			require.Equal(t, "true", got.Header().Get("Access-Control-Allow-Credentials"))
 			require.Contains(t, got.Header().Values("Vary"), "Origin")
 			exposed := strings.Join(got.Header().Values("Access-Control-Expose-Headers"), ", ")
-			for _, name := range []string{"X-Rucio-Auth-Token", "X-Rucio-Auth-Accounts", "X-Dapple-Next"} {
+			for _, name := range []string{"X-Rucio-Auth-Token", "X-Rucio-Auth-Accounts", "X-Dapple-Next", "X-Request-Id"} {
 				require.Contains(t, exposed, name)
 			}
 		}

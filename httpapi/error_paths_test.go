@@ -33,10 +33,12 @@ func TestUnknownPathsAndMethods(t *testing.T) {
 		got := ts.Do("GET", path, "", func(r *http.Request) { r.Header.Del(rucio.HeaderToken) })
 		check(got.Want(t, 404, "NotFound"), "NotFound")
 	}
+	anonymous := ts.Do("GET", "/accounts", "", func(r *http.Request) { r.Header.Del(rucio.HeaderToken) })
+	require.Equal(t, `Bearer realm="dapple"`, anonymous.Want(t, 401, "CannotAuthenticate").Header().Get("WWW-Authenticate"))
 	for request, allow := range map[string]string{
-		"PATCH /ping": "GET", "PROPFIND /ping": "GET", "PATCH /replicas": "DELETE, POST, PUT", "DELETE /dids/s/n": "GET, POST",
-		"PUT /auth/userpass": "GET, OPTIONS", "POST /dids/s/n/files": "GET", "PUT /dids/s/n/dids/history": "GET", "DELETE /replicas/s/n": "GET",
-		"OPTIONS /replicas": "DELETE, POST, PUT", "PUT /scopes": "GET", "POST /archives/s/n/files": "GET",
+		"PATCH /ping": "GET, HEAD", "PROPFIND /ping": "GET, HEAD", "PATCH /replicas": "DELETE, POST, PUT", "DELETE /dids/s/n": "GET, HEAD, POST",
+		"PUT /auth/userpass": "GET, HEAD, OPTIONS", "POST /dids/s/n/files": "GET, HEAD", "PUT /dids/s/n/dids/history": "GET, HEAD", "DELETE /replicas/s/n": "GET, HEAD",
+		"OPTIONS /replicas": "DELETE, POST, PUT", "PUT /scopes": "GET, HEAD", "POST /archives/s/n/files": "GET, HEAD",
 	} {
 		method, path, _ := strings.Cut(request, " ")
 		got := ts.Do(method, path, "").Want(t, 405, "UnsupportedOperation")

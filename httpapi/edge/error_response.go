@@ -74,6 +74,9 @@ func (req *Request) Fail(err error) {
 	if row.retry && req.Writer.Header().Get("Retry-After") == "" {
 		req.Header("Retry-After", row.retryAfter())
 	}
+	if row.status == http.StatusUnauthorized {
+		req.Header("WWW-Authenticate", `Bearer realm="dapple"`)
+	}
 	req.Node.Metrics.countError(req, row)
 	req.Abort()
 	message = strings.ToValidUTF8(message, "\uFFFD")

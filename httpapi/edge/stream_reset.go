@@ -1,7 +1,6 @@
 package edge
 
 import (
-	"context"
 	"net"
 	"net/http"
 )
@@ -10,13 +9,6 @@ import (
 // a response from a node that crashed would look complete. nginx uses HTTP/1.0 by default. While the
 // node streams such a response, it sets SO_LINGER to 0: closing the socket then sends a TCP reset, even
 // if the process dies. Clients and proxies treat a reset as an error.
-
-type connKey struct{}
-
-// WithConn stores the connection in the context of its requests. Use it as http.Server.ConnContext.
-func WithConn(ctx context.Context, conn net.Conn) context.Context {
-	return context.WithValue(ctx, connKey{}, conn)
-}
 
 // endsWithConn reports whether only closing the connection marks the end of the response, as in HTTP/1.0.
 func (st *Stream) endsWithConn() bool { return !st.req.Request.ProtoAtLeast(1, 1) }
@@ -29,7 +21,7 @@ type lingerConn interface {
 
 // tcpConn returns the TCP connection underneath the TLS and limit wrappers, or nil if there is none.
 func (req *Request) tcpConn() lingerConn {
-	conn, _ := req.Context().Value(connKey{}).(net.Conn)
+	conn := req.connection().conn
 	for {
 		if found, ok := conn.(lingerConn); ok {
 			return found

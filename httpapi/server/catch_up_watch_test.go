@@ -1,6 +1,7 @@
 package server
 
 import (
+	"net/http"
 	"testing"
 	"time"
 
@@ -8,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/internal/testkit/apitest"
 )
 
@@ -65,5 +67,17 @@ func TestLoginsAreNotCountedAsFallbacks(t *testing.T) {
 		require.Zero(t, testutil.ToFloat64(ts.fresh.fallbacks))
 		ts.wantFallback(t, "/r", levelLocal, 0)
 		require.EqualValues(t, 1, testutil.ToFloat64(ts.fresh.fallbacks))
+	})
+}
+
+func TestNodeThatCannotCatchUpKeepsYoungConnections(t *testing.T) {
+	behindLeader(t, func(t *testing.T, ts *routeServer) {
+		ts.KeepingUp.SetFailing(true)
+		connection := edge.WithConn(t.Context(), nil)
+		for _, want := range []string{"", "", "close"} {
+			got := ts.Do("GET", "/r?consistency=local", "", func(r *http.Request) { *r = *r.WithContext(connection) })
+			require.Equal(t, want, got.Want(t, 200, "").Header().Get("Connection"))
+			time.Sleep(900 * time.Millisecond)
+		}
 	})
 }

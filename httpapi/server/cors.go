@@ -19,8 +19,8 @@ const preflightAge = 600
 // exposedHeaders are the response headers that a page from another origin may read, besides those that browsers always expose.
 var exposedHeaders = [...]string{
 	rucio.HeaderToken, rucio.HeaderExpires, rucio.HeaderAccount, rucio.HeaderAccounts,
-	edge.HeaderClass, edge.HeaderMessage, edge.HeaderIndex, edge.HeaderNext, edge.HeaderRepeated, edge.HeaderIgnored,
-	headerNode, headerContact, headerLevel, headerFallback, "X-Dapple-Partial", "Link", "Retry-After", "Allow",
+	edge.HeaderClass, edge.HeaderMessage, edge.HeaderIndex, edge.HeaderNext, edge.HeaderRepeated, edge.HeaderIgnored, edge.HeaderRequestID,
+	headerNode, headerContact, headerLevel, headerFallback, "X-Dapple-Partial", "Link", "Retry-After", "Allow", "WWW-Authenticate",
 }
 
 // newCrossOrigin returns the CORS handler for the allowed origins, or nil if there are none. It fails on an invalid origin.

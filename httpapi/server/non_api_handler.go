@@ -15,7 +15,7 @@ func (s *Server) serveNonAPI(handler http.Handler, w http.ResponseWriter, r *htt
 	// Clone the header before changing it, because plainhttp may reuse the map for the connection's next request.
 	r.Header = r.Header.Clone()
 	r.Header.Set(edge.HeaderRequestID, req.ID()) // API requests that the handler makes get the same id
-	s.setSecurityHeaders(w.Header())
+	s.setSecurityHeaders(req, w.Header())
 	if r.ContentLength != 0 {
 		r.Body = req.CountedBody()
 		defer req.ReleaseBody()

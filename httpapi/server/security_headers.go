@@ -1,6 +1,15 @@
 package server
 
-import "net/http"
+import (
+	"net/http"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/httpapi/edge"
+)
+
+// shortestConnection is how long a connection lasts at a node that cannot catch up. Without it, each read would cost
+// a TLS handshake while no node has a leader. A higher value keeps clients longer at such a node.
+const shortestConnection = time.Second
 
 // Header values that many responses share. They must not be modified.
 var (
@@ -11,13 +20,13 @@ var (
 
 // setSecurityHeaders sets the security headers of every response. While the node is leaving or cannot catch up, it
 // also closes the connection.
-func (s *Server) setSecurityHeaders(header http.Header) {
+func (s *Server) setSecurityHeaders(req *edge.Request, header http.Header) {
 	header["X-Content-Type-Options"] = noSniffing
 	if s.tlsFiles != nil {
 		header["Strict-Transport-Security"] = httpsOnly
 	}
 	// Make clients reconnect: a balancer of connections moves no open connection to another node.
-	if s.Leaving() || s.KeepingUp.Failing() {
+	if s.Leaving() || s.KeepingUp.Failing() && time.Since(req.ConnectedAt()) > shortestConnection {
 		header["Connection"] = connectionClose
 	}
 }

@@ -79,7 +79,7 @@ type Limits struct {
 	Body              int64         `name:"max-body" default:"67108864" help:"Maximum size of a request body in bytes."`
 	// BodiesInFlight is the maximum total size of all request bodies in memory. One account or one client address can
 	// use at most half of it. The same limit applies again to the memory that the bodies take once they are decoded.
-	BodiesInFlight int64         `name:"max-bodies-in-flight" default:"268435456" help:"Maximum total size of request bodies in memory, in bytes, and also of their decoded form; requests beyond it get 503."`
+	BodiesInFlight int64         `name:"max-bodies-in-flight" default:"268435456" help:"Maximum total size of request bodies in memory, in bytes, and also of their decoded form; requests beyond it get 503. The memory for pages of lists is derived from it."`
 	BodyTime       time.Duration `name:"body-timeout" default:"2m" help:"Refuse a request if its body takes longer than this to arrive."`
 	Items          int           `name:"max-items" default:"10000" help:"Maximum number of items in a bulk request."`
 	// Connections is the maximum number of connections of all clients together. At the limit, new ones wait unless an

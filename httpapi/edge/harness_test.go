@@ -60,6 +60,7 @@ func (ts *routeServer) route(rows ...Route) {
 func (ts *routeServer) handle(c *gin.Context) {
 	req := &Request{Gin: c, Node: ts.Node, Route: ts.routes[c.Request.Method+c.Request.URL.Path]}
 	defer req.ReleaseBody()
+	defer req.ReleasePage()
 	req.Status(http.StatusOK)
 	if req.Route == nil {
 		req.Fail(command.Errorf(command.CodeNoRoute, "no such route"))

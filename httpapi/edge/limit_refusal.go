@@ -25,6 +25,7 @@ const (
 	limitWork      Limit = "work_share"       // rate of state machine work that one account's writes cause
 	limitLongReads Limit = "long_reads"       // concurrent reads that scan or send much data
 	limitLongShare Limit = "long_reads_share" // concurrent long reads of one account
+	limitPages     Limit = "pages"            // memory of the pages of lists, in total or of one account
 	limitSlowRead  Limit = "slow_read"        // minimum speed at which a client reads a long response
 )
 

@@ -37,6 +37,10 @@ const (
 	// maxPage is the maximum number of lines per page. A page of long lines ends early, after pageBytes.
 	maxPage   = 10_000
 	pageBytes = 8 << 20
+
+	// maxLinkBytes limits a Link header that repeats the conditions of a list of files. By default, nginx refuses a
+	// response with over 4 KiB of headers. The client still has HeaderNext.
+	maxLinkBytes = 2 << 10
 )
 
 // page is the part of a list that a request asks for.
@@ -52,6 +56,7 @@ type page struct {
 	// hasCursor is set if the request has a cursor. fingerprint identifies the request that the cursor belongs to.
 	hasCursor   bool
 	fingerprint [fingerprintSize]byte
+	memory      pageMemory
 }
 
 const fingerprintSize = 8
@@ -346,7 +351,7 @@ func (req *Request) openPage(v state.View) (state.View, *PageFilter, error) {
 }
 
 // acceptLine reports whether a line belongs to the current page. gathered is the page's size so far, in bytes. It
-// returns ErrPageFull if the line belongs to the next page.
+// returns ErrPageFull if the line belongs to the next page, and a LimitError if the node lacks the memory.
 func (g *PageFilter) acceptLine(id []byte, gathered int) (bool, error) {
 	show, at := g.view.locateLine(id)
 	if !show {
@@ -355,6 +360,9 @@ func (g *PageFilter) acceptLine(id []byte, gathered int) (bool, error) {
 	full := g.lines >= g.page.size || (g.lines > 0 && gathered > pageBytes)
 	if g.page.size > 0 && full && !at.hasSameKeys(g.at) {
 		return false, ErrPageFull
+	}
+	if err := g.page.memory.growTo(int64(gathered)); err != nil {
+		return false, err
 	}
 	g.lines++
 	g.at = at
@@ -387,6 +395,9 @@ func (g *PageFilter) setNextCursor(req *Request) {
 	query := req.Request.URL.Query()
 	query.Set(queryAfter, cursor)
 	target := req.LinkPath() + "?" + query.Encode()
+	if len(target) > maxLinkBytes && query.Has("where") {
+		return
+	}
 	req.Header("Link", "<"+target+`>; rel="next"`)
 }
 

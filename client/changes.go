@@ -60,17 +60,23 @@ type ChangeQuery struct {
 	Heartbeats bool
 }
 
-// silence is the longest time that Changes waits for an event or a heartbeat before it treats the connection as broken.
-const silence = time.Minute
+const (
+	// feedHeartbeat is the interval at which Changes asks a node to send heartbeats.
+	feedHeartbeat = 2 * time.Second
+	// feedSilence is how long Changes waits for data before it leaves a node. On a link that is too slow to deliver a
+	// first line in that time, the wait grows up to longestFeedSilence.
+	feedSilence        = 3 * feedHeartbeat
+	longestFeedSilence = time.Minute
+)
 
-// Changes yields the events of the change feed in order, each exactly once. If the connection breaks, it
+// Changes yields the events of the change feed in order, each exactly once. If the connection breaks or stalls, it
 // reconnects to the next node and resumes after the last revision received. The list ends with an error if ctx
 // ends, or if a retry cannot help, as with ErrChangesGone when the feed has been trimmed beyond the reader's
 // position. It also ends with an error if no node responds to the first request, or to any request if q.Present is
 // set, which reads only up to the current state.
 func (c *Client) Changes(ctx context.Context, q ChangeQuery) iter.Seq2[Change, error] {
 	return func(yield func(Change, error) bool) {
-		f := &changeFeed{client: c, query: q, yield: yield}
+		f := &changeFeed{client: c, query: q, yield: yield, silence: feedSilence}
 		for attempt := 0; ; attempt++ {
 			before := f.query.Since
 			done, err := f.readConnection(ctx)
@@ -110,6 +116,8 @@ type changeFeed struct {
 	yield  func(Change, error) bool
 	// answered is set if a node has responded to the latest request. began is set if a node has responded to any request.
 	answered, began bool
+	// silence is how long the reader waits for data.
+	silence time.Duration
 }
 
 // readConnection yields the events of one connection until it breaks. done is true if the caller has stopped, or the list is complete.
@@ -123,15 +131,15 @@ func (f *changeFeed) readConnection(ctx context.Context) (done bool, err error) 
 		return false, err
 	}
 	defer response.Body.Close()
-	watchdog := time.AfterFunc(silence, cancel)
-	defer watchdog.Stop()
-	decoder := json.NewDecoder(response.Body)
+	decoder := json.NewDecoder(f.watchSilence(ctx, response.Body, cancel))
 	for {
 		var change Change
 		if err := decoder.Decode(&change); err != nil {
+			if ctx.Err() != nil && decoder.InputOffset() == 0 {
+				f.silence = min(2*f.silence, longestFeedSilence)
+			}
 			return f.query.Present && errors.Is(err, io.EOF), err
 		}
-		watchdog.Reset(silence)
 		if change.Revision <= f.query.Since && change.Kind != KindHeartbeat {
 			continue // skip an event that was already yielded, in case a node repeats it
 		}
@@ -142,8 +150,26 @@ func (f *changeFeed) readConnection(ctx context.Context) (done bool, err error) 
 	}
 }
 
+// watchSilence returns a body that calls leave if the node has stopped. A caller that gets the heartbeats may pace its
+// work by them, so they keep the node's own interval, and probes take their place as signs of life.
+func (f *changeFeed) watchSilence(ctx context.Context, body io.ReadCloser, leave func()) io.Reader {
+	if !f.query.Heartbeats {
+		return watchBody(ctx, body, f.silence, leave)
+	}
+	node, half := f.client.Node(), f.silence/2
+	probed := watchBody(ctx, body, half, func() {
+		if !f.client.isAlive(ctx, node, half) {
+			leave()
+		}
+	})
+	return watchBody(ctx, probed, longestFeedSilence, leave) // a balancer may send the probes to another node
+}
+
 func (f *changeFeed) queryParams() url.Values {
 	q := url.Values{}
+	if !f.query.Heartbeats {
+		q.Set("heartbeat", feedHeartbeat.String())
+	}
 	if f.query.Since > 0 || !f.query.OnlyNew {
 		q.Set("since", strconv.FormatUint(f.query.Since, 10))
 	}

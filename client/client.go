@@ -37,8 +37,9 @@ type Config struct {
 	// Attempts is the maximum number of times that a request is sent. The default is 8. After a fallback, one
 	// attempt also asks each other node.
 	Attempts int
-	// Timeout limits how long each attempt waits for the response to begin. The default is 30 s.
-	// Use the context to limit the total time. A read leaves a frozen node after 2 s if another node is untried.
+	// Timeout limits how long each attempt waits without progress: during the upload, for the response to begin, and
+	// within the response if the node answers nothing else either. The default is 30 s.
+	// Use the context to limit the total time. A request leaves a frozen node after 2 s if another node is untried.
 	Timeout time.Duration
 	// Wait, if set, is called before each attempt. If it returns an error, the request fails. It
 	// can be the Wait method of a rate limiter.
@@ -69,6 +70,8 @@ type connection struct {
 	http          *http.Client
 	next          atomic.Uint32 // index in nodes of the node that the next request tries first
 	tokens        tokenKeeper
+	// hasDefaultTransport is set unless the caller has given a transport, for which Config.Timeout does not apply.
+	hasDefaultTransport bool
 	// noSearchUntil is the time until which a fallback is accepted without asking the other nodes. See searchRest.
 	noSearchUntil atomic.Pointer[time.Time]
 
@@ -93,9 +96,13 @@ func New(cfg Config) (*Client, error) {
 	}
 	cfg.Attempts, cfg.Timeout = cmp.Or(cfg.Attempts, 8), cmp.Or(cfg.Timeout, 30*time.Second)
 	if cfg.Transport == nil {
+		c.hasDefaultTransport = true
 		cfg.Transport = &http.Transport{ // the transport modifies its TLS configuration, so it gets a clone
 			Proxy: http.ProxyFromEnvironment, TLSClientConfig: cfg.TLS.Clone(), MaxIdleConnsPerHost: 64, IdleConnTimeout: time.Minute,
 			DialContext: (&net.Dialer{Timeout: dialTimeout}).DialContext, ResponseHeaderTimeout: cfg.Timeout, ForceAttemptHTTP2: true,
+			TLSHandshakeTimeout: min(cfg.Timeout, handshakeTimeout),
+			// Requests share a connection of HTTP/2, so even a small one can be stuck behind another's upload.
+			HTTP2: &http.HTTP2Config{SendPingTimeout: cfg.Timeout},
 		}
 	}
 	c.cfg, c.http = cfg, &http.Client{Transport: cfg.Transport, CheckRedirect: checkRedirect}
@@ -103,8 +110,11 @@ func New(cfg Config) (*Client, error) {
 	return c, nil
 }
 
-// dialTimeout limits one attempt to connect, so that the client can try another node.
-const dialTimeout = 5 * time.Second
+// These limit one attempt to connect, and its TLS handshake, so that the client can try another node.
+const (
+	dialTimeout      = 5 * time.Second
+	handshakeTimeout = 10 * time.Second
+)
 
 // Close closes idle connections.
 func (c *Client) Close() { c.http.CloseIdleConnections() }

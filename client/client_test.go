@@ -97,7 +97,11 @@ func TestRepeats(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			first := closed.URL
 			if c.first != nil {
-				first, _ = newNode(t, c.first)
+				first, _ = newNode(t, func(w http.ResponseWriter, r *http.Request) {
+					if r.URL.Path != "/ping" {
+						c.first(w, r)
+					}
+				})
 			}
 			ids := map[string]bool{}
 			second, asked := newNode(t, func(w http.ResponseWriter, r *http.Request) {

@@ -34,7 +34,9 @@ type scriptedCluster struct {
 func (s *scriptedCluster) RoundTrip(r *http.Request) (*http.Response, error) {
 	name := r.URL.Host
 	node := s.nodes[name]
-	s.asked += name
+	if r.URL.Path != "/ping" {
+		s.asked += name
+	}
 	if node.down {
 		return nil, errors.New("connection refused")
 	}

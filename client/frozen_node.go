@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"sync/atomic"
 	"time"
 )
 
@@ -16,15 +17,30 @@ const probeInterval = time.Second
 // errFrozen is the cause with which the client cancels a request at a node that answers nothing.
 var errFrozen = errors.New("the node responds neither to the request nor at /healthz")
 
-// watchNode returns a context that is cancelled with errFrozen if the node stops responding before stop is called.
+// nodeWatch looks for signs of life of a node during one attempt.
+type nodeWatch struct {
+	// stop ends the watch, and lets the attempt continue.
+	stop func()
+	// progressed is set if data has moved since the latest probe began. That data can delay a probe on a slow link.
+	progressed atomic.Bool
+}
+
+func (w *nodeWatch) noteProgress() { w.progressed.Store(true) }
+
+// watchNode returns a context that is cancelled with errFrozen if the node stops responding before the watch stops.
 // It tells a frozen node from a slow request, which must not be sent twice. Call release when the request has ended.
-func (c *Client) watchNode(ctx context.Context, node string) (watched context.Context, stop, release context.CancelFunc) {
+func (c *Client) watchNode(ctx context.Context, node string) (watched context.Context, watch *nodeWatch, release context.CancelFunc) {
 	watched, cancel := context.WithCancelCause(ctx)
 	probing, stopProbing := context.WithCancel(watched)
+	watch = &nodeWatch{}
+	responds := func() bool {
+		watch.progressed.Store(false)
+		return c.isAlive(probing, node, probeInterval) || watch.progressed.Load()
+	}
 	timer := time.AfterFunc(probeInterval, func() {
 		ticker := time.NewTicker(probeInterval)
 		defer ticker.Stop()
-		for c.isAlive(probing, node) {
+		for responds() {
 			select {
 			case <-ticker.C:
 			case <-probing.Done():
@@ -35,12 +51,13 @@ func (c *Client) watchNode(ctx context.Context, node string) (watched context.Co
 			cancel(fmt.Errorf("%s: %w", node, errFrozen))
 		}
 	})
-	return watched, func() { timer.Stop(); stopProbing() }, func() { cancel(nil) }
+	watch.stop = func() { timer.Stop(); stopProbing() }
+	return watched, watch, func() { cancel(nil) }
 }
 
-// isAlive reports whether a node responds at /healthz in time. Any status counts, because Rucio lacks that route.
-func (c *Client) isAlive(ctx context.Context, node string) bool {
-	ctx, cancel := context.WithTimeout(ctx, probeInterval)
+// isAlive reports whether a node responds at /healthz within limit. Any status counts, because Rucio lacks that route.
+func (c *Client) isAlive(ctx context.Context, node string, limit time.Duration) bool {
+	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	probe, err := http.NewRequestWithContext(ctx, http.MethodGet, node+"/healthz", nil)
 	if err != nil {
@@ -50,18 +67,43 @@ func (c *Client) isAlive(ctx context.Context, node string) bool {
 	if err != nil {
 		return false
 	}
-	defer response.Body.Close()
-	_, _ = io.CopyN(io.Discard, response.Body, maxErrorBody) // only so that the connection can be reused
+	discardBody(response)
 	return true
 }
 
-// sendUnlessFrozen is like sendToNode, but gives up if the node is frozen during a read, or during the login before a
-// write. Later requests then begin at the next node.
+// discardBody reads and closes a short body, so that its connection can be reused.
+func discardBody(response *http.Response) {
+	defer response.Body.Close()
+	_, _ = io.CopyN(io.Discard, response.Body, maxErrorBody)
+}
+
+// prepareWatchedWrite stops the watch unless the servers honour idempotency keys, because only then may a write be
+// repeated at another node. Until a server has shown that, it sends /ping, which also reveals a frozen node in time.
+func (c *Client) prepareWatchedWrite(ctx context.Context, node string, watch *nodeWatch) error {
+	if watch == nil || c.keepsKeys.Load() {
+		return nil
+	}
+	ping, err := http.NewRequestWithContext(ctx, http.MethodGet, node+"/ping", nil)
+	if err != nil {
+		return err
+	}
+	response, err := c.doHTTP(node, ping)
+	if err != nil {
+		return err
+	}
+	discardBody(response)
+	if !c.keepsKeys.Load() {
+		watch.stop()
+	}
+	return nil
+}
+
+// sendUnlessFrozen is like sendToNode, but gives up if the node is frozen. Later requests then begin at the next node.
 func (c *Client) sendUnlessFrozen(ctx context.Context, node int, r *request, body []byte) (*http.Response, error) {
-	watched, stop, release := c.watchNode(ctx, c.nodes[node])
-	defer stop()
+	watched, watch, release := c.watchNode(ctx, c.nodes[node])
+	defer watch.stop()
 	attempt := *r
-	attempt.endWatch = stop
+	attempt.watch = watch
 	response, err := c.sendToNode(watched, c.nodes[node], &attempt, body)
 	if err != nil {
 		if errors.Is(context.Cause(watched), errFrozen) {

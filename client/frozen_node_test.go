@@ -74,7 +74,7 @@ func TestReadLeavesOnlyAFrozenNode(t *testing.T) {
 		"slow link":            {[]slowNode{slowLink, slowLink}, token, "GET", "ab", 1, 11 * s},
 		"one URL":              {[]slowNode{slowLink}, token, "GET", "a", 0, 9 * s},
 		"one attempt":          {[]slowNode{slowLink, {}}, Config{Token: "t", Attempts: 1}, "GET", "a", 0, 9 * s},
-		"write":                {[]slowNode{slowLink, {}}, token, "POST", "a", 0, 9 * s},
+		"ping before a write":  {[]slowNode{frozen, {}}, token, "POST", "ab", 1, 2 * s},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

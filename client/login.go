@@ -123,7 +123,7 @@ func (c *Client) logIn(ctx context.Context, node string) (token string, ends tim
 		out.Header.Set("X-Rucio-Username", c.cfg.User)
 		out.Header.Set("X-Rucio-Password", c.cfg.Password)
 	}
-	response, err := c.doHTTP(out)
+	response, err := c.doHTTP(node, out)
 	if err != nil {
 		return "", ends, err
 	}

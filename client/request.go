@@ -27,18 +27,12 @@ type request struct {
 	whole bool
 	// write is shared by the attempts of a write. It is nil for a read.
 	write *pendingWrite
-	// endWatch, if set, is called when a frozen node is no longer a reason to cancel the attempt.
-	endWatch func()
+	// watch is set if the attempt ends as soon as its node is frozen.
+	watch *nodeWatch
 }
 
 // isReadOnly reports whether the request may be sent again after any failure.
 func (r *request) isReadOnly() bool { return r.reads || r.method == http.MethodGet }
-
-func (r *request) stopWatching() {
-	if r.endWatch != nil {
-		r.endWatch()
-	}
-}
 
 // explain returns the error to report for a request whose last attempt has failed with last.
 func (r *request) explain(last error) error {
@@ -133,25 +127,32 @@ func (c *Client) sendToNode(ctx context.Context, node string, r *request, body [
 		}
 	}
 	if r.isReadOnly() {
-		return c.exchange(out, r)
+		return c.exchange(node, out, r)
 	}
-	r.stopWatching()
+	if err := c.prepareWatchedWrite(ctx, node, r.watch); err != nil {
+		return nil, notSent{err}
+	}
 	if ctx.Err() != nil {
 		return nil, notSent{context.Cause(ctx)}
 	}
 	out.Header.Set("Idempotency-Key", r.write.key)
 	var sent deliveries
-	response, err := c.exchange(out.WithContext(sent.trace(ctx)), r)
+	response, err := c.exchange(node, out.WithContext(sent.trace(ctx)), r)
 	r.write.record(err, &sent)
 	return response, err
 }
 
 // exchange sends the HTTP request of r, and converts an unsuccessful response to an error.
-func (c *Client) exchange(out *http.Request, r *request) (*http.Response, error) {
-	response, err := c.doHTTP(out)
-	r.stopWatching()
+func (c *Client) exchange(node string, out *http.Request, r *request) (*http.Response, error) {
+	if r.watch != nil {
+		reportUpload(out, r.watch.noteProgress)
+	}
+	response, err := c.doHTTP(node, out)
 	if err != nil {
 		return nil, err
+	}
+	if r.watch != nil {
+		response.Body = reportingBody{response.Body, r.watch.noteProgress}
 	}
 	c.keepSession(response)
 	switch {
@@ -164,8 +165,8 @@ func (c *Client) exchange(out *http.Request, r *request) (*http.Response, error)
 }
 
 // doHTTP sends an HTTP request, and records whether the server is Dapple, which supports idempotency keys.
-func (c *Client) doHTTP(out *http.Request) (*http.Response, error) {
-	response, err := c.http.Do(out)
+func (c *Client) doHTTP(node string, out *http.Request) (*http.Response, error) {
+	response, err := c.sendUnlessStalled(node, out)
 	if err == nil && response.Header.Get("X-Dapple-Node") != "" {
 		c.keepsKeys.Store(true)
 		if response.Close { // the node lets its clients go, and behind a balancer, idle connections would lead to it again

@@ -23,7 +23,7 @@ func (c *Client) sendWithRetries(ctx context.Context, r request) (*http.Response
 	if r.write = c.write; r.write == nil && !r.isReadOnly() {
 		r.write = &pendingWrite{key: uuid.NewString()}
 	}
-	first, renewed := c.next.Load(), false
+	first, renewed, staleLogins := c.next.Load(), false, 0
 	var last error
 	for attempt := range c.cfg.Attempts {
 		if c.cfg.Wait != nil {
@@ -45,6 +45,9 @@ func (c *Client) sendWithRetries(ctx context.Context, r request) (*http.Response
 			c.tokens.drop()
 			renewed = true
 			continue
+		case !r.isReadOnly() && got.fallback() != nil && staleLogins+1 < len(c.nodes):
+			// Old data has refused the login before a write. The count keeps a wrong password from using all attempts.
+			staleLogins++
 		case !c.mayRetry(&r, err):
 			if r.isReadOnly() {
 				c.settle(ctx, &r, got)
@@ -52,6 +55,7 @@ func (c *Client) sendWithRetries(ctx context.Context, r request) (*http.Response
 			return nil, fmt.Errorf("%s %s: %w", r.method, r.path, last)
 		}
 		renewed = false // the new token can expire too while the cluster is unavailable
+		c.leaveBusyNode(attempt, err)
 		if !waitBeforeRetry(ctx, attempt, err) {
 			break
 		}
@@ -73,6 +77,15 @@ func (c *Client) sendAttempt(ctx context.Context, r *request, body []byte, first
 		got = c.findFresh(ctx, r, body, got, time.Since(began), attempt+len(c.nodes) >= c.cfg.Attempts)
 	}
 	return got
+}
+
+// leaveBusyNode closes the idle connections if the only URL keeps refusing a request. That URL may be a balancer, where
+// only a new connection leads to another node.
+func (c *Client) leaveBusyNode(attempt int, err error) {
+	answered, ok := errors.AsType[*Error](err)
+	if ok && answered.Status == http.StatusServiceUnavailable && attempt > 0 && len(c.nodes) == 1 {
+		c.Close()
+	}
 }
 
 // notSent wraps an error that occurred before the request was sent.

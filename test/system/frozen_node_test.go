@@ -1,12 +1,15 @@
 package system
 
 import (
+	"context"
 	"os/exec"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
+	api "github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/testkit/environ"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testnode"
 )
@@ -36,5 +39,33 @@ func BenchmarkCommandBesideAFrozenNode(b *testing.B) {
 				run(b, args...)
 			}
 		})
+	}
+}
+
+func TestWritesAndFeedLeaveAFrozenNode(t *testing.T) {
+	c := newCluster(t, 3)
+	c.start()
+	root := login(t, c.nodes[0])
+	connect := func() *api.Client {
+		// With this timeout, only the detection of the frozen node ends an attempt.
+		all, err := api.New(api.Config{URLs: []string{c.nodes[0].url(), c.nodes[1].url(), c.nodes[2].url()}, Token: root.token, Timeout: time.Hour})
+		require.NoError(t, err)
+		t.Cleanup(all.Close)
+		return all
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	running := connect()
+	require.NoError(t, running.AddScope(ctx, "root", "before"))
+	for change, err := range connect().Changes(ctx, api.ChangeQuery{}) {
+		require.NoError(t, err)
+		switch change.Scope {
+		case "before":
+			require.NoError(t, c.nodes[0].cmd.Pause())
+			require.NoError(t, running.AddScope(ctx, "root", "running"))
+			require.NoError(t, connect().AddScope(ctx, "root", "new"))
+		case "new":
+			return
+		}
 	}
 }

@@ -50,16 +50,16 @@ components:
       properties:
         ExceptionClass: {type: string}
         ExceptionMessage: {type: string}
-        oldest: {type: integer, format: int64, description: The oldest revision from which you can resume.}
-        index: {type: integer, format: int64, description: The log index of the oldest event that is kept.}
+        oldest: {type: integer, description: The oldest revision from which you can resume.}
+        index: {type: integer, description: The log index of the oldest event that is kept.}
       additionalProperties: false
     Change:
       type: object
       description: An event. Fields that do not apply to its kind are omitted.
       required: [revision, index, time, kind]
       properties:
-        revision: {type: integer, format: int64, description: 'The position of the event in the feed. To resume after the event, send this value as `since`.'}
-        index: {type: integer, format: int64, description: Index of the log entry.}
+        revision: {type: integer, description: 'The position of the event in the feed. To resume after the event, send this value as `since`.'}
+        index: {type: integer, description: Index of the log entry.}
         time: {type: string, description: 'Log time in UTC, RFC 3339 with microseconds.'}
         kind: {type: string, description: 'The kind of event, such as `replica.added` or `heartbeat`.'}
         scope: {type: string}

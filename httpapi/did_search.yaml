@@ -56,7 +56,7 @@ paths:
         - name: filters
           in: query
           schema: {type: string}
-          description: A list of filter objects in Python or JSON syntax. A DID must match at least one object, and all other conditions of the query whose keys that object lacks. None or null matches DIDs without a value.
+          description: A list of filter objects in Python or JSON syntax. A DID must match at least one object, and all other conditions of the query whose keys that object lacks. None or null matches DIDs without a value. A metadata value in quotation marks matches exactly that text, so `"1.1"` does not find `1.10`.
         - {$ref: '#/components/parameters/Consistency'}
         - {$ref: '#/components/parameters/ConsistencyHeader'}
         - {$ref: '#/components/parameters/MaxStale'}

@@ -18,8 +18,8 @@ info:
       heard from a leader, and `X-Dapple-Consistency` has the level of a read.
     - A read at a node that knows no leader falls back to that node's data, and its response has the header `X-Dapple-Fallback: true`.
       Such a read returns 503 instead of 404 for an unknown DID, replica or rule.
-    - A response lists the ignored query parameters in the header `X-Dapple-Ignored-Parameters`.
-    - A write that cannot honour `if_version`, or a `dry_run` that is true, gets 400.
+    - A response lists the ignored query parameters and keys of the body in the header `X-Dapple-Ignored-Parameters`.
+    - A write that cannot honour `if_version`, `If-Match`, a `keep_copies` above 0 or a true `dry_run` gets 400. So does one that misspells them, as in `dryRun`.
     - An unknown path returns 404 `NotFound`. A path of Rucio that Dapple does not serve returns 404 `UnsupportedOperation`.
       A method that the path does not support returns 405 `UnsupportedOperation`.
 tags:
@@ -209,8 +209,8 @@ components:
             properties:
               scope: {type: string}
               name: {type: string}
-              if_version: {type: integer, format: int64}
-              version: {type: [integer, 'null'], format: int64, description: 'The current version, or null if the replica does not exist.'}
+              if_version: {type: integer}
+              version: {type: [integer, 'null'], description: 'The current version, or null if the replica does not exist.'}
             additionalProperties: false
       additionalProperties: false
     DIDName:

@@ -4,7 +4,8 @@ import "slices"
 
 // addGeneratorHints adds, to all schemas below a value of the OpenAPI document, the keywords without which
 // oapi-codegen generates a wrong client. That client would send null for each unset property that may be null,
-// although null can clear a value. It would also round sizes and lifetimes to float32.
+// although null can clear a value. It would also round sizes and lifetimes to float32. Other generators give an
+// integer without a format 32 bits.
 func addGeneratorHints(value any) {
 	switch value := value.(type) {
 	case []any:
@@ -12,6 +13,9 @@ func addGeneratorHints(value any) {
 			addGeneratorHints(item)
 		}
 	case object:
+		if allowsType(value, "integer") {
+			value["format"] = "int64"
+		}
 		if allowsType(value, "number") {
 			value["format"] = "double"
 		}

@@ -90,3 +90,29 @@ func TestAPIDocument(t *testing.T) {
 	}
 	ts.Do("GET", "/docs/oauth2-redirect.html", "").Want(t, 404, "KeyNotFound")
 }
+
+func TestIntegersHave64Bits(t *testing.T) {
+	text, err := OpenAPI()
+	require.NoError(t, err)
+	integers := regexp.MustCompile(`\{[^{}]*"type":(\[[^]]*)?"integer"`).FindAllString(string(text), -1)
+	require.Greater(t, len(integers), 100)
+	for _, schema := range integers {
+		require.Contains(t, schema, `"format":"int64"`)
+	}
+}
+
+func TestListsDeclareTheirArray(t *testing.T) {
+	lists := 0
+	for _, e := range exampleRequests(t) {
+		response := e.Responses.Status(200)
+		if response == nil || response.Value.Content[edge.TypeLines] == nil || !runsInDemo.MatchString(e.path) {
+			continue
+		}
+		lists++
+		for _, accept := range []string{"application/json", "application/json; charset=utf-8"} {
+			got := e.send(strings.TrimPrefix(jsonText(t, e.body), "null"), apitest.Header("Accept", accept)).Want(t, 200, "")
+			require.NoError(t, response.Value.Content[edge.TypeJSON].Schema.Value.VisitJSON(got.Value(t)), e.OperationID)
+		}
+	}
+	require.Greater(t, lists, 20)
+}

@@ -176,7 +176,7 @@ components:
           description: The state by RSE.
         versions:
           type: object
-          additionalProperties: {type: integer, format: int64}
+          additionalProperties: {type: integer}
           description: The version at each RSE, if the request asked for `versions`.
         verdicts:
           type: object
@@ -214,7 +214,7 @@ components:
           description: The time of the replica's last change at each RSE, if the request asked for `times`.
         edits_count_from:
           type: object
-          additionalProperties: {type: integer, format: int64}
+          additionalProperties: {type: integer}
           description: With `times`, the microseconds since 1970 after which a modified file counts as changed at each RSE, or 0 for never.
         parents: {type: array, items: {type: string}, description: 'The collections above the file, as `scope:name`.'}
       additionalProperties: false

@@ -167,7 +167,7 @@ paths:
                 reason: {type: string, maxLength: 255, description: How the file differs from the catalogue.}
                 modified_us: {type: integer, minimum: 1, description: 'The modification time of the file, in microseconds since 1970.'}
                 clock_us: {type: integer, minimum: 1, description: 'The current time by the clock of the storage, in microseconds since 1970.'}
-                if_version: {type: integer, format: int64, minimum: 0, description: 'The version that the replica had when it was read. If the version has changed, the response is 412.'}
+                if_version: {type: integer, minimum: 0, description: 'The version that the replica had when it was read. If the version has changed, the response is 412.'}
       responses:
         '200':
           description: Whether the replica counts as changed.
@@ -199,7 +199,7 @@ paths:
                 scope: {type: string}
                 name: {type: string}
                 reason: {type: string, maxLength: 255, description: What is wrong with the file.}
-                if_version: {type: integer, format: int64, minimum: 0, description: 'The version that the replica had when it was read. If the version has changed, the response is 412.'}
+                if_version: {type: integer, minimum: 0, description: 'The version that the replica had when it was read. If the version has changed, the response is 412.'}
       responses:
         '201':
           description: The state with which the replica was declared.
@@ -241,7 +241,7 @@ components:
         scope: {type: string}
         name: {type: string}
         rse: {type: string}
-        lease: {type: integer, format: int64, minimum: 0, description: Identifies this lease among all leases of the same job.}
+        lease: {type: integer, minimum: 0, description: Identifies this lease among all leases of the same job.}
     JobReport:
       type: object
       required: [scope, name, rse, lease, outcome]

@@ -27,7 +27,7 @@ paths:
                       adler32: {type: [string, 'null']}
                       md5: {type: [string, 'null']}
                       sha256: {type: [string, 'null'], description: 'The catalogue compares it, but never stores it. A file that has only this checksum is not verified without it.'}
-                      if_version: {type: integer, format: int64, minimum: 0, description: The version that the replica had when it was read.}
+                      if_version: {type: integer, minimum: 0, description: The version that the replica had when it was read.}
                       compared: {type: boolean, description: 'Set this if you have compared the content with a replica that is vouched for, and both are equal.'}
       responses:
         '200':
@@ -118,5 +118,5 @@ paths:
                   rse: {type: string}
                   state: {type: string}
                   claimant: {type: string, description: The account that has registered the replica.}
-                  version: {type: integer, format: int64}
+                  version: {type: integer}
         <<: *refusals

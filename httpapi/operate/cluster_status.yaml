@@ -46,6 +46,7 @@ components:
       required: [node_id, role, members]
       properties:
         node_id: {type: string}
+        cluster_id: {type: string, description: In hexadecimal. It is missing until the node is a member.}
         role: {type: string}
         term: {type: integer}
         commit_index: {type: integer}

@@ -120,8 +120,11 @@ paths:
           description: The links. With `format=panda`, the type is `application/json`.
           content:
             application/x-json-stream: {schema: {$ref: '#/components/schemas/LinkMetrics'}}
-            # With application/json here, a generated Go client would decode the lines as this object too.
-            application/*: {schema: {type: object, additionalProperties: {$ref: '#/components/schemas/LinkMetrics'}}}
+            application/json:
+              schema:
+                oneOf:
+                  - {type: array, items: {$ref: '#/components/schemas/LinkMetrics'}}
+                  - {type: object, additionalProperties: {$ref: '#/components/schemas/LinkMetrics'}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}

@@ -138,9 +138,6 @@ func (c *Contract) checkBody(content openapi3.Content, got *answer) error {
 		return err
 	}
 	media := content.Get(kind)
-	if lines := content.Get("application/x-json-stream"); media == nil && lines != nil && kind == "application/json" {
-		return c.checkJSON(openapi3.NewArraySchema().WithItems(lines.Schema.Value), got.body)
-	}
 	if media == nil {
 		return fmt.Errorf("the content type %s is not described", kind)
 	}

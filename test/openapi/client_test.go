@@ -87,6 +87,7 @@ func TestGeneratedClient(t *testing.T) {
 	require.Contains(t, out, `login: 200
 add: 201
 get: 200 a map[DISK:AVAILABLE]
+array: a
 update: 200
 list: 200 a map[DISK:UNAVAILABLE]
 find: 200 map[davs://se.example:443/d/s/b:{b s}]

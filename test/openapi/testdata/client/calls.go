@@ -67,7 +67,7 @@ func useRulesAndQuotas(ctx context.Context, api *ClientWithResponses) {
 		Dids: []DIDName{{Scope: "example", Name: "run1.root"}}, Copies: 1, RseExpression: "EXAMPLE_A", Lifetime: new(86400.0),
 	}))
 	id := decode[[]string](added.Body)[0]
-	must(api.UpdateRuleWithResponse(ctx, id, nil, UpdateRuleJSONRequestBody{Options: RuleUpdate{Priority: new(5)}}))
+	must(api.UpdateRuleWithResponse(ctx, id, nil, UpdateRuleJSONRequestBody{Options: RuleUpdate{Priority: new(int64(5))}}))
 	rule := must(api.GetRuleWithResponse(ctx, id, nil)).JSON200
 	fmt.Println("priority:", *rule.Priority, "expires:", rule.ExpiresAt != nil)
 

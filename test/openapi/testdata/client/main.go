@@ -48,6 +48,9 @@ func main() {
 	file := decode[Replica](got.Body)
 	fmt.Println("get:", got.StatusCode(), file.Name, file.States)
 
+	array := must(api.GetReplicasWithResponse(ctx, "s", "a", nil, header("Accept", "application/json")))
+	fmt.Println("array:", (*array.JSON200)[0].Name)
+
 	changes := decode[ReplicaStateChanges]([]byte(`{"rse": "DISK", "files": [{"scope": "s", "name": "a", "state": "UNAVAILABLE"}]}`))
 	fmt.Println("update:", must(api.UpdateReplicaStatesWithResponse(ctx, nil, changes)).StatusCode())
 	list("a")

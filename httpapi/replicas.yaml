@@ -137,7 +137,7 @@ paths:
     post:
       tags: [replicas]
       summary: Mark replicas for deletion.
-      description: Movers may delete them at once. An item with a `tombstone` in the future gets 400, because only PUT sets a time.
+      description: Movers may delete them at once. A `tombstone` that is not a past time gets 400, because only PUT sets a time or removes a tombstone.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
         required: true
@@ -264,7 +264,7 @@ components:
         adler32: {$ref: '#/components/schemas/Adler32'}
         md5: {$ref: '#/components/schemas/MD5'}
         sha256: {$ref: '#/components/schemas/SHA256'}
-        pfn: {type: string, description: Needed at an RSE that is not deterministic.}
+        pfn: {type: string, description: 'Needed at an RSE that is not deterministic. It is literal text, but a signature is removed.'}
         meta:
           type: object
           description: The metadata of a new file. Admins can also set `created_at` and `updated_at`, for data that is older than the cluster. `created_at`
@@ -280,7 +280,6 @@ components:
             trash entries. If the file has this content already, the replica only gets a new version. It needs feature level 13.
         if_version:
           type: integer
-          format: int64
           minimum: 1
           description: With `replace`, the version that the replica at this RSE had before you overwrote its file. The request gets 412 if the replica no
             longer exists, or if it has another version and other content.
@@ -301,7 +300,7 @@ components:
         scope: {type: string}
         name: {type: string}
         status: {type: integer, description: The status that a request with only this item would have received.}
-        version: {type: integer, format: int64, description: 'With `versions`, the version of the replica after the write. A refused item has none.'}
+        version: {type: integer, description: 'With `versions`, the version of the replica after the write. A refused item has none.'}
         tombstone_kept: {type: boolean, description: 'Present if the replica already existed, and kept a tombstone other than the requested one. The default is none.'}
         path_kept: {type: boolean, description: 'Present if the replica already existed, and kept its path instead of taking the PFN''s path.'}
         state_kept: {type: boolean, description: 'Present from feature level 13 if the replica already existed, and kept a state other than the requested one. The default is `AVAILABLE`.'}
@@ -324,14 +323,14 @@ components:
               name: {type: string}
               state: {$ref: '#/components/schemas/StateName'}
               path: {type: string, description: "At a non-deterministic RSE, the replica's new path: the part of its URL after the protocol's prefix. A whole URL is refused."}
-              pfn: {type: string, description: 'It is compared like `adler32`, with the old and the new path. To change the URL, send `path`.'}
+              pfn: {type: string, description: 'It is compared like `adler32`, with the old and the new path. Any URL that the API gives out for the replica matches. To change the URL, send `path`.'}
               bytes: {type: integer, minimum: 0, description: It is compared like `adler32`.}
               tombstone: {type: [string, 'null'], description: "It changes nothing, and is refused if it is later than the replica's. Use PUT `/replicas/tombstone`."}
               meta: {type: object, description: It has no effect.}
               adler32: {type: string, pattern: '^[a-fA-F0-9]{8}$', description: A checksum of the stored file. A change to `AVAILABLE` is refused if it differs from the registered one.}
               md5: {type: string, pattern: '^[a-fA-F0-9]{32}$', description: It is compared like `adler32`.}
               sha256: {type: string, pattern: '^[a-fA-F0-9]{64}$', description: It is compared like `adler32`.}
-              if_version: {type: integer, format: int64, minimum: 1, description: The version that the replica must have.}
+              if_version: {type: integer, minimum: 1, description: The version that the replica must have.}
             additionalProperties: false
     ReplicaNames:
       type: object
@@ -350,8 +349,8 @@ components:
               adler32: {$ref: '#/components/schemas/Adler32'}
               md5: {$ref: '#/components/schemas/MD5'}
               sha256: {$ref: '#/components/schemas/SHA256'}
-              pfn: {type: string, description: The replica is not deleted if it has another URL.}
-              if_version: {type: integer, format: int64, minimum: 1, description: The version that the replica must have.}
+              pfn: {type: string, description: The replica is not deleted if it has another URL. Any URL that the API gives out for the replica matches.}
+              if_version: {type: integer, minimum: 1, description: The version that the replica must have.}
             additionalProperties: false
         ignore_availability: {type: boolean}
     PFNs:

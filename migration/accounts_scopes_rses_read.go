@@ -141,7 +141,7 @@ func listIdentities(ctx context.Context, r *run, api *client.Client, account str
 			one.leftOut = "Dapple has no identities of the type " + i.Type
 			one.name = i.Type + " " + one.name
 		case !one.secret && account != r.self:
-			one.remove = request{http.MethodDelete, path, body}
+			one.remove = request{http.MethodDelete, path, map[string]any{"identity": i.Identity.Identity, "authtype": i.Type}}
 		}
 		one.unknown = i.Default == nil || one.remove.method == ""
 		list = append(list, one)

@@ -58,6 +58,9 @@ func getAccountAttribute(req *edge.Request) {
 func addAccountAttribute(req *edge.Request) {
 	body := req.Fields()
 	set := &command.SetAccountAttribute{Account: req.Param("account"), Key: req.Param("key"), Value: body.RequiredString("value")}
+	if key, _ := body.Object.OptionalString("key"); key == set.Key {
+		body.Use("key") // Rucio's client repeats the key of the path
+	}
 	req.ProposeCreated(command.TypeSetAccountAttribute, set)
 }
 

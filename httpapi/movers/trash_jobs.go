@@ -109,6 +109,8 @@ func addTrash(req *edge.Request) {
 	if c.Path == "" {
 		c.Job.Scope, c.Job.Name = body.RequiredString("scope"), body.RequiredString("name")
 		c.Job.Lease, c.Repair = body.OptionalUint("lease", math.MaxInt64, 0), body.OptionalBool("repair", false)
+	} else if string(body.Object["lease"]) == "0" {
+		body.Use("scope", "name", "lease") // movers send an empty job to say that the file is no replica
 	}
 	proposeTrash(req, body, command.TypeAddTrash, c, func(v state.View, leased *command.TrashJobs) (any, error) {
 		if len(leased.Ids) == 0 {

@@ -50,7 +50,7 @@ type Cluster struct {
 func Start(t testing.TB, n int, options ...func(*node.Config)) *Cluster {
 	t.Helper()
 	c := &Cluster{t: t, nodes: make([]*node.Node, n)}
-	logger := logOfFailure(t)
+	logger := watchIgnoredKeys(t, logOfFailure(t))
 	dir := t.TempDir()
 	var join, listen []string
 	for range n {

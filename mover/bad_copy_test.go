@@ -15,7 +15,7 @@ import (
 	"github.com/dapple-catalogue/dapple/node"
 )
 
-// A keeps a file without a rule, and is declared bad by mistake. Then the rule of the only other copy ends. The trash is off.
+// A keeps a file without a rule, and is declared bad by mistake. Then the only other copy is given up. The trash is off.
 func TestIntactBadReplicaOutlivesTheOtherCopy(t *testing.T) {
 	var folders [2]string
 	s := newSite(t)
@@ -31,6 +31,7 @@ func TestIntactBadReplicaOutlivesTheOtherCopy(t *testing.T) {
 	require.Empty(t, refused)
 	s.end(rule)
 	require.Eventually(t, func() bool { _, err := s.GetRule(t.Context(), rule); return err != nil }, DefaultStall, searchPause/50)
+	s.giveUp("B", file) // the substitute has outlived its rule
 	for range 2 {
 		s.run()
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"net"
 	"slices"
@@ -193,10 +192,9 @@ func (w *worker) readAllChecksums(ctx context.Context, file storage.Replica, wan
 }
 
 // isOutOfReach reports whether an error says only that this mover cannot read a copy, and nothing against the copy.
-// A status from 500 counts against it, because servers report the I/O errors of their disks that way.
+// A status from 500 or a dropped connection counts against it, because servers report their disks' I/O errors that way.
 func isOutOfReach(err error) bool {
 	_, isNetwork := errors.AsType[*net.OpError](err)
-	isDropped := storage.IsUnanswered(err) && errors.Is(err, io.EOF)
 	return errors.Is(err, errElsewhere) || errors.Is(err, errTape) || errors.Is(err, errStalled) || errors.Is(err, fs.ErrPermission) ||
-		isNetwork || isDropped || storage.IsArchived(err)
+		isNetwork && !storage.IsServerFault(err) || storage.IsArchived(err)
 }

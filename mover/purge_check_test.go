@@ -318,7 +318,7 @@ func TestUnreachableSiteDelaysNoOtherPurge(t *testing.T) {
 	s.put("FAR", t.TempDir(), "e", "near")
 	s.put("TWO", two, "e", "near")
 	s.giveUp("ONE", s.put("ONE", one, "e", "near"))
-	require.Zero(t, s.run().Failed)
+	require.EqualValues(t, 4, s.run().Failed)
 	require.Equal(t, []string{"far", "far", "far", "far"}, storedContents(t, one))
 }
 

@@ -30,6 +30,25 @@ func TestServerErrorPermitsNoPurge(t *testing.T) {
 	require.Len(t, storedContents(t, one), 2)
 }
 
+// If nginx cannot read a file, it responds to HEAD, and drops the connection of a GET.
+func TestDroppedConnectionPermitsNoPurge(t *testing.T) {
+	s, one := newKeepingSite(t)
+	web := s.guardedFolder("WEB", func(_ http.ResponseWriter, r *http.Request) bool {
+		if r.Method == http.MethodGet && strings.HasSuffix(r.URL.Path, "/f") {
+			panic(http.ErrAbortHandler)
+		}
+		return false
+	})
+	s.keepLastCopies("WEB")
+	s.put("WEB", web, "f", "content")
+	s.giveUp("ONE", s.put("ONE", one, "f", "content"))
+	s.run()
+	s.reportRead("WEB", "f", "content")
+	s.run()
+	require.Equal(t, []string{"content"}, storedContents(t, one))
+	require.Contains(t, s.reasons()["f"], "it may be the last intact copy")
+}
+
 // archivingBucket adds an RSE whose store refuses to send any object named f while archived is set, as Amazon's does.
 func (s *site) archivingBucket(rse string, archived *atomic.Bool) {
 	s.t.Helper()

@@ -27,9 +27,16 @@ func (r *replicaLists) fileListRoutes() []edge.Route {
 // listFilesOfScope serves GET /files/<scope>, which lists files and folders.
 func (r *replicaLists) listFilesOfScope(req *edge.Request) {
 	req.ReadRows(func(v state.View, st *edge.Stream) error {
+		count, err := wantsCount(req)
+		if err != nil {
+			return err
+		}
 		q, err := readFolderQuery(req, v)
 		if err != nil {
 			return err
+		}
+		if count {
+			return writeFileCounts(req, v, q, st)
 		}
 		lines, err := newFolderLines(req, v, q, r.places)
 		if err != nil {
@@ -70,6 +77,9 @@ func readFolderQuery(req *edge.Request, v kv.View) (*query.FolderQuery, error) {
 	if q.Totals && !q.Folders {
 		return nil, command.Errorf(command.CodeInvalidValue, "'totals' needs delimiter=/, because only folders have totals")
 	}
+	if q.Dataset != "" && q.Folders {
+		return nil, command.Errorf(command.CodeInvalidValue, "'dataset' cannot be combined with 'delimiter', because its files can be in several scopes")
+	}
 	return q, nil
 }
 
@@ -85,27 +95,42 @@ func setFolderParameter(req *edge.Request, v kv.View, q *query.FolderQuery, key 
 		}
 	case "totals":
 		q.Totals, err = req.QueryBool(key)
-	case "fewer_copies_than":
-		q.Filter.FewerCopiesThan, err = parseCopiesParameter(key, value)
-	case "rse":
-		q.Filter.RSE, err = findFilterRSE(v, key, value)
-	case "not_rse":
-		q.Filter.NotRSE, err = findFilterRSE(v, key, value)
-	case "created_after":
-		q.Filter.CreatedAfter, err = parseTimeParameter(key, value)
-	case "created_before":
-		q.Filter.CreatedBefore, err = parseTimeParameter(key, value)
-	case "updated_after":
-		q.Filter.UpdatedAfter, err = parseTimeParameter(key, value)
-	case "md5":
-		q.Filter.MD5, err = parseChecksumParameter(key, value, 32)
-	case "sha256":
-		q.Filter.SHA256, err = parseChecksumParameter(key, value, 64)
+	case "dataset":
+		if q.Dataset = value; value == "" || len(value) > names.MaxNameBytes {
+			return badParameter(key, value, "the name of a dataset or container")
+		}
 	case "sort":
 		q.Sort, err = readFileSort(req, value)
-	case "with": // newFolderLines reads it
+	case "with", "count", "group_by": // they select the form of the response
+	default:
+		return setFileFilter(v, &q.Filter, key, value)
+	}
+	return err
+}
+
+func setFileFilter(v kv.View, filter *query.FileFilter, key, value string) (err error) {
+	switch key {
+	case "where":
+		filter.Where, err = query.ParseFileConditions(value)
+	case "fewer_copies_than":
+		filter.FewerCopiesThan, err = parseCopiesParameter(key, value)
+	case "rse":
+		filter.RSE, err = findFilterRSE(v, key, value)
+	case "not_rse":
+		filter.NotRSE, err = findFilterRSE(v, key, value)
+	case "created_after":
+		filter.CreatedAfter, err = parseTimeParameter(key, value)
+	case "created_before":
+		filter.CreatedBefore, err = parseTimeParameter(key, value)
+	case "updated_after":
+		filter.UpdatedAfter, err = parseTimeParameter(key, value)
+	case "md5":
+		filter.MD5, err = parseChecksumParameter(key, value, 32)
+	case "sha256":
+		filter.SHA256, err = parseChecksumParameter(key, value, 64)
 	default:
 		return command.Errorf(command.CodeInvalidValue, "unknown parameter '%.64s': this route has prefix, delimiter, totals, sort, with, "+
+			"where, dataset, count, group_by, "+
 			"fewer_copies_than, rse, not_rse, created_after, created_before, updated_after, sha256 and md5, and those for pages and read levels", key)
 	}
 	return err

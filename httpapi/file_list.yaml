@@ -11,10 +11,35 @@ paths:
         - {name: prefix, in: query, schema: {type: string}, description: 'Only names that begin with this text, which has no wildcards. To list a folder, end the prefix with a slash.'}
         - {name: delimiter, in: query, schema: {type: string, enum: [/]}, description: 'Replaces the files whose names have a slash after the prefix by one line per folder, as in S3.'}
         - {name: totals, in: query, schema: {type: boolean}, description: 'Adds `files` and `bytes` to each folder. It needs `delimiter`, and reads all files below the listed folders.'}
+        - name: where
+          in: query
+          schema: {type: string}
+          description: >-
+            A JSON object of up to 32 conditions that must all hold, such as `{"app_sample": "S7", "bytes.gte": 9}`.
+            Keys are `name`, `bytes`, custom keys, and the built-in text and integer keys that clients set.
+            Without a suffix, type and value must be equal: 30 equals 30.0, and `null` means missing or null. `.ne` needs a value that differs.
+            `.in` takes a list of up to 1,000 scalars, and `.has` needs a stored list with all of them.
+            With `.lt`, `.lte`, `.gt` and `.gte`, a number compares numbers and numeric strings, and a time compares times. Other strings, and all names, compare bytewise.
+            `.like` and `.ilike` match strings with a pattern of up to 1,024 bytes and 16 stars. Only `*` is special, and `.ilike` ignores case.
+            The metadata index serves the first equality, or `.in` with up to 256 values, on an indexed key.
+            A page omits a `Link` of over 2 KiB, so use `X-Dapple-Next`. By default, nginx refuses a URL of over 8 KiB with 414.
+        - name: dataset
+          in: query
+          schema: {type: string}
+          description: >-
+            Only the files of the dataset or container with this name in the path's scope. They can be in any scope, and each appears once.
+            They are ordered by scope, the oldest first, and then by name. A container may have up to 100,000 datasets. It excludes `delimiter`.
+        - {name: count, in: query, schema: {type: boolean}, description: 'Returns one line with `files` and `bytes` instead of the list. It excludes pages, `sort`, `with` and `delimiter`.'}
+        - name: group_by
+          in: query
+          schema: {type: string}
+          description: >-
+            With `count`, returns one line per `value` of this key, most files first. A missing value is `null`, and a list is one value.
+            More than 1,000 values, or 4 MiB of them, get 400.
         - name: fewer_copies_than
           in: query
           schema: {type: integer, minimum: 1}
-          description: Only files with a good copy at fewer RSEs than this, by the verdict that `/completeness` uses. A good copy of an archive counts for the files in it.
+          description: Only files with a good copy at fewer RSEs than this, by the verdict that `/completeness` uses. A good copy of an archive counts for the files in it. It counts RSEs, even if two share one stored file.
         - {name: rse, in: query, schema: {type: string}, description: Only files with an available replica at the RSE of this name.}
         - {name: not_rse, in: query, schema: {type: string}, description: Only files without an available replica at the RSE of this name.}
         - name: updated_after
@@ -51,7 +76,7 @@ paths:
       responses:
         '200':
           description: One JSON value per line.
-          content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/FolderEntry'}}}
+          content: {application/x-json-stream: {schema: {oneOf: [{$ref: '#/components/schemas/FolderEntry'}, {$ref: '#/components/schemas/FileCount'}]}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -60,6 +85,15 @@ paths:
         '503': {$ref: '#/components/responses/Busy'}
 components:
   schemas:
+    FileCount:
+      type: object
+      description: With `count`, the number and the size of the selected files.
+      required: [files, bytes]
+      properties:
+        value: {description: 'With `group_by`, the value that these files have.'}
+        files: {type: integer, format: int64}
+        bytes: {type: integer, format: int64}
+      additionalProperties: false
     FolderEntry:
       type: object
       description: A file or a folder. Only a file has checksums, `created_at` and `rses`.

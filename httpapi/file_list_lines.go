@@ -25,11 +25,12 @@ type folderLines struct {
 	replicas    *query.ReplicaList
 	sorter      *geo.Sorter
 	texts       []string
+	scopes      kv.ScopeNames
 }
 
 // newFolderLines returns an encoder for the fields that the parameter "with" asks for.
 func newFolderLines(req *edge.Request, v kv.View, q *query.FolderQuery, places *geo.Places) (l *folderLines, err error) {
-	l = &folderLines{v: v, q: q}
+	l = &folderLines{v: v, q: q, scopes: kv.ScopeNames{}}
 	with, given := req.GetQuery("with")
 	if !given {
 		return l, nil
@@ -67,7 +68,13 @@ func (l *folderLines) appendEntry(b []byte, entry *query.FolderEntry) (_ []byte,
 		}
 		return append(b, '}'), nil
 	}
-	b = rucio.AppendDIDName(append(b, `{"type": "FILE", `...), "", l.q.Scope, entry.Name)
+	scope := l.q.Scope
+	if l.q.Dataset != "" {
+		if scope, err = l.scopes.Name(l.v, entry.Ref.Scope); err != nil {
+			return b, err
+		}
+	}
+	b = rucio.AppendDIDName(append(b, `{"type": "FILE", `...), "", scope, entry.Name)
 	b = strconv.AppendUint(append(b, `, "bytes": `...), file.Bytes, 10)
 	b = rucio.AppendJSONStringOrNull(append(b, `, "adler32": `...), file.Adler32)
 	b = rucio.AppendJSONStringOrNull(append(b, `, "md5": `...), file.MD5)

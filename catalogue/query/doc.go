@@ -8,5 +8,8 @@
 // Every list is an iterator. An error is its last pair, and comes without a row. A loop may break, and each new
 // loop runs the query from the start.
 //
+// A FolderQuery takes its candidates from the cheapest source (folder_source.go), and checks each with one matcher
+// (file_filter.go). All sources yield DID keys in order, so a page's cursor stays valid when an index appears.
+//
 // Start with replica_list.go.
 package query

@@ -1,6 +1,9 @@
 package query
 
 import (
+	"encoding/binary"
+	"strconv"
+
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
@@ -20,35 +23,78 @@ type FileFilter struct {
 	UpdatedAfter *int64
 	// MD5 and SHA256 are checksums in binary form.
 	MD5, SHA256 []byte
+	// Where has the conditions on the name, the size and the metadata.
+	Where []FileCondition
 }
 
-// fileMatcher applies a FileFilter to the DIDs of a scope, which it must get in ascending order of name.
+// nameOffset is the position of the name in a DID's key, after the table and the scope.
+const nameOffset = 1 + 4
+
+func scopeOfKey(key []byte) uint32 { return binary.BigEndian.Uint32(key[1:]) }
+
+// fileMatcher applies a FileFilter to DIDs, which it must get in ascending order of key.
 type fileMatcher struct {
 	*FileFilter
+	v        kv.View
+	metadata metadataReader
+	// copies counts the good copies of the files in scope.
 	copies *did.CopyCounter
-	// file is the file that matches has examined last.
+	scope  uint32
+	// key and file describe the file that matches has examined last.
+	key  []byte
 	file did.FileSummary
 }
 
 // matches reports whether a DID is a file that passes the filter. It tests the cheapest conditions first, and
-// decodes the replicas only if a condition needs them.
-func (m *fileMatcher) matches(name, record []byte) (matches bool, err error) {
-	if t := did.TypeOf(record); t == command.TypeDataset || t == command.TypeContainer {
+// decodes the replicas only if a condition needs them. A nil record does not match.
+func (m *fileMatcher) matches(key, record []byte) (matches bool, err error) {
+	if t := did.TypeOf(record); record == nil || t == command.TypeDataset || t == command.TypeContainer {
 		return false, nil
 	}
+	m.key = key
 	err = m.file.Parse(record)
 	matches = err == nil && m.matchesSummary()
 	if matches && (m.RSE != 0 || m.NotRSE != 0) {
 		matches, err = m.matchesRSEs()
 	}
-	if matches && err == nil && m.FewerCopiesThan > 0 {
-		// An error of the view, such as its time limit, must reach the client unchanged.
-		return m.copies.HasFewer(m.FewerCopiesThan, name, &m.file)
-	}
 	if err != nil {
-		return false, kv.RecordError(err, "DID", string(name))
+		return false, kv.RecordError(err, "DID", string(key[nameOffset:]))
 	}
-	return matches, nil
+	// From here on, an error can be the view's, such as its time limit, and must reach the client unchanged.
+	for i := 0; matches && i < len(m.Where); i++ {
+		if matches, err = m.meets(&m.Where[i]); err != nil {
+			return false, err
+		}
+	}
+	if !matches || m.FewerCopiesThan == 0 {
+		return matches, nil
+	}
+	if scope := scopeOfKey(key); m.copies == nil || scope != m.scope {
+		m.copies, m.scope = did.NewCopyCounter(m.v, scope), scope
+	}
+	return m.copies.HasFewer(m.FewerCopiesThan, key[nameOffset:], &m.file)
+}
+
+func (m *fileMatcher) meets(c *FileCondition) (bool, error) {
+	if c.key == keyName { // needs no detour through JSON
+		return c.holds(typedValue{kind: kindString, text: string(m.key[nameOffset:])}), nil
+	}
+	value, err := m.encodedValue(c.key)
+	if err != nil {
+		return false, err
+	}
+	return c.holds(decodeValue(value)), nil
+}
+
+// encodedValue returns the JSON of the current file's value, or "" if it has none. It is valid until the next call.
+func (m *fileMatcher) encodedValue(key string) (string, error) {
+	switch key {
+	case keyName:
+		return kv.JSONText(string(m.key[nameOffset:])), nil
+	case keyBytes:
+		return strconv.FormatUint(m.file.Bytes, 10), nil
+	}
+	return m.metadata.valueOf(m.key[1:], key)
 }
 
 func (m *fileMatcher) matchesSummary() bool {

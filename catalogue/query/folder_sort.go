@@ -50,11 +50,19 @@ func (s FileSort) valueOf(file *did.FileSummary) uint64 {
 // walkSorted emits the folders and then the files with keys in [low, high), beginning at the position from. A
 // folder's position is a key in that range. A file's position is high, followed by its value and its name.
 func (w *folderWalk) walkSorted(v kv.View, low, from, high []byte) error {
-	w.top = &topFiles{limit: w.Sort.Limit}
+	shared := low[:nameOffset] // the beginning that the keys of all files share
+	if w.Dataset != "" {
+		shared = low[:1] // the scope counts as a part of the name
+	}
+	top := &topFiles{limit: w.Sort.Limit}
+	w.collect = func(m *fileMatcher) error {
+		top.offer(sortedFile{w.Sort.valueOf(&m.file), m.key[len(shared):]})
+		return nil
+	}
 	if position, isFile := bytes.CutPrefix(from, high); isFile {
 		var value [8]byte
 		name := position[copy(value[:], position):]
-		w.top.first, from = sortedFile{binary.BigEndian.Uint64(value[:]), name}, high
+		top.first, from = sortedFile{binary.BigEndian.Uint64(value[:]), name}, high
 	} else if err := w.walk(v, from, high); err != nil {
 		return err
 	}
@@ -63,19 +71,19 @@ func (w *folderWalk) walkSorted(v kv.View, low, from, high []byte) error {
 		q := *w.FolderQuery
 		q.Totals = false
 		skip := func(_, _ []byte) (bool, error) { return true, nil }
-		earlier := folderWalk{FolderQuery: &q, scope: w.scope, top: w.top, nameAt: w.nameAt, visit: skip}
+		earlier := folderWalk{FolderQuery: &q, collect: w.collect, visit: skip}
 		if err := earlier.walk(v, low, from); err != nil {
 			return err
 		}
 	}
-	slices.SortFunc(w.top.files, sortedFile.compare)
-	for _, file := range w.top.files {
-		name := string(file.name)
-		record, _, err := v.Get(did.Key(kv.Ref{Scope: w.scope, Name: name})) // the view is a snapshot, so the file exists
+	slices.SortFunc(top.files, sortedFile.compare)
+	for _, file := range top.files {
+		key := slices.Concat(shared, file.name)
+		record, _, err := v.Get(key) // the view is a snapshot, so the file exists
 		if err != nil {
 			return err
 		}
-		if err := w.emitFile(slices.Concat(high, binary.BigEndian.AppendUint64(nil, file.value), file.name), name, record); err != nil {
+		if err := w.emitFile(slices.Concat(high, binary.BigEndian.AppendUint64(nil, file.value), file.name), key, record); err != nil {
 			return err
 		}
 	}

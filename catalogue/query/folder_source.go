@@ -1,0 +1,57 @@
+package query
+
+import (
+	"slices"
+
+	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/internal/metaindex"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/rseindex"
+)
+
+// maxLookups is the maximum number of values that a list looks up in the metadata index. The index's cost per file
+// grows with that number.
+const maxLookups = 256
+
+// chooseSource returns a scan over DID records that include all files of the list. The matcher checks each of them
+// again. The scan passes a nil record for a DID that it has ruled out, so that a page can end there. seeks reports
+// whether starting the scan is cheap enough to repeat it after each folder.
+func (w *folderWalk) chooseSource(v kv.View) (source kv.Source, seeks bool, err error) {
+	if w.Dataset != "" {
+		return w.scanMembers, false, nil
+	}
+	terms, err := lookupTerms(v, w.Filter.Where)
+	switch {
+	case err != nil:
+		return nil, false, err
+	case terms != nil:
+		return sourceOf(terms), false, nil
+	case w.Filter.RSE != 0:
+		return rseindex.Source([]uint32{w.Filter.RSE}), true, nil
+	case slices.ContainsFunc(w.Filter.Where, func(c FileCondition) bool { return c.needsMetadata() }):
+		return w.scanMetadata, true, nil
+	}
+	return kv.View.Scan, true, nil
+}
+
+// lookupTerms returns the index terms of the first condition that the metadata index can serve, or nil.
+func lookupTerms(v kv.View, conditions []FileCondition) ([]metaindex.Term, error) {
+	for _, c := range conditions {
+		if c.lookups == nil || len(c.lookups) > maxLookups {
+			continue
+		}
+		indexed, err := metaindex.Has(v, c.key)
+		if err != nil {
+			return nil, err
+		}
+		if indexed {
+			terms := make([]metaindex.Term, len(c.lookups))
+			for i, text := range c.lookups {
+				terms[i] = did.SearchTerm(c.key, text, command.TypeFile)
+			}
+			return terms, nil
+		}
+	}
+	return nil, nil
+}

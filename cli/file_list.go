@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -21,6 +22,10 @@ type lsCmd struct {
 	Format          `embed:""`
 	Recursive       bool     `short:"r" env:"-" xor:"folders" help:"List the files in all subfolders, instead of the subfolders."`
 	Totals          bool     `env:"-" xor:"folders" help:"Show the number and the size of the selected files below each folder. The node reads them all."`
+	Where           []string `env:"-" sep:"none" help:"Only files that meet this condition on the name, size or metadata, such as sample=S7, 'bytes>=1MB' or 'name=*.csv'. Or a JSON object, as in the API. Add -r to see the files in subfolders." placeholder:"KEY=VALUE"`
+	Dataset         *string  `env:"-" help:"Only the files of this dataset or container of the scope. They can be in any scope. Implies --recursive." placeholder:"NAME"`
+	Count           bool     `env:"-" help:"Print only the number and the size of the selected files, in all subfolders."`
+	GroupBy         *string  `env:"-" help:"Count the files for each value of this metadata key. Implies --count." placeholder:"KEY"`
 	FewerCopiesThan *int     `env:"-" help:"Only files with fewer good copies than this." placeholder:"N"`
 	RSE             *string  `name:"rse" env:"-" help:"Only files with an available replica at this RSE." placeholder:"RSE" predictor:"rse"`
 	NotRSE          *string  `name:"not-rse" env:"-" help:"Only files without an available replica at this RSE." placeholder:"RSE" predictor:"rse"`
@@ -71,16 +76,53 @@ func (l *lsCmd) Run(ctx context.Context, s *Streams) error {
 	if err != nil {
 		return err
 	}
+	if q.Where, err = fileConditions(l.Where, s.Err); err != nil {
+		return err
+	}
+	if l.Count || l.GroupBy != nil {
+		return l.printCounts(ctx, s, q)
+	}
 	return l.Do(s, func(api *client.Client) error {
 		err := PrintList(s, &l.Format, onEmpty(api.FindFiles(ctx, q), func() {
 			if strings.Contains(q.Prefix, "*") {
-				fmt.Fprintln(s.Err, "warning: a prefix has no wildcards: omit the *, or use dapple did list for a pattern")
+				fmt.Fprintln(s.Err, "warning: a prefix has no wildcards: omit the *, or use -r --where 'name=PATTERN'")
 			}
 		}), l.columns(q)...)
 		if l.Sort == "" || l.Limit != nil {
 			return err
 		}
 		return s.confirmSuccess(err, "--sort shows at most %d lines: --limit allows up to %d", defaultSortedLines, maxSortedLines)
+	})
+}
+
+func (l *lsCmd) printCounts(ctx context.Context, s *Streams, q client.FileQuery) error {
+	if l.Totals || l.Sort != "" || l.Limit != nil || len(l.With) > 0 {
+		return usageError("--count and --group-by cannot be combined with --totals, --sort, --limit or --with")
+	}
+	q.Folders = false
+	return l.Do(s, func(api *client.Client) error {
+		if l.GroupBy == nil {
+			total, err := api.CountFiles(ctx, q)
+			if err != nil {
+				return err
+			}
+			return PrintList(s, &l.Format, Each([]client.FileCount{total}),
+				Col("FILES", func(c *client.FileCount) string { return formatCount(&c.Files) }),
+				Col("SIZE", func(c *client.FileCount) string { return formatSize(&c.Bytes) }))
+		}
+		groups, err := api.CountFilesBy(ctx, q, *l.GroupBy)
+		if err != nil {
+			return err
+		}
+		return PrintList(s, &l.Format, Each(groups),
+			Col("VALUE", func(g *client.FileGroup) string {
+				if text, isText := g.Value.(string); isText {
+					return strconv.Quote(text) // "30" and 30 are two groups
+				}
+				return valueText(g.Value)
+			}),
+			Col("FILES", func(g *client.FileGroup) string { return formatCount(&g.Files) }),
+			Col("SIZE", func(g *client.FileGroup) string { return formatSize(&g.Bytes) }))
 	})
 }
 
@@ -117,7 +159,8 @@ func (l *lsCmd) columns(q client.FileQuery) []Column[client.FolderEntry] {
 
 func (l *lsCmd) buildQuery() (client.FileQuery, error) {
 	q := client.FileQuery{
-		Folders: !l.Recursive, Totals: l.Totals, RSE: textOrEmpty(l.RSE), MD5: textOrEmpty(l.MD5), SHA256: textOrEmpty(l.SHA256),
+		Folders: !l.Recursive && l.Dataset == nil, Dataset: textOrEmpty(l.Dataset),
+		Totals: l.Totals, RSE: textOrEmpty(l.RSE), MD5: textOrEmpty(l.MD5), SHA256: textOrEmpty(l.SHA256),
 		CreatedAfter: time.Time(l.CreatedAfter), CreatedBefore: time.Time(l.CreatedBefore), UpdatedAfter: time.Time(l.UpdatedAfter),
 		NotRSE: textOrEmpty(l.NotRSE), Sort: string(l.Sort), WithPFNs: slices.Contains(l.With, "pfns"), WithMeta: slices.Contains(l.With, "meta"),
 		WithTimes: slices.Contains(l.With, "times") || l.Sort.field() == "updated_at",
@@ -125,10 +168,13 @@ func (l *lsCmd) buildQuery() (client.FileQuery, error) {
 	if q.Scope, q.Prefix, _ = strings.Cut(l.Names, ":"); q.Scope == "" {
 		return q, usageError("%q has no scope: give SCOPE or SCOPE:PREFIX", l.Names)
 	}
-	for _, filter := range []*string{l.RSE, l.NotRSE, l.MD5, l.SHA256} {
+	for _, filter := range []*string{l.RSE, l.NotRSE, l.MD5, l.SHA256, l.Dataset, l.GroupBy} {
 		if filter != nil && *filter == "" {
-			return q, usageError("--rse, --not-rse, --md5 and --sha256 cannot be empty")
+			return q, usageError("--dataset, --group-by, --rse, --not-rse, --md5 and --sha256 cannot be empty")
 		}
+	}
+	if l.Dataset != nil && l.Totals {
+		return q, usageError("--dataset lists no folders: use --count instead of --totals")
 	}
 	if l.FewerCopiesThan != nil {
 		if q.FewerCopiesThan = *l.FewerCopiesThan; q.FewerCopiesThan < 1 {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"maps"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -18,6 +19,12 @@ type FileQuery struct {
 	Scope string
 	// Prefix is the beginning of the names. It has no wildcards. To list a folder, end it with a slash.
 	Prefix string
+	// Where has conditions on the name, the size and the metadata. It must encode as a JSON object, such as
+	// map[string]any{"sample": "S7", "bytes.gte": 9}. The operators are .ne, .in, .has, .lt, .lte, .gt, .gte, .like
+	// and .ilike. Equality needs the same type: "1.1" is not 1.1.
+	Where any
+	// Dataset selects the files of this dataset or container of Scope. They can be in any scope. It excludes Folders.
+	Dataset string
 	// Folders replaces the files whose names have a slash after Prefix by one entry per folder.
 	Folders bool
 	// Totals fills in Files and Bytes of each folder. It needs Folders, and the node reads all files below them.
@@ -78,7 +85,12 @@ type FolderEntry struct {
 // release 0.6.0 causes ErrNeedsUpgrade, and so does a node that lacks one of the query's options.
 func (c *Client) FindFiles(ctx context.Context, q FileQuery) iter.Seq2[FolderEntry, error] {
 	return func(yield func(FolderEntry, error) bool) {
-		r := request{method: http.MethodGet, path: escapePath("files", q.Scope), query: q.queryParams()}
+		r, err := q.newRequest()
+		if err != nil {
+			yield(FolderEntry{}, err)
+			return
+		}
+		q.setPageSize(r.query)
 		for count := 0; ; {
 			var next string
 			for entry, err := range streamItems(ctx, c, r, func(response *http.Response) func(*FolderEntry) error {
@@ -103,6 +115,53 @@ func (c *Client) FindFiles(ctx context.Context, q FileQuery) iter.Seq2[FolderEnt
 	}
 }
 
+// FileCount is the number and the total size of some files.
+type FileCount struct {
+	Files uint64 `json:"files"`
+	Bytes uint64 `json:"bytes"`
+}
+
+// FileGroup counts the files that have one value under a key.
+type FileGroup struct {
+	// Value is nil for the files without a value. Numbers are json.Number.
+	Value any `json:"value"`
+	FileCount
+}
+
+// CountFiles counts the files of a query, which must not set Folders, Sort, Limit or a With field. A node before
+// release 0.8.0 causes ErrNeedsUpgrade.
+func (c *Client) CountFiles(ctx context.Context, q FileQuery) (FileCount, error) {
+	groups, err := c.countFiles(ctx, q, url.Values{"count": {"true"}})
+	if err != nil {
+		return FileCount{}, err
+	}
+	if len(groups) != 1 {
+		return FileCount{}, fmt.Errorf("the count of files in %s has %d lines instead of one", q.Scope, len(groups))
+	}
+	return groups[0].FileCount, nil
+}
+
+// CountFilesBy is CountFiles for each value of a key, most files first. The node refuses more than 1,000 values.
+func (c *Client) CountFilesBy(ctx context.Context, q FileQuery, key string) ([]FileGroup, error) {
+	return c.countFiles(ctx, q, url.Values{"count": {"true"}, "group_by": {key}})
+}
+
+func (c *Client) countFiles(ctx context.Context, q FileQuery, parameters url.Values) (groups []FileGroup, err error) {
+	if q.Limit != 0 {
+		return nil, errors.New("a count of files cannot have a limit")
+	}
+	r, err := q.newRequest()
+	if err != nil {
+		return nil, err
+	}
+	maps.Copy(r.query, parameters)
+	r.header = http.Header{"Accept": {"application/json"}}
+	if err := c.callJSON(ctx, r, &groups); err != nil {
+		return nil, fileListError(err)
+	}
+	return groups, nil
+}
+
 // fileListError recognises a node that is too old for a list of files. Every node that has the route refuses the
 // parameters that it does not know.
 func fileListError(err error) error {
@@ -112,21 +171,41 @@ func fileListError(err error) error {
 	return needsUpgrade(err, "lists of files by prefix")
 }
 
-func (q FileQuery) queryParams() url.Values {
-	query, size := url.Values{"page_time": {"1s"}}, 10_000
-	if q.Sort != "" {
-		query, size = url.Values{"sort": {q.Sort}}, 1000
+// newRequest returns the request for a query, without the parameters for pages.
+func (q FileQuery) newRequest() (request, error) {
+	r := request{method: http.MethodGet, path: escapePath("files", q.Scope), query: q.queryParams()}
+	where, err := json.Marshal(q.Where)
+	if err != nil {
+		return r, fmt.Errorf("encode the conditions on files: %w", err)
+	}
+	if string(where) != "null" {
+		r.query.Set("where", string(where))
+	}
+	return r, nil
+}
+
+func (q FileQuery) setPageSize(query url.Values) {
+	size := 1000
+	if q.Sort == "" {
+		size = 10_000
+		query.Set("page_time", "1s")
 	}
 	if q.Limit != 0 {
 		size = min(size, q.Limit)
 	}
 	query.Set("page_size", strconv.Itoa(size))
+}
+
+func (q FileQuery) queryParams() url.Values {
+	query := url.Values{}
 	setIf := func(given bool, key, value string) {
 		if given {
 			query.Set(key, value)
 		}
 	}
 	setIf(q.Prefix != "", "prefix", q.Prefix)
+	setIf(q.Dataset != "", "dataset", q.Dataset)
+	setIf(q.Sort != "", "sort", q.Sort)
 	setIf(q.Folders, "delimiter", "/")
 	setIf(q.Totals, "totals", "true")
 	setIf(q.FewerCopiesThan != 0, "fewer_copies_than", strconv.Itoa(q.FewerCopiesThan))

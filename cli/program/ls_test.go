@@ -43,3 +43,28 @@ func TestLs(t *testing.T) {
 		l.fails(exitUsage, cause, "ls "+flags)
 	}
 }
+
+func TestLsQueries(t *testing.T) {
+	l := newLaboratory(t, map[string]string{"a": "1", "raw/b": "22", "raw/c.csv": "333"})
+	l.prints("add data lab:all")
+	l.prints("did meta lab:a v=1.1 project=7 run_number=7")
+	l.prints("did meta lab:raw/b v=x")
+	for flags, want := range map[string]string{
+		"--where v=1.1": "a", `--where v="1.1"`: "", `--where {"v.in":[1.1,"x"]} --where bytes>1B`: "raw/b", "--where v=None": "raw/c.csv",
+		"--where name=*.csv": "raw/c.csv", "--where name.ilike=A": "a", "--where project=7 --where run_number=7": "a", "--where v!=x": "a",
+		"--where v>=1 --where v<2": "a", "--where {} --sort -bytes --limit 1": "raw/c.csv",
+	} {
+		require.Equal(t, want, strings.TrimSpace(l.prints("ls lab --dataset all -o {{.name}} "+flags)), flags)
+	}
+	require.Equal(t, "FILES SIZE\n3 6 B\n", l.prints("ls lab --count"))
+	require.Equal(t, `{"files":0,"bytes":0}`+"\n", l.prints("ls lab --count --where v=y --json"))
+	require.Equal(t, "VALUE FILES SIZE\nnull 2 5 B\n\"7\" 1 1 B\n", l.prints("ls lab --group-by project"))
+	l.expect("ls lab --where v=a --where v=b", cli.ExitFailure, "more than once")
+	l.expect("ls lab --dataset none", cli.ExitNotFound, "none")
+	for flags, cause := range map[string]string{
+		"--where {v": "not valid JSON", "--where v": "KEY=VALUE", "--where v!=1": "which type", "--where v!=a*": "only with =", "--where v.in=a": "as JSON",
+		"--where v>.5": "as in JSON", "--count --limit 1": "cannot be combined", "--dataset all --totals": "--count", "--group-by=": "cannot be empty",
+	} {
+		l.fails(exitUsage, cause, "ls lab "+flags)
+	}
+}

@@ -1,0 +1,102 @@
+package cli
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/internal/text/where"
+)
+
+// fileConditions joins the arguments of ls --where into one JSON object. It keeps a repeated condition, which the
+// node refuses.
+func fileConditions(arguments []string, warnings io.Writer) (json.RawMessage, error) {
+	if len(arguments) == 0 {
+		return nil, nil
+	}
+	var members []string
+	for _, argument := range arguments {
+		object, err := conditionObject(argument, warnings)
+		if err != nil {
+			return nil, usageError("--where %w", err)
+		}
+		if inner := strings.TrimSpace(object[1 : len(object)-1]); inner != "" {
+			members = append(members, inner)
+		}
+	}
+	return json.RawMessage("{" + strings.Join(members, ",") + "}"), nil
+}
+
+// conditionObject returns one argument of --where as a JSON object.
+func conditionObject(argument string, warnings io.Writer) (string, error) {
+	if object := strings.TrimSpace(argument); strings.HasPrefix(object, "{") {
+		if !json.Valid([]byte(object)) {
+			return "", fmt.Errorf("%s is not valid JSON", object)
+		}
+		return object, nil
+	}
+	c, err := where.Parse(argument)
+	if err != nil {
+		return "", err
+	}
+	if doubt := c.Doubt(); doubt != "" && !isQuoted(c.Value) {
+		fmt.Fprintln(warnings, "warning:", doubt)
+	}
+	key, operand, err := typedCondition(c.Plain())
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", c, err)
+	}
+	object, err := json.Marshal(map[string]any{key: operand})
+	return string(object), err
+}
+
+// typedCondition converts a condition such as k=1.1, whose value has no type, to a member of the JSON object.
+func typedCondition(c where.Condition) (key string, operand any, err error) {
+	field, builtIn := did.FindMetadataField(c.Key)
+	_, isNumber := did.ParseDecimal(c.Value)
+	literal := literalOf(c.Value)
+	switch {
+	case isQuoted(c.Value):
+		return c.Filter(), c.Value[1 : len(c.Value)-1], nil
+	case strings.HasSuffix(c.Key, ".in"), strings.HasSuffix(c.Key, ".has"):
+		return "", nil, fmt.Errorf(`give a list as JSON, such as '{%q: ["a", "b"]}'`, c.Key)
+	case strings.Contains(c.Key, "."):
+		return c.Filter(), c.Value, nil
+	case strings.Contains(c.Value, "*"):
+		if c.Operator != "=" {
+			return "", nil, errors.New("a pattern works only with =")
+		}
+		return c.Key + ".like", c.Value, nil
+	case c.Value == "None" && c.Key != "name":
+		return c.Filter(), nil, nil
+	case literal == nil && isNumber && strings.ContainsAny(c.Operator, "<>"):
+		return "", nil, errors.New("write a number as in JSON, such as 0.5 or 7, or put a text in quotation marks")
+	case literal == nil, c.Key == "name", builtIn && field.Kind == did.MetaText:
+		return c.Filter(), c.Value, nil
+	case builtIn, c.Key == "bytes":
+		return c.Filter(), literal, nil
+	case c.Operator == "=":
+		return c.Key + ".in", []any{c.Value, literal}, nil
+	case c.Operator == "!=":
+		return "", nil, fmt.Errorf(`say which type is stored, with '{%[1]q: %[2]v}' or '{%[1]q: %[3]q}'`, c.Filter(), literal, c.Value)
+	}
+	return c.Filter(), literal, nil
+}
+
+// literalOf returns the number or boolean that a text can also mean, or nil.
+func literalOf(text string) any {
+	if lower := strings.ToLower(text); lower == "true" || lower == "false" {
+		return lower == "true"
+	}
+	if _, isNumber := did.ParseDecimal(text); isNumber && json.Valid([]byte(text)) {
+		return json.Number(text)
+	}
+	return nil
+}
+
+func isQuoted(text string) bool {
+	return len(text) >= 2 && (text[0] == '"' || text[0] == '\'') && text[len(text)-1] == text[0]
+}

@@ -97,21 +97,35 @@ func (t folderTimer) measureDapple(ctx context.Context, n *nodes) error {
 	if t.baseline {
 		system = "baseline"
 	}
-	return t.timeQuestions(n, system, func(q folderQuestion) (int, error) {
-		request, err := http.NewRequestWithContext(ctx, http.MethodGet, n.urls[0]+"/files/bench?"+q.query, nil)
-		if err != nil {
-			return 0, err
-		}
-		request.Header.Set("X-Rucio-Auth-Token", c.Token())
-		request.Header.Set("Accept-Encoding", "identity")
-		response, err := http.DefaultClient.Do(request)
-		if err != nil {
-			return 0, err
-		}
-		var lines lineCounter
-		_, err = io.Copy(&lines, response.Body)
-		return int(lines), errors.Join(err, response.Body.Close())
-	})
+	return t.timeQuestions(n, system, func(q folderQuestion) (int, error) { return countFileLines(ctx, n, c, q.query) })
+}
+
+// countFileLines returns the number of lines with which the first node responds to a query for files.
+func countFileLines(ctx context.Context, n *nodes, c *client.Client, query string) (int, error) {
+	response, err := getFiles(ctx, n, c, query)
+	if err != nil {
+		return 0, err
+	}
+	var lines lineCounter
+	_, err = io.Copy(&lines, response.Body)
+	return int(lines), errors.Join(err, response.Body.Close())
+}
+
+func getFiles(ctx context.Context, n *nodes, c *client.Client, query string) (*http.Response, error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, n.urls[0]+"/files/bench?"+query, nil)
+	if err != nil {
+		return nil, err
+	}
+	request.Header.Set("X-Rucio-Auth-Token", c.Token())
+	request.Header.Set("Accept-Encoding", "identity")
+	response, err := http.DefaultClient.Do(request)
+	if err != nil {
+		return nil, err
+	}
+	if response.StatusCode != http.StatusOK {
+		return nil, errors.Join(errors.New(response.Status), response.Body.Close())
+	}
+	return response, nil
 }
 
 func (t folderTimer) addFiles(ctx context.Context, c *client.Client) error {
@@ -155,19 +169,20 @@ func (t folderTimer) measurePostgres(ctx context.Context, n *nodes) error {
 			return err
 		}
 	}
-	count := func(statement string) (lines int, err error) {
-		rows, err := conn.Query(ctx, statement)
-		if err != nil {
-			return 0, err
-		}
-		for rows.Next() {
-			lines++
-		}
-		return lines, rows.Err()
-	}
 	return errors.Join(n.awaitIdle(ctx, t.idle),
-		t.timeQuestions(n, "postgres, a row per replica", func(q folderQuestion) (int, error) { return count(q.ofReplicas) }),
-		t.timeQuestions(n, "postgres, a row per file", func(q folderQuestion) (int, error) { return count(q.ofFiles) }))
+		t.timeQuestions(n, "postgres, a row per replica", func(q folderQuestion) (int, error) { return countResultRows(ctx, conn, q.ofReplicas) }),
+		t.timeQuestions(n, "postgres, a row per file", func(q folderQuestion) (int, error) { return countResultRows(ctx, conn, q.ofFiles) }))
+}
+
+func countResultRows(ctx context.Context, conn *pgx.Conn, statement string) (lines int, err error) {
+	rows, err := conn.Query(ctx, statement)
+	if err != nil {
+		return 0, err
+	}
+	for rows.Next() {
+		lines++
+	}
+	return lines, rows.Err()
 }
 
 // timeQuestions prints the rows of one system. A response with the wrong number of lines is an error.

@@ -16,8 +16,8 @@ import (
 
 // options are the command line.
 type options struct {
-	Workloads []string      `arg:"" optional:"" name:"workload" help:"Workloads to run; by default all but lookup-large. rse-dumps, folders, failover or slowest must be the only one."`
-	Files     int           `default:"5000000" help:"Files of lookup-large, rse-dumps and folders, with two replicas each. slowest loads at most 1,000,000."`
+	Workloads []string      `arg:"" optional:"" name:"workload" help:"Workloads to run; by default all but lookup-large. rse-dumps, folders, queries, failover or slowest must be the only one."`
+	Files     int           `default:"5000000" help:"Files of lookup-large, rse-dumps and folders, with two replicas each. queries and slowest load at most 1,000,000."`
 	Rounds    int           `short:"r" default:"5" help:"How often each is measured."`
 	Seconds   int           `short:"d" default:"10" help:"Seconds of each measurement."`
 	Steady    time.Duration `default:"2m" help:"Length of each measurement of slowest."`
@@ -45,6 +45,9 @@ func (c *options) Run(ctx context.Context) error {
 	}
 	if slices.Equal(c.Workloads, []string{failover}) {
 		return c.measureFailover(ctx)
+	}
+	if slices.Equal(c.Workloads, []string{queries}) {
+		return c.measureQueries(ctx)
 	}
 	chosen, err := chosenWorkloads(c.Workloads)
 	if err != nil {

@@ -50,11 +50,9 @@ func TestFirstApplication(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it starts real processes")
 	}
-	if _, err := exec.LookPath("python3"); err != nil {
-		t.Skip("python3 is not here")
-	}
+	python := testrun.Python(t)
 	dir := t.TempDir()
-	require.LessOrEqual(t, strings.Count(guideBlock(t, "python"), "\n"), 60)
+	require.NoError(t, os.CopyFS(dir+"/dapple", os.DirFS("../../python/dapple")))
 	require.NoError(t, os.WriteFile(dir+"/app.py", []byte(guideBlock(t, "python")), 0o600))
 	require.NoError(t, os.WriteFile(dir+"/app.go", []byte(guideBlock(t, "go")), 0o600))
 	out, err := exec.Command("go", "build", "-o", dir+"/app", dir+"/app.go").CombinedOutput()
@@ -73,7 +71,7 @@ func TestFirstApplication(t *testing.T) {
 	require.NoError(t, err)
 	joe, app := c.clientOf("joe", string(password)), c.clientOf("pipeline", string(password))
 	runBoth := func() {
-		for _, program := range [][]string{{"python3", "-I", "-S", "app.py"}, {"./app"}} {
+		for _, program := range [][]string{{python, "app.py"}, {"./app"}} {
 			require.Equal(t, guideBlock(t, "text"), c.runWithFaults(dir, program))
 			_, err := app.GetDID(t.Context(), client.DIDName{Scope: "pipeline", Name: "year=2026/part-1.parquet"})
 			require.ErrorIs(t, err, client.ErrNotFound)

@@ -27,6 +27,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/testkit/environ"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testbalancer"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcert"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // witness writes at a healthy leader, and checks the answers of all kinds of clients against the acknowledged writes.
@@ -102,7 +103,7 @@ func (w *witness) round() {
 		require.Contains(w.t, out, w.newest(), args)
 		require.NotContains(w.t, warnings, "warning", args)
 	}
-	w.checkGuide()
+	w.checkPython()
 }
 
 // roundsUntil runs rounds until the troubled node has shown its trouble, and then one more.
@@ -234,18 +235,16 @@ func (w *witness) run(args ...string) (stdout, stderr string, code int) {
 	return out.String(), warnings.String(), cmd.ProcessState.ExitCode()
 }
 
-// checkGuide lists the dataset with the functions of the Python program in the manual.
-func (w *witness) checkGuide() {
-	page, err := os.ReadFile("../../docs/start/first-application.md")
-	require.NoError(w.t, err)
-	_, program, _ := strings.Cut(string(page), "```python\n")
-	program, _, found := strings.Cut(program, "def show")
-	require.True(w.t, found)
-	program = strings.Replace(program, `"pipeline",`, strconv.Quote(rootUser)+",", 1) + `print(call("GET", "/dids/w/all/files"))`
-	cmd := w.command("python3", "-I", "-S", "-c", program)
-	cmd.Dir = w.t.TempDir()
-	require.NoError(w.t, os.WriteFile(filepath.Join(cmd.Dir, "pipeline.password"), []byte(rootPassword), 0o600))
-	out, err := cmd.CombinedOutput()
+// pythonCommand returns a command that runs a program with the Python client of this checkout.
+func (w *witness) pythonCommand(interpreter, program string) *exec.Cmd {
+	cmd := w.command(interpreter, "-c", "import dapple\n"+program)
+	cmd.Dir = "../../python"
+	return cmd
+}
+
+// checkPython lists the dataset with the Python client.
+func (w *witness) checkPython() {
+	out, err := w.pythonCommand(testrun.Python(w.t), `print(*dapple.Client().files("w", dataset="all"))`).CombinedOutput()
 	require.NoError(w.t, err, "%s", out)
 	require.Contains(w.t, string(out), w.newest())
 }

@@ -5,9 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"os"
-	"path/filepath"
-	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -18,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	api "github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // verdict is what a writer was told about a write.
@@ -73,33 +71,27 @@ func (w *witness) commandWriter(_ context.Context, name string) (string, verdict
 	return name, toldRefused
 }
 
-// guideWriter writes with the functions of the Python program in the manual.
-func (w *witness) guideWriter() datasetWriter {
-	page, err := os.ReadFile("../../docs/start/first-application.md")
-	require.NoError(w.t, err)
-	_, program, _ := strings.Cut(string(page), "```python\n")
-	program, _, _ = strings.Cut(program, "def show")
-	program = strings.NewReplacer(`"pipeline",`, strconv.Quote(rootUser)+",", "range(20)", "range(4)").Replace(program)
-	dir := w.t.TempDir()
-	require.NoError(w.t, os.WriteFile(filepath.Join(dir, "pipeline.password"), []byte(rootPassword), 0o600))
+// pythonWriter writes with the Python client.
+func (w *witness) pythonWriter() datasetWriter {
+	interpreter := testrun.Python(w.t)
 	return func(_ context.Context, name string) (string, verdict) {
 		// One process makes many writes, so that one is likely in flight when the majority is lost.
-		cmd := w.command("python3", "-I", "-S", "-c", program+fmt.Sprintf(`
+		cmd := w.pythonCommand(interpreter, fmt.Sprintf(`
+catalogue = dapple.Client(retry_for=0)
 for i in range(20):
     name = %q + "-" + str(i)
     try:
-        call("POST", "/dids/w/" + name, {"type": "DATASET"})
-    except OutcomeUnknown:
+        catalogue.request("POST", "/dids/w/" + name, {"type": "DATASET"})
+    except dapple.OutcomeUnknown:
         raise SystemExit("unknown " + name)
-    except Exception:
+    except dapple.DappleError:
         raise SystemExit("refused " + name)
 print("done", name)`, name))
-		cmd.Dir = dir
 		out, err := cmd.CombinedOutput()
 		word, last, _ := strings.Cut(strings.TrimSpace(string(out)), " ")
 		told, known := map[string]verdict{"done": toldDone, "refused": toldRefused, "unknown": toldUnknown}[word]
 		if !known {
-			w.t.Errorf("the guide's program: %v: %s", err, out)
+			w.t.Errorf("the Python client: %v: %s", err, out)
 		}
 		return last, told
 	}
@@ -108,7 +100,7 @@ print("done", name)`, name))
 // writers returns each kind of writer, directly and through each balancer.
 func (w *witness) writers() map[string]datasetWriter {
 	all := map[string]datasetWriter{
-		"plain": plainWriter(w.root), "command": w.commandWriter, "guide": w.guideWriter(),
+		"plain": plainWriter(w.root), "command": w.commandWriter, "python": w.pythonWriter(),
 		"go": goWriter(w.t, api.Config{URLs: w.urls(), Token: w.root.token}),
 	}
 	for name, c := range w.balancers {

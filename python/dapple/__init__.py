@@ -1,0 +1,19 @@
+"""A client for Dapple, a replicated catalogue of file replicas.
+
+    catalogue = dapple.Client()  # reads DAPPLE_URL, DAPPLE_USER and DAPPLE_PASSWORD
+    for file in catalogue.files("lab", where={"app_sample": "S7"}, sort="-created_at"):
+        print(file.name, file.bytes, file.urls)
+"""
+
+from .client import Client
+from .errors import (
+    AccessDenied, ChangesGone, Conflict, DappleError, IgnoredParameters, InvalidRequest, LoginFailed, NotFound,
+    OutcomeUnknown, PreconditionFailed, StaleRead, Unavailable, Unreadable,
+)
+from .model import Change, Count, File, FileStatus, Folder, Group, NewFile, Response
+
+__all__ = [
+    "AccessDenied", "Change", "ChangesGone", "Client", "Conflict", "Count", "DappleError", "File", "FileStatus",
+    "Folder", "Group", "IgnoredParameters", "InvalidRequest", "LoginFailed", "NewFile", "NotFound", "OutcomeUnknown",
+    "PreconditionFailed", "Response", "StaleRead", "Unavailable", "Unreadable",
+]

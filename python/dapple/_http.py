@@ -1,0 +1,86 @@
+"""Single HTTP requests, without retries or redirects."""
+
+from __future__ import annotations
+
+import os
+import re
+import ssl
+import urllib.request
+from base64 import b64encode
+from collections.abc import Callable, Mapping
+from typing import Any, Generic, TypeVar
+from urllib.parse import unquote, urlsplit
+
+import urllib3
+from urllib3.util.ssl_ import create_urllib3_context
+
+T = TypeVar("T")
+
+NETWORK_ERRORS = (urllib3.exceptions.HTTPError, OSError)
+_new_tls_context: Callable[[], ssl.SSLContext] = create_urllib3_context  # untyped in urllib3 1.26
+_IDLE_CONNECTIONS = 32  # per host
+_LOOPBACK = re.compile(r"localhost|127(\.\d+){3}|::1")
+
+
+class PerProcess(Generic[T]):
+    """A value that each process creates for itself. A child must not use its parent's connections or locks."""
+
+    def __init__(self, create: Callable[[], T]) -> None:
+        self._create = create
+        self._values: dict[int, T] = {}
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return PerProcess, (self._create,)
+
+    def get(self) -> T:
+        """Return the value of this process."""
+        return self._values.setdefault(os.getpid(), self._create())
+
+
+class Connections:
+    """Pools of connections that honour the proxy variables of the environment."""
+
+    def __init__(self, ca: str | None, also_system_cas: bool) -> None:
+        self._ca, self._also_system_cas = ca, also_system_cas
+        self._pools: PerProcess[dict[str, Any]] = PerProcess(dict)
+
+    def send(self, method: str, url: str, timeout: float,
+             headers: Mapping[str, str | bytes] | None = None, body: bytes | None = None) -> Any:
+        """Return urllib3's response, whose body is not yet read. `timeout` limits each silence of the server."""
+        pools, origin = self._pools.get(), "://".join(urlsplit(url)[:2])
+        pool = pools.get(origin) or pools.setdefault(origin, self._new_pool(origin))
+        return pool.urlopen(method, url, headers=headers or {}, body=body, timeout=timeout,
+                            retries=False, redirect=False, preload_content=False, enforce_content_length=True)
+
+    def _new_pool(self, origin: str) -> urllib3.PoolManager:
+        parts = urlsplit(origin)
+        options: dict[str, Any] = {"maxsize": _IDLE_CONNECTIONS}
+        if parts.scheme == "https":
+            options["ssl_context"] = context = _new_tls_context()
+            if self._ca:
+                context.load_verify_locations(self._ca)
+            if not self._ca or self._also_system_cas:
+                context.load_default_certs()
+        proxy = urllib.request.getproxies().get(parts.scheme)
+        if not proxy or _LOOPBACK.fullmatch(parts.hostname or "") or urllib.request.proxy_bypass(parts.netloc):
+            return urllib3.PoolManager(**options)
+        proxy = proxy if "://" in proxy else "http://" + proxy
+        if login := urlsplit(proxy).netloc.rpartition("@")[0]:
+            options["proxy_headers"] = {"Proxy-Authorization": "Basic " + b64encode(unquote(login).encode()).decode()}
+        return urllib3.ProxyManager(proxy, **options)
+
+    def close(self) -> None:
+        """Close the idle connections of this process."""
+        for pool in list(self._pools.get().values()):
+            pool.clear()
+
+
+def is_untrusted(error: BaseException | None) -> bool:
+    """Report whether a request has failed because of the server's certificate."""
+    return error is not None and any(isinstance(cause, ssl.SSLCertVerificationError) for cause in error.args)
+
+
+def never_sent(error: Exception) -> bool:
+    """Report whether a request has certainly not reached the server."""
+    unconnected = (urllib3.exceptions.NewConnectionError, urllib3.exceptions.ConnectTimeoutError)
+    return isinstance(error, unconnected) or is_untrusted(error)

@@ -1,0 +1,133 @@
+"""The choice of a node for a request: retries, frozen nodes and fallbacks."""
+
+from __future__ import annotations
+
+import random
+import re
+import threading
+import time
+from contextlib import ExitStack
+from dataclasses import dataclass
+
+from ._http import NETWORK_ERRORS, Connections, PerProcess, is_untrusted, never_sent
+from ._response import is_fallback, is_temporary, read_body
+from .errors import Unavailable
+from .model import Response
+
+# The seconds of silence after which a request leaves a node. A node waits up to 5 s to catch up.
+_PATIENCE = 6.0
+_PROBE_TIMEOUT = 1.0
+_FIRST_PAUSE, _LONGEST_PAUSE = 0.05, 2.0
+# After a vain search for a fresh node, reads accept a fallback for this multiple of the time lost at silent nodes.
+_SEARCH_REST = 4
+# The session cookie has the cluster's id and a log index. A proxy may have renamed it.
+_SESSION_COOKIE = re.compile(r"(dapple[^=]*=[0-9a-f]+):(\d+)")
+
+
+@dataclass
+class Call:
+    """A request with the state that its attempts share."""
+
+    method: str
+    target: str
+    headers: dict[str, str | bytes]
+    deadline: float
+    body: bytes | None = None
+    # If set, the data of a successful response is urllib3's open response, which this stack closes.
+    streams: ExitStack | None = None
+    # An attempt may have arrived, but its result has not.
+    in_doubt: bool = False
+    # A node was alive, but needed more than _PATIENCE.
+    slow: bool = False
+
+
+class Nodes:
+    """The nodes of a cluster. A request begins at the node that has served the previous one."""
+
+    def __init__(self, urls: list[str], ca: str | None, timeout: float) -> None:
+        self.connections = Connections(ca, also_system_cas=False)
+        self._urls, self._timeout = urls, timeout
+        self._current = 0
+        self._no_search_until = 0.0
+        self._sessions: dict[str, int] = {}
+        self._sessions_lock = PerProcess(threading.Lock)
+
+    def advance(self) -> None:
+        """Let the next request begin at another node, and on a new connection, in case a balancer chooses the node."""
+        self._current = (self._current + 1) % len(self._urls)
+        self.connections.close()
+
+    def send(self, call: Call) -> Response:
+        """Repeat a request until its response is final, or the deadline has passed."""
+        pause = _FIRST_PAUSE
+        while True:
+            last_round = time.monotonic() >= call.deadline
+            try:
+                response = self._try_each(call, last_round)
+                if last_round or not is_temporary(response):
+                    return response
+                if (seconds := response.headers.get("Retry-After", "")).isdigit():
+                    pause = max(pause, int(seconds) / 4)
+            except Unavailable as error:
+                if last_round or is_untrusted(error.__cause__):
+                    raise
+            if call.streams:
+                call.streams.close()
+            time.sleep(min(pause, _LONGEST_PAUSE) * random.uniform(0.5, 1))
+            pause *= 2
+
+    def _try_each(self, call: Call, last_round: bool) -> Response:
+        """Return the first response that is final and fresh, or else the best of the others."""
+        fallbacks: dict[int, Response] = {}
+        failures: dict[str, Exception] = {}
+        refusal, busy, lost, first = None, None, 0.0, self._current
+        for node in [*range(first, len(self._urls)), *range(first)]:
+            began = time.monotonic()
+            try:
+                response = self._attempt(call, self._urls[node])
+            except (*NETWORK_ERRORS, ValueError) as error:
+                failures[self._urls[node]] = error
+                lost += time.monotonic() - began
+                call.in_doubt = call.in_doubt or not never_sent(error)
+                if time.monotonic() - began >= _PATIENCE and self._is_alive(self._urls[node]):
+                    call.slow = True
+                continue
+            if is_fallback(response) and began >= self._no_search_until:
+                fallbacks[node] = response
+            elif is_temporary(response):
+                refusal = response
+                busy = response if "X-Dapple-Node" in response.headers else busy
+            else:
+                self._current = node
+                return response
+        if fallbacks and (last_round or not busy):  # a busy node may soon have the fresh response
+            newest = max(fallbacks, key=lambda node: int(fallbacks[node].headers.get("X-Dapple-Index", 0)))
+            self._current, self._no_search_until = newest, time.monotonic() + _SEARCH_REST * lost
+            return fallbacks[newest]
+        if refusal:
+            return busy or refusal
+        causes = "; ".join(f"{url}: {error}" for url, error in failures.items())
+        # The certificate counts as the cause only if no node has failed in another way.
+        raise Unavailable(f"no node has responded: {causes}") from min(failures.values(), key=is_untrusted)
+
+    def _attempt(self, call: Call, url: str) -> Response:
+        timeout = self._timeout if call.slow or len(self._urls) == 1 else min(self._timeout, _PATIENCE)
+        with self._sessions_lock.get():
+            if self._sessions:
+                call.headers["Cookie"] = "; ".join(f"{name}:{index}" for name, index in self._sessions.items())
+        raw = self.connections.send(call.method, url + call.target, timeout, call.headers, call.body)
+        call.in_doubt = call.in_doubt or raw.status in (502, 504)
+        with self._sessions_lock.get():
+            for name, index in _SESSION_COOKIE.findall(raw.headers.get("Set-Cookie", "")):
+                self._sessions[name] = max(int(index), self._sessions.get(name, 0))
+        if call.streams and raw.status == 200:
+            call.streams.callback(raw.close)
+            return Response(raw.status, raw.headers, raw)
+        return Response(raw.status, raw.headers, read_body(raw))
+
+    def _is_alive(self, url: str) -> bool:
+        try:
+            self.connections.send("GET", url + "/healthz", _PROBE_TIMEOUT).read()
+        except NETWORK_ERRORS:
+            return False
+        return True

@@ -1,0 +1,119 @@
+"""The publication of a dataset, in steps that can each be repeated."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping
+from typing import Any
+
+from ._encoding import api_path, to_json
+from ._lookup import DEFAULT_META, look_up
+from ._session import FRESH, Session
+from .errors import Conflict, NotFound
+from .model import FileStatus
+
+# The catalogue converts the values of these built-in keys to a text or a number, and of the next ones to a time.
+_CONVERTED_KEYS = {
+    "access_cnt", "campaign", "datatype", "events", "lumiblocknr", "panda_id", "phys_group", "prod_step", "project",
+    "provenance", "run_number", "stream_name", "task_id", "version",
+}
+_TIME_KEYS = {"accessed_at", "created_at", "eol_at", "lifetime", "updated_at"}
+
+
+class Publication:
+    """A dataset as it should be. An item of `files` without a size names a registered file."""
+
+    def __init__(self, session: Session, scope: str, name: str, rse: str,
+                 files: list[dict[str, Any]], meta: Mapping[str, Any]) -> None:
+        self._session, self._rse, self._meta = session, rse, meta
+        self._scope, self._name, self._path = scope, name, api_path("dids", scope, name)
+        self._files = {(file["scope"], file["name"]): file for file in files}
+        if not files or len(self._files) != len(files):
+            raise ValueError("a publication needs at least one file, and each name only once")
+
+    def publish(self) -> None:
+        """Create the dataset with its files and its rule, or else compare it. Then close it."""
+        self._compare_files(published=False)  # a registration would keep another URL or other metadata
+        account = self._read("/accounts/whoami")["account"]
+        try:
+            self._session.request("POST", self._path, {
+                "type": "DATASET", "statuses": {"monotonic": True}, "meta": self._meta,
+                "rse": self._rse, "dids": list(self._files.values()),
+                "rules": [{"account": account, "copies": 1, "rse_expression": self._rse}],
+            })
+        except Conflict as error:
+            try:
+                self._compare_dataset()
+            except NotFound:  # the conflict has another cause
+                raise error from None
+        if self._read(self._path + "/status")["open"]:
+            self._close()
+
+    def _close(self) -> None:
+        try:
+            self._session.request("PUT", self._path + "/status", {"open": False})
+        except Conflict:
+            if self._read(self._path + "/status")["open"]:  # otherwise another publisher was faster
+                raise
+
+    def _read(self, path: str) -> Any:
+        return self._session.request("GET", path, headers=FRESH).data
+
+    def _conflict(self, cause: str) -> Conflict:
+        return Conflict(f"cannot publish {self._scope}:{self._name}: {cause}")
+
+    def _compare_dataset(self) -> None:
+        stored = self._read(self._path + "/meta?plugin=ALL")
+        if stored["did_type"] != "DATASET" or not stored["monotonic"]:
+            raise self._conflict("the name is in use, but not by a publication")
+        if key := _differing_key(self._meta, stored):
+            raise self._conflict(f"it exists with another value for {key}")
+        members = {(file["scope"], file["name"]) for file in self._read(self._path + "/files")}
+        if others := members.symmetric_difference(self._files):
+            raise self._conflict(f"it exists with other files; the first difference is {':'.join(min(others))}")
+        self._compare_files(published=True)
+
+    def _compare_files(self, published: bool) -> None:
+        dids = ({"scope": scope, "name": name} for scope, name in self._files)
+        known = {(file.scope, file.name): file for file in look_up(self._session, dids, FRESH)}
+        pfns = {}
+        for did, wanted in self._files.items():
+            stored = known.get(did)
+            state = stored.states.get(self._rse) if stored else None
+            if state != "AVAILABLE" and (state or published or "bytes" not in wanted):
+                raise self._conflict(f"{':'.join(did)} has no available replica at {self._rse}")
+            if stored and (key := _difference(wanted, stored, published)):
+                raise self._conflict(f"{':'.join(did)} is registered with another value for {key}")
+            if state and "pfn" in wanted:
+                pfns[did] = wanted["pfn"]
+        if pfns:
+            self._compare_pfns(pfns)
+
+    def _compare_pfns(self, pfns: Mapping[tuple[str, str], str]) -> None:
+        """Let the node resolve the PFNs, because one replica has many spellings."""
+        body = {"rse": self._rse, "pfns": list(pfns.values())}
+        lines = self._session.request("POST", "/replicas/dids", body, headers=FRESH).data
+        found = {((did["scope"], did["name"]), pfn) for line in lines for pfn, did in line.items()}
+        for did, pfn in pfns.items():
+            if (did, pfn) not in found:
+                raise self._conflict(f"{':'.join(did)} is registered with another URL than {pfn}")
+
+
+def _difference(wanted: Mapping[str, Any], stored: FileStatus, published: bool) -> str | None:
+    if wanted.get("bytes", stored.bytes) != stored.bytes:
+        return "bytes"
+    for kind in ("adler32", "md5", "sha256"):
+        checksum = getattr(stored, kind) or ""  # only the first publication adds a missing one
+        if kind in wanted and (checksum or published) and wanted[kind].lower() != checksum.lower():
+            return kind
+    return _differing_key(wanted.get("meta", {}), {**DEFAULT_META, **stored.meta})
+
+
+def _differing_key(wanted: Mapping[str, Any], stored: Mapping[str, Any]) -> str | None:
+    for key in sorted(wanted.keys() - _TIME_KEYS):
+        value, other = json.loads(to_json(wanted[key])), stored.get(key)
+        if key == "guid" and value:
+            value = value.replace("-", "").lower()
+        if value != other and not (key in _CONVERTED_KEYS and str(value) == str(other)):
+            return key
+    return None

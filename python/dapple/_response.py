@@ -1,0 +1,58 @@
+"""The meaning of a node's response."""
+
+from __future__ import annotations
+
+import json
+from typing import Any
+
+from . import errors
+from .model import Response
+
+_ERRORS = {
+    400: errors.InvalidRequest, 401: errors.AccessDenied, 403: errors.AccessDenied, 404: errors.NotFound,
+    409: errors.Conflict, 410: errors.ChangesGone, 412: errors.PreconditionFailed, 413: errors.InvalidRequest,
+    414: errors.InvalidRequest, 423: errors.Conflict, 429: errors.Unavailable, 502: errors.Unavailable,
+    503: errors.Unavailable, 504: errors.Unavailable, 507: errors.Unavailable,
+}
+
+
+def read_body(raw: Any) -> Any:
+    """Read and decode the body of urllib3's response. Incomplete JSON raises ValueError."""
+    body, kind = raw.read(), raw.headers.get("Content-Type", "")
+    if not body and raw.length_remaining is None and not raw.chunked:
+        raise ValueError("the response ends after its headers")
+    if kind.startswith("application/x-json-stream"):
+        return [json.loads(line) for line in body.splitlines() if line]
+    if body.startswith((b"[", b"{")) or body and kind.startswith("application/json"):  # Rucio labels some JSON as text
+        return json.loads(body)
+    try:
+        return body.decode()
+    except UnicodeDecodeError:
+        return body
+
+
+def is_fallback(response: Response) -> bool:
+    """Report whether the node knew no leader, and has responded from its own copy."""
+    return "X-Dapple-Fallback" in response.headers
+
+
+def is_temporary(response: Response) -> bool:
+    """Report whether a retry can help. A node's 503 lacks Retry-After only if an RSE is closed."""
+    if response.status == 503 and "X-Dapple-Node" in response.headers:
+        return "Retry-After" in response.headers
+    return response.status in (429, 502, 503, 504)
+
+
+def error_of(response: Response) -> errors.DappleError:
+    """Return the error for an unsuccessful response."""
+    kind = response.headers.get("ExceptionClass")
+    if kind and isinstance(response.data, dict):
+        message = response.data.get("ExceptionMessage", kind)
+    elif "Location" in response.headers:
+        message = f"the server redirects to {response.headers['Location']}: give the client the nodes' own URLs"
+    else:
+        message = f"HTTP status {response.status}: {response.data!s:.200}"
+    error_type = _ERRORS.get(response.status, errors.DappleError)
+    error = errors.LoginFailed(message) if kind == "CannotAuthenticate" else error_type(message)
+    error.status, error.kind = response.status, kind
+    return error

@@ -1,0 +1,248 @@
+"""The client's methods."""
+
+from __future__ import annotations
+
+import os
+import ssl
+from collections.abc import Iterable, Iterator, Mapping
+from itertools import islice
+from pathlib import Path
+from typing import IO, Any, Union
+from urllib.parse import urlsplit
+
+from ._download import Storages
+from ._encoding import HTTP_SCHEMES, api_path, from_json, without_none
+from ._feed import read_changes
+from ._lookup import look_up
+from ._nodes import Nodes
+from ._publication import Publication
+from ._session import FRESH, Session
+from .errors import Conflict, LoginFailed, NotFound
+from .model import Change, Count, File, FileStatus, Folder, Group, NewFile, Response
+
+# One or more names in the method's scope, or files, which have their own scope.
+Names = Union[str, File, Iterable[Union[str, File]]]
+
+_PAGE_SIZE = 1000
+
+
+class Client:
+    """A connection to a cluster. It logs in, changes nodes and retries by itself. Threads and forks can share it.
+
+    `url`, `user`, `password`, `account`, `ca` and `folder` default to DAPPLE_URL, DAPPLE_USER and so on. `url` and
+    `folder` take a list, or a text with commas. `token` replaces the user and the password, and is not renewed.
+    With `consistency="linearizable"`, a read fails instead of warning with StaleRead.
+    `timeout` is the longest silence of a server in seconds. After `retry_for` seconds, a request tries each node
+    a last time. Keep that far below the nodes' --idempotency-window.
+    """
+
+    def __init__(self, url: str | Iterable[str] | None = None, *, user: str | None = None, password: str | None = None,
+                 account: str | None = None, token: str | None = None, ca: str | None = None,
+                 folder: str | Path | Iterable[str | Path] | None = None, consistency: str | None = None,
+                 timeout: float = 60, retry_for: float = 30) -> None:
+        urls = [part.rstrip("/") for part in _split(url or os.getenv("DAPPLE_URL") or "http://127.0.0.1:8080")]
+        if not urls or not all(parts.scheme in ("http", "https") and parts.hostname for parts in map(urlsplit, urls)):
+            raise ValueError(f"each URL must begin with http://HOST or https://HOST: {urls}")
+        if timeout <= 0:
+            raise ValueError("timeout must be above 0")
+        if ca := ca or os.getenv("DAPPLE_CA") or None:
+            try:
+                ssl.create_default_context(cafile=ca)
+            except OSError as error:
+                raise ValueError(f"cannot read the CA certificates in {ca}: {error}") from error
+        headers = without_none({"X-Rucio-Account": account or os.getenv("DAPPLE_ACCOUNT") or None})
+        login = {} if token else {**headers, **_login_headers(user, password)}
+        headers.update(without_none({"X-Rucio-Auth-Token": token, "X-Dapple-Consistency": consistency}))
+        self._session = Session(Nodes(urls, ca, timeout), login, headers, retry_for)
+        self._storages = Storages(_split(os.getenv("DAPPLE_FOLDER", "") if folder is None else folder), ca, timeout)
+
+    def __enter__(self) -> Client:
+        return self
+
+    def __exit__(self, *exception: object) -> None:
+        self.close()
+
+    def close(self) -> None:
+        """Close the idle connections."""
+        self._session.nodes.connections.close()
+        self._storages.connections.close()
+
+    def files(self, scope: str, *, where: Mapping[str, Any] | None = None, sort: str | None = None,
+              limit: int | None = None, **filters: Any) -> Iterator[File]:
+        """Yield the files that meet all conditions, by name, or with `sort` by [-]bytes, created_at or updated_at.
+
+        `where` is a dictionary such as {"app_sample": "S7", "bytes.gte": 9, "name.like": "*.csv"}. The filters are
+        prefix, dataset, rse, not_rse, fewer_copies_than, created_after, created_before, updated_after, md5 and sha256.
+        """
+        if "delimiter" in filters:
+            raise TypeError("files() lists no folders: use ls()")
+        return (from_json(File, item) for item in self._list(scope, where=where, sort=sort, limit=limit, **filters))
+
+    def ls(self, scope: str, folder: str = "", **options: Any) -> Iterator[File | Folder]:
+        """Yield the files and the subfolders of a folder. It takes the options of `files`, and `totals=True`."""
+        prefix = folder.rstrip("/")
+        for item in self._list(scope, prefix=prefix and prefix + "/", delimiter="/", **options):
+            yield from_json(File, item) if item["type"] == "FILE" else from_json(Folder, item)
+
+    def _list(self, scope: str, limit: int | None = None, **params: Any) -> Iterator[Any]:
+        pages = {"page_size": min(limit or _PAGE_SIZE, _PAGE_SIZE), "page_time": None if params.get("sort") else "1s"}
+        items = self._session.items(api_path("files", scope), {"with": "pfns,meta,times", **pages, **params})
+        return islice(items, limit)
+
+    def count(self, scope: str, **filters: Any) -> Count:
+        """Count the files that `files` would yield."""
+        return from_json(Count, self._count(scope, group_by=None, **filters)[0])
+
+    def count_by(self, scope: str, key: str, **filters: Any) -> list[Group]:
+        """Count the files for each of up to 1,000 values of a metadata key, most files first."""
+        return [from_json(Group, item) for item in self._count(scope, group_by=key, **filters)]
+
+    def _count(self, scope: str, **params: Any) -> Any:
+        return self._session.request("GET", api_path("files", scope), params={**params, "count": True}).data
+
+    def stat(self, scope: str, name: str) -> FileStatus:
+        """Return one file, or raise NotFound."""
+        if file := next(self.stat_many(scope, name), None):
+            return file
+        # A fallback cannot show that a file is missing, so ask a fresh node.
+        if file := next(look_up(self._session, _dids(scope, name), FRESH), None):
+            return file
+        raise NotFound(f"there is no file {scope}:{name}")
+
+    def stat_many(self, scope: str, names: Names) -> Iterator[FileStatus]:
+        """Yield the files with these names, in their order. Unknown names are omitted."""
+        return look_up(self._session, _dids(scope, names))
+
+    def register(self, scope: str, files: Iterable[NewFile], *, rse: str) -> None:
+        """Register up to 10,000 replicas: all or none. A known replica keeps its URL and metadata, with a warning."""
+        self._write_replicas("POST", rse, [_new_item(scope, file) for file in files])
+
+    def replace(self, scope: str, file: NewFile, *, rse: str, if_version: int) -> None:
+        """Register new content under a known name. Read `stat(...).versions[rse]` before you overwrite the file."""
+        self._write_replicas("POST", rse, [{**_new_item(scope, file), "replace": True, "if_version": if_version}])
+
+    def set_state(self, scope: str, names: Names, state: str, *, rse: str) -> None:
+        """Set the state of up to 10,000 replicas, such as AVAILABLE or UNAVAILABLE."""
+        self._write_replicas("PUT", rse, [{**did, "state": state} for did in _dids(scope, names)])
+
+    def unregister(self, scope: str, names: Names, *, rse: str, keep_copies: int | None = None) -> None:
+        """Remove up to 10,000 replicas from the catalogue, but not from the storage: all or none.
+
+        Raise PreconditionFailed if fewer than `keep_copies` good copies of a file would remain.
+        """
+        self._write_replicas("DELETE", rse, _dids(scope, names), keep_copies=keep_copies)
+
+    def _write_replicas(self, method: str, rse: str, files: list[dict[str, Any]], **params: Any) -> None:
+        if files:  # a node refuses an application's empty request
+            self._session.request(method, "/replicas", {"rse": rse, "files": files}, params)
+
+    def set_meta(self, scope: str, names: Names, meta: Mapping[str, Any]) -> None:
+        """Set metadata keys of files, datasets or containers. Their other keys stay."""
+        items = [{**did, "meta": meta} for did in _dids(scope, names)]
+        self._session.request("POST", "/dids/bulkdidsmeta", {"dids": items})
+
+    def delete_meta(self, scope: str, name: str, key: str) -> None:
+        """Remove a custom metadata key. To remove a built-in key, set it to None."""
+        self._session.request("DELETE", api_path("dids", scope, name, "meta"), params={"key": key})
+
+    def publish(self, scope: str, name: str, files: Iterable[NewFile | File | str], *, rse: str,
+                meta: Mapping[str, Any] | None = None) -> None:
+        """Create a dataset that stays fixed: it is closed and monotonic, and a rule keeps its files at the RSE.
+
+        New files are registered in the same write as the dataset. The others must be available at the RSE. The rule
+        needs a quota there.
+        Repeating the call succeeds, and completes an interrupted one. Other files, sizes, checksums, URLs or metadata
+        raise Conflict, and change nothing.
+        """
+        items = [_dids(scope, file)[0] if isinstance(file, (str, File)) else _new_item(scope, file) for file in files]
+        Publication(self._session, scope, name, rse, items, meta or {}).publish()
+
+    def attach(self, scope: str, name: str, children: Names, *, create: str | None = None) -> None:
+        """Add files to a dataset, or datasets to a container, unless it has them already.
+
+        With `create="DATASET"` or `create="CONTAINER"`, a missing collection is created.
+        """
+        dids = _dids(scope, children)
+        if create:
+            try:
+                self._session.request("POST", api_path("dids", scope, name), {"type": create, "dids": dids})
+                return
+            except Conflict as error:
+                if error.kind != "DataIdentifierAlreadyExists":
+                    raise
+        if dids:
+            attachment = {"scope": scope, "name": name, "dids": dids}
+            self._session.request("POST", "/dids/attachments", {"attachments": [attachment], "ignore_duplicate": True})
+
+    def detach(self, scope: str, name: str, children: Names) -> None:
+        """Remove files from a dataset, or datasets from a container. They stay registered."""
+        if dids := _dids(scope, children):
+            self._session.request("DELETE", api_path("dids", scope, name, "dids"), {"dids": dids})
+
+    def changes(self, scope: str | None = None, *, since: int | None = None, follow: bool = True,
+                name: str | None = None, kind: str | None = None, rse: str | None = None,
+                heartbeats: bool = False) -> Iterator[Change]:
+        """Yield each event after the revision `since` once, in order. 0 means all retained events, and None this call.
+
+        With `follow`, the iterator waits for new events, through any outage. `kind` is a list such as
+        "replica,did.added". With `heartbeats`, an event of the kind "heartbeat" reports the position every 2 seconds.
+        """
+        if since is None:
+            since = self._session.request("GET", "/changes", params={"follow": False}).data[-1]["revision"]
+
+        def is_wanted(change: Change) -> bool:
+            if change.kind == "heartbeat":
+                return heartbeats
+            return not scope or scope in (change.scope, change.details.get("child_scope"))  # the node matches a prefix
+
+        filters = {"scope": scope, "name": name, "kind": kind, "rse_expression": rse}
+        return (change for change in read_changes(self._session, since, follow, filters) if is_wanted(change))
+
+    def open(self, scope: str, name: str) -> IO[bytes]:
+        """Download a file to a temporary file, verify its size and checksums, and return it for reading.
+
+        If a replica fails, the next one is tried. If all fail, Unreadable names each cause.
+        """
+        listed = self._session.request("POST", "/replicas/list", {
+            "dids": _dids(scope, name), "schemes": ["file", *HTTP_SCHEMES], "verdicts": True,
+            "all_states": True, "ignore_availability": False, "resolve_archives": False,
+        }, {"page_size": 1}).data
+        if not listed or (listed[0]["scope"], listed[0]["name"]) != (scope, name):  # a dataset lists its files
+            raise NotFound(f"there is no file {scope}:{name}")
+        return self._storages.download(listed[0])
+
+    def request(self, method: str, path: str, body: Any = None, *, params: Mapping[str, Any] | None = None,
+                headers: Mapping[str, str] | None = None) -> Response:
+        """Send any request of the REST API, with the same logins, retries and errors. `path` must be escaped."""
+        if not path.startswith("/") or "#" in path:
+            raise ValueError(f"the path must begin with a slash, and be escaped with urllib.parse.quote: {path}")
+        return self._session.request(method.upper(), path, body, params, headers)
+
+
+def _split(values: str | Path | Iterable[str | Path]) -> list[str]:
+    if isinstance(values, str):
+        return [part.strip() for part in values.split(",") if part.strip()]
+    return [str(values)] if isinstance(values, Path) else [str(value) for value in values]
+
+
+def _login_headers(user: str | None, password: str | None) -> dict[str, str]:
+    if password is None:
+        file = os.getenv("DAPPLE_PASSWORD_FILE")
+        password = Path(file).read_text("utf-8").rstrip("\r\n") if file else os.getenv("DAPPLE_PASSWORD")
+    user = user or os.getenv("DAPPLE_USER")
+    if not user or not password:
+        raise LoginFailed("set DAPPLE_USER, and DAPPLE_PASSWORD or DAPPLE_PASSWORD_FILE, or pass user and password")
+    return {"X-Rucio-Username": user, "X-Rucio-Password": password}
+
+
+def _dids(scope: str, names: Names) -> list[dict[str, Any]]:
+    return [
+        {"scope": name.scope, "name": name.name} if isinstance(name, File) else {"scope": scope, "name": name}
+        for name in ([names] if isinstance(names, (str, File)) else names)
+    ]
+
+
+def _new_item(scope: str, file: NewFile) -> dict[str, Any]:
+    if not isinstance(file, NewFile):
+        raise TypeError(f"a file to register must be a dapple.NewFile, not {type(file).__name__}")
+    return {"scope": scope, **without_none(vars(file))}

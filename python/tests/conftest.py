@@ -1,0 +1,51 @@
+import os
+import uuid
+from contextlib import closing
+
+import pytest
+from servers import Cluster
+
+
+@pytest.fixture(scope="session", autouse=True)
+def clean_environment(tmp_path_factory):
+    with pytest.MonkeyPatch.context() as patch:
+        for name in [name for name in os.environ if name.startswith("DAPPLE_")]:
+            patch.delenv(name)
+        patch.setenv("DAPPLE_MIN_FREE_DISK", str(16 << 20))
+        for name in ("XDG_CONFIG_HOME", "XDG_CACHE_HOME"):
+            patch.setenv(name, str(tmp_path_factory.mktemp("home")))
+        yield
+
+
+@pytest.fixture(scope="session")
+def cluster(request, tmp_path_factory):
+    """Three nodes with the RSE DISK. They speak HTTP, unless the fixture's parameter is https."""
+    with closing(Cluster(tmp_path_factory.mktemp("cluster"), getattr(request, "param", "http"))) as cluster:
+        cluster.start()
+        cluster.run("rse add DISK --protocol https://disk.example.org:443/data --keep-last-copies")
+        yield cluster
+
+
+@pytest.fixture
+def scope(cluster):
+    """The name of a new application, which is also its user name and its scope."""
+    name = "app" + uuid.uuid4().hex[:8]
+    cluster.allow(name, "DISK")
+    return name
+
+
+@pytest.fixture
+def app(cluster, scope):
+    with cluster.client(scope) as client:
+        yield client
+
+
+@pytest.fixture
+def add_rse(cluster, scope):
+    """A function that adds an RSE at which the application chooses its URLs below URL/app/."""
+    def add(url):
+        name = "RSE" + uuid.uuid4().hex[:8].upper()
+        cluster.run(f"rse add {name} --non-deterministic --protocol {url} --keep-last-copies")
+        cluster.allow(scope, name + " --folder app")
+        return name
+    return add

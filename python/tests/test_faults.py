@@ -1,0 +1,125 @@
+"""One client, shared by threads and processes, while real nodes fail."""
+
+import itertools
+import multiprocessing
+import pickle
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+
+import pytest
+from servers import PATIENCE, wait_for
+
+import dapple
+
+https = pytest.mark.parametrize("cluster", ["https"], indirect=True)
+
+
+@pytest.fixture(autouse=True)
+def repair(cluster):
+    yield
+    cluster.start()
+
+
+def add_dataset(client, scope, name):
+    """Return what the client reports. A write that was applied twice raises Conflict."""
+    try:
+        client.request("POST", f"/dids/{scope}/{name}", {"type": "DATASET"})
+    except dapple.OutcomeUnknown:
+        return "unknown"
+    except dapple.Unavailable:
+        return "refused"
+    return "done"
+
+
+@contextmanager
+def writers(client, scope):
+    """Write from four threads, and yield the outcomes by name."""
+    outcomes, numbers, stop = {}, itertools.count(), threading.Event()
+
+    def write():
+        while not stop.is_set():
+            name = f"d{next(numbers)}"
+            outcomes[name] = add_dataset(client, scope, name)
+
+    with ThreadPoolExecutor(4) as pool:
+        running = [pool.submit(write) for _ in range(4)]
+        try:
+            wait_for(lambda: len(outcomes) >= 20)
+            yield outcomes
+        finally:
+            stop.set()
+            for thread in running:
+                thread.result()
+
+
+def follow_until_end(client, scope):
+    deadline = time.monotonic() + PATIENCE
+    for event in client.changes(scope, since=0, kind="did.added", heartbeats=True):
+        assert time.monotonic() < deadline
+        if event.name == "end":
+            return
+        if event.name:
+            yield event.name
+
+
+@pytest.mark.parametrize("cluster, fault", [("http", "kill"), ("https", "freeze")], indirect=["cluster"])
+def test_leader_fails(cluster, scope, fault):
+    leader = cluster.leader()
+    client = cluster.client(scope, cluster.urls_from(leader))
+    with ThreadPoolExecutor() as pool:
+        followed = pool.submit(sorted, follow_until_end(client, scope))
+        with writers(client, scope) as outcomes:
+            getattr(cluster, fault)(leader)
+            enough = len(outcomes) + 20
+            assert cluster.client(scope, cluster.urls_from(leader)).count(scope).files == 0
+            wait_for(lambda: len(outcomes) >= enough)
+        add_dataset(client, scope, "end")
+        assert set(outcomes.values()) == {"done"}
+        assert followed.result() == sorted(outcomes)
+
+
+@https
+def test_majority_is_lost(cluster, app, scope):
+    leader = cluster.leader()
+    client = cluster.client(scope, cluster.urls_from(leader), retry_for=0)
+    with writers(client, scope) as outcomes:
+        cluster.kill(*{0, 1, 2} - {leader})
+        wait_for(lambda: "refused" in list(outcomes.values()))
+    with pytest.warns(dapple.StaleRead):
+        assert client.count(scope).files == 0
+        with pytest.raises(dapple.Unavailable):
+            client.stat(scope, "maybe-new")
+    cluster.start()
+    add_dataset(app, scope, "end")
+    added = set(follow_until_end(app, scope))
+    assert {outcomes[name] for name in added} <= {"done", "unknown"}
+    assert {outcomes[name] for name in outcomes.keys() - added} <= {"refused", "unknown"}
+
+
+@https
+def test_fork_while_threads_write(cluster, app, scope):
+    def child(number):
+        for name in (f"child{number}-{i}" for i in range(20)):
+            assert add_dataset(app, scope, name) == "done"
+            assert app.request("GET", f"/dids/{scope}/{name}").data["name"] == name
+        app.close()
+
+    with writers(app, scope) as outcomes:
+        children = [multiprocessing.get_context("fork").Process(target=child, args=(i,), daemon=True) for i in range(3)]
+        for process in children:
+            process.start()
+        for process in children:
+            process.join(PATIENCE)
+    assert [process.exitcode for process in children] == [0, 0, 0]
+    assert set(outcomes.values()) == {"done"}
+    assert add_dataset(pickle.loads(pickle.dumps(app)), scope, "pickled") == "done"
+
+
+@https
+def test_certificate_is_verified(cluster, scope):
+    with pytest.raises(dapple.Unavailable, match="CERTIFICATE_VERIFY_FAILED"):
+        cluster.client(scope, ca=None).count(scope)
+    with pytest.raises(dapple.Unavailable, match="match"):
+        cluster.client(scope, cluster.urls[0].replace("127.0.0.1", "localhost"), retry_for=0).count(scope)

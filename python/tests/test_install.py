@@ -1,0 +1,42 @@
+"""The installation into a fresh environment, without a network. The dependencies are the system's."""
+
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from dapple import NewFile
+
+PROGRAM = """
+import pathlib, sys, pandas
+print(pandas.read_csv(sys.argv[1]).y.sum())
+package = pathlib.Path(sys.modules["dapple"].__file__).parent
+assert package.is_relative_to(sys.prefix) and (package / "py.typed").exists()
+"""
+
+
+@pytest.mark.parametrize("source", ["wheel", "git"])
+def test_pandas_finds_the_installed_package(cluster, app, scope, add_rse, tmp_path, source):
+    def run(*command):
+        env = {**cluster.environment(scope), "DAPPLE_FOLDER": str(tmp_path / "store")}
+        return subprocess.check_output(command, cwd=tmp_path, env=env, text=True)
+
+    shutil.copytree(Path(__file__).parents[1], tmp_path / "clone/python")
+    run(sys.executable, "-m", "venv", "--system-site-packages", "--without-pip", "venv")
+    pip, offline = ["venv/bin/python", "-I", "-m", "pip"], ["--no-index", "--no-build-isolation", "--no-cache-dir"]
+    if source == "wheel":
+        run(*pip, "wheel", *offline, "--no-deps", "clone/python")
+        url = next(tmp_path.glob("*.whl")).as_uri()
+    else:
+        for command in ("init -q", "add .", "-c user.name=test -c user.email=test@example.org commit -q -m test"):
+            run("git", "-C", "clone", *command.split())
+        url = f"git+file://localhost{tmp_path}/clone#subdirectory=python"
+    run(*pip, "install", *offline, "dapple-client[fsspec] @ " + url)
+
+    stored = tmp_path / "store/app/run1.csv"
+    stored.parent.mkdir(parents=True)
+    rse = add_rse(f"file://{tmp_path}/store")
+    app.register(scope, [NewFile("run1.csv", stored.write_text("x,y\n1,2\n3,4\n"), f"file://{stored}")], rse=rse)
+    assert run("venv/bin/python", "-I", "-c", PROGRAM, f"dapple://{scope}/run1.csv") == "6\n"

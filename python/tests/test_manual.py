@@ -1,0 +1,46 @@
+"""The pages of the manual that use the package. test/readme runs the first guide with faults too."""
+
+import doctest
+import os
+import re
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+PACKAGE = Path(__file__).parents[1]
+
+
+def blocks(page, language):
+    found = re.findall(f"```{language}\n(.*?)```", (PACKAGE.parent / "docs" / page).read_text(), re.DOTALL)
+    assert found
+    return found
+
+
+@pytest.fixture
+def set_up(cluster, tmp_path, monkeypatch):
+    """A function that runs a page's commands as root, but with the URLs and the login of the test's cluster."""
+    def run(page):
+        commands = re.findall(r"^\$ (?!export )(.*)", "".join(blocks(page, "console")), re.MULTILINE)
+        subprocess.run(["bash", "-ec", "\n".join(commands)], env=cluster.environment("root"), check=True)
+
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setenv("DAPPLE_URL", ",".join(cluster.urls))
+    monkeypatch.setenv("PYTHONPATH", str(PACKAGE), prepend=os.pathsep)
+    return run
+
+
+def test_first_guide_and_tasks(set_up):
+    guide, tasks = "start/first-application.md", "use/application-tasks.md"
+    set_up(guide)
+    printed = subprocess.check_output([sys.executable, "-c", blocks(guide, "python")[0]], text=True)
+    assert printed == blocks(guide, "text")[0]
+    set_up(tasks)
+    session = doctest.DocTestParser().get_doctest("\n".join(blocks(tasks, "pycon")), {}, tasks, None, 0)
+    assert doctest.DocTestRunner(verbose=False, optionflags=doctest.ELLIPSIS).run(session).failed == 0
+
+
+def test_server_for_pytest(set_up):
+    Path("test_page.py").write_text(blocks("use/python-client.md", "python")[-1])
+    subprocess.run([sys.executable, "-m", "pytest", "-q", "test_page.py"], check=True)

@@ -32,6 +32,8 @@ type didLine struct {
 	Near bool `json:"-"`
 	// Searched is the part of the name that the page highlights.
 	Searched string `json:"-"`
+	// Matched has the values of the metadata keys that a search has asked for.
+	Matched []metaValue `json:"-"`
 }
 
 // Is returns the DID type in lower case.

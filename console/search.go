@@ -70,6 +70,9 @@ func (p *page) listHits(text string, conditions []where.Condition) error {
 		return err
 	}
 	found.selectPage()
+	if err := found.addMatchedValues(p); err != nil {
+		return err
+	}
 	return p.renderUnless(p.addPlaces(found.DIDs), "search", found)
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"time"
 )
 
@@ -31,6 +32,38 @@ func (s *searchPage) searchMetadata(p *page) error {
 		return err
 	}
 	return s.Files.searchScopes(p, scopes, wanted, "file", until)
+}
+
+// addMatchedValues reads the values that the DIDs on this page have for the keys of the conditions.
+func (s *searchPage) addMatchedValues(p *page) error {
+	var keys []string
+	for _, c := range s.Conditions {
+		if key := c.Plain().Key; key != "name" && key != "scope" && !slices.Contains(keys, key) {
+			keys = append(keys, key)
+		}
+	}
+	if len(keys) == 0 || len(s.DIDs) == 0 {
+		return nil
+	}
+	lines := map[didName]*didLine{}
+	var dids []didName
+	for i, d := range s.DIDs {
+		name := didName{d.Scope, d.Name}
+		lines[name], dids = &s.DIDs[i], append(dids, name)
+	}
+	all, err := postAll[map[string]any](p, "/dids/bulkmeta", map[string]any{"dids": dids, "plugin": "ALL"})
+	if err != nil {
+		return err
+	}
+	for _, meta := range all {
+		line := lines[didName{formatAny(meta["scope"]), formatAny(meta["name"])}]
+		for _, key := range keys {
+			if line != nil && meta[key] != nil {
+				line.Matched = append(line.Matched, metaValue{key, meta[key]})
+			}
+		}
+	}
+	return nil
 }
 
 // filterParams returns the conditions as parameters of the API's search. It uses the parameter

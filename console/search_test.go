@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/url"
 	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -142,6 +143,11 @@ func TestSearchByMetadata(t *testing.T) {
 	_, page := search("organism=rat", "&show=file")
 	require.Equal(t, []string{"s:g"}, hits(page))
 	require.Contains(t, page, "--type file --where organism=rat")
+	_, page = search("temp>1 temp<10 project=X source=*", "")
+	require.Equal(t, 1, strings.Count(page, ">temp = 9<"))
+	require.Contains(t, page, ">project = X<")
+	require.Contains(t, page, "b=&lt;c&gt;")
+	require.NotContains(t, page, "house mouse")
 	_, page = search("organism==rat", "")
 	for _, text := range []string{"Nothing has such metadata", "the operators are", "/ui/search?q=%2Aorganism%3D%3Drat%2A"} {
 		require.Contains(t, page, text)

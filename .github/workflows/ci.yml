@@ -22,7 +22,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        group: [static, tests, race, servers, build, release]
+        group: [static, tests, race, servers, python, build, release]
     steps:
       - name: tools that .ci/run expects
         run: |

@@ -40,5 +40,8 @@ func asHTTPS(address string) string {
 // have been registered with its escapes.
 func NeedsEscapes(pfn string) bool {
 	decoded, err := url.PathUnescape(pfn)
-	return err != nil || decoded == pfn && strings.ContainsFunc(pfn, func(r rune) bool { return r == ' ' || r == '#' || r > '~' })
+	if err != nil {
+		return true
+	}
+	return decoded == pfn && strings.ContainsFunc(pfn, func(r rune) bool { return r == ' ' || r == '#' || r > '~' })
 }

@@ -96,8 +96,11 @@ func newPathFile(item *Fields) (*command.NewFile, error) {
 	if f.Pfn = item.OptionalString("pfn"); item.Err != nil {
 		return nil, item.Err
 	}
-	if f.Meta, err = ReadMetadata(item.Use("meta")); err != nil || !item.Has("guid") {
-		return f, err
+	if f.Meta, err = ReadMetadata(item.Use("meta")); err != nil {
+		return nil, err
+	}
+	if !item.Has("guid") {
+		return f, nil
 	}
 	if f.Meta == nil {
 		f.Meta = map[string]string{}

@@ -32,6 +32,8 @@ const nameOffset = 1 + 4
 
 func scopeOfKey(key []byte) uint32 { return binary.BigEndian.Uint32(key[1:]) }
 
+func endOfScope(key []byte) []byte { return kv.PrefixEnd(key[:nameOffset]) }
+
 // fileMatcher applies a FileFilter to DIDs, which it must get in ascending order of key.
 type fileMatcher struct {
 	*FileFilter

@@ -2,6 +2,7 @@ package query
 
 import (
 	"bytes"
+	"encoding/binary"
 
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
@@ -22,11 +23,12 @@ type metadataReader struct {
 	// rows are the records of the batch, and next is the first that is not before the current file.
 	rows []metadataRow
 	next int
-	// served counts the rows of the batch that were asked for. last is set if no record follows the batch.
+	// served counts the rows of the batch that were asked for.
 	served int
-	last   bool
-	buffer []byte
-	texts  kv.TextArena
+	// finished is the number of a scope that has no record after the batch, or 0.
+	finished uint32
+	buffer   []byte
+	texts    kv.TextArena
 }
 
 // metadataRow is a metadata record, with its key after the table's byte.
@@ -35,7 +37,7 @@ type metadataRow struct{ ref, record []byte }
 // reset begins a new batch.
 func (r *metadataReader) reset() {
 	r.rows, r.buffer = r.rows[:0], r.buffer[:0]
-	r.next, r.served, r.last = 0, 0, true
+	r.next, r.served, r.finished = 0, 0, 0
 }
 
 // add copies a record of the metadata table to the batch.
@@ -55,7 +57,7 @@ func (r *metadataReader) valueOf(ref []byte, key string) (string, error) {
 				return "", nil
 			}
 		}
-		if r.last {
+		if r.finished == binary.BigEndian.Uint32(ref) {
 			return "", nil
 		}
 		if err := r.readBatch(ref); err != nil {
@@ -77,12 +79,16 @@ func (r *metadataReader) valueIn(record []byte, key string) (string, error) {
 func (r *metadataReader) readBatch(from []byte) error {
 	limit := readAheadFactor * max(r.served, 1)
 	r.reset()
-	return r.v.Scan(inTable(kv.TableMetadata, from), []byte{kv.TableMetadata + 1}, func(key, record []byte) (bool, error) {
+	low, full := inTable(kv.TableMetadata, from), false
+	err := r.v.Scan(low, endOfScope(low), func(key, record []byte) (bool, error) {
 		r.add(key, record)
-		full := len(r.rows) == limit || len(r.buffer) >= readAheadBytes
-		r.last = !full
+		full = len(r.rows) == limit || len(r.buffer) >= readAheadBytes
 		return !full, nil
 	})
+	if !full {
+		r.finished = scopeOfKey(low)
+	}
+	return err
 }
 
 // keep returns a copy that is valid until the next batch.

@@ -71,7 +71,8 @@ func (r *metadataReader) meetsAll(record []byte, conditions []FileCondition) (bo
 func visitDIDs(v kv.View, rows []metadataRow, neighbours int, visit func(key, record []byte) (bool, error)) (more bool, err error) {
 	more = true
 	if steps := stepsPerLookup * (len(rows) - 1); steps > neighbours {
-		err = v.Scan(inTable(kv.TableDID, rows[0].ref), []byte{kv.TableDID + 1}, func(key, record []byte) (_ bool, err error) {
+		low := inTable(kv.TableDID, rows[0].ref)
+		err = v.Scan(low, endOfScope(low), func(key, record []byte) (_ bool, err error) {
 			if steps--; bytes.Equal(key[1:], rows[0].ref) {
 				rows = rows[1:]
 				more, err = visit(key, record)

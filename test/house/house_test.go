@@ -99,7 +99,7 @@ var imports = map[string][]string{
 	"cluster/health":      {"cluster/alarm", "internal/files/diskspace"},
 	"cluster/logging":     {},
 	"cluster/overload":    {},
-	"cluster/replication": {"transport"},
+	"cluster/replication": {"transport", "internal/process/timing"},
 	"cluster/voters":      {"cluster/health"},
 	"cluster/raftlog":     {"command", "cluster/internal/boltcheck", "internal/process/halt"},
 	"cluster/nodefile":    {"cluster/raftlog", "cluster/replication", "transport", "internal/process/halt"},

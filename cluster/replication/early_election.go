@@ -4,20 +4,22 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
-
-	"github.com/dapple-catalogue/dapple/internal/process/timing"
 )
 
 // Raft's heartbeat timeout cannot be lowered below the leader's lease. So a follower whose leader has died holds a
 // pre-vote itself, which changes no state, and then makes its Raft start an election with a TimeoutNow request.
 
 const (
-	// The pause between two early pre-votes doubles from firstPreVotePause to lastPreVotePause. A pre-vote fails
+	// The pause before an early pre-vote doubles from firstPreVotePause to lastPreVotePause. A pre-vote fails
 	// until all voters have noticed the leader's death.
 	firstPreVotePause, lastPreVotePause = time.Millisecond, 32 * time.Millisecond
+	// headStart delays a follower's first pre-vote, once per voter with a lower id. That voter wins if the logs are
+	// equal, and the handshakes of its rivals would only slow it down.
+	headStart = 3 * time.Millisecond
 	// preVotePatience is the time for which an early pre-vote waits for a silent voter on a LAN. A lower value
 	// splits the votes more often on busy hosts.
 	preVotePatience = 100 * time.Millisecond
@@ -29,13 +31,14 @@ type suspicion struct {
 	isDead func() bool
 	// lastEntry returns the last entry of the follower's log, or an empty one.
 	lastEntry func() raft.Log
+	outranked atomic.Bool // a better rival has asked for a pre-vote, and would refuse this follower
 }
 
 // ElectEarly takes part in an early election of the successor of a term's leader, until ctx ends or isDead returns
 // false. It returns true if this server has won the pre-vote. The server then refuses its rivals until isDead returns
 // false. Calls must not overlap.
 func (t *Transport) ElectEarly(ctx context.Context, leader raft.ServerID, term uint64, isDead func() bool) bool {
-	q, s := t.requests, &suspicion{term, isDead, t.lastEntry}
+	q, s := t.requests, &suspicion{term: term, isDead: isDead, lastEntry: t.lastEntry}
 	voters := t.voters()
 	if !slices.ContainsFunc(voters, func(v raft.Server) bool { return v.ID == q.id }) {
 		return false
@@ -43,17 +46,23 @@ func (t *Transport) ElectEarly(ctx context.Context, leader raft.ServerID, term u
 	needed := len(voters) / 2 // beside this server's own vote
 	others := slices.DeleteFunc(voters, func(v raft.Server) bool { return v.ID == q.id || v.ID == leader })
 	q.suspected.Store(s)
-	for pause := firstPreVotePause; isDead(); pause = min(2*pause, lastPreVotePause) {
-		if t.collectPreVotes(ctx, others, term+1) >= needed {
+	pause := firstPreVotePause
+	for _, v := range others {
+		if v.ID < q.id {
+			pause += headStart
+		}
+	}
+	time.Sleep(pause)
+	for ctx.Err() == nil && isDead() {
+		if !s.outranked.Load() && t.collectPreVotes(ctx, others, term+1) >= needed {
 			select {
 			case q.stand <- s:
 				return true
 			case <-ctx.Done():
 			}
 		}
-		if timing.Sleep(ctx, pause) != nil {
-			break
-		}
+		pause = min(2*pause, lastPreVotePause)
+		time.Sleep(pause)
 	}
 	q.suspected.Store(nil)
 	return false
@@ -116,6 +125,7 @@ func (q *requests) screenEarlyPreVote(rpc raft.RPC, asked *raft.RequestPreVoteRe
 		rpc.Respond(&raft.RequestPreVoteResponse{Term: r.CurrentTerm()}, nil)
 		return false
 	}
+	s.outranked.Store(true)
 	asked.Addr = []byte(leader)
 	return true
 }

@@ -164,7 +164,7 @@ type Timing struct {
 	Heartbeat        time.Duration `name:"heartbeat-timeout" shared:"" help:"Start an election if the leader is silent for this long; 0 is the built-in default."`
 	Election         time.Duration `name:"election-timeout" shared:"" help:"Start a new election if the last one has no winner after this long; 0 is the built-in default."`
 	Lease            time.Duration `name:"lease-timeout" shared:"" help:"Step down as leader if a majority is silent for this long; 0 is the built-in default."`
-	SnapshotInterval time.Duration `name:"snapshot-interval" help:"How often to check whether to truncate the log; 0 is the built-in default, 10s."`
+	SnapshotInterval time.Duration `name:"snapshot-interval" help:"How often to check whether to truncate the log; 0 is the built-in default, 2s."`
 
 	WriteLogFirst bool `name:"write-log-first" help:"As leader, write new log entries to disk before sending them to the followers, instead of at the same time."`
 
@@ -226,7 +226,7 @@ func (c *Config) setDefaults() {
 	c.Heartbeat = cmp.Or(c.Heartbeat, 500*time.Millisecond)
 	c.Election = cmp.Or(c.Election, c.Heartbeat)
 	c.Lease = cmp.Or(c.Lease, c.Heartbeat)
-	c.SnapshotInterval = cmp.Or(c.SnapshotInterval, 10*time.Second)
+	c.SnapshotInterval = cmp.Or(c.SnapshotInterval, 2*time.Second)
 	c.LogBytes = cmp.Or(c.LogBytes, 64<<20)
 	settings.SetDefaults(&c.Timing, &c.Limits)
 	if c.Rules == nil {

@@ -5,8 +5,6 @@ import (
 	"errors"
 
 	"github.com/hashicorp/raft"
-
-	"github.com/dapple-catalogue/dapple/cluster/raftlog"
 )
 
 // tuneLog converts Config.LogBytes, the wanted size of the log, into Raft's snapshot settings, which count entries.
@@ -18,7 +16,7 @@ func (c *Core) tuneLog() {
 	}
 	defer c.tuning.Unlock()
 	r := c.Raft()
-	want := cmp.Or(c.Config.KeptEntries, raftlog.EntriesFor(c.Config.LogBytes, c.Store.MeanEntry()))
+	want := cmp.Or(c.Config.KeptEntries, c.Store.EntriesToKeep(c.Config.LogBytes))
 	if d := float64(want) / float64(r.ReloadableConfig().TrailingLogs); d > 0.9 && d < 1.1 {
 		return
 	}

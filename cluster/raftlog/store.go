@@ -88,6 +88,7 @@ type Store struct {
 	looked time.Time
 	stuck  time.Duration
 	mean   float64          // recent mean size of an entry in bytes
+	sizes  logSizes         // sizes of the newest entries
 	writes [2]time.Duration // durations of the last two write transactions, newest first
 }
 
@@ -225,6 +226,7 @@ func (s *Store) storeAndMeasure(logs []*raft.Log) error {
 		// The store adds about 64 bytes to an entry. The mean covers the last few hundred
 		// entries.
 		s.mean += (float64(len(l.Data)+64) - s.mean) / 256
+		s.sizes.add(len(l.Data) + 64)
 	}
 	s.mu.Unlock()
 	s.seconds.Observe(time.Since(start).Seconds())

@@ -49,7 +49,7 @@ func (t *Transport) CallServer(ctx context.Context, serverID, address string, me
 
 	p := t.pools.poolFor(poolKey(serverID, address), t.cfg.MaxPerPeer)
 	c, err := t.acquireConn(ctx, p, serverID, address)
-	if err == nil && !t.mayCarry(c.Conn, method) {
+	if err == nil && t.cfg.Methods[method].OwnCluster && t.isUnconfirmed(c.Conn) {
 		p.releaseConn(c, 0)
 		err = errNoCluster
 	}
@@ -77,13 +77,11 @@ func (t *Transport) CallServer(ctx context.Context, serverID, address string, me
 	return code, response, nil
 }
 
-// mayCarry reports whether a call may be sent on a connection. See Method.OwnCluster.
-func (t *Transport) mayCarry(c net.Conn, method byte) bool {
-	if !t.cfg.Methods[method].OwnCluster {
-		return true
-	}
+// isUnconfirmed reports whether this node has a cluster, and the peer of a dialled connection had none. Such a
+// connection is not reused, because the peer may join any cluster.
+func (t *Transport) isUnconfirmed(c net.Conn) bool {
 	own := t.Cluster()
-	return own == ClusterID{} || confirmedCluster(c) == own
+	return own != ClusterID{} && confirmedCluster(c) != own
 }
 
 func (t *Transport) methodName(method byte) string {
@@ -157,7 +155,7 @@ func (t *Transport) dialFor(ctx context.Context, p *pool, serverID, address stri
 
 // releaseConn frees the slot of a connection, and keeps the connection if it is reusable.
 func (t *Transport) releaseConn(p *pool, c pooledConn, reusable bool) {
-	if reusable && c.generation == t.pools.generation.Load() {
+	if reusable && c.generation == t.pools.generation.Load() && !t.isUnconfirmed(c.Conn) {
 		p.releaseConn(c, t.cfg.MaxIdle)
 	} else {
 		p.releaseConn(c, 0)

@@ -53,6 +53,8 @@ def error_of(response: Response) -> errors.DappleError:
     else:
         message = f"HTTP status {response.status}: {response.data!s:.200}"
     error_type = _ERRORS.get(response.status, errors.DappleError)
+    if (response.status, kind) == (500, "UnsupportedOperation"):  # Rucio's status for some refusals
+        error_type = errors.InvalidRequest
     error = errors.LoginFailed(message) if kind == "CannotAuthenticate" else error_type(message)
     error.status, error.kind = response.status, kind
     return error

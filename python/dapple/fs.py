@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import os
 from datetime import datetime
 from typing import Any
@@ -24,6 +25,8 @@ class DappleFileSystem(AbstractFileSystem):  # type: ignore
 
     def _split(self, path: str) -> tuple[str, str]:
         scope, _, name = self._strip_protocol(path).lstrip("/").partition("/")
+        if ":" in scope:
+            raise ValueError(f"write dapple://SCOPE/NAME, with a slash after the scope: {path}")
         return scope, name
 
     def ls(self, path: str, detail: bool = True, **options: Any) -> list[Any]:
@@ -64,7 +67,8 @@ class DappleFileSystem(AbstractFileSystem):  # type: ignore
 
     def _open(self, path: str, mode: str = "rb", **options: Any) -> Any:
         if mode != "rb":
-            raise PermissionError("dapple:// is read-only")
+            # After a PermissionError, pandas would try again with an option for S3, and report that failure.
+            raise OSError(errno.EROFS, "dapple:// is read-only")
         file: Any = self.client.open(*self._split(path))
         file.size = os.fstat(file.fileno()).st_size  # fsspec needs it to read ranges
         return file

@@ -68,7 +68,7 @@ def test_local_files(cluster, app, scope, add_rse, tmp_path):
     ]:
         with pytest.raises(dapple.Unreadable, match=cause):
             client.open(scope, name)
-    with pytest.raises(PermissionError):
+    with pytest.raises(OSError, match="read-only"):
         fs.open(f"{scope}/new", "wb")
     cluster.client("root").request("PUT", f"/rses/{rse}", {"availability_read": False})
     with pytest.raises(dapple.Unreadable, match="no readable RSE"):

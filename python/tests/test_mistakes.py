@@ -1,0 +1,23 @@
+"""Common mistakes get an error that names their cause."""
+
+import pandas
+import pytest
+from fsspec import register_implementation
+from servers import PASSWORD
+
+import dapple
+from dapple.fs import DappleFileSystem
+
+
+def test_missing_url_is_an_invalid_request(app, scope, add_rse):
+    with pytest.raises(dapple.InvalidRequest, match="PFN needed"):
+        app.register(scope, [dapple.NewFile("a", 1)], rse=add_rse("https://store.example.org:443/data"))
+
+
+def test_mistakes_with_pandas(cluster, scope):
+    register_implementation("dapple", DappleFileSystem, clobber=True)
+    login = {"url": cluster.urls, "user": scope, "password": PASSWORD}
+    with pytest.raises(OSError, match="read-only"):
+        pandas.DataFrame().to_csv(f"dapple://{scope}/a.csv", storage_options=login)
+    with pytest.raises(ValueError, match="dapple://SCOPE/NAME"):
+        pandas.read_csv(f"dapple://{scope}:a.csv", storage_options=login)

@@ -42,6 +42,7 @@ nav:
       - Overwrite and move files: use/changing-files.md
       - Consistency: use/consistency.md
       - Change feed: use/change-feed.md
+      - Python client: use/python-client.md
       - Go client: use/go-client.md
   - Tools:
       - Mover: tools/mover.md

@@ -184,7 +184,7 @@ type PFN struct {
 type Verdict string
 
 // VerdictGood is a copy to rely on. VerdictUnvouched is one that only an untrusted account has registered, and that
-// no mover has verified. All other verdicts say what is wrong with a replica: see docs/reference/good-copies.md.
+// no mover has verified. All other verdicts say what is wrong with a replica: see docs/reference/copies.md.
 const (
 	VerdictGood      Verdict = "good"
 	VerdictUnvouched Verdict = "unvouched"

@@ -323,8 +323,11 @@ type rseDeleteCmd struct {
 func (d *rseDeleteCmd) Run(ctx context.Context, s *Streams) error {
 	return d.DoFresh(s, func(api *client.Client) error {
 		// Read the size of the RSE's trash while the RSE still exists. usage is nil if the server has no trash.
-		usage, _ := api.TrashUsageAt(ctx, d.RSE)
-		err := api.DeleteRSE(ctx, d.RSE)
+		usage, err := api.TrashUsageAt(ctx, d.RSE)
+		if err != nil && !errors.Is(err, client.ErrNotFound) {
+			return err
+		}
+		err = api.DeleteRSE(ctx, d.RSE)
 		if answer := (*client.Error)(nil); errors.As(err, &answer) && strings.Contains(answer.Message, "is not empty") {
 			fmt.Fprintf(s.Err, "to delete the replicas that no rule needs, run: dapple mover --once --greedy --rses %s\n", d.RSE)
 		}

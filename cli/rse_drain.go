@@ -307,7 +307,11 @@ func (d *drain) reportOutcome(ctx context.Context, files int64) error {
 		return err
 	}
 	trashed, lastInTrash := map[client.DIDName]bool{}, 0
-	if usage, err := d.api.TrashUsageAt(ctx, d.RSE); err == nil && usage != nil && usage.Files > 0 {
+	usage, err := d.api.TrashUsageAt(ctx, d.RSE)
+	if err != nil && !errors.Is(err, client.ErrNotFound) { // an older node has no trash
+		return err
+	}
+	if usage != nil && usage.Files > 0 {
 		fmt.Fprintf(d.progress, "the trash of %s has %d files, which may have no other copy: see dapple trash list --rse %[1]s\n", d.RSE, usage.Files)
 		for e, err := range d.api.ListTrash(ctx, client.TrashQuery{RSEExpression: d.RSE}) {
 			if err != nil {

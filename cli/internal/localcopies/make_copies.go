@@ -73,7 +73,10 @@ func (h *host) isNamed(p *locations.Place) bool { return p.IsWithin(h.named) }
 // findOwnRSEs finds the destination RSEs of the awaited rules that are in usable local folders, and adds them to
 // w.own. For a destination on a server whose storage was recorded as unmounted, it checks whether that is still so.
 func (w *waiter) findOwnRSEs(ctx context.Context) error {
-	storages, _ := w.Client.MarkedStorages(ctx) // on error, only the check of storage servers below is skipped
+	storages, err := w.Client.MarkedStorages(ctx)
+	if err != nil {
+		return err
+	}
 	for _, r := range w.rules {
 		for rse, err := range w.Client.ListRSEs(ctx, r.RSEExpression) {
 			if err != nil && !errors.Is(err, client.ErrNoRSE) {

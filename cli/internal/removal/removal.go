@@ -43,7 +43,8 @@ func (p *Plan) Remove(ctx context.Context) (left []string, err error) {
 	left, err = p.findCopies(ctx)
 	for i := 0; i < len(p.Files) && err == nil && len(left) == 0; i++ {
 		// A lost file has no replica to delete, so only expiry can remove it from the catalogue.
-		if file := NameOf(&p.Files[i]); locations.IsLost(ctx, p.API, file) {
+		file, lost := NameOf(&p.Files[i]), false
+		if lost, err = locations.HasAvailability(ctx, p.API, file, "LOST"); lost {
 			err = p.API.SetLifetime(ctx, file, new(time.Duration))
 		}
 	}

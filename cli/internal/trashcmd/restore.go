@@ -86,7 +86,11 @@ func (c *restoreCmd) replaceFiles(ctx context.Context, s *cli.Streams, r *localc
 		name := client.DIDName{Scope: e.Scope, Name: e.Name}
 		// If an earlier command began to replace this file's content and did not finish, the file's latest trash
 		// entries may hold the wrong version. So refuse, and let the user choose the entries by id.
-		if locations.IsWithdrawn(ctx, r.Client, name) {
+		withdrawn, err := locations.HasAvailability(ctx, r.Client, name, "WITHDRAWN")
+		if err != nil {
+			return err
+		}
+		if withdrawn {
 			return removal.Refusal("%s is withdrawn by a run that has not finished. %s", locations.Quote(e.Scope+":"+e.Name), howToFinish)
 		}
 		if now, err := r.Client.GetDID(ctx, name); err != nil && !errors.Is(err, client.ErrNotFound) {

@@ -67,6 +67,16 @@ func checkScopeForLost(ctx context.Context, api *client.Client, scope string, wa
 	return nil
 }
 
+// HasAvailability reports whether a file exists, and has an availability such as LOST. A safety check must use it
+// instead of IsLost and IsWithdrawn, which drop the error.
+func HasAvailability(ctx context.Context, api *client.Client, file client.DIDName, availability string) (bool, error) {
+	meta, err := api.Metadata(ctx, file)
+	if errors.Is(err, client.ErrNotFound) {
+		return false, nil
+	}
+	return meta["availability"] == availability, err
+}
+
 // IsLost reports whether the catalogue says that a file has no good copy left. A file whose first
 // upload is still running is not lost. If the request fails, IsLost returns false.
 func IsLost(ctx context.Context, api *client.Client, file client.DIDName) bool {

@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"iter"
@@ -154,7 +155,7 @@ func (c *rseShowCmd) Run(ctx context.Context, s *Streams) error {
 		// Show the limits only to people. Scripts get them from dapple rse limit.
 		if isTerminal(s.Out) && !c.ForPrograms() {
 			limits, err := api.RSELimits(ctx, c.RSE)
-			if err != nil {
+			if err != nil && !errors.Is(err, client.ErrDenied) {
 				return err
 			}
 			for _, limit := range limitFields(limits) {
@@ -162,6 +163,9 @@ func (c *rseShowCmd) Run(ctx context.Context, s *Streams) error {
 			}
 		}
 		for usage, err := range api.RSEUsage(ctx, c.RSE) {
+			if errors.Is(err, client.ErrDenied) { // a confined account gets no totals
+				break
+			}
 			if err != nil {
 				return err
 			}

@@ -124,3 +124,12 @@ func TestLostFileKeepsItsNameInRucio(t *testing.T) {
 		})
 	}
 }
+
+func TestRucioGetsNoConfinedAccount(t *testing.T) {
+	t.Parallel()
+	w := newWayBack(t, "", "")
+	w.owners.details = []client.Account{{Account: "alice", Type: "USER"}, {Account: "guest", Type: client.AccountConfined}}
+	require.ErrorContains(t, w.checkConfinement(t.Context()), "guest is confined, and the target would show it every scope")
+	w.copies = false
+	require.NoError(t, w.checkConfinement(t.Context()), "a comparison changes nothing")
+}

@@ -140,6 +140,9 @@ func (r *run) inspectServers(ctx context.Context) ([]string, error) {
 		return nil, targetError(err)
 	}
 	r.self = self.Account
+	if err := r.target.RefuseConfined(ctx, "a migration"); err != nil {
+		return nil, targetError(err)
+	}
 	if r.system, err = readSystem(ctx, r.target); err != nil {
 		return nil, targetError(err)
 	}
@@ -160,6 +163,9 @@ func (r *run) inspectServers(ctx context.Context) ([]string, error) {
 		return nil, sourceError(err)
 	}
 	if err := r.readSourceAccounts(ctx); err != nil {
+		return nil, err
+	}
+	if err := r.checkConfinement(ctx); err != nil {
 		return nil, err
 	}
 	return r.scopesToCopy(ctx)

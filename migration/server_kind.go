@@ -17,6 +17,8 @@ type targetInfo struct {
 	rucio bool
 	// sha256 is set if the target can store the SHA-256 of a file.
 	sha256 bool
+	// confines is set if the target can have confined accounts.
+	confines bool
 	// historyKeys are the built-in metadata keys, such as a DID's timestamps and access count, that the migration
 	// can copy because the target server lets a client set them.
 	historyKeys []string
@@ -38,7 +40,10 @@ func readSystem(ctx context.Context, target *client.Client) (targetInfo, error) 
 	case err == nil && status.FeatureLevel < locksLevel:
 		err = fmt.Errorf("%w: the cluster has feature level %d, and cannot take the locks of rules: upgrade its nodes", ErrConfig, status.FeatureLevel)
 	}
-	return targetInfo{sha256: status.FeatureLevel >= client.SHA256Level, historyKeys: []string{keyCreated, keyUpdated, keyClosed, keyAccessed, keyAccesses}}, err
+	return targetInfo{
+		sha256: status.FeatureLevel >= client.SHA256Level, confines: status.FeatureLevel >= client.ConfinedLevel,
+		historyKeys: []string{keyCreated, keyUpdated, keyClosed, keyAccessed, keyAccesses},
+	}, err
 }
 
 // sourceInfo says whether the migration reads from Rucio rather than Dapple and, if so, whether it reads Rucio's
@@ -49,6 +54,9 @@ func (o sourceInfo) isRucioAPI() bool { return o.rucio && !o.database }
 
 func (r *run) readOrigin(ctx context.Context) error {
 	if r.origin.rucio = r.zeroPriority != zeroAsInDapple; !r.origin.rucio {
+		if err := r.source.RefuseConfined(ctx, "a migration"); err != nil {
+			return err
+		}
 		level, _, err := r.source.FeatureLevel(ctx)
 		r.origin.sha256 = level >= client.SHA256Level
 		return err

@@ -122,6 +122,9 @@ func (k *checkCmd) Run(ctx context.Context, s *cli.Streams) error {
 		return cli.WithCode(exitUsage, err)
 	}
 	return k.Session.DoFresh(s, func(c *client.Client) error {
+		if err := c.RefuseConfined(ctx, "dapple check"); err != nil {
+			return err
+		}
 		if tree.Exists == nil && (tree.List == nil || k.DeclareLost || k.QuarantineDark) {
 			own, err := k.openProtocols(ctx, c)
 			if err != nil {

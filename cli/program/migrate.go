@@ -93,7 +93,7 @@ func (m *migrateCmd) copyAndCompare(ctx context.Context, s *cli.Streams, cfg mig
 		switch {
 		case errors.Is(err, migration.ErrTooManyRemovals):
 			return fmt.Errorf("%w; look at them with --verify, and raise --max-delete if they are right", err)
-		case errors.Is(err, migration.ErrConfig) || errors.Is(err, client.ErrUnauthenticated):
+		case errors.Is(err, migration.ErrConfig) || errors.Is(err, client.ErrUnauthenticated) || errors.Is(err, client.ErrDenied):
 			// Do not advise running the command again, because it would fail in the same way.
 			return err
 		case err != nil:

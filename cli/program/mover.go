@@ -79,6 +79,21 @@ func (m *moverCmd) Run(ctx context.Context, s *cli.Streams, v *serviceOutput) er
 	return m.Login.withClient(s, func(catalogue *client.Client) error { return m.runMover(ctx, v, log, catalogue, web) })
 }
 
+// checkAtStart refuses a confined account, and warns if deletions are paused. If the nodes are unavailable, the mover
+// starts and reports that. They give a confined account no jobs in any case.
+func (m *moverCmd) checkAtStart(ctx context.Context, catalogue *client.Client, log *slog.Logger) error {
+	err := catalogue.RefuseConfined(ctx, "a mover")
+	if errors.Is(err, client.ErrDenied) {
+		return err
+	}
+	if err == nil && (m.Delete || m.Dark > 0) {
+		if paused, _ := catalogue.DeletionsPaused(ctx); paused {
+			log.Warn(client.DeletionsPausedHelp)
+		}
+	}
+	return nil
+}
+
 // runMover copies and deletes files until ctx ends or, with --once, nothing is left.
 func (m *moverCmd) runMover(ctx context.Context, v *serviceOutput, log *slog.Logger, catalogue *client.Client, web storage.WebAccess) error {
 	catalogue = cli.Fresh(catalogue) // also for storage checks and the summary
@@ -98,10 +113,8 @@ func (m *moverCmd) runMover(ctx context.Context, v *serviceOutput, log *slog.Log
 	if err != nil {
 		return err
 	}
-	// Warn if deletions are paused. Ignore an error of this query: if the nodes are unavailable, the running mover
-	// reports that.
-	if paused, _ := catalogue.DeletionsPaused(ctx); paused && (m.Delete || m.Dark > 0) {
-		log.Warn(client.DeletionsPausedHelp)
+	if err := m.checkAtStart(ctx, catalogue, log); err != nil {
+		return err
 	}
 	ended := make(chan struct{})
 	go func() {
@@ -298,6 +311,9 @@ func (m *moverCmd) printFindings(w io.Writer, s *moverSummary) {
 func printAlarms(ctx context.Context, w io.Writer, c *client.Client, rses string) {
 	// The mover has done its work, so a failure of these requests does not fail the command.
 	usages, _ := c.TrashUsages(ctx)
+	if !slices.ContainsFunc(usages, func(u client.TrashUsage) bool { return u.Alarm != "" }) {
+		return
+	}
 	own, _ := client.Collect(c.ListRSEs(ctx, rses))
 	for _, usage := range usages {
 		if usage.Alarm != "" && slices.ContainsFunc(own, func(r client.RSE) bool { return r.RSE == usage.RSE }) {

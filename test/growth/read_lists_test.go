@@ -102,7 +102,7 @@ var notMeasured = joinReasons(map[string][]string{
 		"subscription add, subscription update, subscription end, subscription touch, " +
 		"rse add, rse mark, rse update, rse delete, rse attribute, rse protocol, rse limit, rse distance, rse transfers, rse shares, " +
 		"rse set-protocol, rse delete-protocol, rse import, rse release, " +
-		"account add-application, account remove-application, account add-reader, " +
+		"account add-application, account remove-application, account add-reader, account grant, " +
 		"account add, account delete, account add-mover, account add-identity, account delete-identity, account limit, account set-password, " +
 		"cluster join, cluster remove, cluster promote, cluster demote, cluster transfer-leader, cluster confirm-time, " +
 		"token revoke, token rotate-key, token delete-key"),

@@ -61,6 +61,9 @@ func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 	}
 	// Stale lists could hide a missing file, or let --accept rely on a copy that is gone.
 	return c.DoFresh(s, func(api *client.Client) error {
+		if err := api.RefuseConfined(ctx, "dapple add"); err != nil {
+			return err
+		}
 		r.api = api
 		level, _, err := r.api.FeatureLevel(ctx)
 		if err != nil {

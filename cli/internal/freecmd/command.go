@@ -86,6 +86,9 @@ func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 		return usageError("--stall must be more than 0")
 	}
 	return c.DoFresh(s, func(api *client.Client) error {
+		if err := api.RefuseConfined(ctx, "dapple free"); err != nil {
+			return err
+		}
 		r := &run{
 			Host:  removal.Host{API: api, Servers: locations.Servers{Web: web, Hosts: c.Storage.Hosts}, Err: s.Err},
 			stall: c.Stall, files: map[client.DIDName]*original{}, flaws: map[string]string{},

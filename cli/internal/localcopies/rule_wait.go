@@ -218,7 +218,9 @@ func (w *waiter) describeActivity(ctx context.Context) (note string, err error) 
 		for at, err := range w.Client.ReportTransfers(ctx, r.RSEExpression) {
 			own := slices.Contains(w.own, at.RSE)
 			switch {
-			case errors.Is(err, client.ErrNotFound): // older nodes lack this report
+			case errors.Is(err, client.ErrDenied) && w.OnlyOwn: // a confined account makes no copies itself
+				return "", nil
+			case errors.Is(err, client.ErrNotFound), errors.Is(err, client.ErrDenied): // older nodes and confined accounts lack this report
 				return "the nodes do not report whether a mover works; dapple rule show " + r.ID, nil
 			case err != nil:
 				return "", err

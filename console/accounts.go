@@ -21,6 +21,14 @@ type account struct {
 	CreatedAt string `json:"created_at"`
 }
 
+// IsConfined reports whether the account reads only its own and granted scopes.
+func (a account) IsConfined() bool { return a.Type == client.AccountConfined }
+
+type accountAttribute struct {
+	Key   string
+	Value any
+}
+
 // accountPage holds the data of the page about one account.
 type accountPage struct {
 	account
@@ -29,7 +37,7 @@ type accountPage struct {
 	Hidden bool
 	// Files, Bytes and Unlocked are the sums of Usage.
 	Files, Bytes, Unlocked int64
-	Scopes                 []string
+	Scopes, Grants         []string
 	Rules                  list[rule]
 	// Identities are the credentials that can log in to the account.
 	Identities []client.Identity
@@ -116,7 +124,12 @@ func showAccount(p *page) (err error) {
 	if page.Scopes, err = getJSON[[]string](p, apiPath("accounts", name, "scopes")); err != nil && statusOf(err) != http.StatusNotFound {
 		return err
 	}
-	if p.Admin || name == p.Account {
+	if page.IsConfined() && page.Status == "ACTIVE" {
+		if page.Grants, err = p.readGrants(name); err != nil {
+			return err
+		}
+	}
+	if p.Admin || name == p.Account && !p.Confined {
 		if page.Identities, err = getAll[client.Identity](p, apiPath("accounts", name, "identities"), nil); err != nil && statusOf(err) != http.StatusNotFound {
 			return err
 		}

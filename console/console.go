@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"sync"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -44,6 +45,8 @@ type Console struct {
 	// searches allows each account only one search at a time. A search makes many short API requests, which the
 	// API's own limits do not restrict.
 	searches *slots.Slots
+	// confinedTemplates returns the pages for confined accounts, which most clusters never need.
+	confinedTemplates func() (templates, error)
 }
 
 // New returns a console. An error indicates a bug, such as an invalid template.
@@ -51,11 +54,12 @@ func New(cfg Config) (*Console, error) {
 	c := &Console{Config: cfg, slots: newPageSlots(cfg.LongReads), searches: slots.New(1, 0)}
 	var err error
 	if c.assets, err = newAssets(); err == nil {
-		c.pages, err = parseTemplates(c.assets)
+		c.pages, err = parseTemplates(c.assets, false)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("console: %w", err)
 	}
+	c.confinedTemplates = sync.OnceValues(func() (templates, error) { return parseTemplates(c.assets, true) })
 	mux := http.NewServeMux()
 	mux.Handle("GET "+Root+"static/{file}", c.assets)
 	mux.HandleFunc("GET "+Root+"login", c.publicHandler(showLogin))

@@ -20,6 +20,7 @@ var resultReaders = map[string]func(*page, *apiResponse) (notice, error){
 // actionGuards maps the name of a console form to a check that refuses a submission which the API would accept, but
 // which would do more or less than the form says, such as deleting other protocols too.
 var actionGuards = map[string]func(*page, url.Values) error{
+	"grant-scope":     checkGrant,
 	"delete-protocol": keepOtherAddresses, "delete-identity": keepWayToRoot, "add-rse": checkKeepingLevel,
 }
 

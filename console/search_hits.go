@@ -131,7 +131,9 @@ func (s *searchPage) listOthers(p *page) {
 		names = slices.DeleteFunc(names, func(name string) bool { return !strings.Contains(strings.ToLower(name), strings.ToLower(s.Text)) })
 		return names[:min(len(names), shownHits)]
 	}
-	s.RSEs, s.Accounts = having(p.namesOf("rses", mostNames)), having(p.namesOf("accounts", mostNames))
+	if !p.Confined {
+		s.RSEs, s.Accounts = having(p.namesOf("rses", mostNames)), having(p.namesOf("accounts", mostNames))
+	}
 	s.Scopes = having(slices.Clone(s.AllScopes), nil)
 }
 

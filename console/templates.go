@@ -15,8 +15,12 @@ var pageFiles embed.FS
 // complete page. Names that end in ".part" are fragments that scripts load.
 type templates map[string]*template.Template
 
-func parseTemplates(a *assets) (templates, error) {
-	shared, err := template.New("").Funcs(templateFuncs(a)).ParseFS(pageFiles, "pages/layout.html", "pages/shared.html")
+// parseTemplates parses the pages for confined accounts, or for all others. The function confined tells which, because
+// shared templates, such as a table of rules, do not get the page.
+func parseTemplates(a *assets, confined bool) (templates, error) {
+	funcs := templateFuncs(a)
+	funcs["confined"] = func() bool { return confined }
+	shared, err := template.New("").Funcs(funcs).ParseFS(pageFiles, "pages/layout.html", "pages/shared.html")
 	if err != nil {
 		return nil, err
 	}

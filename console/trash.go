@@ -15,13 +15,15 @@ import (
 type trashList struct {
 	list[client.TrashEntry]
 	Usages []client.TrashUsage
+	// writes reports whether the account can change a scope.
+	writes func(scope string) bool
 }
 
 // Restorable returns the ids of the trash entries on this page that hold a deleted replica which can still be
 // restored.
 func (l trashList) Restorable() (ids []string) {
 	for _, e := range l.Items {
-		if e.Replica && e.State == client.TrashKept {
+		if e.Replica && e.State == client.TrashKept && l.writes(e.Scope) {
 			ids = append(ids, strconv.FormatUint(e.ID, 10))
 		}
 	}
@@ -42,7 +44,7 @@ func (l trashList) Stays(e client.TrashEntry) bool {
 // showTrash lists the deleted files that can be restored.
 func showTrash(p *page) (err error) {
 	p.Title, p.Section = "Trash", "trash"
-	var l trashList
+	l := trashList{writes: p.Writes}
 	query, words := url.Values{}, []string{"trash", "list"}
 	if rse := strings.TrimSpace(p.Query("rse")); rse != "" {
 		query.Set("rse_expression", rse)
@@ -58,7 +60,7 @@ func showTrash(p *page) (err error) {
 		p.setFilterError(err, "rse", "file")
 		return p.renderAs(status, "trash", l)
 	}
-	if err == nil {
+	if err == nil && !p.Confined { // the totals include other scopes
 		l.Usages, err = getJSON[[]client.TrashUsage](p, "/trash/usage")
 	}
 	return p.renderUnless(err, "trash", l)

@@ -112,7 +112,10 @@ var setupActions = map[string]Action{
 		Explain: "Data, rules and quotas belong to accounts. To let a person log in to it, add an identity on its page.",
 		Fields: []Field{
 			{Name: "name", Label: "Name", Required: true},
-			{Name: "type", Label: "Type", Choices: []string{"USER", "GROUP", "SERVICE"}},
+			{
+				Name: "type", Label: "Type", Choices: []string{"USER", "GROUP", "SERVICE", "CONFINED"},
+				Help: "A confined account reads only its own and granted scopes, and stays confined. The other types read every scope.",
+			},
 			{Name: "email", Label: "Email"},
 		},
 		Said: "{name} is added.", Shows: "accounts/{name}",

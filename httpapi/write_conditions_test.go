@@ -124,6 +124,13 @@ func TestNoWriteIgnoresAConditionInSilence(t *testing.T) {
 		if route == "POST /config" || route == "POST /traces" {
 			continue // their keys are data
 		}
+		for _, body := range []string{"dry_run=true", "a=b&Keep-Copies=1", "dry_run", "{'dry_run': True}", "{if_version:3}"} {
+			got, proposed := send("", body)
+			assert.True(t, got.Code >= http.StatusBadRequest && !proposed, "%s %s: %d", route, body, got.Code)
+		}
+		form, _ := send("", "a=b")
+		harmless, _ := send("", "dry_run=false&keep_copies=0")
+		assert.Equal(t, form.Code, harmless.Code, route)
 		for _, body := range addToEachObject(t, row.body, "colour", "red") {
 			if got, _ := send("", body); got.Code < 300 {
 				assert.Equal(t, "colour", got.Header().Get(edge.HeaderIgnored), "%s %s", route, body)

@@ -1,6 +1,7 @@
 package edge
 
 import (
+	"encoding/json"
 	"net/http"
 	"slices"
 
@@ -68,6 +69,9 @@ func (req *Request) refuseUnreadConditions() error {
 		return err
 	}
 	req.keys.IgnoreUnknown(body, nil)
+	if req.writes() && !json.Valid(body) { // no reader will refuse its syntax
+		return refuseCondition(rucio.FindConditionInText(body))
+	}
 	return req.refuseBodyConditions(body)
 }
 

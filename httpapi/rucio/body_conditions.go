@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 	"strings"
+	"unicode"
 )
 
 // The keys with which a client makes a write depend on something. A write must never take effect without them.
@@ -64,6 +65,23 @@ func FindCondition(body []byte, place VersionPlace) string {
 	finder := conditionFinder{jsonScanner: jsonScanner{b: body}}
 	_ = finder.searchValue(place)
 	return finder.found
+}
+
+// FindConditionInText is FindCondition for a body that is not JSON, such as a form, or JSON with the wrong quotation
+// marks. It takes the word after a condition as its value.
+func FindConditionInText(body []byte) string {
+	separates := func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) && r != '_' && r != '-' }
+	key := ""
+	for word := range strings.FieldsFuncSeq(string(body), separates) {
+		if Restricts(ConditionOf(key), word) {
+			return key
+		}
+		key = word
+	}
+	if ConditionOf(key) != "" {
+		return key
+	}
+	return ""
 }
 
 // mayHaveCondition reports whether a key of a JSON body may end like a condition. It saves most bodies a second scan.

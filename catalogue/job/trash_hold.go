@@ -6,7 +6,8 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
 )
 
-const heldReason = "not purged: a restore found equal content at its path; check that file, and then run dapple trash empty"
+const heldReason = "not purged: a restore found equal content at its path; check that file on the storage itself, and then run dapple trash empty; " +
+	"if it is missing, run dapple replica bad, and restore again"
 
 // holdDuplicate keeps an entry for a file that its restore has left in the trash. The equal content at its path may
 // have come from a server's cache, and so may the copy that a purge would read.

@@ -34,7 +34,8 @@ func (r *RSE) PathAlgorithm() string {
 	}
 }
 
-func scopeDirectory(scope string) string {
+// ScopeDirectory returns the folder of a scope under the built-in path algorithms, without a leading slash.
+func ScopeDirectory(scope string) string {
 	if strings.HasPrefix(scope, "user") || strings.HasPrefix(scope, "group") {
 		return strings.ReplaceAll(scope, ".", "/")
 	}
@@ -68,7 +69,7 @@ type builtPath struct{ algorithm, path string }
 // SetFile selects the file whose paths the following calls of Path return.
 func (b *PathBuilder) SetFile(scope, name string) {
 	if scope != b.scope || b.directory == "" {
-		b.directory = scopeDirectory(scope)
+		b.directory = ScopeDirectory(scope)
 	}
 	b.scope, b.name, b.built = scope, name, b.built[:0]
 }

@@ -250,7 +250,7 @@ func (p *pathPiece) renderText(scope, name string, last *lastDigest) string {
 	case fieldOfScope:
 		text = scope
 	case fieldOfScopePath:
-		text = scopeDirectory(scope)
+		text = ScopeDirectory(scope)
 	case fieldOfName:
 		text = name
 	default:

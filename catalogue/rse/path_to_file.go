@@ -66,7 +66,7 @@ func identityFilesAt(path string, visit func(scope, name string) bool) {
 	parts := strings.Split(strings.TrimLeft(path, "/"), "/")
 	for i := 1; i < len(parts) && i <= templateScope; i++ {
 		scope, name := strings.Join(parts[:i], "."), strings.Join(parts[i:], "/")
-		if scope == "" || name == "" || scopeDirectory(scope) != strings.Join(parts[:i], "/") {
+		if scope == "" || name == "" || ScopeDirectory(scope) != strings.Join(parts[:i], "/") {
 			continue
 		}
 		if !visit(scope, name) {
@@ -92,7 +92,7 @@ func (r *RSE) scopeNameFromPath(path string) (scope, name string, ok bool) {
 	for i := 1; i+2 < len(parts) && i <= names.MaxScopeName; i++ {
 		scope, name = strings.Join(parts[:i], "."), strings.Join(parts[i+2:], "/")
 		if len(parts[i]) == 2 && len(parts[i+1]) == 2 && pathDigits(scope, name) == parts[i]+parts[i+1] &&
-			scopeDirectory(scope) == strings.Join(parts[:i], "/") {
+			ScopeDirectory(scope) == strings.Join(parts[:i], "/") {
 			return scope, name, true
 		}
 	}

@@ -7,7 +7,7 @@ paths:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
         - {$ref: '#/components/parameters/Limit'}
-        - {name: account_type, in: query, schema: {type: string}, description: 'USER, GROUP, SERVICE or READER.'}
+        - {name: account_type, in: query, schema: {type: string}, description: 'USER, GROUP, SERVICE, READER or CONFINED.'}
         - {name: account_status, in: query, schema: {type: string}, description: 'With SUSPENDED, lists the suspended accounts instead of the active ones.'}
         - {name: identity, in: query, schema: {type: string}}
         - {name: status, in: query, schema: {type: string}}
@@ -148,7 +148,7 @@ components:
       type: object
       required: [type, email]
       properties:
-        type: {type: string, enum: [USER, GROUP, SERVICE, READER], description: A READER can read and dump the catalogue and change nothing. It needs feature level 13.}
+        type: {type: string, enum: [USER, GROUP, SERVICE, READER, CONFINED], description: 'A READER can read and dump the catalogue and change nothing. It needs feature level 13. A CONFINED account writes only its own scopes, and also reads each scope for which it has the attribute `read.SCOPE=true`. Other scopes and the routes for administration give it 401. It needs feature level 15, and its type never changes.'}
         email: {type: [string, 'null']}
     AccountChange:
       type: object

@@ -7,6 +7,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rule"
@@ -19,11 +20,15 @@ const (
 	scannedKeys     = 1000 // per scan, which may pass over outdated entries
 )
 
+// confinedScopes replaces the names of the scopes that confined accounts own, because /metrics needs no token.
+const confinedScopes = "(confined)"
+
 var (
 	stuckRules = prometheus.NewDesc("dapple_catalogue_stuck_rules",
 		"Stuck rules, by RSE expression. Only the first 100 are counted.", []string{"rse_expression"}, nil)
 	lostFiles = prometheus.NewDesc("dapple_catalogue_lost_files",
-		"Files without a good copy that are in their grace period or missing from a dataset, by scope. Only the first 100 are counted.",
+		"Files without a good copy that are in their grace period or missing from a dataset, by scope. Only the first 100 are counted. "+
+			"The scopes of confined accounts share the label "+confinedScopes+".",
 		[]string{"scope"}, nil)
 )
 
@@ -63,15 +68,31 @@ func collectLostFiles(v kv.View, out chan<- prometheus.Metric) error {
 	if err != nil {
 		return err
 	}
-	counts, scopes := map[string]int{}, kv.ScopeNames{}
+	counts := map[string]int{}
 	for file := range lost {
-		scope, err := scopes.Name(v, file.Scope)
+		scope, err := scopeLabel(v, file.Scope)
 		if err != nil {
 			return err
 		}
 		counts[scope]++
 	}
 	return sendCounts(lostFiles, counts, out)
+}
+
+func scopeLabel(v kv.View, id uint32) (string, error) {
+	name, err := kv.ScopeName(v, id)
+	if err != nil {
+		return "", err
+	}
+	scope, err := account.GetScope(v, name)
+	if err != nil {
+		return "", err
+	}
+	confined, err := account.IsConfined(v, scope.Account)
+	if confined {
+		return confinedScopes, err
+	}
+	return name, err
 }
 
 // findLostFiles returns the files in their grace period that no archive has, and the lost files that datasets lack.

@@ -130,7 +130,7 @@ components:
       properties:
         account: {type: string}
         email: {type: [string, 'null']}
-        account_type: {type: [string, 'null'], enum: [USER, GROUP, SERVICE, READER, null], description: 'The default for a new account is USER.'}
+        account_type: {type: [string, 'null'], enum: [USER, GROUP, SERVICE, READER, CONFINED, null], description: 'The default for a new account is USER.'}
         identities:
           type: array
           description: Identities to add to the account. Its existing identities stay.

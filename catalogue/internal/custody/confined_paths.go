@@ -1,0 +1,75 @@
+package custody
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/command"
+)
+
+// CheckConfined keeps a confined account in its folder, whatever has permitted its write. Call it before looking for
+// another file at the path, whose existence the refusal would betray.
+func CheckConfined(v kv.View, issuer string, element *rse.RSE, scope, name, path string) error {
+	leaves := leavesScope(scope, name)
+	if !leaves && (element.TellsScope() || path == "" && !element.Deterministic) {
+		return nil
+	}
+	switch confined, err := account.IsConfined(v, issuer); {
+	case err != nil:
+		return err
+	case !confined:
+		return nil
+	case leaves:
+		return command.Errorf(command.CodeInvalidPath, "Account %s is confined, and the name %.512s leads out of the folder of its scope", issuer, name)
+	}
+	return (&Witness{name: issuer, Application: true}).checkFolder(element, scope, name, path)
+}
+
+// leavesScope reports whether a name could lead out of its scope's folder. A cluster setting can allow such names.
+func leavesScope(scope, name string) bool {
+	if !strings.Contains(name, "..") && !strings.Contains(name, "%") {
+		return false
+	}
+	return !isBelow(scope, "/"+scope+"/"+name)
+}
+
+// confinedName returns the name of the account with a number if that account is confined, and otherwise "".
+func confinedName(v kv.View, id uint32) (string, error) {
+	switch reached, err := kv.Reached(v, kv.Level15); {
+	case err != nil:
+		return "", err
+	case !reached:
+		return "", nil
+	}
+	name, err := kv.AccountName(v, id)
+	if err != nil {
+		return "", err
+	}
+	confined, err := account.IsConfined(v, name)
+	if !confined {
+		return "", err
+	}
+	return name, err
+}
+
+// confinedCopyObstacle is CopyObstacle for a confined account. Its rule covers a hidden file if an admin has attached
+// that file to its dataset.
+func confinedCopyObstacle(v kv.View, holder string, element *rse.RSE, file kv.Ref) (string, error) {
+	scope, err := kv.ScopeName(v, file.Scope)
+	if err != nil {
+		return "", err
+	}
+	readable, err := account.ReadableScopes(v, holder)
+	switch {
+	case err != nil:
+		return "", err
+	case !slices.Contains(readable, scope):
+		return "a file is in a scope that " + holder + " may not read", nil
+	case !element.ComputesScopedPaths() && !isInFolder(element, holder, "/"+element.Path(scope, file.Name)):
+		return "a file would get a path outside the folder of " + holder + " at " + element.Name, nil
+	}
+	return "", nil
+}

@@ -206,3 +206,15 @@ func TestConfinedQueryEqualsAnOrdinaryOne(t *testing.T) {
 	same(ofDataset...)
 	require.Len(t, ts.team("GET", "/files/team?dataset=d&"+where, "").Lines(t), 3)
 }
+
+func TestConfinedAccountFollowsItsCopies(t *testing.T) {
+	ts := newTeamServer(t)
+	id := ts.team("POST", "/rules", teamRule("team:f", "TWO")).Want(t, 201, "").Value(t).([]any)[0].(string)
+	ts.team("GET", "/rules/"+id+"/analysis?reasons=10", "").Want(t, 200, "")
+	ts.team("GET", "/requests/team/f/TWO", "").Want(t, 200, "")
+
+	ts.Do("POST", "/dids/hidden/set", teamDIDs("team:g", `, "type": "DATASET"`)).Want(t, 201, "")
+	id = ts.Do("POST", "/rules", teamRule("hidden:set", "TWO")).Want(t, 201, "").Value(t).([]any)[0].(string)
+	ts.team("GET", "/rules/"+id+"/analysis", "").Want(t, 404, "RuleNotFound")
+	ts.team("GET", "/requests/team/g/TWO", "").Want(t, 401, "AccessDenied")
+}

@@ -1,10 +1,12 @@
 package rules
 
 import (
+	"errors"
 	"slices"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rule"
 	"github.com/dapple-catalogue/dapple/catalogue/transfer"
 	"github.com/dapple-catalogue/dapple/command"
@@ -25,9 +27,14 @@ func (o *obstacles) ofRequest(r *transfer.Request) (reason string, err error) {
 		return "", err
 	}
 	if o.movers == nil {
-		if o.movers, err = transfer.NewObstacles(o.v); err != nil {
+		movers, err := transfer.NewObstacles(o.v)
+		if errors.Is(err, kv.ErrConfined) { // the folders of movers can name other scopes
+			return "", nil
+		}
+		if err != nil {
 			return "", err
 		}
+		o.movers = movers
 	}
 	scope, err := o.names.Scope(r.File.Scope)
 	if err != nil {
@@ -72,7 +79,7 @@ func (o *obstacles) ofRule(r *rule.Rule, until time.Time) (reasons []string, err
 		}
 		waiting--
 		request, found, err := transfer.Load(o.v, l.File, l.RSE)
-		if err != nil {
+		if err != nil && !errors.Is(err, kv.ErrConfined) { // the rule of another scope may have asked for the copy first
 			return nil, err
 		}
 		if !found {

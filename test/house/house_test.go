@@ -60,7 +60,12 @@ var imports = map[string][]string{
 	"catalogue/report": {
 		"catalogue/kv", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/limit", "command",
 	},
+	"internal/catalogue/confine": {
+		"catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/rule",
+		"catalogue/transfer", "command", "internal/catalogue/trash",
+	},
 	"catalogue/registry": {
+		"internal/catalogue/confine",
 		"catalogue", "catalogue/kv", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/limit", "catalogue/transfer", "catalogue/rule",
 		"catalogue/subscription", "catalogue/damage", "catalogue/exchange", "catalogue/job", "command", "internal/catalogue/indexes",
 	},
@@ -135,7 +140,7 @@ var imports = map[string][]string{
 	"httpapi/state":  {"catalogue/kv", "command"},
 	"httpapi/rucio":  {"catalogue", "catalogue/query", "catalogue/kv", "catalogue/names", "catalogue/rse", "catalogue/did", "command"},
 	"httpapi/geo":    {"httpapi/rucio", "catalogue/query", "catalogue/kv", "catalogue/rse", "command"},
-	"httpapi/edge":   {"internal/security/login", "httpapi/rucio", "httpapi/state", "catalogue/kv", "catalogue/names", "catalogue/account", "command", "internal/process/settings", "internal/catalogue/share", "internal/limits/slots", "internal/process/timing"},
+	"httpapi/edge":   {"internal/catalogue/confine", "internal/security/login", "httpapi/rucio", "httpapi/state", "catalogue/kv", "catalogue/names", "catalogue/account", "command", "internal/process/settings", "internal/catalogue/share", "internal/limits/slots", "internal/process/timing"},
 	"httpapi/server": {"httpapi/edge", "httpapi/state", "internal/process/timing", "httpapi/rucio", "command", "internal/limits/connlimit", "httpapi/internal/plainhttp"},
 	"httpapi/auth":   {"internal/files/textfile", "httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue/kv", "catalogue/account", "command", "internal/limits/slots", "internal/security/password", "internal/process/settings"},
 	"httpapi/operate": {
@@ -164,7 +169,7 @@ var imports = map[string][]string{
 	"httpapi/signing": {"internal/files/textfile", "httpapi/edge", "catalogue/kv", "catalogue/account", "catalogue/rse", "command"},
 	"httpapi/traces":  {"httpapi/edge", "httpapi/rucio", "httpapi/state", "command", "internal/logging/logfile"},
 	"httpapi": {
-		"catalogue/names",
+		"internal/catalogue/confine", "catalogue/names",
 		"internal/catalogue/trash", "internal/catalogue/storedpath", "httpapi/accounts", "httpapi/auth", "httpapi/dumps", "httpapi/edge", "httpapi/geo", "httpapi/movers", "httpapi/operate", "httpapi/reports",
 		"httpapi/rses", "httpapi/rucio", "httpapi/rules", "internal/catalogue/rseattr",
 		"httpapi/server", "httpapi/signing", "httpapi/state", "httpapi/traces", "catalogue", "catalogue/query", "catalogue/kv", "catalogue/changes",

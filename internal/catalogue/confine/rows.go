@@ -10,6 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/catalogue/rule"
+	"github.com/dapple-catalogue/dapple/catalogue/transfer"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
 )
@@ -24,6 +25,8 @@ func (v *View) show(key, value []byte) (_ []byte, shown bool, err error) {
 		return v.showDID(value)
 	case kv.TableRSE:
 		return v.showRSE(value)
+	case kv.TableTransfer:
+		return v.showTransfer(key, value)
 	}
 	switch policies[key[0]] {
 	case downward, upward:
@@ -92,6 +95,21 @@ func (v *View) showRule(value []byte) ([]byte, bool, error) {
 		r.Error = withheld
 	}
 	return rule.AppendRecord(nil, r), v.ids[r.DID.Scope], nil
+}
+
+// showTransfer shows a transfer request unless the rule of another scope has made it.
+func (v *View) showTransfer(key, value []byte) ([]byte, bool, error) {
+	r, err := transfer.ParseRecord(key, value)
+	if err != nil {
+		return nil, false, err
+	}
+	if r.Error != "" {
+		r.Error = withheld
+	}
+	if value = transfer.AppendRecord(nil, r); r.IsUnwanted() {
+		return value, true, nil
+	}
+	return v.showIndex(kv.TableRule, kv.AppendNumber(nil, r.Rule), value)
 }
 
 func (v *View) showTrash(value []byte) ([]byte, bool, error) {

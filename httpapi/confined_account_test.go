@@ -164,6 +164,11 @@ func TestFoldersOfConfinedAccountsStayApart(t *testing.T) {
 	overlaps(addScope("joe", "data"))
 	ts.setFolder("later", "data/team2/x").Want(t, 201, "")
 	overlaps(ts.Do("POST", "/accounts/later", confinedBody))
+
+	// Scopes have no folders at an RSE whose paths are plain names.
+	ts.Do("POST", "/rses/ND/attr/lfn2pfn_algorithm", `{"value": "{name}"}`).Want(t, 201, "")
+	ts.setFolder("team", "hidden").Want(t, 201, "")
+	overlaps(ts.Do("DELETE", "/rses/ND/attr/lfn2pfn_algorithm", ""))
 }
 
 func TestConfinedNameStaysInItsScopeWhateverTheSetting(t *testing.T) {

@@ -62,7 +62,7 @@ func KeepApart(v kv.View, message proto.Message) error {
 		if account.NamesConfined(c.Type) {
 			return checkApplicationFolders(v)
 		}
-	case *command.Import:
+	case *command.Import, *command.DeleteRSEAttribute, *command.SetSetting: // each can change a path algorithm
 		return checkApplicationFolders(v)
 	}
 	return nil

@@ -31,6 +31,7 @@ nav:
       - Add and manage storage: use/storage.md
       - Register, find and delete data: use/datasets.md
       - Accounts, quotas and access: use/accounts.md
+      - Teams and guests: use/teams.md
       - Web console: use/console.md
       - Upload and download: use/upload-and-download.md
       - Rules: use/rules.md

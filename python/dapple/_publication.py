@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Mapping
 from typing import Any
 
-from ._encoding import api_path, to_json
+from ._encoding import HTTP_SCHEMES, api_path, to_json
 from ._lookup import DEFAULT_META, look_up
 from ._session import FRESH, Session
-from .errors import Conflict, NotFound
+from .errors import AccessDenied, Conflict, DappleError, NotFound, OutcomeUnknown
 from .model import FileStatus
 
 # The catalogue converts the values of these built-in keys to a text or a number, and of the next ones to a time.
@@ -46,8 +47,12 @@ class Publication:
                 self._compare_dataset()
             except NotFound:  # the conflict has another cause
                 raise error from None
-        if self._read(self._path + "/status")["open"]:
-            self._close()
+        try:
+            if self._read(self._path + "/status")["open"]:
+                self._close()
+        except DappleError as error:  # no refusal, after which the caller might delete the stored files
+            raise OutcomeUnknown(f"{self._scope}:{self._name} exists with its files, but may still be open, "
+                                 f"so repeat the call ({error})") from error
 
     def _close(self) -> None:
         try:
@@ -90,13 +95,40 @@ class Publication:
             self._compare_pfns(pfns)
 
     def _compare_pfns(self, pfns: Mapping[tuple[str, str], str]) -> None:
-        """Let the node resolve the PFNs, because one replica has many spellings."""
+        try:
+            found = self._resolved(pfns)
+        except AccessDenied:  # a confined account may not look up a PFN
+            found = self._listed(pfns)
+        for did, pfn in pfns.items():
+            if did not in found:
+                raise self._conflict(f"{':'.join(did)} is registered with another URL than {pfn}")
+
+    def _resolved(self, pfns: Mapping[tuple[str, str], str]) -> set[tuple[str, str]]:
+        """Return the files that have their PFN. Only the node knows all spellings of a replica."""
         body = {"rse": self._rse, "pfns": list(pfns.values())}
         lines = self._session.request("POST", "/replicas/dids", body, headers=FRESH).data
-        found = {((did["scope"], did["name"]), pfn) for line in lines for pfn, did in line.items()}
-        for did, pfn in pfns.items():
-            if (did, pfn) not in found:
-                raise self._conflict(f"{':'.join(did)} is registered with another URL than {pfn}")
+        found = (((did["scope"], did["name"]), pfn) for line in lines for pfn, did in line.items())
+        return {did for did, pfn in found if pfns.get(did) == pfn}
+
+    def _listed(self, pfns: Mapping[tuple[str, str], str]) -> set[tuple[str, str]]:
+        """Return the files for which a list of replicas has their PFN."""
+        found = set()
+        for item in self._session.request("POST", "/replicas/list", {
+            "dids": [{"scope": scope, "name": name} for scope, name in pfns], "domain": "all",
+            "all_states": True, "ignore_availability": True, "resolve_archives": False, "signature_lifetime": 0,
+        }, headers=FRESH).data:
+            did = item["scope"], item["name"]
+            if _location(pfns[did]) in map(_location, item["rses"].get(self._rse, [])):
+                found.add(did)
+        return found
+
+
+def _location(pfn: str) -> tuple[str, str, str]:
+    """Return the scheme, host and path of a PFN, without the parts that a registration can omit."""
+    scheme, _, rest = pfn.partition("://")
+    server, _, path = rest.partition("/")
+    host = re.sub(r":\d+$", "", server).lower() or "localhost"
+    return HTTP_SCHEMES.get(scheme, scheme), host, re.sub("/+", "/", "/" + path)
 
 
 def _difference(wanted: Mapping[str, Any], stored: FileStatus, published: bool) -> str | None:

@@ -27,10 +27,10 @@ def cluster(request, tmp_path_factory):
 
 
 @pytest.fixture
-def scope(cluster):
-    """The name of a new application, which is also its user name and its scope."""
+def scope(cluster, request):
+    """The name of a new application, which is also its user name and its scope. The parameter can be --confined."""
     name = "app" + uuid.uuid4().hex[:8]
-    cluster.allow(name, "DISK")
+    cluster.allow(name, "DISK " + getattr(request, "param", ""))
     return name
 
 

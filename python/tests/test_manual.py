@@ -5,9 +5,11 @@ import os
 import re
 import subprocess
 import sys
+from contextlib import closing
 from pathlib import Path
 
 import pytest
+from servers import Cluster
 
 PACKAGE = Path(__file__).parents[1]
 
@@ -19,11 +21,20 @@ def blocks(page, language):
 
 
 @pytest.fixture
+def cluster(tmp_path_factory):
+    """New nodes for each test, because the pages use fixed names."""
+    with closing(Cluster(tmp_path_factory.mktemp("cluster"), "http")) as cluster:
+        cluster.start()
+        yield cluster
+
+
+@pytest.fixture
 def set_up(cluster, tmp_path, monkeypatch):
     """A function that runs a page's commands as root, but with the URLs and the login of the test's cluster."""
-    def run(page):
+    def run(page, flags):
         commands = re.findall(r"^\$ (?!export )(.*)", "".join(blocks(page, "console")), re.MULTILINE)
-        subprocess.run(["bash", "-ec", "\n".join(commands)], env=cluster.environment("root"), check=True)
+        script = "\n".join(commands).replace("add-application", f"add-application {flags}")
+        subprocess.run(["bash", "-ec", script], env=cluster.environment("root"), check=True)
 
     monkeypatch.chdir(tmp_path)
     monkeypatch.setenv("DAPPLE_URL", ",".join(cluster.urls))
@@ -31,12 +42,13 @@ def set_up(cluster, tmp_path, monkeypatch):
     return run
 
 
-def test_first_guide_and_tasks(set_up):
+@pytest.mark.parametrize("flags", ["", "--confined"])
+def test_first_guide_and_tasks(set_up, flags):
     guide, tasks = "start/first-application.md", "use/application-tasks.md"
-    set_up(guide)
+    set_up(guide, flags)
     printed = subprocess.check_output([sys.executable, "-c", blocks(guide, "python")[0]], text=True)
     assert printed == blocks(guide, "text")[0]
-    set_up(tasks)
+    set_up(tasks, flags)
     session = doctest.DocTestParser().get_doctest("\n".join(blocks(tasks, "pycon")), {}, tasks, None, 0)
     assert doctest.DocTestRunner(verbose=False, optionflags=doctest.ELLIPSIS).run(session).failed == 0
 

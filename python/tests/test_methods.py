@@ -6,6 +6,7 @@ from dataclasses import replace
 from datetime import datetime, timedelta, timezone
 
 import pytest
+from servers import forward, reply, serve
 
 import dapple
 from dapple import Count, Folder, Group, NewFile
@@ -73,8 +74,9 @@ def test_life_of_a_file(app, scope, name):
     assert not list(app.changes(scope[:-1], since=0, follow=False))
 
 
+@pytest.mark.parametrize("scope", ["", "--confined"], indirect=True)
 def test_publication_is_repeatable_and_fixed(app, scope, add_rse):
-    rse, base = add_rse("https://releases.example.org:443/data"), "https://releases.example.org/data/app/"
+    rse, base = add_rse(f"https://{scope}.example.org:443/data"), f"https://{scope}.example.org/data/app/"
     meta = {"v": "1", "version": 2, "guid": "ABCDEF00-0000-0000-0000-000000000000"}
     a, b, c = (NewFile(name, 1, base + name, md5="A" * 32) for name in ("a #1?", "b", "c"))
     a = replace(a, meta=meta)
@@ -104,6 +106,17 @@ def test_publication_is_repeatable_and_fixed(app, scope, add_rse):
         app.attach(scope, "v1", "c")
     for _ in range(2):
         app.publish(scope, "most-of-the-quota", [NewFile("large", 9 * 10**8)], rse="DISK")
+
+
+def test_unclosed_publication_is_no_refusal(cluster, app, scope):
+    def refuse_closing(request):
+        return reply(503) if request.command == "PUT" else reply(*forward(request, cluster.urls[0]))
+
+    files = [NewFile("a", 1)]
+    with serve(refuse_closing) as url, pytest.raises(dapple.OutcomeUnknown, match="still be open"):
+        cluster.client(scope, url, retry_for=0).publish(scope, "v1", files, rse="DISK")
+    app.publish(scope, "v1", files, rse="DISK")
+    assert not app.request("GET", f"/dids/{scope}/v1/status").data["open"]
 
 
 def test_errors(cluster, app, scope):

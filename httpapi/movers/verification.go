@@ -6,6 +6,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/query"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
@@ -91,6 +92,10 @@ func listVerification(req *edge.Request) {
 	element, of := req.Query("rse"), did.FullName{Scope: req.Query("scope"), Name: req.Query("name")}
 	if (of.Scope == "") != (of.Name == "") {
 		req.Fail(command.Errorf(command.CodeInvalidValue, "name a file or dataset by both 'scope' and 'name'"))
+		return
+	}
+	if req.Confined && of.Scope == "" { // otherwise only an RSE without files would respond
+		req.Fail(kv.ErrConfined)
 		return
 	}
 	req.ReadLines(func(v state.View, line func(any) error) error {

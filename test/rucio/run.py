@@ -157,7 +157,7 @@ def main():
             sys.exit(done.returncode)
         print("every method of the clients, against each of three nodes; the command lines:")
         passing(folder, source, urls, "--noconftest", f"--rootdir={HERE}", "test_methods.py", "test_cli.py", "test_rules_cli.py",
-               "test_signed_store.py", "test_put_get.py", cwd=HERE)
+               "test_signed_store.py", "test_put_get.py", "test_confined.py", cwd=HERE)
         prepare(source, urls[0])
         print("Rucio's own tests, with every request at the next node:")
         passed = passing(folder, source, [front], "-p", "restonly", *tests, cwd=source)

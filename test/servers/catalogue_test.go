@@ -65,9 +65,9 @@ type catalogue struct {
 	url, home, passwords string
 }
 
-func startCatalogue(t *testing.T) *catalogue {
+func startCatalogue(t *testing.T, flags ...string) *catalogue {
 	t.Helper()
-	nodes, err := testnode.NewCluster(os.Getenv(programVariable), t.TempDir(), 1, "--name-schema", "icecube", "--min-free-disk", "0", "--stop-delay", "0")
+	nodes, err := testnode.NewCluster(os.Getenv(programVariable), t.TempDir(), 1, append(flags, "--name-schema", "icecube", "--min-free-disk", "0", "--stop-delay", "0")...)
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, nodes.Close()) })
 	ctx, cancel := context.WithTimeout(t.Context(), patience)

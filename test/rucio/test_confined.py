@@ -1,0 +1,31 @@
+"""Runs Rucio's list, upload and download as a confined account."""
+import os
+
+import pytest
+from command_line import run, site  # noqa: F401
+
+
+def test_list_upload_and_download(run, site, tmp_path):
+    team, rse, name, content = site.name(), site.new_rse(), site.name(), os.urandom(5000)
+    site.c.add_protocol(rse, site.protocol("file", 0)
+                        | {"hostname": "localhost", "prefix": f"{tmp_path}/store/", "impl": "rucio.rse.protocols.posix.Default"})
+    site.c.add_account(team, "CONFINED", "team@example.org")
+    site.c.add_identity(team, "ddmlab", "USERPASS", "team@example.org", password="secret")
+    site.c.add_scope(team, team)
+    site.c.set_local_account_limit(team, rse, 10_000)
+    (tmp_path / "store").mkdir()
+    (tmp_path / name).write_bytes(content)
+
+    def rucio(*arguments):
+        return run("rucio", "--account", team, *arguments)
+
+    rucio("upload", "--rse", rse, "--scope", team, f"{team}:set", tmp_path / name)
+    assert f"{team}:set" in rucio("did", "list", f"{team}:*")
+    assert name in rucio("replica", "list", "file", f"{team}:set")
+    rucio("download", "--no-subdir", "--dir", tmp_path / "back", f"{team}:set")
+    assert (tmp_path / "back" / name).read_bytes() == content
+
+    scopes = rucio("scope", "list")
+    assert team in scopes and site.scope not in scopes
+    with pytest.raises(AssertionError, match="(?i)denied|confined|authenticate"):
+        rucio("replica", "list", "file", f"{site.scope}:{site.files(1)[0]['name']}")

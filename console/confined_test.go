@@ -77,7 +77,7 @@ func TestConfinedAccountsCanFollowEveryLink(t *testing.T) {
 	act(admin, "grant-scope", "account=guest&scope=partnre", 400)
 	for _, account := range []string{"team", "guest"} {
 		act(admin, "grant-scope", "scope=partner&account="+account, 200)
-		pages := visitors[account].followAllLinks("/ui/", "/ui/search?q=a", "/ui/search?q=bytes=1")
+		pages := visitors[account].followAllLinks("/ui/", "/ui/search?q=a", "/ui/search?q=DISK", "/ui/search?q=bytes=1")
 		require.Contains(t, pages["/ui/dids/partner/box"], "Details")
 		for address, page := range pages {
 			assert.NotContains(t, page, "hidden-", address)

@@ -107,7 +107,7 @@ func (p *page) exactHit(text string, scopes []string) (page string, err error) {
 	for _, one := range []struct{ api, page string }{
 		{apiPath("rses", text), rsePath(text)}, {apiPath("accounts", text), accountPath(text)},
 	} {
-		if p.pathExists(one.api) {
+		if !p.Confined && p.pathExists(one.api) {
 			hits = append(hits, one.page)
 		}
 	}

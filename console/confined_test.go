@@ -62,6 +62,7 @@ func TestConfinedAccountsCanFollowEveryLink(t *testing.T) {
 		for _, d := range []client.NewDID{
 			{Scope: scope, Name: "set", Type: "DATASET", Children: []client.DIDName{file}},
 			{Scope: scope, Name: "box", Type: "CONTAINER", Children: []client.DIDName{set}},
+			{Scope: scope, Name: "mixed", Type: "DATASET", Children: []client.DIDName{file, {Scope: "s", Name: "hidden-file"}}},
 			{Scope: "s", Name: "hidden-" + scope, Type: "DATASET", Children: []client.DIDName{file}},
 		} {
 			require.NoError(t, root.AddDIDs(ctx, []client.NewDID{d}))
@@ -79,6 +80,7 @@ func TestConfinedAccountsCanFollowEveryLink(t *testing.T) {
 		act(admin, "grant-scope", "scope=partner&account="+account, 200)
 		pages := visitors[account].followAllLinks("/ui/", "/ui/search?q=a", "/ui/search?q=DISK", "/ui/search?q=bytes=1")
 		require.Contains(t, pages["/ui/dids/partner/box"], "Details")
+		require.Contains(t, pages["/ui/dids/partner/mixed"], "content is not shown")
 		for address, page := range pages {
 			assert.NotContains(t, page, "hidden-", address)
 			if account == "guest" || strings.HasPrefix(address, "/ui/dids/partner/") {

@@ -339,7 +339,7 @@ func showRule(p *page) (err error) {
 		return err
 	}
 	p.Title = "Rule on " + page.Name
-	if (page.State == "STUCK" || page.Replicating > 0) && !p.Confined {
+	if page.State == "STUCK" || page.Replicating > 0 {
 		found, err := getJSON[analysis](p, analysisPath(id, shownStuck))
 		if err != nil {
 			return err

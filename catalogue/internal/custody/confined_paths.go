@@ -13,8 +13,8 @@ import (
 // CheckConfined keeps a confined account in its folder, whatever has permitted its write. Call it before looking for
 // another file at the path, whose existence the refusal would betray.
 func CheckConfined(v kv.View, issuer string, element *rse.RSE, scope, name, path string) error {
-	leaves := leavesScope(scope, name)
-	if !leaves && (element.TellsScope() || path == "" && !element.Deterministic) {
+	leaves, mixes := leavesScope(scope, name), element.Deterministic && element.MixesScopes()
+	if !leaves && !mixes && (element.TellsScope() || path == "" && !element.Deterministic) {
 		return nil
 	}
 	switch confined, err := account.IsConfined(v, issuer); {
@@ -24,6 +24,9 @@ func CheckConfined(v kv.View, issuer string, element *rse.RSE, scope, name, path
 		return nil
 	case leaves:
 		return command.Errorf(command.CodeInvalidPath, "Account %s is confined, and the name %.512s leads out of the folder of its scope", issuer, name)
+	case mixes:
+		return command.Errorf(command.CodeInvalidPath, "Account %s is confined, and the path template of %s does not keep scopes apart. "+
+			"Use an RSE whose template has {scope}/ before the name", issuer, element.Name)
 	}
 	return (&Witness{name: issuer, Application: true}).checkFolder(element, scope, name, path)
 }
@@ -68,6 +71,8 @@ func confinedCopyObstacle(v kv.View, holder string, element *rse.RSE, file kv.Re
 		return "", err
 	case !slices.Contains(readable, scope):
 		return "a file is in a scope that " + holder + " may not read", nil
+	case element.MixesScopes():
+		return holder + " is confined, and the path template of " + element.Name + " does not keep scopes apart", nil
 	case !element.ComputesScopedPaths() && !isInFolder(element, holder, "/"+element.Path(scope, file.Name)):
 		return "a file would get a path outside the folder of " + holder + " at " + element.Name, nil
 	}

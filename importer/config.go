@@ -150,6 +150,9 @@ func (c Config) chooseAccount(ctx context.Context, attempts int) (string, error)
 		}
 	} else if err == nil && login.Account != root {
 		err = clients[0].Call(ctx, http.MethodGet, []string{"identities", c.User, "userpass", "accounts"}, nil, &accounts)
+		if errors.Is(err, client.ErrDenied) { // a confined account may not ask
+			return login.Account, nil
+		}
 	}
 	if slices.Contains(accounts, root) {
 		return root, nil

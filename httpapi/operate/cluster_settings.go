@@ -1,8 +1,12 @@
 package operate
 
 import (
+	"strings"
+
 	"github.com/dapple-catalogue/dapple/catalogue"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/names"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/state"
@@ -23,10 +27,22 @@ func listSettings(req *edge.Request) {
 		settings, err := kv.ListSettings(v)
 		byName := make(map[string]string, len(settings))
 		for _, setting := range settings {
-			byName[setting.Name] = setting.Value
+			if !req.Confined || isNamingSetting(setting.Name) {
+				byName[setting.Name] = setting.Value
+			}
 		}
 		return byName, err
 	})
+}
+
+// isNamingSetting reports whether a setting determines the names or paths of files, which an import must know.
+// A confined account sees no other settings, because they can name scopes and metadata keys.
+func isNamingSetting(name string) bool {
+	switch name {
+	case names.SettingSchema, names.SettingPathTraversal, rse.SettingDefaultPathAlgorithm:
+		return true
+	}
+	return strings.HasPrefix(name, rse.SettingPathAlgorithm)
 }
 
 // getSetting responds with one setting. Its value is null if it has its default.

@@ -19,9 +19,10 @@ func TestKeepersFollowTheLongestLastingWay(t *testing.T) {
 		days, children, ruled := map[string]int{}, map[string][]string{}, map[string]string{}
 		for level, names := range levels[1:] {
 			kind, below := "CONTAINER", levels[level]
-			if level == 0 {
+			switch level {
+			case 0:
 				kind = "DATASET"
-			} else if level == 3 {
+			case 3:
 				below = append([]string{"b0"}, below...) // a way that skips a level
 			}
 			for _, name := range names {

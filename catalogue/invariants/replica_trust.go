@@ -13,9 +13,7 @@ import (
 )
 
 // checkCustody checks that several fields of a replica are consistent with each other: who registered it, whether
-// it is confirmed or verified, and which tombstone (deletion mark) it gets back when it is unlocked. It also adds
-// the replica to the sums of bytes that unprivileged accounts have registered, which are later compared with the
-// stored totals (rse.Claims).
+// it is confirmed or verified, and which tombstone (deletion mark) it gets back when it is unlocked.
 func (c *invariants) checkCustody(ref kv.Ref, d *did.DID, r *did.Replica) {
 	require(!r.Original || r.Borrowed, "the replica at RSE %d is an original that no rule has borrowed", r.RSE)
 	require(!r.Substitute || len(r.Locks) == 0 || r.Borrowed && r.Returns == 0, "a rule has taken over the substitute at RSE %d", r.RSE)
@@ -32,6 +30,12 @@ func (c *invariants) checkCustody(ref kv.Ref, d *did.DID, r *did.Replica) {
 		mustGet(kv.AccountName(c.v, r.Claimant))
 		c.requireValue(did.ClaimedKey(r.RSE, ref), nil, "the index of claimed replicas")
 	}
+	c.sumClaims(d, r)
+}
+
+// sumClaims adds a replica to the bytes that unprivileged accounts have registered, which are later compared with the
+// stored totals (rse.Claims).
+func (c *invariants) sumClaims(d *did.DID, r *did.Replica) {
 	account, claims := custody.ClaimsOf(r, d.Bytes)
 	if claims == (rse.Claims{}) {
 		return

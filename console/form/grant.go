@@ -5,7 +5,7 @@ import (
 	"net/url"
 )
 
-// GrantAttribute, followed by a scope, is the attribute whose value true lets a confined account read that scope.
+// GrantAttribute and a scope form the attribute whose value true lets a confined account read that scope.
 const GrantAttribute = "read."
 
 var grantFields = []Field{

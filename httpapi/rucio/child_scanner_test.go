@@ -312,9 +312,9 @@ func BenchmarkDecodeChildrenByEncodingJSON(b *testing.B) {
 		if err := json.Unmarshal(raw, &fields); err != nil {
 			b.Fatal(err)
 		}
-		if children, err := decodeChildren(nil, fields["dids"], 1000, true); err != nil || len(children) != 1000 {
-			b.Fatal(err)
-		}
+		children, err := decodeChildren(nil, fields["dids"], 1000, true)
+		require.NoError(b, err)
+		require.Len(b, children, 1000)
 	}
 }
 

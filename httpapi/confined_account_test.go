@@ -223,3 +223,24 @@ func TestConfinedAccountFollowsItsCopies(t *testing.T) {
 	ts.team("GET", "/rules/"+id+"/analysis", "").Want(t, 404, "RuleNotFound")
 	ts.team("GET", "/requests/team/g/TWO", "").Want(t, 401, "AccessDenied")
 }
+
+func TestConfinedAccountReadsAnRSEWithASpaceLimit(t *testing.T) {
+	ts := newTeamServer(t)
+	ts.Do("PUT", "/rses/ONE/limits", `{"name": "MinFreeSpace", "value": 5}`).Want(t, 200, "")
+	for _, path := range []string{"/rses", "/rses/ONE"} {
+		require.Contains(t, ts.Do("GET", path, "").Body.String(), "missing_space")
+		require.NotContains(t, ts.team("GET", path, "").Want(t, 200, "").Body.String(), "missing_space")
+	}
+}
+
+func TestConfinedAccountListsItsRulesAtAnRSE(t *testing.T) {
+	ts := newTeamServer(t)
+	ts.Do("POST", "/dids/hidden/d", `{"type": "DATASET"}`).Want(t, 201, "")
+	ts.Do("POST", "/dids/hidden/d/dids", teamDIDs("hidden:secret", "")).Want(t, 201, "")
+	ts.Do("POST", "/rules", teamRule("hidden:d", "ONE")).Want(t, 201, "")
+	ts.team("POST", "/rules", teamRule("team:d", "ONE|TWO")).Want(t, 201, "")
+	require.Contains(t, ts.Do("GET", "/rules?rse=ONE", "").Body.String(), "hidden")
+	listed := ts.team("GET", "/rules?rse=ONE", "").Want(t, 200, "").Body.String()
+	require.Contains(t, listed, "ONE|TWO")
+	require.NotContains(t, listed, "hidden")
+}

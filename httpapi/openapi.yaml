@@ -302,7 +302,7 @@ components:
           type: integer
           minimum: -1
           description: The number of bytes by which the RSE's free space falls short of its `MinFreeSpace`, or -1 if the free space is unknown. Only RSEs with
-            that limit have this field.
+            that limit have this field. A confined account does not get it.
         credentials: {type: [string, number, boolean, object, array, 'null']}
         domain: {type: array, items: {type: string}}
         lfn2pfn_algorithm: {type: string}

@@ -71,7 +71,7 @@ func getRSE(req *edge.Request) {
 		}
 		answer, availability := newRSEResponse(r), r.Availability()
 		answer.Availability = &availability
-		answer.MissingSpace, err = missingSpace(v, r)
+		answer.MissingSpace, err = missingSpace(req, v, r)
 		return answer, err
 	})
 }
@@ -86,7 +86,7 @@ func listRSEs(req *edge.Request) {
 					return err
 				}
 				item, missing := newRSEItem(r), (*int64)(nil)
-				if missing, err = missingSpace(v, r); err != nil {
+				if missing, err = missingSpace(req, v, r); err != nil {
 					return err
 				}
 				if missing != nil {
@@ -115,8 +115,11 @@ func listRSEs(req *edge.Request) {
 }
 
 // missingSpace returns the bytes by which an RSE is below its minimum free space, -1 if the free space is
-// unknown, or nil if it has no minimum.
-func missingSpace(v state.View, r *rse.RSE) (*int64, error) {
+// unknown, or nil if it has no minimum. A confined account gets nil, because the figure counts the files of all scopes.
+func missingSpace(req *edge.Request, v state.View, r *rse.RSE) (*int64, error) {
+	if req.Confined {
+		return nil, nil
+	}
 	_, now, err := kv.Clock(v)
 	if err != nil {
 		return nil, err

@@ -49,6 +49,12 @@ func (v *View) showListed(key, value []byte) (_ []byte, shown bool, err error) {
 	case kv.TableDatasetLock:
 		value, shown, err = v.showIndex(kv.TableRule, key, value)
 		return value, shown && v.readsAt(key, 1), err
+	case kv.TableRSERule:
+		const afterRule = afterID + numberBytes
+		if !v.readsAt(key, afterRule) {
+			return nil, false, nil
+		}
+		return v.showIndex(kv.TableRule, key[:afterRule], value)
 	case kv.TableRuleIndex:
 		return v.showIndex(kv.TableRule, key, value)
 	case kv.TableTrashAge, kv.TableTrashSearch:
@@ -125,7 +131,7 @@ func (v *View) showTrash(value []byte) ([]byte, bool, error) {
 
 // showIndex shows a row of an index if it shows the record of a table whose number ends b.
 func (v *View) showIndex(table byte, b, value []byte) (_ []byte, shown bool, err error) {
-	key, value := append([]byte{table}, b[max(len(b)-8, 0):]...), bytes.Clone(value)
+	key, value := append([]byte{table}, b[max(len(b)-numberBytes, 0):]...), bytes.Clone(value)
 	record, found, err := v.Store.Get(key)
 	if found {
 		_, shown, err = v.show(key, record)

@@ -31,7 +31,8 @@ def scope(cluster, request):
     """The name of a new application, which is also its user name and its scope. The parameter can be --confined."""
     name = "app" + uuid.uuid4().hex[:8]
     cluster.allow(name, "DISK " + getattr(request, "param", ""))
-    return name
+    yield name
+    cluster.run(f"account remove-application {name} DISK")  # an RSE's list of applications has at most 255 characters
 
 
 @pytest.fixture

@@ -23,6 +23,7 @@ contents:
   - {src: "${FOLDER}/NOTICES", dst: /usr/share/doc/dapple/NOTICES, expand: true, file_info: {mode: 0644}}
   - {src: "${DOCS}/changelog.gz", dst: /usr/share/doc/dapple/changelog.gz, expand: true, file_info: {mode: 0644}}
   - {src: "${DOCS}/CHANGELOG.md.gz", dst: /usr/share/doc/dapple/CHANGELOG.md.gz, expand: true, file_info: {mode: 0644}}
+  - {src: "${DOCS}/releases/*.gz", dst: /usr/share/doc/dapple/releases, expand: true, file_info: {mode: 0644}}
   - {src: "${DOCS}/dapple.1.gz", dst: /usr/share/man/man1/dapple.1.gz, expand: true, file_info: {mode: 0644}}
   - {src: "${FOLDER}/monitoring", dst: /usr/share/dapple/monitoring, type: tree, expand: true}
 scripts:

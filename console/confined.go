@@ -35,6 +35,13 @@ func (p *page) admitConfined() error {
 	return nil
 }
 
+// hiddenPart replaces the page of a collection, or of its rule, if a confined account may not read all its content.
+const hiddenPart = "The content is not shown, because a part is in a scope that you may not read. " +
+	"An administrator can grant you that scope, or detach that part."
+
+// isHidden reports whether the API has refused a read to a confined account.
+func (p *page) isHidden(err error) bool { return p.Confined && statusOf(err) == http.StatusForbidden }
+
 // Writes reports whether pages offer the account the forms that change a scope.
 func (p *page) Writes(scope string) bool {
 	return !p.Reader && (!p.Confined || slices.Contains(p.ownScopes, scope))

@@ -69,7 +69,7 @@ func TestConfinedAccountsCanFollowEveryLink(t *testing.T) {
 		}
 		for _, rse := range []string{"DISK", "FAR"} {
 			require.NoError(t, root.SetAccountLimit(ctx, scope, rse, 1000))
-			_, err := root.AddRules(ctx, []client.DIDName{set}, client.NewRule{Account: scope, Copies: 1, RSEExpression: rse})
+			_, err := root.AddRules(ctx, []client.DIDName{set, {Scope: scope, Name: "mixed"}}, client.NewRule{Account: scope, Copies: 1, RSEExpression: rse})
 			require.NoError(t, err)
 		}
 	}

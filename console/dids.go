@@ -181,9 +181,8 @@ func showDID(p *page) (err error) {
 		err = did.readFile(p)
 	} else {
 		err = did.readCollection(p)
-		if p.Confined && statusOf(err) == http.StatusForbidden {
-			return p.renderPage("error", "Its content is not shown, because a part is in a scope that you may not read. "+
-				"An administrator can grant you that scope, or detach that part.")
+		if p.isHidden(err) {
+			return p.renderPage("error", hiddenPart)
 		}
 	}
 	if err == nil && did.Type != "CONTAINER" {

@@ -339,8 +339,16 @@ func showRule(p *page) (err error) {
 		return err
 	}
 	p.Title = "Rule on " + page.Name
+	if err = p.readRuleProgress(&page); p.isHidden(err) {
+		return p.renderPage("error", hiddenPart)
+	}
+	return p.renderUnless(err, "rule", page)
+}
+
+// readRuleProgress reads which copies of a rule exist, and why others are missing.
+func (p *page) readRuleProgress(page *rulePage) (err error) {
 	if page.State == "STUCK" || page.Replicating > 0 {
-		found, err := getJSON[analysis](p, analysisPath(id, shownStuck))
+		found, err := getJSON[analysis](p, analysisPath(page.ID, shownStuck))
 		if err != nil {
 			return err
 		}
@@ -354,7 +362,7 @@ func showRule(p *page) (err error) {
 		}
 	}
 	page.shownCopies, err = p.readLocks(&page.rule)
-	return p.renderUnless(err, "rule", page)
+	return err
 }
 
 // readLocks returns up to shownLocks of a rule's locks, the missing copies first.

@@ -60,8 +60,27 @@ func showTrash(p *page) (err error) {
 		p.setFilterError(err, "rse", "file")
 		return p.renderAs(status, "trash", l)
 	}
-	if err == nil && !p.Confined { // the totals include other scopes
-		l.Usages, err = getJSON[[]client.TrashUsage](p, "/trash/usage")
+	if err == nil {
+		l.Usages, err = p.readTrashUsages(l.Items)
 	}
 	return p.renderUnless(err, "trash", l)
+}
+
+// readTrashUsages returns the totals of each RSE's trash. These include all scopes, so a confined account only learns
+// which RSEs of its entries keep last copies.
+func (p *page) readTrashUsages(entries []client.TrashEntry) (usages []client.TrashUsage, err error) {
+	if !p.Confined {
+		return getJSON[[]client.TrashUsage](p, "/trash/usage")
+	}
+	for _, e := range entries {
+		if slices.ContainsFunc(usages, func(u client.TrashUsage) bool { return u.RSE == e.RSE }) {
+			continue
+		}
+		attributes, err := getJSON[map[string]any](p, apiPath("rses", e.RSE, "attr"))
+		if err != nil && statusOf(err) != http.StatusNotFound { // a deleted RSE keeps nothing
+			return nil, err
+		}
+		usages = append(usages, client.TrashUsage{RSE: e.RSE, KeepsLastCopies: attributes[client.AttributeKeepLastCopies] == true})
+	}
+	return usages, nil
 }

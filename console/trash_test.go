@@ -72,6 +72,22 @@ func TestTrash(t *testing.T) {
 	require.Contains(t, page, "May be the last copy")
 	_, page, _ = v.get("/ui/rses/DISK")
 	require.Contains(t, page, "1 file; kept until you empty the trash")
+
+	const password = "a long enough password"
+	v.post("/ui/actions/add-account", url.Values{"type": {"CONFINED"}, "name": {"team"}})
+	require.NoError(t, root.AddIdentity(ctx, "team", client.Identity{Identity: "team", Type: "USERPASS"}, password))
+	require.NoError(t, root.AddScope(ctx, "team", "team"))
+	require.NoError(t, os.Mkdir(filepath.Join(folder, "team"), 0o755))
+	require.NoError(t, os.WriteFile(filepath.Join(folder, "team", "own"), []byte("own"), 0o644))
+	require.NoError(t, root.AddReplicas(ctx, "DISK", []client.NewFile{{Scope: "team", Name: "own", Bytes: 3}}))
+	body = map[string]any{"replicas": []map[string]string{{"scope": "team", "name": "own", "rse": "DISK"}}}
+	require.NoError(t, root.Call(ctx, http.MethodPost, []string{"replicas", "tombstone"}, body, nil))
+	move()
+	team := newVisitor(t, base)
+	team.post("/ui/login", url.Values{"user": {"team"}, "password": {password}})
+	_, page, _ = team.get("/ui/trash")
+	require.Contains(t, page, "team:own")
+	require.Contains(t, page, `"Expires">never<`, "a confined account")
 }
 
 func TestPagesShowWhenReplicasWereVerified(t *testing.T) {

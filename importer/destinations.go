@@ -56,7 +56,7 @@ func (p *destinations) ensureScope(ctx context.Context, scope string, pathNames 
 	case known:
 		return nil
 	case !p.create:
-		return fmt.Errorf("scope %s %w", scope, ErrMissing)
+		return p.missingScopeError(ctx, scope)
 	case p.rehearsal != nil:
 		err = p.rehearsal.addScope(ctx, scope)
 	case pathNames:
@@ -69,6 +69,14 @@ func (p *destinations) ensureScope(ctx context.Context, scope string, pathNames 
 	}
 	p.scopes[scope] = client.OwnedScope{Scope: scope, Account: p.account, PathNames: pathNames}
 	return nil
+}
+
+// missingScopeError explains a scope that the server does not list. A confined account cannot tell whether it exists.
+func (p *destinations) missingScopeError(ctx context.Context, scope string) error {
+	if me, err := p.client.Whoami(ctx); err == nil && me.Type == client.AccountConfined {
+		return fmt.Errorf("scope %s does not exist, or is hidden from this account", scope)
+	}
+	return fmt.Errorf("scope %s %w", scope, ErrMissing)
 }
 
 // ensureRSE checks that an RSE exists, and adds a missing one if Config.Create is set. It reports whether the RSE

@@ -30,3 +30,12 @@ func TestConfinedImporterSeesOnlyNamingSettings(t *testing.T) {
 	require.Contains(t, shown, "allow-path-traversal")
 	require.NotContains(t, shown, "key_of_blue")
 }
+
+func TestConfinedImportIntoAHiddenScope(t *testing.T) {
+	l, _ := newTeams(t)
+	t.Setenv("DAPPLE_ACCOUNT", "")
+	list := writeFile(t, "did,size,rse\nblue:f,1,DISK\n")
+	code, _, said := l.run("import " + list + " --url " + l.urls[0] + " --user red --password-file password")
+	require.NotZero(t, code)
+	require.Contains(t, said, "hidden from this account")
+}

@@ -17,7 +17,7 @@ assert package.is_relative_to(sys.prefix) and (package / "py.typed").exists()
 """
 
 
-@pytest.mark.parametrize("source", ["wheel", "git"])
+@pytest.mark.parametrize("source", ["folder", "wheel", "git"])
 def test_pandas_finds_the_installed_package(cluster, app, scope, add_rse, tmp_path, source):
     def run(*command):
         env = {**cluster.environment(scope), "DAPPLE_FOLDER": str(tmp_path / "store")}
@@ -26,7 +26,9 @@ def test_pandas_finds_the_installed_package(cluster, app, scope, add_rse, tmp_pa
     shutil.copytree(Path(__file__).parents[1], tmp_path / "clone/python")
     run(sys.executable, "-m", "venv", "--system-site-packages", "--without-pip", "venv")
     pip, offline = ["venv/bin/python", "-I", "-m", "pip"], ["--no-index", "--no-build-isolation", "--no-cache-dir"]
-    if source == "wheel":
+    if source == "folder":
+        url = (tmp_path / "clone/python").as_uri()
+    elif source == "wheel":
         run(*pip, "wheel", *offline, "--no-deps", "clone/python")
         url = next(tmp_path.glob("*.whl")).as_uri()
     else:

@@ -49,6 +49,18 @@ func TestManualStaysShort(t *testing.T) {
 	assert.LessOrEqual(t, total, mostManualWords, "words of the manual")
 }
 
+// Only the pages on upgrades, the decision records and the measurements name a release or a feature level.
+func TestManualDescribesToday(t *testing.T) {
+	version := regexp.MustCompile(`[ (]0\.\d+\.0\b|\b[Ll]evels? \d+`)
+	exempt := regexp.MustCompile(`^docs/(releases/|adr/|operate/(upgrading|sizing)\.md|reference/limits\.md)`)
+	current := regexp.MustCompile(`Number = "(.+)"`).FindStringSubmatch(readText(t, "cli/internal/version/version.go"))[1]
+	for page := range pages(t, tree(t)) {
+		if strings.HasPrefix(page, "docs/") && !exempt.MatchString(page) {
+			assert.Empty(t, version.FindAllString(strings.ReplaceAll(readText(t, page), current, ""), -1), page)
+		}
+	}
+}
+
 // Messages, alerts and comments name only pages and headings that exist.
 func TestSourcesLinkToTheManual(t *testing.T) {
 	paths := tree(t)

@@ -45,7 +45,8 @@ func guideBlock(t *testing.T, language string) string {
 }
 
 // Both programs of the guide finish although their token expires, and the leader dies before it has responded to a
-// write. Two days later they work as before, and their file has got no rule.
+// write. Two days later they work as before, and their file has got no rule. The guide's last command takes their
+// rights away.
 func TestFirstApplication(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it starts real processes")
@@ -92,6 +93,10 @@ func TestFirstApplication(t *testing.T) {
 	kept := client.DIDName{Scope: "pipeline", Name: "year=2026/part-0.parquet"}
 	require.NoError(t, app.DeleteReplicas(t.Context(), "STORE", []client.DIDName{kept}), "the replica is there, and no rule locks it")
 	runBoth()
+
+	removal := []line{lines[0], {command: "dapple account remove-application pipeline STORE"}}
+	require.Empty(t, play(t, c.program, c.urls, removal)[1])
+	require.ErrorIs(t, app.DeleteReplicas(t.Context(), "STORE", []client.DIDName{kept}), client.ErrDenied)
 }
 
 // processCluster is three real nodes with short-lived tokens.

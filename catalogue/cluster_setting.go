@@ -63,7 +63,7 @@ var settingKinds = [...]settingKind{
 	// The template of your own path algorithm NAME. See docs/reference/names-and-paths.md#templates.
 	{name: rse.SettingPathAlgorithm, check: rse.CheckPathAlgorithm, change: rse.MayChangePathAlgorithm},
 	// With `true`, movers delete and purge nothing, but copy and restore. A restored or recovered cluster
-	// starts so. See docs/operate/backup-and-restore.md#resume-deletions.
+	// starts with `true`. See docs/operate/backup-and-restore.md#resume-deletions.
 	{name: kv.SettingPauseDeletions, check: checkPauseDeletions, since: kv.Level11},
 	// Who may perform the action NAME. `permission/policy` selects a collaboration's permissions instead of
 	// `generic`. See docs/reference/permissions.md#change-a-permission.

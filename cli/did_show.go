@@ -31,7 +31,7 @@ type didShowCmd struct {
 	Session   `embed:""`
 	Format    `embed:""`
 	factsFlag `embed:""`
-	Complete  bool    `env:"-" help:"Say whether every file has an available replica, also in JSON and piped output."`
+	Complete  bool    `env:"-" help:"Say whether every file has a good copy, also in JSON and piped output."`
 	Count     bool    `env:"-" help:"Count the current files and bytes of a collection. By default, the command shows the counts from when it was last closed."`
 	DID       didName `arg:"" name:"scope:name" help:"The DID."`
 }
@@ -178,7 +178,7 @@ type didFilesCmd struct {
 	Format     `embed:""`
 	Limit      int     `env:"-" help:"Maximum number of lines." placeholder:"N"`
 	MD5Sum     bool    `name:"md5sum" env:"-" help:"Print a list for md5sum -c, with the paths that dapple get gives the files."`
-	IgnoreLost bool    `env:"-" help:"With --md5sum, do not fail if lost files have left the dataset, or deleted files a closed one."`
+	IgnoreLost bool    `env:"-" help:"With --md5sum, do not fail if lost files have left the dataset, or if files were deleted from a closed dataset."`
 	DID        didName `arg:"" name:"scope:name" help:"The dataset, container or file."`
 }
 

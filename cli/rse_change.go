@@ -26,7 +26,7 @@ type rseAddCmd struct {
 	Type             string   `env:"-" default:"DISK" enum:"DISK,TAPE" help:"DISK or TAPE."`
 	NonDeterministic bool     `env:"-" help:"Files keep the path with which they are registered. By default, the path is computed from the file's name."`
 	Volatile         bool     `env:"-" help:"The RSE may delete files by itself, as a cache does."`
-	KeepLastCopies   bool     `env:"-" help:"Movers destroy a file there only after they have read another copy, or you have emptied it from the trash. Recommended, except for scratch space and caches."`
+	KeepLastCopies   bool     `env:"-" help:"Keep a deleted last copy in the trash until you empty it (docs/reference/copies.md#the-guarantee). Recommended, except for scratch space and caches."`
 	Protocol         []string `env:"-" sep:"none" help:"Where clients reach the RSE. Without it, files there have no PFN." placeholder:"SCHEME://HOST:PORT/PREFIX"`
 	JSON             bool     `name:"json" env:"-" help:"Print the RSE as JSON."`
 	RSE              string   `arg:"" name:"rse" help:"Name of the new RSE."`

@@ -56,7 +56,7 @@ type Config struct {
 	HTTPTLSCert        string      `name:"http-tls-cert" aliases:"httptls-cert" env:"DAPPLE_HTTP_TLS_CERT,DAPPLE_HTTPTLS_CERT" help:"Certificate chain for HTTPS (PEM). The node reloads it when it changes."`
 	HTTPTLSKey         string      `name:"http-tls-key" aliases:"httptls-key" env:"DAPPLE_HTTP_TLS_KEY,DAPPLE_HTTPTLS_KEY" help:"Private key of the certificate (PEM)."`
 	HTTPClientCA       string      `name:"http-client-ca" help:"CA certificates for the client certificates that may log in (PEM)."`
-	TrustedProxies     []string    `name:"trusted-proxy" shared:"" help:"Addresses or networks of proxies that are trusted to pass on a client's address." placeholder:"CIDR"`
+	TrustedProxies     []string    `name:"trusted-proxy" shared:"" help:"Addresses or networks of proxies that may pass on a client's address." placeholder:"CIDR"`
 	CertificateProxies []string    `name:"certificate-proxy" shared:"" help:"Addresses or networks of proxies that check client certificates and set X-Ssl-Client-Verify and X-Ssl-Client-S-Dn on every request. Those headers then log a client in." placeholder:"CIDR"`
 	CORSOrigins        []string    `name:"cors-origins" shared:"" env:"DAPPLE_CORS_ORIGINS" help:"Origins whose web pages may read the API's responses in a browser; * is any." placeholder:"SCHEME://HOST"`
 	HTTP2              bool        `name:"http2" env:"DAPPLE_HTTP2" help:"Serve HTTP/2 over TLS too. It sends header names in lower case."`

@@ -75,7 +75,7 @@ func (c *clusterSettingCmd) printSettings(ctx context.Context, s *cli.Streams, a
 	if err := api.Call(ctx, http.MethodGet, []string{"cluster", "settings"}, nil, &values); err != nil {
 		return err
 	}
-	c.IfEmpty("all settings have their default values")
+	c.IfEmpty("all settings that you can see have their default values")
 	var settings []setting
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		settings = append(settings, setting{name, values[name]})

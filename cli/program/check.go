@@ -39,16 +39,16 @@ type checkCmd struct {
 	Prefix      []string `help:"Folder of the RSE in the listing; by default the prefixes of its protocols." placeholder:"PATH"`
 	Output      string   `help:"The results are in PATH.lost and PATH.dark; by default PATH is the name of the RSE." placeholder:"PATH"`
 	JSON        bool     `name:"json" help:"Print the summary as JSON."`
-	Strict      bool     `name:"fail-on-findings" help:"Exit with code 21 if a file is lost or dark, or if its listed size or checksum differs from the catalogue."`
+	Strict      bool     `name:"fail-on-findings" help:"Exit with code 21 if a file is missing or dark, or if its listed size or checksum differs from the catalogue."`
 
-	DeclareLost    bool               `help:"Declare the lost replicas bad, if the storage confirms that their files are missing."`
+	DeclareLost    bool               `help:"Declare replicas bad if the storage confirms that their files are missing."`
 	Reason         string             `default:"${reason_missing}" help:"Reason to record for the replicas that are declared bad."`
 	QuarantineDark bool               `help:"Quarantine the dark files (those unknown to the catalogue), if the storage confirms that they exist."`
-	MaxLost        storagecheck.Limit `default:"1%" help:"Declare no replica bad if more files than this are lost: a number, or a share of the replicas at the RSE."`
+	MaxLost        storagecheck.Limit `default:"1%" help:"Declare no replica bad if more files than this are missing: a number, or a share of the replicas at the RSE."`
 	MaxDark        storagecheck.Limit `default:"1%" help:"Quarantine nothing if more files than this are dark: a number, or a share of the replicas at the RSE."`
 	MinAge         cli.Duration       `default:"24h" help:"With --storage, files younger than this are never dark, because a client may be about to register them."`
 
-	Undo     string `help:"Undo a wrong --declare-lost instead of checking: make the replicas in this list of lost files available again." placeholder:"FILE"`
+	Undo     string `help:"Undo a wrong --declare-lost instead of checking: make the replicas in this list of missing files available again." placeholder:"FILE"`
 	Datasets string `help:"With --undo, attach the lost files to their former datasets again, as recorded in this earlier dump." placeholder:"FILE"`
 
 	Session cli.Session   `embed:""`

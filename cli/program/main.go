@@ -36,7 +36,7 @@ type commandLine struct {
 	Trash        trashcmd.Commands `cmd:"" group:"catalogue" help:"List and restore deleted files, or destroy them early."`
 	Import       importCmd         `cmd:"" group:"catalogue" help:"Register files, replicas and datasets from a list."`
 	Dump         dumpCmd           `cmd:"" group:"catalogue" help:"Write the files and replicas of a catalogue to a file."`
-	Check        checkCmd          `cmd:"" group:"catalogue" help:"Compare the storage of an RSE with the catalogue: find lost and dark files."`
+	Check        checkCmd          `cmd:"" group:"catalogue" help:"Compare the storage of an RSE with the catalogue: find missing and dark files."`
 	Migrate      migrateCmd        `cmd:"" group:"catalogue" help:"Keep a copy of a running Rucio in sync until you cut over."`
 
 	serverCommands       `embed:""`

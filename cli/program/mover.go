@@ -36,7 +36,7 @@ type moverCmd struct {
 	Delete   bool          `default:"true" negatable:"" help:"Delete replicas that are no longer needed."`
 	Dark     cli.Duration  `name:"delete-quarantined" help:"Also delete files that have been quarantined for this long, such as 7d." placeholder:"DURATION"`
 	Scrub    cli.Duration  `name:"scrub-every" help:"Also read each file in full at this interval, such as 90d, to find damaged files." placeholder:"DURATION"`
-	Check    cli.Duration  `name:"check-every" help:"Also compare each storage with the catalogue at this interval, as dapple check does: declare lost files bad, and quarantine dark ones." placeholder:"DURATION"`
+	Check    cli.Duration  `name:"check-every" help:"Also compare each storage with the catalogue at this interval, as dapple check does: declare missing replicas bad, and quarantine dark files." placeholder:"DURATION"`
 	Greedy   bool          `help:"Delete cached replicas, which no rule needs any more, even if the RSE has enough space."`
 	Folder   []string      `help:"Local folder to allow for file:// URLs. Without this flag or --named-folders, the mover uses no local folder." placeholder:"PATH"`
 	Named    bool          `name:"named-folders" help:"Also allow the folders of RSEs that you have named with dapple add or rse add."`
@@ -50,7 +50,7 @@ type moverCmd struct {
 	JSON     bool          `name:"json" env:"-" help:"Print the summary as JSON."`
 	Strict   bool          `name:"fail-on-findings" help:"With --once, exit with code 21 if a file is damaged, changed, missing, unreadable or dark."`
 
-	MaxLost storagecheck.Limit `default:"1%" help:"With --check-every, declare no replica bad if more files than this are lost: a number, or a share of the replicas at the RSE."`
+	MaxLost storagecheck.Limit `default:"1%" help:"With --check-every, declare no replica bad if more files than this are missing: a number, or a share of the replicas at the RSE."`
 }
 
 // storageAccess configures a command's storage credentials and the servers that it trusts.

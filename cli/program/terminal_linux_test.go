@@ -50,7 +50,7 @@ func TestTerminalSaysWhatWasDone(t *testing.T) {
 		{"did add s:d s:f", "added the dataset s:d"},
 		{"did list s:nothing", "nothing found"},
 		{"rule list --state stuck", "no rules match"},
-		{"cluster setting", "all settings have their default values"},
+		{"cluster setting", "all settings that you can see have their default values"},
 		{"cluster setting lost-grace=48h", "lost-grace is 48h"},
 		{"account add jdoe", "added the account jdoe; to let someone log in to it: dapple account identity jdoe USER"},
 		{"rule list --owner jdo", "dapple: there is no account jdo; did you mean jdoe?"},

@@ -75,7 +75,7 @@ type Limits struct {
 	Wait              time.Duration `name:"index-timeout" default:"5s" help:"How long a read waits for the node to satisfy the requested consistency level."`
 	Query             time.Duration `name:"query-timeout" default:"30s" help:"Stop a query that runs this long without finding its first or next result."`
 	Stall             time.Duration `name:"stream-timeout" default:"30s" help:"Close a response stream if the client reads nothing for this long."`
-	IdempotencyWindow time.Duration `name:"idempotency-window" shared:"" default:"1h" help:"How long a repeated write with the same Idempotency-Key gets the original response."`
+	IdempotencyWindow time.Duration `name:"idempotency-window" shared:"" default:"1h" help:"How long a repeated write with the same Idempotency-Key gets the first response."`
 	Body              int64         `name:"max-body" default:"67108864" help:"Maximum size of a request body in bytes."`
 	// BodiesInFlight is the maximum total size of all request bodies in memory. One account or one client address can
 	// use at most half of it. The same limit applies again to the memory that the bodies take once they are decoded.
@@ -85,7 +85,7 @@ type Limits struct {
 	// Connections is the maximum number of connections of all clients together. At the limit, new ones wait unless an
 	// idle one can be closed.
 	Connections          int `name:"max-connections" default:"4096" help:"Maximum number of client connections; beyond it, idle ones are closed."`
-	ConnectionsPerSource int `name:"max-connections-per-source" help:"Maximum number of connections from one source that is not a trusted proxy; 0 is a quarter of --max-connections."`
+	ConnectionsPerSource int `name:"max-connections-per-source" help:"Maximum number of connections from one source that --trusted-proxy does not name; 0 is a quarter of --max-connections."`
 	LongReads            int `name:"max-long-reads" default:"128" help:"Maximum number of long lists and searches in progress; others get 503. One account may use half of this limit."`
 
 	// HeaderBytes is the maximum size of a request's header, and ReadHeader the timeout for reading it.

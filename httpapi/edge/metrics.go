@@ -74,7 +74,7 @@ func newMetrics(registry *prometheus.Registry, version string, bodies *bodyBudge
 	}
 	m.repeated = prometheus.NewCounter(prometheus.CounterOpts{
 		Namespace: namespace, Subsystem: subsystem, Name: "repeated_writes_total",
-		Help: "Writes that repeated an Idempotency-Key, and got the original response without being applied again.",
+		Help: "Writes that repeated an Idempotency-Key, and got the first response without being applied again.",
 	})
 	m.Reads = prometheus.NewCounterVec(prometheus.CounterOpts{
 		Namespace: namespace, Subsystem: subsystem, Name: "reads_total",

@@ -211,7 +211,7 @@ groups:
         labels: {severity: warning}
         # Check that a mover runs for this RSE. If one does, it has no replicas left that it may delete.
         annotations:
-          summary: "{{ $labels.rse }} lacks {{ $value | humanize1024 }}B of the space that it is to keep free."
+          summary: "{{ $labels.rse }} has {{ $value | humanize1024 }}B less free space than its minimum."
           runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
 
       - alert: DappleStorageSpaceUnknown
@@ -236,10 +236,10 @@ groups:
         expr: max by (job, rse) (dapple_catalogue_trash_alarm) == 1
         for: 1h
         labels: {severity: warning}
-        # Add space, or see docs/use/damaged-files.md#set-how-long-files-stay.
+        # Add space, or see docs/use/damaged-files.md#empty-the-trash.
         annotations:
           summary: "{{ $labels.rse }} lacks space, so files leave its trash early, or last copies fill it."
-          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/use/damaged-files.md#set-how-long-files-stay
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/use/damaged-files.md#empty-the-trash
 
       - alert: DappleFilesLost
         expr: max by (job, scope) (dapple_catalogue_lost_files) > 0
@@ -303,7 +303,7 @@ groups:
         # The certificate or its authority has under 14 days left, or peers would refuse it. See
         # docs/operate/security.md#use-certificates.
         annotations:
-          summary: The {{ $labels.use }} certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}, or cannot be used.
+          summary: The {{ $labels.use }} certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}, or cannot be used.
           runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/operate/security.md#use-certificates
 
       # A node without --backup-to lacks this metric. The query looks back two weeks, in case the setting was lost.

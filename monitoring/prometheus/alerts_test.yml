@@ -232,7 +232,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: dapple, instance: a, use: cluster}
             exp_annotations:
-              summary: "The cluster certificate of a ends in 1d 0h 0m 0s, or cannot be used."
+              summary: "The cluster certificate of a expires in 1d 0h 0m 0s, or cannot be used."
               runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/operate/security.md#use-certificates
 
   - name: backups
@@ -292,7 +292,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: dapple, rse: FULL}
             exp_annotations:
-              summary: FULL lacks 2kiB of the space that it is to keep free.
+              summary: FULL has 2kiB less free space than its minimum.
               runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
       - alertname: DappleStorageSpaceUnknown
         eval_time: 90m
@@ -425,7 +425,7 @@ tests:
           - exp_labels: {job: dapple, severity: warning, rse: DISK}
             exp_annotations:
               summary: "DISK lacks space, so files leave its trash early, or last copies fill it."
-              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/use/damaged-files.md#set-how-long-files-stay
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/use/damaged-files.md#empty-the-trash
       - alertname: DappleReplicasBad
         eval_time: 370m
         exp_alerts:

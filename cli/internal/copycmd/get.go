@@ -23,7 +23,7 @@ type Get struct {
 	RSEs        string   `name:"rses" env:"-" help:"Download only from the RSEs of this expression; by default from any RSE." placeholder:"EXPRESSION"`
 	Overwrite   bool     `env:"-" help:"Replace files in the folder that have other content."`
 	MD5         bool     `name:"md5" env:"-" help:"Check the MD5 and SHA-256 of files over 64 MiB too. That is slower, but finds edits that keep the Adler-32."`
-	IgnoreLost  bool     `env:"-" help:"Do not fail if lost files have left the dataset, or deleted files a closed one."`
+	IgnoreLost  bool     `env:"-" help:"Do not fail if lost files have left the dataset, or if files were deleted from a closed dataset."`
 	Options     options  `embed:""`
 }
 

@@ -330,6 +330,7 @@ func (d *rseDeleteCmd) Run(ctx context.Context, s *Streams) error {
 		err = api.DeleteRSE(ctx, d.RSE)
 		if answer := (*client.Error)(nil); errors.As(err, &answer) && strings.Contains(answer.Message, "is not empty") {
 			fmt.Fprintf(s.Err, "to delete the replicas that no rule needs, run: dapple mover --once --greedy --rses %s\n", d.RSE)
+			fmt.Fprintln(s.Err, "if the RSE is a folder on this host, add --named-folders")
 		}
 		if err == nil && usage != nil && usage.Files > 0 {
 			fmt.Fprintf(s.Err, "%d deleted files stay in the folder .dapple-trash on the storage of %s, and no mover purges them\n", usage.Files, d.RSE)

@@ -30,7 +30,7 @@ func (a *rseAddCmd) setKeeping(ctx context.Context, api *client.Client) error {
 		return nil
 	}
 	if err := api.SetRSEAttribute(ctx, a.RSE, client.AttributeKeepLastCopies, true); err != nil {
-		return fmt.Errorf("%s was added, but does not keep last copies until you run %s: %w", a.RSE, a.keepingCommand(), err)
+		return fmt.Errorf("%s exists, but might not keep last copies until an administrator runs %s: %w", a.RSE, a.keepingCommand(), err)
 	}
 	return nil
 }

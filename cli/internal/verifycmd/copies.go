@@ -231,6 +231,7 @@ func (r *run) printAdvice(ctx context.Context, s *cli.Streams, result *summary) 
 	if result.Damaged+result.Missing+result.Changed > explained {
 		fmt.Fprintln(s.Err, "to replace damaged and missing copies with good ones, run a mover or, for folders:", wait)
 		fmt.Fprintln(s.Err, "a changed file, and any file in a catalogued folder, is replaced only after: dapple replica bad RSE SCOPE:NAME --reason TEXT")
+		fmt.Fprintln(s.Err, "if no rule keeps that file in its folder, move the file away instead, and run: dapple get DATASET FOLDER")
 		fmt.Fprintf(s.Err, "if no RSE has a good copy, first try dapple trash restore, or upload your original to another RSE: dapple put FILE %s --rse RSE\n",
 			locations.Quote(r.did.Scope+":DATASET"))
 	} else if result.NotCopied > 0 {

@@ -142,10 +142,14 @@ func (f *Fields) CheckGuess(items int, right string, known ...string) {
 	if items > 0 {
 		return
 	}
-	for _, key := range f.SortedKeys() {
-		if key != right && !slices.Contains(known, key) && namesItems(key, f.Object[key]) {
-			f.Check(command.Errorf(command.CodeInvalidValue, "the key '%.64s' is unknown, and the request names nothing: list the items under '%s'", key, right))
+	first, found := "", false // a sorted copy of all keys would add megabytes to the largest bodies
+	for key, value := range f.Object {
+		if key != right && !slices.Contains(known, key) && namesItems(key, value) && (!found || key < first) {
+			first, found = key, true
 		}
+	}
+	if found {
+		f.Check(command.Errorf(command.CodeInvalidValue, "the key '%.64s' is unknown, and the request names nothing: list the items under '%s'", first, right))
 	}
 }
 

@@ -23,6 +23,9 @@ for design in ROOT.glob("**/DESIGN.md"):
 LINK = re.compile(r"\[([^\]\n]+)\]\(([^)\s]+)\)")
 FENCE = re.compile(r"^ *```")
 ITEM = re.compile(r"^( *)(?:[-*]|\d+\.) ")
+# Debian 12's Markdown loops until the memory is full if "&#" begins no character reference, even in code.
+NO_REFERENCE = re.compile(r"&#(?![0-9]+;|[xX][0-9a-fA-F]+;)")
+PLACEHOLDER = "\ue000"
 
 
 def on_files(files, config):
@@ -50,7 +53,11 @@ def on_page_markdown(markdown, page, config, files):
             line = indented(line)
         lines.append(line)
         before = line
-    return "\n".join(lines)
+    return NO_REFERENCE.sub(PLACEHOLDER, "\n".join(lines))
+
+
+def on_page_content(html: str, **_: object) -> str:
+    return html.replace(PLACEHOLDER, "&amp;#")
 
 
 def indented(line):

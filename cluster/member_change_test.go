@@ -3,11 +3,13 @@ package cluster
 import (
 	"context"
 	"regexp"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/cluster/members"
@@ -88,7 +90,7 @@ func TestRemoveLeader(t *testing.T) {
 	f.startAll()
 	f.voters(4)
 	leader := f.leader()
-	require.NoError(t, f.change(leader, voters.Remove, leader))
+	f.mustChange(leader, voters.Remove, leader)
 	require.ErrorIs(t, failure(t, f.nodes[leader]), halt.ErrRemoved)
 	f.voters(3)
 	f.add(f.leader(), "x")
@@ -250,6 +252,44 @@ func TestTransferLeader(t *testing.T) {
 	eventually(t, func() bool { return f.nodes[to].core.IsLeader() }, "%s does not lead", to)
 	require.NoError(t, f.change(to, members.Lead, to), "it does already")
 	require.True(t, f.nodes[to].core.IsLeader())
+}
+
+// An operator who names no successor, or removes the leader, only needs some other voter to lead.
+func TestTransferToAnyVoterAcceptsAnotherWinner(t *testing.T) {
+	testrun.Slow(t)
+	t.Parallel()
+	f := newFleet(t, "a", "b", "c", "d", "e")
+	f.tweak = func(c *Config) {
+		patientElections(c)
+		if c.NodeID == "a" {
+			c.Election = patience // so it waits for the winner as long as the test does
+		}
+	}
+	f.startAll()
+	f.voters(5)
+	f.mustChange("a", members.Lead, "a")
+	for _, name := range f.names { // afterwards every node has a session, so the log stands still
+		f.add(name, "x")
+	}
+	others := f.followers()
+	for i, name := range others { // the chosen successor gets no majority
+		f.counted(name, "x", len(f.names))
+		for _, other := range others[:i] {
+			f.net.Cut(name, other)
+		}
+	}
+	outcome := make(chan *command.Error, 1)
+	go func() { outcome <- f.nodes["a"].MoveLeadership(deadline(t), voters.Server{}) }()
+	var chosen int
+	eventually(t, func() bool {
+		chosen = slices.IndexFunc(others, func(name string) bool { return f.nodes[name].core.Raft().State() == raft.Candidate })
+		return chosen >= 0 && !f.nodes["a"].core.IsLeader()
+	}, "no successor starts an election")
+	winner := others[(chosen+1)%len(others)]
+	f.net.Isolate("a")
+	f.net.Rejoin(winner) // which alone reaches a majority
+	require.Nil(t, receive(t, outcome, "the transfer does not end"))
+	require.Equal(t, winner, f.leader())
 }
 
 // A member that does not know its new leader yet is asked again.

@@ -18,7 +18,8 @@ const Lead voters.Action = "lead"
 func (m *Members) MoveLeadership(ctx context.Context, s voters.Server) *command.Error {
 	own := m.watch.HealthOf(m.ServerID())
 	found := s.Voter && s.Answers()
-	if s.ID == "" {
+	anyVoter := s.ID == ""
+	if anyVoter {
 		s, found = voters.Successor(m.watch.Members(), m.ServerID())
 	}
 	switch {
@@ -34,8 +35,15 @@ func (m *Members) MoveLeadership(ctx context.Context, s voters.Server) *command.
 	switch err := m.TransferTo(ctx, s.ID); {
 	case errors.Is(err, raft.ErrNotLeader):
 		return command.Errorf(command.CodeNotLeader, "the leader has just changed")
+	case anyVoter && m.knowsOtherLeader(): // a slow successor can lose its election to a third voter
+		return nil
 	case err != nil:
 		return command.Errorf(command.CodeUnsupportedOperation, "%s did not take over: %v; repeat the command", s.Name, err)
 	}
 	return nil
+}
+
+func (m *Members) knowsOtherLeader() bool {
+	leader := m.Leadership.Get().LeaderID
+	return leader != "" && leader != m.ServerID()
 }

@@ -247,7 +247,7 @@ func TestCertificateOfAnotherHost(t *testing.T) {
 	require.Contains(t, body, `"duplicate":true`)
 	m.addressKnown(moved, m.addrs[moved])
 	// Nor does that host act as the member while the member leads.
-	require.NoError(t, m.change(other, members.Lead, moved))
+	m.mustChange(other, members.Lead, moved)
 	require.Equal(t, moved, m.leader())
 	eventually(t, func() bool { return m.nodes[other].core.Leadership.Get().LeaderID == as }, "%s does not know its leader", other)
 	m.keepsOut(tr, as)

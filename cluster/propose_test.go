@@ -84,7 +84,10 @@ func TestQueueFullAndUnknown(t *testing.T) {
 func TestLatenessAndRefusalsAreNoted(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t, "a", "b")
-	f.tweak = func(c *Config) { c.QueueCommands = 4 }
+	f.tweak = func(c *Config) {
+		patientElections(c) // a new leader resets the measurements
+		c.QueueCommands = 4
+	}
 	f.startAll()
 	f.voters(2)
 	leader, follower := f.nodes[f.leader()], f.nodes[f.followers()[0]]
@@ -150,7 +153,8 @@ func TestSessionIsReplaced(t *testing.T) {
 	for _, name := range f.names {
 		f.add(name, "x")
 	}
-	for _, m := range f.nodes {
+	for name, m := range f.nodes {
+		f.counted(name, "x", 2) // or a follower would refuse a command that the leader has applied
 		m.machine.mu.Lock()
 		clear(m.machine.sessions)
 		m.machine.mu.Unlock()

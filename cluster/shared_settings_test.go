@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/cluster/alarm"
+	"github.com/dapple-catalogue/dapple/cluster/members"
 )
 
 // If nodes differ in a setting that must be equal, any leader raises an alarm with the names of the
@@ -31,9 +32,7 @@ func TestSettingsThatDiffer(t *testing.T) {
 		return all
 	}
 	for _, leads := range []string{"a", "b", "c"} {
-		if f.leader() != leads {
-			require.NoError(t, f.nodes[f.leader()].core.TransferTo(deadline(t), f.nodes[leads].core.ServerID()))
-		}
+		f.mustChange(leads, members.Lead, leads)
 		want := map[bool]int{true: 2, false: 1}[leads == odd]
 		eventually(t, func() bool { return f.leader() == leads && len(raised()) == want }, "no alarm with %s as leader", leads)
 		for _, a := range raised() {

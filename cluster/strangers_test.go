@@ -118,7 +118,9 @@ func (f *fleet) joinAs(tr *transport.Transport, at string, q join.Request) (comm
 	for ctx := deadline(f.t); ; f.pause(at, ctx.Done()) {
 		code, answer, err := tr.Call(ctx, f.addrs[at], core.MethodJoin, body)
 		require.NoError(f.t, err)
-		if code != command.CodeNoLeader && code != command.CodeNotLeader { // on a busy machine the leader may change
+		// On a busy machine the leader may change. A joining node asks again then, too.
+		justElected := code == command.CodeNotReady && (len(answer) == 0 || string(answer) == "the new leader has not caught up")
+		if code != command.CodeNoLeader && code != command.CodeNotLeader && !justElected {
 			return code, string(answer)
 		}
 	}

@@ -20,6 +20,7 @@ func (m *Machine) recordChanges(at kv.Stamp, index uint64) {
 	m.overlay.Put(key, value)
 	m.state.feed.Total += uint64(len(key) + len(value))
 	m.state.feedChanged = true
+	noted.Begin() // frees large buffers now, because the next command may be long in coming
 }
 
 // trimChanges executes command.TrimChanges, which drops the oldest records of the change feed. It only advances the

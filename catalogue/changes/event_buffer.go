@@ -19,8 +19,14 @@ type Log struct {
 	edits []Edit
 }
 
+// maxReusedBytes is the largest buffer of events that a Log keeps for the next command.
+const maxReusedBytes = 1 << 20
+
 // Begin discards the events of the previous command.
 func (l *Log) Begin() {
+	if cap(l.events) > maxReusedBytes {
+		l.events, l.record = nil, nil
+	}
 	l.count, l.events, l.followed, l.made, l.edits = 0, l.events[:0], nil, nil, nil
 	l.names.reset()
 }

@@ -133,7 +133,7 @@ func ParseCommand(b []byte) (Command, []byte, error) {
 // encoder and decoder are shared: both are safe for concurrent EncodeAll and DecodeAll, and costly to make.
 var (
 	encoder = sync.OnceValue(func() *zstd.Encoder {
-		e, err := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(2))
+		e, err := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(2), zstd.WithLowerEncoderMem(true))
 		if err != nil {
 			panic(err) // cannot happen: the options are constant and valid
 		}

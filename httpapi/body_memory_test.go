@@ -89,6 +89,23 @@ func TestDenseBodiesOfHonestClients(t *testing.T) {
 	require.Contains(t, ts.Do("PUT", rule, locks("{}", 200_000)).Body.String(), "200004 JSON values")
 }
 
+// A list is decoded where it is in the body. Spaces cost memory only if it is copied.
+func TestListsAreNotCopied(t *testing.T) {
+	ts, ids := ruleServer(t)
+	allocated := func(outside, inside string) int64 {
+		body := `{"options": {"state": "OK",` + outside + `"locks": [{"scope": "s",` + inside + `"name": "absent"}]}}`
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		got := ts.Do("PUT", "/rules/"+ids[0], body)
+		runtime.ReadMemStats(&after)
+		got.Want(t, 404, "DataIdentifierNotFound")
+		return int64(after.TotalAlloc - before.TotalAlloc)
+	}
+	spaces := strings.Repeat(" ", 8<<20)
+	uncopied := allocated(spaces, "")
+	require.Less(t, allocated("", spaces)-uncopied, int64(len(spaces)/2))
+}
+
 // With the default limit on items, this many keys pass the guard of the body.
 func TestMemoryOfWideMetadata(t *testing.T) {
 	testrun.Slow(t)

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"math"
+	"slices"
 	"strconv"
 	"unicode/utf8"
 
@@ -77,7 +78,8 @@ func (s *jsonScanner) readFields() (Object, error) {
 	return fields, err
 }
 
-// decodeValue decodes the next value as json.Unmarshal does. An Object needs no reflection, and aliases the input.
+// decodeValue decodes the next value as json.Unmarshal does. An Object or a json.RawMessage needs no reflection,
+// and aliases the input.
 func (s *jsonScanner) decodeValue(into any) (err error) {
 	if object, ok := into.(*Object); ok && s.peekByte() == '{' {
 		*object, err = s.readFields()
@@ -86,6 +88,10 @@ func (s *jsonScanner) decodeValue(into any) (err error) {
 	raw, err := s.readRaw()
 	if err != nil {
 		return err
+	}
+	if message, ok := into.(*json.RawMessage); ok {
+		*message = slices.Clip(raw)
+		return nil
 	}
 	return json.Unmarshal(raw, into)
 }

@@ -1,7 +1,6 @@
 package rules
 
 import (
-	"bytes"
 	"encoding/json"
 	"strings"
 	"time"
@@ -207,9 +206,10 @@ func updateLocks(u *command.UpdateRule, options rucio.Object, key string) error 
 		return err
 	}
 	u.Locks = new(command.RuleLocks)
-	decoder := json.NewDecoder(bytes.NewReader(raw))
-	decoder.DisallowUnknownFields()
-	if decoder.Decode(&u.Locks.Dids) != nil || u.Locks.Dids == nil {
+	var keys rucio.KeyRecord // a json.Decoder could refuse unknown keys too, but it copies the list several times
+	keys.IgnoreUnknown(raw, map[string]bool{"scope": true, "name": true, "rses": true, "stuck": true})
+	valid := keys.Unused() == nil && json.Unmarshal(raw, &u.Locks.Dids) == nil
+	if !valid || u.Locks.Dids == nil {
 		return command.Errorf(command.CodeInvalidObject, "'%s' must be a list of objects with only the keys scope, name, rses and stuck, not %s", key, rucio.Abridge(raw))
 	}
 	return nil

@@ -11,7 +11,8 @@ import (
 	"github.com/dapple-catalogue/dapple/importer/internal/mirror"
 )
 
-// ErrMissing is returned, wrapped, if a scope or an RSE is missing.
+// ErrMissing is returned, wrapped, if a scope or an RSE is missing. A confined account does not get it for a scope,
+// because that may only be hidden.
 var ErrMissing = errors.New("does not exist")
 
 // destinations tracks the scopes and RSEs that exist, and creates missing ones. It is not safe for

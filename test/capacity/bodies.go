@@ -3,6 +3,8 @@ package main
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"slices"
@@ -14,6 +16,7 @@ import (
 type bodiesCmd struct {
 	common
 	Clients int      `default:"100" help:"Bodies of each shape that are sent at once."`
+	Alone   int      `default:"1" help:"Bodies of each shape that are then sent one by one."`
 	Files   int      `default:"500000" help:"Files to load and search first, so that the node's caches are full."`
 	Only    []string `sep:"none" help:"Send only the shape with this name. Repeat it for several shapes." placeholder:"NAME"`
 }
@@ -60,6 +63,7 @@ func bodyShapes(maxBody int) []bodyShape {
 		{"longest list of values", "PUT /rules/" + strings.Repeat("0", 32), 413, fixed(func() string {
 			return `{"options":{"locks":[{"rses":[` + strings.Repeat(`"0123456789abc",`, longest/16) + `""]}]}}`
 		})},
+		{"random metadata", registerRequest, 201, incompressibleRegistration},
 	}
 }
 
@@ -82,6 +86,16 @@ func registration(scope, prefix string, files int, meta string) string {
 	return `{"rse":"` + hostileRSE + `","files":[` + numbered(files, file) + `]}`
 }
 
+// incompressibleRegistration returns a body that becomes nearly the largest entry of the log.
+func incompressibleRegistration(prefix string) string {
+	files, noise := make([]string, 1000), make([]byte, 1500)
+	for i := range files {
+		_, _ = rand.Read(noise) // it never fails
+		files[i] = fmt.Sprintf(`{"scope":"root","name":"%s%d","bytes":0,"meta":{"note":"%s"}}`, prefix, i, base64.StdEncoding.EncodeToString(noise))
+	}
+	return `{"rse":"` + hostileRSE + `","files":[` + strings.Join(files, ",") + `]}`
+}
+
 // bodiesPart is what happened to the bodies of one shape.
 type bodiesPart struct {
 	memoryPhase
@@ -94,8 +108,8 @@ func (c *bodiesCmd) Run(ctx context.Context) (err error) {
 	c.Memory = cmp.Or(c.Memory, 256)
 	maxBody := int(min(16+max(0, c.Memory-256)/4, 64)) << 20 // the default of --max-body under that limit
 	shapes := slices.DeleteFunc(bodyShapes(maxBody), func(s bodyShape) bool { return c.Only != nil && !slices.Contains(c.Only, s.name) })
-	if len(shapes) < len(c.Only) || c.Clients < 1 {
-		return errors.New("--clients must be at least 1, and --only must name shapes that a run without it prints")
+	if len(shapes) < len(c.Only) || c.Clients < 1 || c.Alone < 1 {
+		return errors.New("--clients and --alone must be at least 1, and --only must name shapes that a run without it prints")
 	}
 	c.Serve = append(c.Serve, "--trusted-proxy=127.0.0.1") // or all accounts together would have the share of one source
 	f, err := startFleet(ctx, c.common, 1)
@@ -138,7 +152,7 @@ func (f *fleet) fillCaches(ctx context.Context, datasets int) error {
 
 var bodySenders = []string{"ann", "bob", "eve", "joe"}
 
-// sendShape sends the same body from all clients at once, and reports their statuses. Then it sends another one alone.
+// sendShape sends the same body from all clients at once, and reports their statuses. Then it sends others one by one.
 func (c *bodiesCmd) sendShape(ctx context.Context, callers map[string]*caller, shape bodyShape, prefix string, report chan<- map[int]int) error {
 	method, path, _ := strings.Cut(shape.request, " ")
 	send := func(client int, text []byte) (int, error) {
@@ -157,8 +171,10 @@ func (c *bodiesCmd) sendShape(ctx context.Context, callers map[string]*caller, s
 		statuses[status]++
 	})
 	report <- statuses
-	if status, err := send(0, []byte(shape.text(prefix+"b"))); status != shape.alone {
-		return errors.Join(fmt.Errorf("%s: one body alone got status %d instead of %d", shape.name, status, shape.alone), err)
+	for i := range c.Alone {
+		if status, err := send(0, []byte(shape.text(fmt.Sprintf("%sb%d-", prefix, i)))); status != shape.alone {
+			return errors.Join(fmt.Errorf("%s: one body alone got status %d instead of %d", shape.name, status, shape.alone), err)
+		}
 	}
 	return nil
 }

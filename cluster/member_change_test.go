@@ -287,7 +287,11 @@ func TestTransferToAnyVoterAcceptsAnotherWinner(t *testing.T) {
 	}, "no successor starts an election")
 	winner := others[(chosen+1)%len(others)]
 	f.net.Isolate("a")
-	f.net.Rejoin(winner) // which alone reaches a majority
+	for _, name := range f.names { // only the winner reaches a majority, and the chosen successor gets no further vote
+		if name != winner && name != others[chosen] {
+			f.net.Heal(winner, name)
+		}
+	}
 	require.Nil(t, receive(t, outcome, "the transfer does not end"))
 	require.Equal(t, winner, f.leader())
 }

@@ -284,7 +284,7 @@ func TestVoterThatCannotWriteDoesNotCount(t *testing.T) {
 	require.Equal(t, 0, s.Voters().Tolerance())
 	require.Equal(t, 3, s.Voters().Reachable)
 	require.True(t, s.Writes.Accepted())
-	eventually(t, func() bool { return f.change(good, members.Lead, "") == nil || f.leader() == good }, "the leadership does not move")
+	require.NoError(t, f.change(good, members.Lead, ""))
 	require.Equal(t, good, f.leader())
 
 	full[stuck].Store(false)

@@ -60,6 +60,9 @@ func TestReplayOfReleases(t *testing.T) {
 			if level >= kv.Level14 {
 				checkLogUsesLevel14(t, logs[level])
 			}
+			if level >= kv.Level15 {
+				checkLogHasConfinedAccounts(t, logs[level])
+			}
 			newApplyProbe(t).replay(t, logs[level])
 		})
 	}
@@ -72,7 +75,9 @@ func (p *applyProbe) replay(t *testing.T, log []loggedEntry) {
 	reported := map[string]bool{}
 	for _, e := range log {
 		_, now := p.apply(t, e.Data)
-		require.LessOrEqual(t, p.spent.objects, p.spent.work+p.spent.extra, "entry %d: level 12 must accept what level 11 accepts", p.index)
+		if now.Code != command.CodeTooFewCopies { // level 11 knows no keep_copies
+			require.LessOrEqual(t, p.spent.objects, p.spent.work+p.spent.extra, "entry %d: level 12 must accept what level 11 accepts", p.index)
+		}
 		if now == e.Outcome {
 			continue
 		}
@@ -143,4 +148,26 @@ func checkLogUsesLevel14(t *testing.T, log []loggedEntry) {
 	} {
 		assert.True(t, used[wanted], "no %s uses level 14", wanted)
 	}
+}
+
+// checkLogHasConfinedAccounts checks that confined accounts, which level 15 has introduced, succeed and are refused.
+func checkLogHasConfinedAccounts(t *testing.T, log []loggedEntry) {
+	t.Helper()
+	confined, done, refused := map[string]bool{}, map[command.Type]bool{}, 0
+	for _, e := range log {
+		switch c, ok := onlyCommand(t, e.Data), e.Outcome.Code == command.CodeOK; {
+		case c.Type == command.TypeAddAccount && ok:
+			var add command.AddAccount
+			require.NoError(t, unmarshalPayload(c.Payload, &add))
+			confined[add.Name] = add.Type == "CONFINED"
+		case confined[c.Issuer] && ok:
+			done[c.Type] = true
+		case confined[c.Issuer]:
+			refused++
+		}
+	}
+	for _, wanted := range []command.Type{command.TypeAddReplicas, command.TypeAddDIDs, command.TypeSetMetadata, command.TypeAddRules} {
+		assert.True(t, done[wanted], "no %s of a confined account succeeds", wanted)
+	}
+	assert.GreaterOrEqual(t, refused, 10)
 }

@@ -55,7 +55,7 @@ var importCases = []importCase{
 	{text: "a\t5\tsome text\n", inFolder: true},
 	{text: `{"name": "a", "bytes": "5", "md5": null, "sha256": "$sha256", "meta": {"url": "x"}}`},
 	{text: `{"name": "a", "size": 5, "file": "x", "url": "y"}`, flags: "--meta '*'"},
-	{text: `{"name": "a", "size": 5, "url": "y"}`, differs: nowRead},
+	{text: `{"name": "a", "size": 5, "url": "y"}`},
 	{text: hashdeep + "5,$md5,$sha256,a\n"},
 	{text: hashdeep + "5,$md5,$sha256,a\n", flags: "--column filename=path", inFolder: true},
 	{text: "name,size,file,url\na,5,x,https://example.org/a\n"},

@@ -34,6 +34,7 @@ func TestUpgradeListsWhatStartsToAct(t *testing.T) {
 		"8e82ae73": "",
 		"d5a42ebd": "",
 		"3c958973": "",
+		"e597a4f4": "",
 	} {
 		t.Run(release, func(t *testing.T) {
 			t.Parallel()

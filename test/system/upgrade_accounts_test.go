@@ -31,7 +31,9 @@ type mixedCluster struct {
 func TestRollingUpgradeWithOrdinaryAccounts(t *testing.T) {
 	onlyLong(t) // it builds the releases
 	t.Parallel()
-	for release, level := range map[string]int{"d985b5e1": kv.Level10, "4fd6846e": kv.Level11, "8e82ae73": kv.Level12, "d5a42ebd": kv.Level13, "3c958973": kv.Level14} {
+	for release, level := range map[string]int{
+		"d985b5e1": kv.Level10, "4fd6846e": kv.Level11, "8e82ae73": kv.Level12, "d5a42ebd": kv.Level13, "3c958973": kv.Level14, "e597a4f4": kv.Level15,
+	} {
 		t.Run(release, func(t *testing.T) {
 			c := newMixedCluster(t, release)
 			first, second, third := c.nodes[0], c.nodes[1], c.nodes[2]

@@ -35,8 +35,8 @@ func openBolt(path string) (*raftboltdb.BoltStore, error) {
 }
 
 // verifyBolt verifies the pages of an existing bbolt file, and returns the indexes of the Raft log entries in it
-// that are corrupt. It locks the file, because concurrent writes would look like damage.
-func verifyBolt(path string) (garbled []uint64, err error) {
+// that are corrupt. It counts all entries in sizes. It locks the file, because concurrent writes would look like damage.
+func verifyBolt(path string, sizes *logSizes) (garbled []uint64, err error) {
 	if isMissing(path) {
 		return nil, nil
 	}
@@ -46,7 +46,7 @@ func verifyBolt(path string) (garbled []uint64, err error) {
 			return err
 		}
 		if err = boltcheck.Verify(path, numberBucket, entryBucket); err == nil {
-			garbled, err = garbledEntries(db)
+			garbled, err = garbledEntries(db, sizes)
 		}
 		return errors.Join(err, db.Close())
 	})

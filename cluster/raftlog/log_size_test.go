@@ -13,12 +13,12 @@ func TestEntriesToKeepFollowsBursts(t *testing.T) {
 		{40, 1 << 20, 32},
 		{2048, 1 << 10, 2048 + 30},
 		{20, 4 << 20, 16},
-		{100_000, 1 << 10, 32 << 10},
+		{1_100_000, 1 << 10, 32 << 10},
 	} {
 		for range step.entries {
-			s.sizes.add(step.bytes)
+			s.sizes.add(max(s.sizes.end.index, 1), step.bytes)
 		}
 		require.InEpsilon(t, step.kept, s.EntriesToKeep(64<<20), 0.001, "%+v", step)
-		require.LessOrEqual(t, len(s.sizes.marks), 1025)
+		require.LessOrEqual(t, len(s.sizes.marks), 2*heldBytes/sizeStep+1)
 	}
 }

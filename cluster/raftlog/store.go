@@ -67,6 +67,9 @@ type Store struct {
 	// Needed, if set, returns the index of the first entry that a lagging member needs to catch up, or 0. When Raft
 	// truncates the beginning of the log, the entries from that index on are kept, up to heldBytes in total.
 	Needed func() uint64
+	// MayHold, if set, is called before a truncation spares entries because of Needed or Hold. If it returns false,
+	// they are removed.
+	MayHold func() bool
 
 	// voteTerm is the term of a vote that is not written to disk yet. It is written after the vote's candidate, so
 	// that a crash in between cannot give the new vote to the previous candidate.
@@ -130,7 +133,8 @@ func OpenStopped(dir string) (*Store, error) {
 // openStore verifies the bbolt file at path, opens it with the function way, and then calls prepare on the new
 // Store. Its errors begin with the name of the faulty file.
 func openStore(path string, way func(path string) (*raftboltdb.BoltStore, error), prepare func(*Store) error) (*Store, error) {
-	garbled, err := verifyBolt(path)
+	var sizes logSizes
+	garbled, err := verifyBolt(path, &sizes)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
@@ -138,12 +142,15 @@ func openStore(path string, way func(path string) (*raftboltdb.BoltStore, error)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
-	s := &Store{bolt: bolt, path: path, garbled: garbled, writeLock: make(chan struct{}, 1), sync: syncData, storeLogs: bolt.StoreLogs}
+	s := &Store{bolt: bolt, path: path, garbled: garbled, sizes: sizes, writeLock: make(chan struct{}, 1), sync: syncData, storeLogs: bolt.StoreLogs}
 	if s.info, err = os.Stat(path); err == nil {
 		err = prepare(s)
 	}
 	if err != nil {
 		return nil, errors.Join(err, s.Close())
+	}
+	for _, l := range s.tail {
+		s.sizes.add(l.Index, storedBytes(l))
 	}
 	return s, nil
 }
@@ -223,10 +230,10 @@ func (s *Store) storeAndMeasure(logs []*raft.Log) error {
 	s.mu.Lock()
 	s.looked = time.Time{}
 	for _, l := range logs {
-		// The store adds about 64 bytes to an entry. The mean covers the last few hundred
-		// entries.
-		s.mean += (float64(len(l.Data)+64) - s.mean) / 256
-		s.sizes.add(len(l.Data) + 64)
+		s.mean += (float64(storedBytes(l)) - s.mean) / 256 // covers the last few hundred entries
+		if err == nil {
+			s.sizes.add(l.Index, storedBytes(l))
+		}
 	}
 	s.mu.Unlock()
 	s.seconds.Observe(time.Since(start).Seconds())
@@ -361,31 +368,6 @@ func EntriesFor(limit int, mean float64) uint64 {
 	return uint64(min(max(float64(limit)/2/mean, leastEntries), mostEntries))
 }
 
-// Hold protects the entries at index from and later when Raft truncates the beginning of the log, as long as
-// their total size is below heldBytes. If from is 0, no entries are protected.
-func (s *Store) Hold(from uint64) { s.held.Store(from) }
-
-// heldBytes is the maximum size of the old entries that are kept from truncation because the log archive or a
-// lagging member still needs them. A higher value rides out longer outages of the archive, but the log's file grows
-// with it and never shrinks.
-const heldBytes = 512 << 20
-
-// lastRemovable returns the index, at most high, up to which Raft may truncate the beginning of the log. It spares
-// the entries that the log archive or a lagging member still needs, unless they exceed heldBytes. last is the log's
-// last index.
-func (s *Store) lastRemovable(high, last uint64) uint64 {
-	holds := []uint64{s.held.Load()}
-	if s.Needed != nil {
-		holds = append(holds, s.Needed())
-	}
-	for _, from := range holds {
-		if from > 0 && from <= high && float64(last-from)*s.MeanEntry() <= heldBytes {
-			high = from - 1
-		}
-	}
-	return high
-}
-
 // DeleteRange removes the entries from index low to high. Raft truncates the beginning of the log after a snapshot,
 // and its end if that conflicts with the leader's log. The callback MayTruncate can refuse the latter, so that no
 // committed entry is removed.
@@ -395,7 +377,7 @@ func (s *Store) DeleteRange(low, high uint64) error {
 		return err
 	}
 	if high < last {
-		return s.deleteBeginning(low, s.lastRemovable(high, last))
+		return s.deleteBeginning(low, s.lastRemovable(high))
 	}
 	if s.MayTruncate != nil {
 		if err := s.MayTruncate(low, last); err != nil {

@@ -89,7 +89,7 @@ func TestPauseIsNoStuckWrite(t *testing.T) {
 	})
 }
 
-// Entries that are held stay when Raft cuts the log at its beginning, unless there are too many.
+// Entries that are held stay when Raft cuts the log at its beginning, unless the disk lacks space.
 func TestHeldEntriesStay(t *testing.T) {
 	s := testStore(t, t.TempDir())
 	defer func() { require.NoError(t, s.Close()) }()
@@ -110,10 +110,10 @@ func TestHeldEntriesStay(t *testing.T) {
 	require.NoError(t, s.Read(5, 20, func(l *raft.Log) bool { read = append(read, l.Index); return l.Index < 7 }))
 	require.Equal(t, []uint64{5, 6, 7}, read)
 	require.ErrorIs(t, s.Read(4, 20, func(*raft.Log) bool { return true }), raft.ErrLogNotFound)
-	s.mean = heldBytes
+	s.MayHold = func() bool { return false }
 	require.NoError(t, s.DeleteRange(5, 9))
 	require.EqualValues(t, 10, first())
-	s.mean = 1
+	s.MayHold = nil
 	s.Hold(12)
 	require.NoError(t, s.DeleteRange(15, 20), "a tail that a leader replaces")
 	last, err := s.LastIndex()

@@ -51,7 +51,7 @@ func Open(ctx context.Context, cfg Config) (*Node, error) {
 	n.MayDate = n.time.mayDate
 	n.Members = members.New(c, n.join, n.watch, n.Reader, n.Writer)
 	n.join.TakeIn = n.TakeIn
-	c.Foreign = n.join.NoteForeign
+	c.Foreign, c.MayHold = n.join.NoteForeign, n.watch.MayHold
 	if err := n.open(ctx); err != nil {
 		n.core.End()
 		return nil, fmt.Errorf("cluster: %w", errors.Join(err, n.core.CloseParts(false)))
@@ -124,6 +124,7 @@ func (n *Node) joinAndRun() {
 	}
 	err := n.join.BecomeMember()
 	if err == nil {
+		n.core.Store.Hold(n.watch.Own.Report().HoldsFrom)
 		err = n.core.StartRaft(n.watch.Hooks())
 	}
 	if err != nil {
@@ -147,10 +148,25 @@ func (n *Node) ReadLog(from uint64, visit func(*raft.Log) (more bool)) error {
 	return n.core.Store.Read(from, n.core.Config.Machine.AppliedIndex(), visit)
 }
 
-// HoldLog keeps Raft from truncating the log entries at index from and later, until the next call or until
-// those entries exceed a size limit. If from is 0, Raft may truncate as usual.
+// HoldLog keeps Raft from truncating the log entries at index from and later until the next call, within a size
+// limit and the free disk space. If from is 0, Raft may truncate as usual. A call before Join covers the first
+// truncation.
 func (n *Node) HoldLog(from uint64) {
+	n.watch.Own.SetHoldsFrom(from)
 	if n.core.Raft() != nil {
 		n.core.Store.Hold(from)
 	}
+}
+
+// LeaderHold returns the index that this follower's leader has last passed to HoldLog, and the leader's term. from
+// is 0 if the leader reports no hold. term is 0 if there is no leader, or if it has not responded yet.
+func (n *Node) LeaderHold() (from, term uint64) {
+	v := n.core.Leadership.Get()
+	if v.Leading || v.LeaderID == "" {
+		return 0, 0
+	}
+	if leader := n.watch.Peer(v.LeaderID); leader.Ever {
+		return leader.Report.HoldsFrom, v.Term
+	}
+	return 0, 0
 }

@@ -64,6 +64,9 @@ func (r Report) DiskFault(name string) string {
 	case r.Tight:
 		return fmt.Sprintf("the disk of %s is nearly full (%d MiB free without the reserve, %d MiB wanted), but takes writes for now",
 			name, (r.Free-r.Held)>>20, r.Wanted>>20)
+	case r.HoldWanted > 0:
+		return fmt.Sprintf("the disk of %s has less than %d MiB free, so its log has dropped entries that the archive or a member needs",
+			name, r.HoldWanted>>20)
 	}
 	return ""
 }

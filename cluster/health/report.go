@@ -19,6 +19,12 @@ type Report struct {
 	Tight bool `json:"tight,omitempty"`
 	// Reserve is set if the disk was full, and the node has emptied its reserve file to keep writing.
 	Reserve bool `json:"reserve,omitempty"`
+	// HoldsFrom is the index from which the member keeps its log for the archive. It is 0 without an archive, and
+	// in earlier versions.
+	HoldsFrom uint64 `json:"holds_from,omitempty"`
+	// HoldWanted is the free space that the member needs to keep its log for the archive or for other members. It
+	// is 0 unless the member has dropped such entries, and still lacks that space.
+	HoldWanted uint64 `json:"hold_wanted,omitempty"`
 	// Log is the error of the member's last write to its Raft log, or "" if that write succeeded.
 	Log string `json:"log,omitempty"`
 	// Leaving is set if the member has begun to stop, so it must not become the leader.
@@ -53,6 +59,20 @@ func (o *Own) Measured(s Space, minFree int64, reserve bool) {
 	defer o.mu.Unlock()
 	o.report = o.report.Next(s, minFree)
 	o.report.Reserve = reserve
+}
+
+// SetHoldsFrom sets HoldsFrom in the node's health report.
+func (o *Own) SetHoldsFrom(index uint64) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.report.HoldsFrom = index
+}
+
+// SetHoldWanted sets HoldWanted in the node's health report.
+func (o *Own) SetHoldWanted(bytes uint64) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.report.HoldWanted = bytes
 }
 
 // BackedUp records the start time of a complete backup. It returns false if a later backup is known.

@@ -42,8 +42,15 @@ func (w *Watcher) Refusal() *command.Result { return w.disk.refusal.Load() }
 // WatchDisk measures this node's free disk space periodically, and updates the low-disk alarms, until the node
 // stops.
 func (w *Watcher) WatchDisk() {
-	for w.Config.MinFreeDisk >= 0 && w.Sleep(diskInterval, nil) {
-		w.MeasureDisk()
+	for w.Sleep(diskInterval, nil) {
+		if w.Own.Report().HoldWanted > 0 {
+			w.Own.SetHoldWanted(w.spaceWantedForHold())
+		}
+		if w.Config.MinFreeDisk >= 0 {
+			w.MeasureDisk()
+		} else {
+			w.checkDisks()
+		}
 	}
 }
 

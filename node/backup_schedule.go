@@ -46,10 +46,10 @@ func (s *BackupSchedule) validate() error {
 }
 
 // The leader checks whether a backup is due backupChecks times per configured interval between backups, and at
-// least once per minute. It retries a failed backup within an hour.
+// least every 5 s, so that short terms do not put a backup off. It retries a failed backup within an hour.
 const (
 	backupChecks       = 20
-	longestBackupCheck = time.Minute
+	longestBackupCheck = 5 * time.Second
 	backupRetry        = time.Hour
 	backupFailed       = "the backup to %s has failed and is tried again: %v"
 )
@@ -88,6 +88,7 @@ func (n *Node) scheduleBackups(cfg Config, registry *prometheus.Registry) (*sche
 	collectors := s.metrics.collectors()
 	if cfg.Backups.Archive {
 		s.archive = n.newLogArchive(cfg, place)
+		s.archive.hold(wholeLog)
 		collectors = append(collectors, s.archive.collectors()...)
 	}
 	for _, c := range collectors {

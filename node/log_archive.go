@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -33,10 +34,6 @@ const (
 	// archiveLate is the number of archive intervals for which log entries may wait to be archived. After that,
 	// the leader raises an alarm if a write to the archive fails.
 	archiveLate = 5
-	// followerHold is the minimum number of archive intervals for which a follower keeps applied entries in its
-	// Raft log. The follower may become the leader and have to archive them, and it does not know which ones are
-	// archived.
-	followerHold = 3
 	// segmentTimeout is the time limit of one request to the archive's storage.
 	segmentTimeout = 5 * time.Minute
 	// archiveRetry is the longest pause after a failure to archive the Raft log, before the next attempt.
@@ -50,6 +47,7 @@ type committedLog interface {
 	Ready(ctx context.Context) error
 	ReadLog(from uint64, visit func(*raft.Log) (more bool)) error
 	HoldLog(from uint64)
+	LeaderHold() (from, term uint64)
 	ArchiveAlarm(message string)
 }
 
@@ -64,18 +62,24 @@ type logArchive struct {
 	node, version string
 	log           *slog.Logger
 	gaps          prometheus.Counter
+	failed        func() bool // reports whether the node or its state machine has failed
 
 	next    uint64 // index of the next entry to read; 0 until findArchiveEnd has set it
 	pending []segment.Entry
 	bytes   int
 	header  segment.Header // header of the segment that will hold the pending entries
 	retry   time.Time      // after a failure, no attempt is made before this time
-	mark    uint64         // on a follower, the index up to which the Raft log may be truncated once the current retention period ends
-	marked  time.Time
+	held    uint64         // the archive's last index as far as this node knows, or wholeLog
+	patient time.Time      // a new leader does not start the archive over before this time
 
-	// waiting is the time since which entries have waited to be archived, in Unix nanoseconds; 0 if none
-	// wait.
-	waiting atomic.Int64
+	followed uint64 // the term of the leader that this node followed at the last check; 0 for none
+	// mark is the index that was applied at the time marked. Under a leader that does not report the archive's
+	// end, it becomes the hold after followerHold intervals.
+	mark   uint64
+	marked time.Time
+
+	// waiting is the time since which entries have waited to be archived; nil if none wait.
+	waiting atomic.Pointer[time.Time]
 	// begins is the log index after which the archive has no gap.
 	begins atomic.Uint64
 }
@@ -83,6 +87,7 @@ type logArchive struct {
 func (n *Node) newLogArchive(cfg Config, place storage.Place) *logArchive {
 	return &logArchive{
 		interval: cfg.Backups.ArchiveInterval, place: place, source: leaderLog{n.cluster, n.machine}, machine: n.machine, node: cfg.NodeID, version: cfg.Version, log: cfg.Logger,
+		failed: func() bool { return errors.Join(n.Err(), n.machine.Err()) != nil },
 		gaps: prometheus.NewCounter(prometheus.CounterOpts{
 			Namespace: "dapple", Subsystem: "archive", Name: "gaps_total",
 			Help: "Gaps that this node found in the log archive. The catalogue cannot be restored to a time in a gap.",
@@ -104,29 +109,25 @@ func (n *Node) archiveLog(ctx context.Context, a *logArchive) {
 		if n.cluster.IsLeader() {
 			a.archiveAsLeader(ctx, time.Now())
 		} else {
-			a.holdAsFollower(time.Now())
+			a.follow(ctx, time.Now())
 		}
 	}
 	check()
-	timing.Repeat(ctx, min(a.interval, longestArchiveCheck), check)
+	timing.Repeat(ctx, a.checkInterval(), check)
 }
 
-// holdAsFollower runs while this node is a follower, which does not archive. It drops the entries buffered for
-// archiving, and keeps recent entries in the Raft log in case this node becomes the leader and must archive them.
-func (a *logArchive) holdAsFollower(now time.Time) {
-	if a.next > 0 { // this node was just the leader, and knows which entries are archived
-		a.mark, a.marked = a.next-uint64(len(a.pending))-1, now
-	}
-	a.reset()
-	a.waiting.Store(0)
-	a.source.ArchiveAlarm("") // clear the alarm: only the leader reports a late archive
-	if now.Sub(a.marked) >= followerHold*a.interval {
-		if a.mark == 0 { // the node has just started
-			a.mark = max(a.machine.AppliedIndex(), 1)
-		}
-		a.source.HoldLog(a.mark)
-		a.mark, a.marked = a.machine.AppliedIndex(), now
-	}
+// checkInterval returns the time between two checks of the Raft log.
+func (a *logArchive) checkInterval() time.Duration { return min(a.interval, longestArchiveCheck) }
+
+// hold keeps the Raft log from the archive's last entry on. The followers of a leader adopt its hold.
+func (a *logArchive) hold(end uint64) {
+	a.held = end
+	a.source.HoldLog(end)
+}
+
+// alarmIfHanging raises the archive's alarm unless returned is called in time.
+func (a *logArchive) alarmIfHanging() (returned func()) {
+	return alarmIfHanging(a.source.ArchiveAlarm, "archiving the log to "+a.place.Locate(""), archiveLate*a.interval)
 }
 
 func (a *logArchive) reset() { a.next, a.pending, a.bytes = 0, nil, 0 }
@@ -137,7 +138,7 @@ func (a *logArchive) archiveAsLeader(ctx context.Context, now time.Time) {
 	if now.Before(a.retry) || a.next == 0 && !a.hasCaughtUp(ctx) {
 		return
 	}
-	returned := alarmIfHanging(a.source.ArchiveAlarm, "archiving the log to "+a.place.Locate(""), archiveLate*a.interval)
+	returned := a.alarmIfHanging()
 	err := a.writeDueSegments(ctx, now)
 	returned()
 	switch late := a.lag(); {
@@ -161,27 +162,35 @@ func (a *logArchive) hasCaughtUp(ctx context.Context) bool {
 }
 
 // writeDueSegments reads new Raft log entries and writes them to archive files (segments). It stops when the
-// remaining entries neither fill a segment nor have waited for the configured archive interval.
+// remaining entries do not fill a segment, and can wait for the next check within the archive interval.
 func (a *logArchive) writeDueSegments(ctx context.Context, now time.Time) error {
 	if a.next == 0 {
-		a.waiting.CompareAndSwap(0, now.UnixNano())
-		if err := a.findArchiveEnd(ctx); err != nil {
+		a.noteWaiting(a.oldestHeld())
+		if err := a.findArchiveEnd(ctx, now); err != nil {
 			return err
 		}
 	}
-	for {
-		err := a.readEntries()
+	for a.next > 0 {
+		err := a.readEntries(a.machine.AppliedIndex())
 		if errors.Is(err, raft.ErrLogNotFound) {
 			// Raft has deleted entries that were not archived yet. Start over: the next attempt reports the gap.
 			a.reset()
 		}
-		if err != nil || len(a.pending) == 0 || a.bytes < segmentBytes && a.lag() < a.interval {
+		if err != nil {
 			return err
+		}
+		if len(a.pending) == 0 {
+			a.waiting.Store(nil)
+			return nil
+		}
+		if a.bytes < segmentBytes && a.lag()+a.checkInterval() < a.interval {
+			return nil
 		}
 		if err := a.writeSegment(ctx); err != nil {
 			return err
 		}
 	}
+	return nil
 }
 
 // resume sets the entry at which archiving continues, if this node's log has the last archived entry with the same
@@ -193,6 +202,10 @@ func (a *logArchive) resume(ctx context.Context) (names []string, last uint64, e
 	id, _ := a.machine.ClusterID()
 	a.header = segment.Header{Cluster: hex.EncodeToString(id[:]), Node: a.node, Version: a.version}
 	if names, err = a.place.List(ctx); err != nil {
+		return nil, 0, err
+	}
+	// A folder that is missing, as on an unmounted share, is listed as empty. That does not show where the archive ends.
+	if err = storage.CheckFolder(a.place.Locate("")); err != nil {
 		return nil, 0, err
 	}
 	all := segment.Of(a.header.Cluster, names)
@@ -212,11 +225,18 @@ func (a *logArchive) resume(ctx context.Context) (names []string, last uint64, e
 }
 
 // findArchiveEnd resumes the archive, or else starts it over after the latest backup. If the log no longer reaches
-// back to that backup, it starts after the last applied entry, and a new backup is needed.
-func (a *logArchive) findArchiveEnd(ctx context.Context) error {
+// back to that backup, it starts after the last applied entry, and a new backup is needed. A new leader first
+// gives the other nodes time to archive their entries, and leaves a.next at 0 meanwhile.
+func (a *logArchive) findArchiveEnd(ctx context.Context, now time.Time) error {
 	names, last, err := a.resume(ctx)
 	if err != nil || a.next > 0 {
 		return err
+	}
+	if len(backup.Of(a.header.Cluster, names)) > 0 {
+		if now.Before(a.patient) {
+			return nil
+		}
+		last = cmp.Or(last, a.begins.Load()) // a gap may precede the first segment
 	}
 	a.continueAfterBackup(names)
 	if a.next == 0 {
@@ -250,8 +270,7 @@ func (a *logArchive) continueAfterBackup(names []string) {
 func (a *logArchive) continueAfter(last, term, before uint64) {
 	a.next, a.header.Before = last+1, term
 	a.begins.Store(before)
-	a.waiting.Store(0)
-	a.source.HoldLog(last)
+	a.hold(last)
 }
 
 // termAt returns the term of the Raft log entry at an index. It returns false if this node cannot read that entry,
@@ -267,20 +286,20 @@ func (a *logArchive) termAt(index uint64) (term uint64, found bool) {
 }
 
 // readEntries reads new Raft log entries into the buffer of entries to archive, until it holds enough for one
-// archive file (a segment).
-func (a *logArchive) readEntries() error {
-	if a.bytes >= segmentBytes {
+// archive file (a segment), or the entry with the index end.
+func (a *logArchive) readEntries(end uint64) error {
+	if a.bytes >= segmentBytes || a.next > end {
 		return nil
 	}
 	return a.source.ReadLog(a.next, func(l *raft.Log) bool {
 		if len(a.pending) == 0 {
 			a.header.First, a.header.Began = l.Index, l.AppendedAt.UTC()
-			a.waiting.Store(time.Now().UnixNano())
+			a.noteWaiting(l.AppendedAt)
 		}
 		a.pending = append(a.pending, segment.Entry{Term: l.Term, Type: byte(l.Type), Data: l.Data})
 		a.bytes += len(l.Data) + entryOverhead
 		a.next, a.header.Last, a.header.Ended = l.Index+1, l.Index, l.AppendedAt.UTC()
-		return a.bytes < segmentBytes
+		return a.bytes < segmentBytes && l.Index < end
 	})
 }
 
@@ -294,8 +313,8 @@ func (a *logArchive) writeSegment(ctx context.Context) error {
 	}
 	a.header.Before = a.pending[len(a.pending)-1].Term
 	a.pending, a.bytes = nil, 0
-	a.waiting.Store(0)
-	a.source.HoldLog(a.header.Last)
+	a.waiting.Store(nil)
+	a.hold(a.header.Last)
 	return nil
 }
 
@@ -308,13 +327,37 @@ func (a *logArchive) minBackupIndex() uint64 {
 	return a.begins.Load()
 }
 
+// oldestHeld returns when the entry after the archive's known end was appended, or zero if that is unknown.
+func (a *logArchive) oldestHeld() (appended time.Time) {
+	if a.held > wholeLog {
+		// If the log lacks the entry, the node's own wait counts.
+		_ = a.source.ReadLog(a.held+1, func(l *raft.Log) bool {
+			appended = l.AppendedAt
+			return false
+		})
+	}
+	return appended
+}
+
+// noteWaiting records that an entry waits to be archived. Another node's clock may have dated the entry, so its time
+// can only lengthen this node's own wait, which the monotonic clock measures.
+func (a *logArchive) noteWaiting(appended time.Time) {
+	since := time.Now()
+	if !appended.IsZero() && appended.Before(since) {
+		since = since.Add(appended.Sub(since))
+	}
+	if known := a.waiting.Load(); known == nil || since.Before(*known) {
+		a.waiting.Store(&since)
+	}
+}
+
 // lag returns for how long the oldest entry that is not archived has waited.
 func (a *logArchive) lag() time.Duration {
 	since := a.waiting.Load()
-	if since == 0 {
+	if since == nil {
 		return 0
 	}
-	return time.Since(time.Unix(0, since))
+	return time.Since(*since)
 }
 
 // readSegment reads a segment of an archive.

@@ -29,6 +29,9 @@ type keptLog struct {
 	entries map[uint64]*raft.Log
 	held    uint64
 	alarm   string
+
+	appended               time.Time // of new entries
+	leaderHold, leaderTerm uint64
 }
 
 // write appends and applies n entries.
@@ -40,7 +43,7 @@ func (l *keptLog) write(n int, term uint64) {
 		index := l.machine.AppliedIndex() + 1
 		data, err := command.EncodeEntry(command.Entry{Time: int64(index) * 1e6, Commands: []command.Command{{Type: command.TypeTermStart, Payload: payload}}})
 		require.NoError(l.t, err)
-		l.entries[index] = &raft.Log{Index: index, Term: term, Type: raft.LogCommand, Data: data}
+		l.entries[index] = &raft.Log{Index: index, Term: term, Type: raft.LogCommand, Data: data, AppendedAt: l.appended}
 		l.machine.Apply(l.entries[index])
 		require.NoError(l.t, l.machine.Err())
 	}
@@ -72,13 +75,15 @@ func (l *keptLog) Ready(context.Context) error { return nil }
 
 func (l *keptLog) HoldLog(from uint64) { l.held = from }
 
+func (l *keptLog) LeaderHold() (from, term uint64) { return l.leaderHold, l.leaderTerm }
+
 func (l *keptLog) ArchiveAlarm(message string) { l.alarm = message }
 
 // newArchive returns an archive beside the backups of a schedule, as a node that begins to lead has it.
 func newArchive(s *scheduledBackups, l *keptLog) *logArchive {
 	a := &logArchive{
 		interval: time.Nanosecond, place: s.place, source: l, machine: l.machine, node: "n1", log: s.log,
-		gaps: prometheus.NewCounter(prometheus.CounterOpts{Name: "gaps"}),
+		gaps: prometheus.NewCounter(prometheus.CounterOpts{Name: "gaps"}), failed: func() bool { return false },
 	}
 	s.archive = a
 	return a
@@ -186,24 +191,6 @@ func TestLostAndDamagedEntriesAreNotRestored(t *testing.T) {
 			require.Equal(t, digestNow(t, l.machine), got)
 		})
 	}
-}
-
-// A follower keeps what it has applied lately, since it may lead next.
-func TestFollowerHoldsTheLog(t *testing.T) {
-	t.Parallel()
-	s, _, _ := newSchedule(t)
-	l := &keptLog{t: t, machine: s.source.machine, entries: map[uint64]*raft.Log{}}
-	a := newArchive(s, l)
-	a.interval = time.Minute
-	now := time.Now()
-	a.holdAsFollower(now)
-	l.write(3, 1)
-	a.holdAsFollower(now.Add(time.Minute))
-	require.EqualValues(t, 5, l.held, "from its start on")
-	a.holdAsFollower(now.Add(followerHold * time.Minute))
-	require.EqualValues(t, 5, l.held)
-	a.holdAsFollower(now.Add(2 * followerHold * time.Minute))
-	require.EqualValues(t, 8, l.held)
 }
 
 // If the log was cut before it was archived, a new backup is made at once, and the states that are lost

@@ -319,3 +319,16 @@ groups:
         annotations:
           summary: "{{ if $value }}The last backup of {{ $labels.job }} was made {{ $value | humanizeDuration }} ago.{{ else }}{{ $labels.job }} has never had a backup.{{ end }}"
           runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
+
+      # The second part finds a gap that a node has counted before its first scrape.
+      - alert: DappleArchiveGap
+        expr: |
+          count by (job) (
+            increase(dapple_archive_gaps_total[1h]) > 0
+            or dapple_archive_gaps_total > 0 unless last_over_time(dapple_archive_gaps_total[1d] offset 1h)
+          )
+        labels: {severity: warning}
+        # The leader's log names the missing indexes. Check that a new backup follows.
+        annotations:
+          summary: The archive of {{ $labels.job }} has a new gap, whose times cannot be restored.
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts

@@ -235,6 +235,29 @@ tests:
               summary: "The cluster certificate of a expires in 1d 0h 0m 0s, or cannot be used."
               runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/operate/security.md#use-certificates
 
+  - name: gaps in the archive
+    interval: 1m
+    input_series:
+      - {series: 'dapple_archive_gaps_total{job="running",instance="a"}', values: "0x70 1x150"}
+      - {series: 'dapple_archive_gaps_total{job="started",instance="a"}', values: "_x140 1x80"}
+    alert_rule_test:
+      - {alertname: DappleArchiveGap, eval_time: 69m}
+      - alertname: DappleArchiveGap
+        eval_time: 72m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: running}
+            exp_annotations:
+              summary: The archive of running has a new gap, whose times cannot be restored.
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
+      - alertname: DappleArchiveGap
+        eval_time: 142m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: started}
+            exp_annotations:
+              summary: The archive of started has a new gap, whose times cannot be restored.
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
+      - {alertname: DappleArchiveGap, eval_time: 210m}
+
   - name: backups
     interval: 1h
     input_series:

@@ -29,6 +29,7 @@ const (
 // conditional are metrics that a cluster has only with certain settings; the tests of their packages cover them.
 var conditional = map[string]bool{
 	"dapple_certificate_expiry_timestamp_seconds": true, "dapple_backup_last_success_timestamp_seconds": true, "dapple_archive_lag_seconds": true,
+	"dapple_archive_gaps_total":              true,
 	"dapple_catalogue_missing_space_bytes":   true, // without RSEs that keep space free
 	"dapple_transfer_oldest_waiting_seconds": true, "dapple_transfer_copies_total": true, "dapple_transfer_requests": true,
 	"dapple_transfer_copied_bytes_total": true, "dapple_transfer_failures_total": true, // without copies

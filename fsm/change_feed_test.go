@@ -82,6 +82,8 @@ var silent = map[command.Type]string{
 	command.TypeRotateSigningKey:    "is a secret",
 	command.TypeDeleteSigningKey:    "is about a secret",
 	command.TypeSetPassword:         "is about logins",
+	command.TypeAddAPIKey:           "is about logins",
+	command.TypeDeleteAPIKey:        "is about logins",
 	command.TypeLeaseTransfers:      "changes who copies, not what",
 	command.TypeRenewLeases:         "changes who copies, not what",
 	command.TypeNoteAccess:          "would tell of each download",

@@ -260,6 +260,8 @@ func moreCommands(t testing.TB) []command.Command {
 		as(t, command.TypeRotateSigningKey, &command.RotateSigningKey{Id: "k3", Seed: make([]byte, 32)}),
 		as(t, command.TypeDeleteSigningKey, &command.DeleteSigningKey{Id: "k2"}),
 		as(t, command.TypeSetPassword, &command.SetPassword{Identity: "ddmlab", PasswordHash: "$hash"}),
+		as(t, command.TypeAddAPIKey, &command.AddAPIKey{Name: "ci", Digest: make([]byte, 32), Lifetime: 60, Identity: "ddmlab", PasswordHash: "$hash"}),
+		as(t, command.TypeDeleteAPIKey, &command.DeleteAPIKey{Account: "root", Name: "ci"}),
 		{Type: command.TypeRaiseFeatures, Payload: payload(t, &command.RaiseFeatures{Level: kv.NewestFeatureLevel})},
 		{Type: command.TypeIndexLifetimes, Payload: payload(t, &command.IndexLifetimes{Limit: 9})},
 		{Type: command.TypeForgetExpired, Payload: payload(t, &command.ForgetExpired{Limit: 9})},

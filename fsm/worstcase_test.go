@@ -37,6 +37,17 @@ func worstOfMuch() map[string]worstCase {
 			s.collections(command.TypeContainer, names...)
 			return command.TypeAttachDIDs, chain(names...), len(names)
 		},
+		"a new password of a user with many API keys": func(s *worstStore) (command.Type, proto.Message, int) {
+			for _, name := range numbered("team", 0, 20) {
+				s.do(command.TypeAddAccount, &command.AddAccount{Name: name, Type: "USER"})
+				s.do(command.TypeAddIdentity, &command.AddIdentity{Account: name, Type: "USERPASS", Identity: "member", PasswordHash: "$1"})
+				for _, key := range numbered("key", 0, 100) {
+					add := &command.AddAPIKey{Name: key, Digest: fmt.Appendf(nil, "%32s", key), Lifetime: 1e6, Identity: "member", PasswordHash: "$1"}
+					require.Equal(s.t, command.CodeOK, s.as(name, command.TypeAddAPIKey, add).Code)
+				}
+			}
+			return command.TypeSetPassword, &command.SetPassword{Identity: "member", PasswordHash: "$2"}, 1
+		},
 		"the end of a long chain": func(s *worstStore) (command.Type, proto.Message, int) {
 			names := numbered("c", 0, many)
 			s.collections(command.TypeContainer, append(names, "last", "below")...)

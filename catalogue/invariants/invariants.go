@@ -43,6 +43,7 @@ func Check(v kv.View) error {
 		{kv.TableAnswer, c.checkAnswer},
 		{kv.TableAnswerExpiry, c.checkAnswerExpiry},
 		{kv.TableIdentity, c.checkIdentity},
+		{kv.TableAPIKey, c.checkAPIKey},
 		{kv.TableAccountAttr, c.checkAccountAttribute},
 		{kv.TableQuarantine, c.checkQuarantined},
 		{kv.TableJoinToken, c.checkJoinToken},

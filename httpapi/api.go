@@ -104,7 +104,7 @@ func newAPI(cfg Config) (*api, error) {
 
 // routes returns the complete routing table, joined from the routes of each resource and package.
 func (a *api) routes() []edge.Route {
-	return withConfined(withUnserved(slices.Concat(
+	return withAPIKeys(withConfined(withUnserved(slices.Concat(
 		a.landing.routes(), a.document.routes(), a.operator.Routes(), auth.SigningKeyRoutes(), dumps.Routes(),
 		a.authService.Routes(), accounts.Routes(a.authService), rses.Routes(a.authService),
 		didRoutes(), sampleRoutes(), attachmentRoutes(), metadataRoutes(), lifetimeRoutes(), searchRoutes(), a.lists.fileListRoutes(), a.guids.routes(),
@@ -112,5 +112,5 @@ func (a *api) routes() []edge.Route {
 		a.lists.routes(), a.lists.redirectRoutes(),
 		rules.Routes(), movers.Routes(), reports.Routes(), a.signer.Routes(), a.traces.Routes(),
 		a.changes.routes(),
-	)))
+	))))
 }

@@ -63,7 +63,7 @@ components:
     bearer:
       type: http
       scheme: bearer
-      description: A token of this cluster or of an OpenID Connect issuer.
+      description: An API key, or a token of this cluster or of an OpenID Connect issuer.
   parameters:
     Consistency:
       name: consistency

@@ -348,6 +348,9 @@
 - operation: updateProtocolByHost
   parameters: {rse: EXAMPLE_C, scheme: root, hostname: c.example.org}
   request: *priority
+- operation: addAPIKey
+  parameters: {account: root, key: portal}
+  request: {password: secret, lifetime: 2592000, read_only: true}
 - operation: changePassword
   request: {identity: jdoe, password: a long new password}
 - operation: leaseTransfers

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -41,7 +42,7 @@ func TestReaderIsRefusedEveryWrite(t *testing.T) {
 	before, writes := ts.Store.Index, 0
 	parameter := regexp.MustCompile(`[:*]\w+`)
 	for _, route := range ts.api.routes() {
-		if route.Access != edge.NeedsToken || route.Method == http.MethodGet {
+		if route.Access != edge.NeedsToken || route.Method == http.MethodGet || strings.Contains(route.Path, "/api-keys/") {
 			continue
 		}
 		writes++
@@ -87,6 +88,12 @@ func TestReaderReadsTheCatalogueButNoSecrets(t *testing.T) {
 
 func TestReaderManagesItsOwnLogin(t *testing.T) {
 	ts, asReader := newReaderServer(t)
+	ts.Store.Time = time.Now().UnixMicro()
+	key := ts.Do("POST", "/accounts/portal/api-keys/web", `{"password": "secret"}`, asReader).Want(t, 201, "").Value(t).(map[string]any)["key"].(string)
+	ts.Do("POST", "/dids/portal/new", `{"type": "DATASET"}`, apitest.Bearing(key)).Want(t, 401, "AccessDenied")
+	ts.Do("DELETE", "/accounts/portal/api-keys/web", "", asReader).Want(t, 200, "")
+	ts.Do("DELETE", "/accounts/ann/api-keys/ci", "", asReader).Want(t, 401, "AccessDenied")
+	ts.Do("POST", "/accounts/ann/api-keys/web", `{"password": "secret"}`, asReader).Want(t, 401, "AccessDenied")
 	ts.Do("PUT", "/auth/password", `{"current": "secret", "password": "another long one"}`, asReader).Want(t, 200, "")
 	token := ts.Do("GET", "/auth/userpass", "", apitest.Credentials("portal", "portal", "another long one")).Want(t, 200, "").Header().Get(rucio.HeaderToken)
 	ts.Do("POST", "/auth/revoke", `{"account": "portal"}`, apitest.Header(rucio.HeaderToken, token)).Want(t, 200, "")

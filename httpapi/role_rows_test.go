@@ -92,6 +92,9 @@ var roleRows = []roleRow{
 	{"POST", "/auth/revoke", "/auth/revoke", `{"account": "ann"}`, scopeOwners, ownRoute + "one's own tokens, or as admin"},
 
 	{"PUT", "/auth/password", "/auth/password", `{"identity": "anns", "password": "long enough"}`, adminsOnly, ownRoute + "a reset; one's own needs the present password"},
+	{"GET", "/accounts/:account/api-keys", "/accounts/ann/api-keys", "", scopeOwners, ownRoute + "one's own keys, or as admin"},
+	{"POST", "/accounts/:account/api-keys/:key", "/accounts/ann/api-keys/new", `{"password": "secret"}`, anyAccount, ownRoute + "one's own, with the password"},
+	{"DELETE", "/accounts/:account/api-keys/:key", "/accounts/ann/api-keys/ci", "", scopeOwners, ownRoute + "one's own keys, or as admin"},
 	{"GET", "/cluster/signing-keys", "/cluster/signing-keys", "", rootOnly, ownRoute + "who may forge tokens"},
 	{"POST", "/cluster/signing-keys", "/cluster/signing-keys", "", rootOnly, ownRoute + "who may forge tokens"},
 	{"DELETE", "/cluster/signing-keys/:key", "/cluster/signing-keys/k0", "", rootOnly, ownRoute + "who may forge tokens"},

@@ -76,6 +76,7 @@ var statusOf = map[string]int{
 	"GET /rules/:rule/history":                400, // likewise
 	"GET /requests/history/:scope/*name/:rse": 404, // no mover has tried
 	"GET /credentials/signurl":                409, // the node has no keys
+	"POST /accounts/:account/api-keys/:key":   401, // ann has logged in with a certificate, and not even root makes her a key
 	// No protocol has such a host, or port 0.
 	"PUT /rses/:rse/protocols/:scheme": 404, "PUT /rses/:rse/protocols/:scheme/:hostname": 404,
 }
@@ -96,6 +97,7 @@ func newRoleServer(t *testing.T) *testServer {
 		ts.Command(command.TypeAddIdentity, &command.AddIdentity{Account: name, Type: "X509", Identity: "/CN=" + name})
 	}
 	ts.Command(command.TypeAddIdentity, &command.AddIdentity{Account: "ann", Type: "USERPASS", Identity: "anns", PasswordHash: apitest.HashOfSecret()})
+	ts.CommandAs("ann", command.TypeAddAPIKey, &command.AddAPIKey{Name: "ci", Digest: make([]byte, 32), Lifetime: 60, Identity: "anns", PasswordHash: apitest.HashOfSecret()})
 	ts.Command(command.TypeSetAccountAttribute, &command.SetAccountAttribute{Account: "adm", Key: "admin", Value: "true"})
 	for _, step := range [][2]string{
 		{"/accounts/ann/scopes/own", ""},

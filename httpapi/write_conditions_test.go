@@ -52,7 +52,7 @@ func addToEachObject(t *testing.T, body, key string, value any) (variants []stri
 var strictRoutes = []string{
 	"POST /replicas", "PUT /replicas", "DELETE /replicas", "POST /replicas/bad/dids", "PUT /accounts/:account", "POST /import",
 	"PUT /rses/:rse", "POST /rses/:rse/protocols/:scheme", "PUT /rules/:rule", "POST /rules/:rule/move", "POST /dids/attachments",
-	"POST /dids/:scope/*name", "POST /dids/:scope/*name/dids", "PUT /dids/:scope/*name/status",
+	"POST /dids/:scope/*name", "POST /dids/:scope/*name/dids", "PUT /dids/:scope/*name/status", "POST /accounts/:account/api-keys/:key",
 }
 
 var misspelledConditions = []string{
@@ -97,7 +97,9 @@ func TestNoWriteIgnoresAConditionInSilence(t *testing.T) {
 		plain, _ := send("", row.body)
 		require.Equal(t, row.wantedStatus()/100, plain.Code/100, "%s: %s", route, plain.Body)
 		assert.Empty(t, plain.Header().Get(edge.HeaderIgnored), route)
-		if got, _ := send("colour=red&dry_run=false&Dry-Run=no&keep_copies=0", row.body); assert.Equal(t, plain.Code, got.Code, route) && got.Code < 300 {
+		if got, _ := send("colour=red&dry_run=false&Dry-Run=no&keep_copies=0", row.body); route == "POST /accounts/:account/api-keys/:key" {
+			assert.Equal(t, http.StatusBadRequest, got.Code, "a new key refuses every query")
+		} else if assert.Equal(t, plain.Code, got.Code, route) && got.Code < 300 {
 			assert.Contains(t, got.Header().Get(edge.HeaderIgnored), "colour", route)
 		}
 		refused("If-Match", "", row.body, apitest.Header("If-Match", `"1"`))

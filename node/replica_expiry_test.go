@@ -19,7 +19,8 @@ import (
 
 func TestMain(m *testing.M) {
 	testrun.AtOnce(4)
-	goleak.VerifyTestMain(m)
+	// The library that rotates log files never ends its goroutine.
+	goleak.VerifyTestMain(m, goleak.IgnoreTopFunction("gopkg.in/natefinch/lumberjack%2ev2.(*Logger).millRun"))
 }
 
 // client asks one node as root.

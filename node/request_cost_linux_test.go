@@ -29,6 +29,7 @@ import (
 // does for it. TestRequestCosts fails if one grows by more than a tenth.
 var costs = map[string]float64{
 	"lookup":        34, // a default read copies the membership, to see that the node is alone
+	"lookup-key":    34,
 	"list":          3100,
 	"register":      237,
 	"register-bulk": 5360,
@@ -75,7 +76,7 @@ func allocations(c *costClient, request costRequest, times int) float64 {
 // which take little.
 func BenchmarkRequest(b *testing.B) {
 	s := newCostServer(b)
-	for _, name := range []string{"lookup", "list", "register", "register-bulk", "register-bulk-used"} {
+	for _, name := range []string{"lookup", "lookup-key", "list", "register", "register-bulk", "register-bulk-used"} {
 		b.Run(name, func(b *testing.B) {
 			b.ReportAllocs()
 			b.SetParallelism(max(1, 64/runtime.GOMAXPROCS(0)/s.requests[name].items))
@@ -141,8 +142,11 @@ func newCostServer(tb testing.TB) *costServer {
 		request := []byte("GET " + path + head + "\r\n")
 		return func() []byte { return request }
 	}
+	withKey := bytes.Replace(get("/replicas/s/"+costName("listed", 7))(), []byte("X-Rucio-Auth-Token: "+c.token),
+		[]byte("Authorization: Bearer "+c.addAPIKey("root", testcluster.Password)), 1)
 	s.requests = map[string]costRequest{
 		"lookup":             {1, get("/replicas/s/" + costName("listed", 7))},
+		"lookup-key":         {1, func() []byte { return withKey }},
 		"list":               {costFiles, get("/replicas/s/all")},
 		"register":           {1, registration(head, "ONE", 1)},
 		"register-bulk":      {costBatch, registration(head, "ONE", costBatch)},

@@ -74,6 +74,10 @@ func TestRevokedLoginCannotWriteAtALaggingNode(t *testing.T) {
 		if users[kind] = []user{addUser(kind, false)}; kind != "password" {
 			users[kind] = append(users[kind], addUser(kind+"_oidc", true))
 		}
+		withKey := addUser(kind+"_key", false)
+		withKey.token = withKey.addAPIKey(withKey.name, "long enough")
+		withKey.must(http.MethodGet, "/accounts/whoami", nil)
+		users[kind] = append(users[kind], withKey)
 	}
 	require.Eventually(t, func() bool {
 		return root.status(http.MethodPut, "/cluster/leader", object{"member": "node1"}) == http.StatusOK

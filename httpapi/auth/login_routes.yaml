@@ -5,7 +5,7 @@ paths:
       summary: Log in with `X-Rucio-Username` and `X-Rucio-Password`.
       parameters:
         - {name: X-Rucio-Username, in: header, schema: {type: string}}
-        - {name: X-Rucio-Password, in: header, schema: {type: string, format: password}}
+        - {name: X-Rucio-Password, in: header, schema: {type: string, format: password}, description: 'The password, or an API key whose account is the user name.'}
         - {name: X-Rucio-Account, in: header, schema: {type: string}, description: Needed if the user has several accounts and no default.}
       responses:
         '200':
@@ -206,7 +206,7 @@ paths:
   /auth/revoke:
     post:
       tags: [auth]
-      summary: Revoke one token, or all tokens of an account.
+      summary: Revoke one token or API key, or all tokens and keys of an account.
       description: >-
         You can also revoke a token of an OpenID Connect issuer. Only root and admins can revoke the tokens of other accounts.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
@@ -233,7 +233,7 @@ paths:
   /auth/password:
     put:
       tags: [auth]
-      summary: Change your own password, or reset another user's password if you are an admin. All tokens issued to that user name become invalid.
+      summary: Change your own password, or reset another user's password if you are an admin. All tokens and API keys of that user name become invalid.
       description: >-
         If the user can log in to the account `root`, only root can reset the password.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
@@ -265,7 +265,7 @@ components:
     Revocation:
       type: object
       properties:
-        token: {type: string, description: The token to revoke.}
+        token: {type: string, description: The token or API key to revoke. A read-only key can revoke only itself and its tokens.}
         account: {type: string, description: 'The account whose tokens to revoke, instead of one token.'}
       additionalProperties: false
       minProperties: 1

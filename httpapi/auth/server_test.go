@@ -51,10 +51,14 @@ func newEmptyLoginServer(t *testing.T, configure ...func(*loginConfig)) *loginSe
 	ts.who, err = New(ts.Node, cfg.Auth)
 	require.NoError(t, err)
 	whoami := func(req *edge.Request) { req.WriteJSON(200, map[string]string{"account": req.Issuer()}) }
-	require.NoError(t, ts.Mount(ts.who, append(ts.who.Routes(),
+	routes := append(ts.who.Routes(),
 		edge.Get("/ping", whoami).Public(), edge.Get("/accounts/whoami", whoami), edge.Get("/dids/:scope/*name", whoami), edge.Post("/replicas/list", whoami).Reading(),
 		edge.Put("/identities/:account/userpass", ts.addIdentity), edge.Post("/replicas", whoami), edge.Put("/replicas", whoami), edge.Delete("/accounts/:account", whoami),
-	)))
+	)
+	for i := range routes {
+		routes[i].ForAnyKey = true // so that only the check of commands limits a key
+	}
+	require.NoError(t, ts.Mount(ts.who, routes))
 	return ts
 }
 

@@ -12,6 +12,7 @@ import (
 var leftOut = map[string]string{
 	"PUT /cluster/": "it moves the leader, the time or a member", "DELETE /cluster/": "it removes a member or a key", "POST /cluster/signing-keys": "it has no input",
 	"POST /auth/revoke": "it ends the login of the test", "PUT /auth/password": "hashing hides every other cost",
+	"POST /accounts/{account}/api-keys/": "hashing hides every other cost", "POST /ui/actions/add-api-key": "hashing hides every other cost",
 	"GET /ui/changes/next": "it waits for events; the sweep has GET /changes",
 }
 

@@ -1,11 +1,21 @@
-"""Runs Rucio's list, upload and download as a confined account."""
+"""Runs Rucio's list, upload and download as a confined account, with a password and with an API key."""
 import os
 
 import pytest
-from command_line import run, site  # noqa: F401
+import requests
+from command_line import URL, run, site  # noqa: F401
 
 
-def test_list_upload_and_download(run, site, tmp_path):
+def make_key(account):
+    login = {"X-Rucio-Account": account, "X-Rucio-Username": "ddmlab", "X-Rucio-Password": "secret"}
+    token = requests.get(f"{URL}/auth/userpass", headers=login, timeout=60).headers["X-Rucio-Auth-Token"]
+    made = requests.post(f"{URL}/accounts/{account}/api-keys/job", json={"password": "secret"},
+                         headers={"X-Rucio-Auth-Token": token}, timeout=60)
+    return made.json()["key"]
+
+
+@pytest.mark.parametrize("with_key", [False, True])
+def test_list_upload_and_download(run, site, tmp_path, with_key):
     team, rse, name, content = site.name(), site.new_rse(), site.name(), os.urandom(5000)
     site.c.add_protocol(rse, site.protocol("file", 0)
                         | {"hostname": "localhost", "prefix": f"{tmp_path}/store/", "impl": "rucio.rse.protocols.posix.Default"})
@@ -15,9 +25,10 @@ def test_list_upload_and_download(run, site, tmp_path):
     site.c.set_local_account_limit(team, rse, 10_000)
     (tmp_path / "store").mkdir()
     (tmp_path / name).write_bytes(content)
+    login = ["--auth-strategy", "userpass", "--user", team, "--password", make_key(team)] if with_key else []
 
     def rucio(*arguments):
-        return run("rucio", "--account", team, *arguments)
+        return run("rucio", "--account", team, *login, *arguments)
 
     rucio("upload", "--rse", rse, "--scope", team, f"{team}:set", tmp_path / name)
     assert f"{team}:set" in rucio("did", "list", f"{team}:*")

@@ -1,0 +1,50 @@
+package auth
+
+import (
+	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/httpapi/edge"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/apikey"
+)
+
+// loginWithKeyOrPassword logs in with a secret that has the form of an API key. An unknown key is tried
+// as a password, which may have that form too. Keys cannot be guessed, so failed logins never lock a valid key out.
+func (s *Service) loginWithKeyOrPassword(req *edge.Request, username, secret string) (*issuedToken, error) {
+	grant, keyErr := s.loginWithAPIKey(req, username, secret)
+	if keyErr == nil {
+		return grant, nil
+	}
+	if _, err := s.tokens.readAPIKey(secret); err == nil && username == apikey.Account(secret) {
+		return nil, keyErr // the key is known, but has expired, for example
+	}
+	grant, err := s.tryPassword(req, username, secret)
+	if isWrongPassword(err) {
+		return nil, keyErr
+	}
+	return grant, err
+}
+
+// loginWithAPIKey issues a token that has the limits of a key, and ends with it.
+func (s *Service) loginWithAPIKey(req *edge.Request, username, text string) (*issuedToken, error) {
+	if err := s.node.RequireCluster(); err != nil {
+		return nil, err
+	}
+	owner := apikey.Account(text)
+	if named := req.GetHeader("X-Rucio-Account"); username != owner || named != "" && named != owner {
+		return nil, errCannotAuthenticate("with an API key, both the user name and the account must be the account that the key names")
+	}
+	held, err := s.tokens.verifyAPIKey(req, text)
+	if err != nil {
+		return nil, err
+	}
+	v, err := s.node.Reader().View()
+	if err != nil {
+		return nil, err
+	}
+	defer v.Close()
+	token, expires, err := s.tokens.issueToken(v, owner, &account.Identity{Type: account.IdentityUserpass, Name: held.Identity}, held.APIKey)
+	if err != nil {
+		return nil, err
+	}
+	req.SetIndex(v.Index())
+	return &issuedToken{account: owner, token: token, expires: expires.UnixMicro()}, nil
+}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/apikey"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
 	"github.com/dapple-catalogue/dapple/internal/files/textfile"
 )
@@ -134,8 +135,12 @@ func (l *logoutCmd) Run(ctx context.Context, s *Streams) error {
 		return nil
 	}
 	token := saved.Token
-	connection := Connection{Context: name}
-	err = connection.DoAs(s, "", func(api *client.Client) error { return api.RevokeToken(ctx, token) })
+	if apikey.Account(token) == "" {
+		connection := Connection{Context: name}
+		err = connection.DoAs(s, "", func(api *client.Client) error { return api.RevokeToken(ctx, token) })
+	} else {
+		fmt.Fprintln(s.Err, "dapple: the API key stays valid; to end it: dapple account api-key revoke NAME")
+	}
 	saved.Token, saved.Expires = "", time.Time{}
 	if err := all.write(); err != nil {
 		return err

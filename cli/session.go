@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/apikey"
 )
 
 // DefaultPort is the port at which nodes serve clients by default. The struct tags that define command-line flags
@@ -89,7 +90,7 @@ func (c *Connection) DoAs(s *Streams, account string, work func(*client.Client) 
 // cfg.
 func (c *Connection) Explain(cfg *client.Config, err error) error {
 	if errors.Is(err, client.ErrUnauthenticated) {
-		if cfg.Token != "" {
+		if cfg.Token != "" && apikey.Account(cfg.Token) == "" && apikey.Account(cfg.Password) == "" {
 			return c.loginNeeded("the nodes no longer accept your login: log in again with")
 		}
 		return loginRefused(err)

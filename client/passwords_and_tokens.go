@@ -6,7 +6,7 @@ import (
 )
 
 // SetPassword changes the password of the user that the client logs in as. It revokes all earlier
-// tokens of that user.
+// tokens and API keys of that user.
 func (c *Client) SetPassword(ctx context.Context, current, password string) error {
 	return c.sendWrite(ctx, http.MethodPut, "/auth/password", map[string]string{"current": current, "password": password})
 }
@@ -16,12 +16,12 @@ func (c *Client) ResetPassword(ctx context.Context, user, password string) error
 	return c.sendWrite(ctx, http.MethodPut, "/auth/password", map[string]string{"identity": user, "password": password})
 }
 
-// RevokeToken revokes a token.
+// RevokeToken revokes a token or an API key.
 func (c *Client) RevokeToken(ctx context.Context, token string) error {
 	return c.sendWrite(ctx, http.MethodPost, "/auth/revoke", map[string]string{"token": token})
 }
 
-// RevokeTokens revokes all current tokens of an account.
+// RevokeTokens revokes all current tokens and API keys of an account.
 func (c *Client) RevokeTokens(ctx context.Context, account string) error {
 	return c.sendWrite(ctx, http.MethodPost, "/auth/revoke", map[string]string{"account": account})
 }

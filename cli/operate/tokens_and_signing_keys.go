@@ -12,7 +12,7 @@ import (
 
 // tokenCmd groups the commands for tokens and the keys that sign them.
 type tokenCmd struct {
-	Revoke    revokeCmd    `cmd:"" help:"Revoke one token, or all tokens of an account."`
+	Revoke    revokeCmd    `cmd:"" help:"Revoke one token or API key, or all tokens and keys of an account."`
 	Keys      listKeysCmd  `cmd:"" help:"List the keys that sign tokens (root only)."`
 	RotateKey rotateKeyCmd `cmd:"" help:"Make a new key that signs tokens from now on (root only)."`
 	DeleteKey deleteKeyCmd `cmd:"" help:"Delete a key, which revokes all tokens that it has signed (root only)."`

@@ -53,7 +53,7 @@ var narrowReads = []string{
 	"dapple trash list {entry}", "dapple trash list --by ann", "dapple trash list --rse SMALL", "dapple trash list s:z*", "dapple trash list s:z0 s:z1",
 	"dapple trash list ann:zold0 s:z0 {entry}", asAnn + "dapple trash list", "dapple trash restore --wait {next_entry}",
 	"dapple trash list --since 1ms", "dapple trash list s:* --since 1ms", "dapple trash list s:z* --since 30d",
-	"dapple cluster status", "dapple cluster check-upgrade", "dapple cluster members", "dapple cluster setting", "dapple token keys",
+	"dapple cluster status", "dapple cluster check-upgrade", "dapple cluster members", "dapple cluster setting", "dapple token keys", "dapple account api-key list",
 }
 
 // substitutes are the narrow reads of the routes for which the usual values of the variables name nothing.
@@ -102,7 +102,7 @@ var notMeasured = joinReasons(map[string][]string{
 		"subscription add, subscription update, subscription end, subscription touch, " +
 		"rse add, rse mark, rse update, rse delete, rse attribute, rse protocol, rse limit, rse distance, rse transfers, rse shares, " +
 		"rse set-protocol, rse delete-protocol, rse import, rse release, " +
-		"account add-application, account remove-application, account add-reader, account grant, " +
+		"account add-application, account remove-application, account add-reader, account grant, account api-key add, account api-key revoke, " +
 		"account add, account delete, account add-mover, account add-identity, account delete-identity, account limit, account set-password, " +
 		"cluster join, cluster remove, cluster promote, cluster demote, cluster transfer-leader, cluster confirm-time, " +
 		"token revoke, token rotate-key, token delete-key"),

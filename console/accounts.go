@@ -41,6 +41,9 @@ type accountPage struct {
 	Rules                  list[rule]
 	// Identities are the credentials that can log in to the account.
 	Identities []client.Identity
+	// Keys are the API keys of the account. ShowsKeys is set if the user may see them.
+	Keys      []apiKey
+	ShowsKeys bool
 }
 
 // accountSpace holds the usage and the quota of an account at an RSE.
@@ -133,6 +136,9 @@ func showAccount(p *page) (err error) {
 		if page.Identities, err = getAll[client.Identity](p, apiPath("accounts", name, "identities"), nil); err != nil && statusOf(err) != http.StatusNotFound {
 			return err
 		}
+	}
+	if page.Keys, page.ShowsKeys, err = p.readAPIKeys(name); err != nil {
+		return err
 	}
 	page.Rules, err = getList[rule](p, "/rules", url.Values{"account": {name}})
 	p.explainStuck(page.Rules.Items)

@@ -15,7 +15,7 @@ import (
 var confinedPages = []string{
 	"{$}", "search", "unread", "dids", "dids/{scope}/{name...}", "timelines/{scope}/{name...}", "locations/{scope}/{name...}",
 	"rules", "rules/{rule}", "accounts/{account}", "trash", "suggest/dids", "changes", "changes/next",
-	"actions/add-did", "actions/add-rule", "actions/restore-trash",
+	"actions/add-did", "actions/add-rule", "actions/restore-trash", "actions/add-api-key", "actions/revoke-api-key",
 }
 
 // admitConfined refuses a confined account the pages that are not listed, and reads the scopes that it owns.

@@ -84,7 +84,7 @@ func TestConfinedAccountsCanFollowEveryLink(t *testing.T) {
 		for address, page := range pages {
 			assert.NotContains(t, page, "hidden-", address)
 			if account == "guest" || strings.HasPrefix(address, "/ui/dids/partner/") {
-				assert.NotContains(t, page, `href="/ui/actions/`, address)
+				assert.NotContains(t, strings.ReplaceAll(page, "/ui/actions/add-api-key", ""), `href="/ui/actions/`, address)
 			}
 		}
 	}

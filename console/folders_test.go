@@ -159,7 +159,7 @@ func TestDataOpensOnOwnFilesAndAReaderGetsNoActions(t *testing.T) {
 	for _, path := range strings.Fields(". dids dids?scope=s dids?scope=s&type=all dids/s/f dids/s/box rules rses rses/DISK trash bad accounts accounts/portal settings subscriptions") {
 		status, page, _ := visitors["portal"].get(strings.TrimSuffix("/ui/"+path, "."))
 		require.Equal(t, 200, status, path)
-		require.NotContains(t, page, "/ui/actions/", path)
+		require.NotContains(t, strings.ReplaceAll(page, "/ui/actions/add-api-key", ""), "/ui/actions/", path)
 	}
 	status, _, _ := visitors["portal"].get("/ui/actions/add-rule")
 	require.Equal(t, 403, status)

@@ -112,7 +112,7 @@ func (a *actionPage) Wrong() []input {
 }
 
 func showAction(p *page) error {
-	if p.Reader {
+	if name := p.r.PathValue("action"); p.Reader && name != "add-api-key" && name != "revoke-api-key" {
 		return &apiError{Status: http.StatusForbidden, Message: p.Account + " is a reader, and can change nothing"}
 	}
 	page, err := actionOf(p)
@@ -232,10 +232,13 @@ func doAction(p *page) error {
 	if err != nil {
 		return err
 	}
-	// Other actions pass their result to the next page in a cookie. The result of add-node is a secret join token,
-	// which must not be stored there, so addNode renders it directly.
-	if page.Name == "add-node" {
+	// Other actions pass their result to the next page in a cookie. The results of these are secrets, which must not
+	// be stored there.
+	switch page.Name {
+	case "add-node":
 		return addNode(p)
+	case "add-api-key":
+		return page.addAPIKey(p)
 	}
 	said, err := page.submitAll(p)
 	if statusOf(err) == http.StatusRequestEntityTooLarge && p.r.ContentLength > maxAddress {

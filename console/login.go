@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/console/form"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/apikey"
 )
 
 // tokenCookie holds the API token. Scripts cannot read it. Browsers send it with links from other
@@ -72,7 +73,13 @@ func logIn(p *page) error {
 	case "certificate":
 		route = "/auth/x509"
 	case "token":
-		route, p.token = "/auth/validate", strings.TrimSpace(p.r.PostFormValue("token"))
+		text := strings.TrimSpace(p.r.PostFormValue("token"))
+		if owner := apikey.Account(text); owner != "" { // get a token, so that the browser does not store the key
+			header.Set("X-Rucio-Username", owner)
+			header.Set("X-Rucio-Password", text)
+		} else {
+			route, p.token = "/auth/validate", text
+		}
 	default:
 		header.Set("X-Rucio-Username", login.User)
 		header.Set("X-Rucio-Password", p.r.PostFormValue("password"))
@@ -108,6 +115,8 @@ func (p *page) refuseLogin(login *loginForm, err error) error {
 			login.Accounts = append(login.Accounts, strings.TrimSpace(name))
 		}
 		status, login.Problem = http.StatusOK, "You have several accounts: choose one and enter your password again."
+	case apikey.Account(cmp.Or(p.r.PostFormValue("token"), p.r.PostFormValue("password"))) != "":
+		login.Problem = err.Error() // says whether the key has expired
 	case status == http.StatusUnauthorized && method == "token":
 		p.Wrong = &form.Problem{Field: "token", Text: "This token is not valid, or it has expired."}
 	case status == http.StatusUnauthorized && method == "" && login.User != "":
@@ -169,9 +178,9 @@ func localPath(next string) string {
 	return next
 }
 
-// logOut revokes the token and deletes its cookie.
+// logOut revokes the token and deletes its cookie. It never revokes an API key.
 func logOut(p *page) error {
-	if cookie, err := p.r.Cookie(tokenCookie); err == nil {
+	if cookie, err := p.r.Cookie(tokenCookie); err == nil && apikey.Account(cookie.Value) == "" {
 		p.token = cookie.Value
 		_, err := p.callAndRecord(http.MethodPost, "/auth/revoke", map[string]string{"token": p.token})
 		if err != nil && statusOf(err) >= http.StatusInternalServerError {

@@ -83,7 +83,7 @@ func Named(name string) (a Action, known bool) {
 	return a, known
 }
 
-var actionGroups = []map[string]Action{dailyActions, setupActions, subscriptionActions, clusterActions, trashActions, grantActions}
+var actionGroups = []map[string]Action{dailyActions, setupActions, subscriptionActions, clusterActions, trashActions, grantActions, apiKeyActions}
 
 // Following returns the requests of Then.
 func (a *Action) Following(values url.Values) []Request {

@@ -89,6 +89,7 @@ func TestEveryPage(t *testing.T) {
 		{"accounts", "/ui/accounts"},
 		{"account", "/ui/accounts/top"},
 		{"identity", "/ui/actions/add-identity?account=top"},
+		{"key-new", "/ui/actions/add-api-key?account=root"},
 		{"subscriptions", "/ui/subscriptions"},
 		{"settings", "/ui/settings"},
 		{"node-new", "/ui/actions/add-node"},

@@ -1,0 +1,58 @@
+package console
+
+import (
+	"net/http"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/client"
+)
+
+// keyWarning is the remaining lifetime from which the list marks an API key.
+const keyWarning = 14 * 24 * time.Hour
+
+// apiKey is a row in an account's list of API keys.
+type apiKey struct {
+	client.APIKey
+	Expired, EndsSoon bool
+}
+
+// readAPIKeys returns the keys of an account. shown is false if the user may not see them.
+func (p *page) readAPIKeys(name string) (keys []apiKey, shown bool, err error) {
+	if !p.Admin && name != p.Account {
+		return nil, false, nil
+	}
+	keys, err = getJSON[[]apiKey](p, apiPath("accounts", name, "api-keys"))
+	if statusOf(err) == http.StatusForbidden {
+		return nil, false, nil
+	}
+	if err != nil {
+		return nil, false, err
+	}
+	for i := range keys {
+		ends, err := time.Parse(time.RFC1123, keys[i].Expires)
+		if err != nil {
+			return nil, false, err
+		}
+		left := time.Until(ends)
+		keys[i].Expired, keys[i].EndsSoon = left <= 0, left <= keyWarning
+	}
+	return keys, true, nil
+}
+
+// addAPIKey makes a key, and responds with the only page that ever shows it.
+func (a *actionPage) addAPIKey(p *page) error {
+	var got *apiResponse
+	request, err := a.Check(a.Values)
+	if err == nil {
+		got, err = p.callAndRecord(request.Method, request.Path, request.Body)
+	}
+	a.recordRequest(p) // replaces the recorded call, which has the password
+	if err != nil {
+		return a.renderForm(p, err)
+	}
+	var made struct{ Name, Key string }
+	if err := decodeResponse(got, &made); err != nil {
+		return err
+	}
+	return p.renderPage("api_key", made)
+}

@@ -2,6 +2,7 @@ package confined
 
 import (
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"fmt"
 	"log/slog"
@@ -22,6 +23,8 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/operate"
+	"github.com/dapple-catalogue/dapple/httpapi/signing"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/apikey"
 	"github.com/dapple-catalogue/dapple/internal/testkit/apitest"
 )
 
@@ -29,6 +32,7 @@ import (
 type site struct {
 	*apitest.Fixture
 	api, console http.Handler
+	signer       signing.Signer
 	// The catalogues are the states after ownScript, foreignScript and entanglingScript.
 	alone, beside, entangled *txtest.Tx
 	// tokens and cookies are by account, and rules has one id by scope.
@@ -52,9 +56,12 @@ func newSite(t *testing.T) *site {
 		s.Command(command.TypeAddIdentity, &command.AddIdentity{Account: account, Type: "USERPASS", Identity: "ddmlab"})
 		s.logIn(account)
 	}
+	s.addKey("team", "colour", "ddmlab", false)
 	s.fillTrash()
 	s.alone = s.Store.Tx.Clone()
 	s.run(foreignScript)
+	s.Command(command.TypeAddIdentity, &command.AddIdentity{Account: "hushowner", Type: "USERPASS", Identity: "hushlogin", PasswordHash: apitest.HashOfSecret()})
+	s.addKey("hushowner", "hushportal", "hushlogin", false)
 	s.fillTrash()
 	for _, scope := range []string{"team", "lent", "hushscope"} {
 		var rule struct{ ID string }
@@ -73,7 +80,7 @@ func (s *site) startServer() {
 		Cluster: readyCluster{}, Backups: struct{ operate.BackupSource }{},
 		StateDigest: func(context.Context, uint64) (string, error) { return "hushdigest", nil },
 	}
-	server, err := httpapi.New(httpapi.Config{Operate: operator, Config: edge.Config{
+	server, err := httpapi.New(httpapi.Config{Operate: operator, Signer: s.signer, Config: edge.Config{
 		Node: "n1", ClusterID: func() ([16]byte, bool) { return apitest.ClusterID, true },
 		Proposer: s.Store, Reader: s.Store, Freshness: s.Freshness, Logger: slog.New(slog.DiscardHandler),
 	}})
@@ -89,11 +96,22 @@ func (s *site) startServer() {
 	require.NoError(s.T, err)
 }
 
-func (s *site) logIn(account string) {
-	s.tokens[account] = s.Token(account)
+func (s *site) logIn(account string) { s.useToken(account, s.Token(account)) }
+
+// useToken makes the requests of a caller carry a token or key, at the API and in the console.
+func (s *site) useToken(account, token string) {
+	s.tokens[account] = token
 	form := url.Values{"method": {"token"}, "token": {s.tokens[account]}}
 	s.cookies[account] = s.serve(account, request{method: "POST", target: "/ui/login", body: form.Encode()}).Result().Cookies()
 	require.NotEmpty(s.T, s.cookies[account])
+}
+
+func (s *site) addKey(account, name, user string, readOnly bool) (key string) {
+	key = apikey.Text(account, rand.Text())
+	s.CommandAs(account, command.TypeAddAPIKey, &command.AddAPIKey{
+		Name: name, Digest: apikey.Digest(key), Lifetime: 86400, ReadOnly: readOnly, Identity: user, PasswordHash: apitest.HashOfSecret(),
+	})
+	return key
 }
 
 // run sends a script, and returns the last response.

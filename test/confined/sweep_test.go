@@ -113,7 +113,7 @@ func TestForeignScopesMakeNoDifference(t *testing.T) {
 				t.Errorf("%s: %s", fault, faults[fault])
 			}
 			t.Logf("%d requests; %d routes have succeeded", len(all), len(served))
-			for _, route := range []string{"GET /changes", "GET /trash", "GET /files/{scope}", "page dids/{scope}/{name...}"} {
+			for _, route := range []string{"GET /changes", "GET /trash", "GET /files/{scope}", "GET /accounts/{account}/api-keys", "page dids/{scope}/{name...}"} {
 				require.True(t, served[route], route)
 			}
 			require.GreaterOrEqual(t, len(served), leastServed)

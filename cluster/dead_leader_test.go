@@ -20,9 +20,17 @@ import (
 type rejecting struct {
 	*transporttest.Network
 	conns sync.Map
+	// dark holds the names and addresses of dead hosts, whose dials get no response.
+	dark sync.Map
 }
 
 func (r *rejecting) Dial(ctx context.Context, from, to string) error {
+	for _, end := range []string{from, to} {
+		if _, dark := r.dark.Load(end); dark {
+			<-ctx.Done()
+			return ctx.Err()
+		}
+	}
 	if r.Network.Dial(ctx, from, to) != nil {
 		return syscall.ECONNREFUSED
 	}
@@ -69,19 +77,41 @@ func withoutTimers(t *testing.T, test func(t *testing.T, f *fleet, network *reje
 func TestDeadLeaderIsReplacedWithoutTheTimer(t *testing.T) {
 	testrun.Slow(t)
 	t.Parallel()
-	withoutTimers(t, func(t *testing.T, f *fleet, _ *rejecting) {
-		old, others := f.nodes[f.leader()].core, f.followers()
-		term := old.Raft().CurrentTerm()
-		require.NoError(t, old.Transport.Close())
-		eventually(t, func() bool { return f.nodes[others[0]].core.Raft().CurrentTerm() > term }, "no election")
-		for _, name := range others { // a busy machine can split the votes
-			require.NoError(t, f.nodes[name].core.Raft().Settings.SetTimeouts(old.Config.Heartbeat, old.Config.Election))
-		}
-		for _, name := range others {
-			f.add(name, "after")
-		}
-		f.counted(others[0], "after", len(others))
-	})
+	for name, fault := range map[string]func(t *testing.T, f *fleet, network *rejecting, leader string){
+		"closed port": func(t *testing.T, f *fleet, _ *rejecting, leader string) {
+			require.NoError(t, f.nodes[leader].core.Transport.Close())
+		},
+		"vanished address": func(t *testing.T, f *fleet, network *rejecting, leader string) {
+			network.dark.Store(f.addrs[leader], true)
+			require.NoError(t, f.nodes[leader].core.Transport.Close())
+		},
+		"dead host": func(_ *testing.T, f *fleet, network *rejecting, leader string) {
+			network.dark.Store(leader, true)
+			network.dark.Store(f.addrs[leader], true)
+			for _, other := range f.followers() {
+				f.net.Set(leader, other, transporttest.Fault{Drop: true})
+			}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			withoutTimers(t, func(t *testing.T, f *fleet, network *rejecting) {
+				old, others := f.nodes[f.leader()].core, f.followers()
+				term := old.Raft().CurrentTerm()
+				fault(t, f, network, old.Config.NodeID)
+				eventually(t, func() bool { return f.nodes[others[0]].core.Raft().CurrentTerm() > term }, "no election")
+				require.NoError(t, old.Transport.Close())
+				network.dark.Clear() // or the nodes would stop slowly
+				for _, other := range others { // a busy machine can split the votes
+					require.NoError(t, f.nodes[other].core.Raft().Settings.SetTimeouts(old.Config.Heartbeat, old.Config.Election))
+				}
+				for _, other := range others {
+					f.add(other, "after")
+				}
+				f.counted(others[0], "after", len(others))
+			})
+		})
+	}
 }
 
 func TestResetsAndRejectionsDeposeNoLeader(t *testing.T) {

@@ -29,10 +29,8 @@ func (t *Transport) establishConn(ctx context.Context, kind byte, address, to st
 	defer cancel()
 	stop := context.AfterFunc(t.ctx, cancel)
 	defer stop()
-	if t.cfg.Hook != nil {
-		if err := t.cfg.Hook.Dial(ctx, t.cfg.Name, address); err != nil {
-			return nil, 0, err
-		}
+	if err := t.hookDial(ctx, address); err != nil {
+		return nil, 0, err
 	}
 	d := t.known.dialWithFallback(ctx, to, address, func(ctx context.Context, target string, resolved func()) dialOutcome {
 		raw, err := t.connect(ctx, target, resolved)
@@ -40,10 +38,26 @@ func (t *Transport) establishConn(ctx context.Context, kind byte, address, to st
 			return dialOutcome{err: err}
 		}
 		resolved()
-		c, took, err := t.completeHandshake(ctx, raw, kind, address, to)
+		c, took, err := t.completeHandshake(ctx, t.hookConn(address, raw), kind, address, to)
 		return dialOutcome{c, took, err}
 	})
 	return d.conn, d.roundTrip, d.err
+}
+
+// hookDial lets Config.Hook refuse or delay a dial.
+func (t *Transport) hookDial(ctx context.Context, address string) error {
+	if t.cfg.Hook == nil {
+		return nil
+	}
+	return t.cfg.Hook.Dial(ctx, t.cfg.Name, address)
+}
+
+// hookConn lets Config.Hook replace a dialled connection.
+func (t *Transport) hookConn(address string, raw net.Conn) net.Conn {
+	if t.cfg.Hook == nil {
+		return raw
+	}
+	return t.cfg.Hook.Wrap(t.cfg.Name, address, raw)
 }
 
 // CheckLink opens a new Raft connection to the server with an id, as an election would, and closes it. It returns a
@@ -59,9 +73,6 @@ func (t *Transport) CheckLink(ctx context.Context, serverID, address string) (ca
 
 // completeHandshake authenticates both ends of a new connection. It closes the connection if that fails.
 func (t *Transport) completeHandshake(ctx context.Context, raw net.Conn, kind byte, address, to string) (net.Conn, time.Duration, error) {
-	if t.cfg.Hook != nil {
-		raw = t.cfg.Hook.Wrap(t.cfg.Name, address, raw)
-	}
 	c, err := t.trackConn(raw, false)
 	if err != nil {
 		_ = raw.Close()

@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/dapple-catalogue/dapple/cluster/members"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
@@ -74,6 +75,70 @@ func TestLeaderThatLosesLargePacketsHandsOver(t *testing.T) {
 			w.ready(old)
 		})
 	}
+}
+
+// newNarrow starts three voters that prefer c as the leader, and waits until c leads.
+func newNarrow(t *testing.T, network *narrow) *walled {
+	w := newWalled(t, func(c *Config) {
+		patientElections(c)
+		c.Hook, c.ReplicationStall, c.PreferredLeaders = network, 2*time.Second, []string{"c"}
+	}, "a", "b", "c")
+	w.comesTo("c")
+	return w
+}
+
+// blockLeader proposes large entries at each leader until done returns true.
+func (w *walled) blockLeader(done func() bool) {
+	w.t.Helper()
+	for limit := deadline(w.t); !done(); time.Sleep(200 * time.Millisecond) {
+		require.NoError(w.t, limit.Err())
+		for _, n := range w.nodes {
+			if r := n.core.Raft(); n.core.IsLeader() && r.CommitIndex() == r.LastIndex() {
+				proposeFor(n, 200*time.Millisecond, incompressible(10_000))
+			}
+		}
+	}
+}
+
+func TestBlockedLeaderIsNotPreferred(t *testing.T) {
+	testrun.Slow(t)
+	t.Parallel()
+	var network narrow
+	w := newNarrow(t, &network)
+	network.loses.Store(new(func(from, _ string, _ int) bool { return from == "c" }))
+	replaced := func() bool { return w.nodes["a"].core.IsLeader() || w.nodes["b"].core.IsLeader() }
+	w.blockLeader(replaced)
+	w.add("a", "x")
+	w.keepsLeader()
+	eventually(t, func() bool { return len(w.nodes["a"].Status(deadline(t)).Alarms) == 1 }, "no alarm")
+	alarms := w.nodes["a"].Status(deadline(t)).Alarms
+	require.Len(t, alarms, 1)
+	require.Equal(t, "leader_blocked", alarms[0].Reason)
+	require.Regexp(t, "^c is not preferred .* MTU .* disks", alarms[0].Message)
+
+	eventually(t, func() bool { return w.change(w.leader(), members.Lead, "c") == nil }, "c accepts no manual transfer")
+	w.comesTo("c")
+	w.blockLeader(replaced)
+
+	network.loses.Store(nil)
+	w.close(w.nodes["c"])
+	w.start("c")
+	w.comesTo("c")
+	require.Empty(t, w.nodes["c"].Status(deadline(t)).Alarms)
+}
+
+func TestSharedBlockageEndsTheHandOvers(t *testing.T) {
+	testrun.Slow(t)
+	t.Parallel()
+	var network narrow
+	w := newNarrow(t, &network)
+	network.loses.Store(new(func(string, string, int) bool { return true }))
+	logged := func(text string) int { return w.logged("a", text) + w.logged("b", text) + w.logged("c", text) }
+	w.blockLeader(func() bool { return logged("were blocked too") > 0 })
+	handOvers := logged("another voter is to lead")
+	never(t, func() bool { return logged("another voter is to lead") > handOvers }, 3*time.Second, 100*time.Millisecond, "a further hand-over")
+	network.loses.Store(nil)
+	w.add("a", "x")
 }
 
 func TestSlowLinkOrDiskCausesNoElection(t *testing.T) {

@@ -44,11 +44,14 @@ const (
 	LeaderUnreachable = "leader_unreachable"
 	// LinkBroken is raised for a voter that cannot open a new connection to another voter, although both run.
 	LinkBroken = "link_broken"
+	// LeaderBlocked is raised for a voter that has lately given up the leadership, because its entries reached no majority.
+	LeaderBlocked = "leader_blocked"
 )
 
 // Reasons lists all reasons of alarms, for the labels of the metric.
 var Reasons = []string{
 	State, Replication, Disk, Diverged, RolledBack, Clock, Backup, Archive, Settings, ClockJump, LogTime, OtherCluster, LeaderUnreachable, LinkBroken,
+	LeaderBlocked,
 }
 
 // List holds the alarms that a node raises, and logs when each begins and ends. It is safe for concurrent use.

@@ -63,14 +63,26 @@ func (t *Transport) respondingVoters() (responding []raft.Server, majority int) 
 // the shortest log that can win without this leader's vote, because a voter with a longer one may share this leader's
 // faulty link.
 func (t *Transport) Abdicate() (raft.ServerID, error) {
+	return t.AbdicateTo(func(able []raft.Server) (raft.Server, error) { return able[0], nil })
+}
+
+// AbdicateTo is like Abdicate, but lets choose select the voter. choose gets those that can win, which is at least
+// one, with the shortest log first.
+func (t *Transport) AbdicateTo(choose func(able []raft.Server) (raft.Server, error)) (raft.ServerID, error) {
 	responding, majority := t.respondingVoters()
 	if len(responding) < majority {
 		return "", errors.New("the other voters that respond are no majority")
 	}
-	slices.SortFunc(responding, func(a, b raft.Server) int {
-		return cmp.Compare(t.progress.Get(a.ID).lastLog, t.progress.Get(b.ID).lastLog)
-	})
-	next := responding[majority-1]
+	lastLog := map[raft.ServerID]uint64{}
+	for _, v := range responding {
+		lastLog[v.ID] = t.progress.Get(v.ID).lastLog
+	}
+	slices.SortFunc(responding, func(a, b raft.Server) int { return cmp.Compare(lastLog[a.ID], lastLog[b.ID]) })
+	needed := lastLog[responding[majority-1].ID]
+	next, err := choose(slices.DeleteFunc(responding, func(v raft.Server) bool { return lastLog[v.ID] < needed }))
+	if err != nil {
+		return "", err
+	}
 	return next.ID, t.TimeoutNow(next.ID, next.Address, &raft.TimeoutNowRequest{RPCHeader: t.header()}, &raft.TimeoutNowResponse{})
 }
 

@@ -68,6 +68,8 @@ const (
 	forUnreachable transferReason = iota
 	forPreferred
 	forBlocked
+	// afterBlocked delays transfers to this node instead of those from it.
+	afterBlocked
 	transferReasons
 )
 

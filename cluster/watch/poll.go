@@ -84,7 +84,7 @@ func (w *Watcher) callPoll(ctx context.Context, s raft.Server, q any, limit time
 		w.ChangePeer(string(s.ID), func(p *Peer) {
 			p.leader, p.term, p.rejected, p.rejects = a.Leader, a.Term, transport.HandshakeFault(err), a.Rejected
 			if ok {
-				p.links = a.Links
+				p.links, p.wasBlocked = a.Links, a.WasBlocked
 			}
 		})
 		w.Note(string(s.ID), ok, a.Applied, a.Disk, start)
@@ -115,10 +115,12 @@ func (w *Watcher) HandlePoll(ctx context.Context, body []byte) (command.Code, []
 		dialled = w.dialVoters(ctx)
 	}
 	report := w.Own.Report()
-	report.Leaving, report.CannotDial, report.Preferred = w.Stopping.Load(), w.undialledLeader(), w.isPreferredLeader(w.Config.NodeID)
+	report.Leaving, report.CannotDial = w.Stopping.Load(), w.undialledLeader()
+	wasBlocked := w.wasBlocked(w.ServerID())
+	report.Preferred = w.isPreferredLeader(w.Config.NodeID) && !wasBlocked // leaders of earlier versions read only this
 	return core.Answer(PollMessage{
 		ServerID: w.ServerID(), Run: w.Run, Applied: w.Config.Machine.AppliedIndex(), Features: w.Config.Features, Digest: w.ownDigestFor(q),
-		Disk: report, Stays: w.staysLearner(), Clock: w.Config.Now().UnixMicro(),
+		Disk: report, Stays: w.staysLearner(), Clock: w.Config.Now().UnixMicro(), WasBlocked: wasBlocked,
 		Leader: w.liveLeader(v), Term: v.Term, Dialled: dialled, Rejected: w.rejectedBy(transport.PeerOf(ctx)), Links: w.links.report(),
 	})
 }
@@ -178,4 +180,6 @@ type PollMessage struct {
 	Rejected string `json:"rejected,omitempty"`
 	// Links lists the voters to which the member cannot open a new connection. Members of earlier versions omit it.
 	Links *linkReport `json:"links,omitempty"`
+	// WasBlocked is set if the member has lately given up the leadership, because its entries reached no majority.
+	WasBlocked bool `json:"was_blocked,omitempty"`
 }

@@ -44,21 +44,23 @@ type silence struct {
 
 // Peer holds this node's observations of one member.
 type Peer struct {
-	Applied  uint64
-	Report   health.Report // the member's last health report
-	Failing  time.Time     // time of the first of the consecutive failures; zero if there are none
-	Failures int           // number of consecutive failed calls
-	Missed   uint64        // calls without a response since this node was started
-	Answered bool          // the last call got a response
-	Ever     bool          // any call has got a response since this node started
-	warned   bool          // this node has logged that the member does not respond
-	Again    time.Time     // when the member last began to respond again after failed calls
-	left     time.Time     // when the member announced its shutdown; zero if it has not, or is back
-	Back     time.Time     // when the member came back after an announced shutdown
-	ahead    time.Duration // how far the member's clock is ahead of this node's, if that has been measured
-	clock    bool
-	leader   string // server id of the leader that the member named in its last response
-	term     uint64
+	Applied uint64
+	Report  health.Report // the member's last health report
+	// wasBlocked is PollMessage.WasBlocked of the member's last response.
+	wasBlocked bool
+	Failing    time.Time     // time of the first of the consecutive failures; zero if there are none
+	Failures   int           // number of consecutive failed calls
+	Missed     uint64        // calls without a response since this node was started
+	Answered   bool          // the last call got a response
+	Ever       bool          // any call has got a response since this node started
+	warned     bool          // this node has logged that the member does not respond
+	Again      time.Time     // when the member last began to respond again after failed calls
+	left       time.Time     // when the member announced its shutdown; zero if it has not, or is back
+	Back       time.Time     // when the member came back after an announced shutdown
+	ahead      time.Duration // how far the member's clock is ahead of this node's, if that has been measured
+	clock      bool
+	leader     string // server id of the leader that the member named in its last response
+	term       uint64
 	// rejected says why the handshake of this node's last call to the member failed, or is "". rejects says the same
 	// for the member's last call to this node, as the member has reported it.
 	rejected, rejects string

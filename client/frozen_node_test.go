@@ -55,7 +55,7 @@ func (s *slowCluster) connect(t *testing.T, cfg Config) *Client {
 }
 
 func TestReadLeavesOnlyAFrozenNode(t *testing.T) {
-	const s = time.Second
+	const s, leave = time.Second, 1100 * time.Millisecond
 	token, password, slowLink := Config{Token: "t"}, Config{User: "u", Password: "p"}, slowNode{9 * s, 3 * s}
 	for name, c := range map[string]struct {
 		nodes  []slowNode
@@ -65,16 +65,19 @@ func TestReadLeavesOnlyAFrozenNode(t *testing.T) {
 		probes int
 		took   time.Duration
 	}{
-		"healthy":              {[]slowNode{{request: s / 2}, {}}, token, "GET", "a", 0, s / 2},
-		"frozen":               {[]slowNode{frozen, {}}, token, "GET", "ab", 1, 2 * s},
-		"two frozen":           {[]slowNode{frozen, frozen, {}}, token, "GET", "abc", 2, 4 * s},
-		"login":                {[]slowNode{frozen, {}}, password, "GET", "abb", 1, 2 * s},
-		"login before a write": {[]slowNode{frozen, {}}, password, "POST", "abb", 1, 2 * s},
-		"slow scan":            {[]slowNode{{request: 20*s + s/2}, {}}, token, "GET", "a", 20, 20*s + s/2},
-		"slow link":            {[]slowNode{slowLink, slowLink}, token, "GET", "ab", 1, 11 * s},
-		"one URL":              {[]slowNode{slowLink}, token, "GET", "a", 0, 9 * s},
-		"one attempt":          {[]slowNode{slowLink, {}}, Config{Token: "t", Attempts: 1}, "GET", "a", 0, 9 * s},
-		"ping before a write":  {[]slowNode{frozen, {}}, token, "POST", "ab", 1, 2 * s},
+		"healthy":                       {[]slowNode{{request: s / 3}, {}}, token, "GET", "a", 0, s / 3},
+		"frozen":                        {[]slowNode{frozen, {}}, token, "GET", "ab", 3, leave},
+		"two frozen":                    {[]slowNode{frozen, frozen, {}}, token, "GET", "abc", 8, 2 * leave},
+		"login":                         {[]slowNode{frozen, {}}, password, "GET", "abb", 3, leave},
+		"login before a write":          {[]slowNode{frozen, {}}, password, "POST", "abb", 3, leave},
+		"slow scan":                     {[]slowNode{{request: 20 * s}, {}}, token, "GET", "a", 20, 20 * s},
+		"slow link":                     {[]slowNode{slowLink, slowLink}, token, "GET", "a", 9, 9 * s},
+		"new connection on a slow link": {[]slowNode{{4 * s, 4 * s}, {probe: s}}, token, "GET", "a", 3, 4 * s},
+		"frozen behind a slow link":     {[]slowNode{frozen, {s, s / 10}}, token, "GET", "ab", 3, leave + s/2 + s},
+		"no probe passes":               {[]slowNode{{9 * s, time.Hour}, frozen}, token, "GET", "a", 6, 9 * s},
+		"one URL":                       {[]slowNode{slowLink}, token, "GET", "a", 0, 9 * s},
+		"one attempt":                   {[]slowNode{slowLink, {}}, Config{Token: "t", Attempts: 1}, "GET", "a", 0, 9 * s},
+		"ping before a write":           {[]slowNode{frozen, {}}, token, "POST", "ab", 3, leave},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -90,4 +93,25 @@ func TestReadLeavesOnlyAFrozenNode(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestWriteLeavesAFrozenNodeAfterARefusal(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		keys := make(chan string, 8)
+		busyOnce := func(w http.ResponseWriter, r *http.Request) {
+			if r.Method != http.MethodPost {
+				return
+			}
+			if keys <- r.Header.Get("Idempotency-Key"); len(keys) == 1 {
+				refuse(429, "ResourceTemporaryUnavailable")(w, r)
+			} else {
+				refuse(400, "InvalidObject")(w, r)
+			}
+		}
+		api, began := connectByPipes(t, Config{Token: "t"}, busyOnce, freezeAfter(t, "")), time.Now()
+		requireUnknown(t, post(t, api, 1))
+		require.Less(t, time.Since(began), 2*time.Second)
+		first, second := <-keys, <-keys
+		require.Equal(t, first, second)
+	})
 }

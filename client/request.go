@@ -29,6 +29,8 @@ type request struct {
 	write *pendingWrite
 	// watch is set if the attempt ends as soon as its node is frozen.
 	watch *nodeWatch
+	// abandoned counts the attempts that have ended that way.
+	abandoned int
 }
 
 // isReadOnly reports whether the request may be sent again after any failure.

@@ -66,8 +66,7 @@ func (c *Client) sendWithRetries(ctx context.Context, r request) (*http.Response
 // sendAttempt makes one attempt of a request that began at the node first.
 func (c *Client) sendAttempt(ctx context.Context, r *request, body []byte, first, attempt int) outcome {
 	began, got := time.Now(), outcome{node: (first + attempt) % len(c.nodes)}
-	// At the last untried node, the client keeps waiting: its own link may be the slow part.
-	if attempt+1 < min(len(c.nodes), c.cfg.Attempts) {
+	if c.mayAbandon(r, attempt) {
 		got.response, got.err = c.sendUnlessFrozen(ctx, got.node, r, body)
 	} else {
 		got.response, got.err = c.sendToNode(ctx, c.nodes[got.node], r, body)
@@ -131,7 +130,12 @@ func waitBeforeRetry(ctx context.Context, attempt int, err error) bool {
 		wait = max(wait, answered.RetryAfter/4)
 	}
 	wait = min(wait, longestPause)
-	timer := time.NewTimer(wait/2 + rand.N(wait/2+1))
+	return sleep(ctx, wait/2+rand.N(wait/2+1))
+}
+
+// sleep waits for d. It returns false if the context ends first.
+func sleep(ctx context.Context, d time.Duration) bool {
+	timer := time.NewTimer(d)
 	defer timer.Stop()
 	select {
 	case <-timer.C:

@@ -8,11 +8,15 @@ import ssl
 import urllib.request
 from base64 import b64encode
 from collections.abc import Callable, Mapping
+from contextlib import suppress
+from ipaddress import ip_address, ip_network
 from typing import Any, Generic, TypeVar
 from urllib.parse import unquote, urlsplit
 
 import urllib3
 from urllib3.util.ssl_ import create_urllib3_context
+
+from ._version import __version__
 
 T = TypeVar("T")
 
@@ -49,7 +53,8 @@ class Connections:
         """Return urllib3's response, whose body is not yet read. `timeout` limits each silence of the server."""
         pools, origin = self._pools.get(), "://".join(urlsplit(url)[:2])
         pool = pools.get(origin) or pools.setdefault(origin, self._new_pool(origin))
-        return pool.urlopen(method, url, headers=headers or {}, body=body, timeout=timeout,
+        headers = {"User-Agent": f"dapple-python/{__version__}", **(headers or {})}
+        return pool.urlopen(method, url, headers=headers, body=body, timeout=timeout,
                             retries=False, redirect=False, preload_content=False, enforce_content_length=True)
 
     def _new_pool(self, origin: str) -> urllib3.PoolManager:
@@ -62,7 +67,7 @@ class Connections:
             if not self._ca or self._also_system_cas:
                 context.load_default_certs()
         proxy = urllib.request.getproxies().get(parts.scheme)
-        if not proxy or _LOOPBACK.fullmatch(parts.hostname or "") or urllib.request.proxy_bypass(parts.netloc):
+        if not proxy or _is_direct(parts.hostname or "") or urllib.request.proxy_bypass(parts.netloc):
             return urllib3.PoolManager(**options)
         proxy = proxy if "://" in proxy else "http://" + proxy
         if login := urlsplit(proxy).netloc.rpartition("@")[0]:
@@ -75,6 +80,15 @@ class Connections:
             pool.clear()
 
 
+def _is_direct(host: str) -> bool:
+    """Report whether a host is this machine, or lies in a network of NO_PROXY, which urllib does not check."""
+    for network in urllib.request.getproxies().get("no", "").split(","):
+        with suppress(ValueError):  # a name
+            if ip_address(host) in ip_network(network.strip(), strict=False):
+                return True
+    return bool(_LOOPBACK.fullmatch(host))
+
+
 def is_untrusted(error: BaseException | None) -> bool:
     """Report whether a request has failed because of the server's certificate."""
     return error is not None and any(isinstance(cause, ssl.SSLCertVerificationError) for cause in error.args)
@@ -83,4 +97,5 @@ def is_untrusted(error: BaseException | None) -> bool:
 def never_sent(error: Exception) -> bool:
     """Report whether a request has certainly not reached the server."""
     unconnected = (urllib3.exceptions.NewConnectionError, urllib3.exceptions.ConnectTimeoutError)
-    return isinstance(error, unconnected) or is_untrusted(error)
+    cause = error.args[-1] if isinstance(error, urllib3.exceptions.ProxyError) else error
+    return isinstance(cause, unconnected) or is_untrusted(error)

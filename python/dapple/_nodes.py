@@ -2,17 +2,22 @@
 
 from __future__ import annotations
 
+import logging
 import random
 import re
 import threading
 import time
 from contextlib import ExitStack
 from dataclasses import dataclass
+from functools import partial
 
 from ._http import NETWORK_ERRORS, Connections, PerProcess, is_untrusted, never_sent
 from ._response import is_fallback, is_temporary, read_body
+from ._silence import Frozen, send_unless_frozen
 from .errors import Unavailable
 from .model import Response
+
+_log = logging.getLogger("dapple")
 
 # The seconds of silence after which a request leaves a node. A node waits up to 5 s to catch up.
 _PATIENCE = 6.0
@@ -39,6 +44,12 @@ class Call:
     in_doubt: bool = False
     # A node was alive, but needed more than _PATIENCE.
     slow: bool = False
+    # The number of attempts that have left a frozen node early.
+    abandoned: int = 0
+
+    def log_failure(self, url: str, cause: object) -> None:
+        """Report a failed attempt. The query is left out, because it can hold secrets."""
+        _log.warning("an attempt of %s %s at %s has failed: %s", self.method, self.target.partition("?")[0], url, cause)
 
 
 class Nodes:
@@ -87,14 +98,17 @@ class Nodes:
                 response = self._attempt(call, self._urls[node])
             except (*NETWORK_ERRORS, ValueError) as error:
                 failures[self._urls[node]] = error
+                call.log_failure(self._urls[node], error)
+                call.abandoned += isinstance(error, Frozen)
                 lost += time.monotonic() - began
                 call.in_doubt = call.in_doubt or not never_sent(error)
-                if time.monotonic() - began >= _PATIENCE and self._is_alive(self._urls[node]):
+                if time.monotonic() - began >= _PATIENCE and self._is_alive(self._urls[node], _PROBE_TIMEOUT):
                     call.slow = True
                 continue
             if is_fallback(response) and began >= self._no_search_until:
                 fallbacks[node] = response
             elif is_temporary(response):
+                call.log_failure(self._urls[node], f"HTTP status {response.status}")
                 refusal = response
                 busy = response if "X-Dapple-Node" in response.headers else busy
             else:
@@ -115,7 +129,10 @@ class Nodes:
         with self._sessions_lock.get():
             if self._sessions:
                 call.headers["Cookie"] = "; ".join(f"{name}:{index}" for name, index in self._sessions.items())
-        raw = self.connections.send(call.method, url + call.target, timeout, call.headers, call.body)
+        send = partial(self.connections.send, call.method, url + call.target, timeout, dict(call.headers), call.body)
+        others = [other for other in self._urls if other != url]
+        # If one node after the other seems frozen, the request itself may congest their links, so wait at the last one.
+        raw = send_unless_frozen(send, self._is_alive, url, others) if call.abandoned < len(others) else send()
         call.in_doubt = call.in_doubt or raw.status in (502, 504)
         with self._sessions_lock.get():
             for name, index in _SESSION_COOKIE.findall(raw.headers.get("Set-Cookie", "")):
@@ -125,9 +142,9 @@ class Nodes:
             return Response(raw.status, raw.headers, raw)
         return Response(raw.status, raw.headers, read_body(raw))
 
-    def _is_alive(self, url: str) -> bool:
+    def _is_alive(self, url: str, timeout: float) -> bool:
         try:
-            self.connections.send("GET", url + "/healthz", _PROBE_TIMEOUT).read()
+            self.connections.send("GET", url + "/healthz", timeout).read()
         except NETWORK_ERRORS:
             return False
         return True

@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"syscall"
 	"time"
 
@@ -23,10 +24,10 @@ const failover = "failover"
 type failoverOptions struct {
 	Nodes        int             `default:"3" enum:"3,5" help:"Nodes of each cluster: 3 or 5."`
 	Trials       int             `default:"20" help:"How often each fault is measured."`
-	Faults       []string        `default:"kill,freeze,stop" enum:"kill,freeze,stop" help:"Faults of the leader: SIGKILL, SIGSTOP and SIGTERM."`
+	Faults       []string        `default:"kill,proxy,host,freeze,stop" enum:"kill,proxy,host,freeze,stop" help:"Faults of the leader: SIGKILL, SIGKILL behind a TCP proxy, a dead host, SIGSTOP and SIGTERM."`
 	Timeouts     []time.Duration `default:"30s,100ms" help:"Timeouts of the client, each measured by itself. Three times --round-trip is added."`
 	Certificates bool            `help:"Use TLS between the nodes."`
-	RoundTrip    time.Duration   `help:"Round-trip time between the nodes. It needs root and ip, for a network namespace."`
+	RoundTrip    time.Duration   `help:"Round-trip time between the nodes. It needs root, ip and nft, as a dead host does."`
 }
 
 const (
@@ -47,6 +48,17 @@ func (c *options) measureFailover(ctx context.Context) error {
 		return err
 	}
 	o := c.Failover
+	leaveOut := func(fault, why string) {
+		if i := slices.Index(o.Faults, fault); i >= 0 {
+			o.Faults, left = slices.Delete(o.Faults, i, i+1), append(left, "the fault "+fault+" "+why)
+		}
+	}
+	if os.Geteuid() != 0 {
+		leaveOut("host", "needs root")
+	}
+	if o.RoundTrip > 0 {
+		leaveOut("proxy", "cannot have a round trip")
+	}
 	measure := func() error {
 		fmt.Print("| system | fault | client's timeout | longest pause, ms | failed requests |\n|---|---|---|---|---|\n")
 		in := comparison{folder: os.Getenv("BENCH_DIR")}
@@ -54,8 +66,10 @@ func (c *options) measureFailover(ctx context.Context) error {
 			if s.startFailover == nil {
 				continue
 			}
-			if err := in.inFolder(func(folder string) error { return o.printRows(ctx, s, folder) }); err != nil {
-				return fmt.Errorf("%s: %w", s.name, err)
+			for _, fault := range o.Faults {
+				if err := in.inFolder(func(folder string) error { return o.printRows(ctx, s, fault, folder) }); err != nil {
+					return fmt.Errorf("%s: %s: %w", s.name, fault, err)
+				}
 			}
 		}
 		fmt.Printf("\nMedians of %d trials (lowest to highest). Nodes: %d; certificates: %t; added round trip: %s.\n", o.Trials, o.Nodes, o.Certificates, o.RoundTrip)
@@ -64,34 +78,32 @@ func (c *options) measureFailover(ctx context.Context) error {
 		}
 		return nil
 	}
-	if o.RoundTrip > 0 {
-		return withSlowLink(ctx, o.RoundTrip/2, measure)
+	if o.RoundTrip > 0 || slices.Contains(o.Faults, "host") {
+		return asRouter(ctx, o.RoundTrip/2, measure)
 	}
 	return measure()
 }
 
-// printRows measures all faults at one cluster.
-func (o failoverOptions) printRows(ctx context.Context, s system, folder string) error {
-	n, write, err := s.startFailover(ctx, folder, o)
+// printRows measures one fault at a new cluster.
+func (o failoverOptions) printRows(ctx context.Context, s system, fault, folder string) error {
+	n, write, err := s.startFailover(ctx, folder, placement{failoverOptions: o, proxied: fault == "proxy", onHosts: fault == "host" || o.RoundTrip > 0})
 	if n != nil {
 		defer n.stop()
 	}
 	if err != nil {
 		return err
 	}
-	for _, fault := range o.Faults {
-		for _, timeout := range o.Timeouts {
-			w := &plainWriter{write: write, timeout: timeout + 3*o.RoundTrip}
-			var pauses []float64
-			for range o.Trials {
-				pause, err := n.failLeader(ctx, s.leaderGauge, fault, w)
-				if err != nil {
-					return fmt.Errorf("%s: %w", fault, err)
-				}
-				pauses = append(pauses, 1000*pause.Seconds())
+	for _, timeout := range o.Timeouts {
+		w := &plainWriter{write: write, timeout: timeout + 3*o.RoundTrip}
+		var pauses []float64
+		for range o.Trials {
+			pause, err := n.failLeader(ctx, s.leaderGauge, fault, w)
+			if err != nil {
+				return err
 			}
-			fmt.Printf("| %s | %s | %s | %s | %d |\n", s.name, fault, w.timeout, spread(pauses), w.failed)
+			pauses = append(pauses, 1000*pause.Seconds())
 		}
+		fmt.Printf("| %s | %s | %s | %s | %d |\n", s.name, fault, w.timeout, spread(pauses), w.failed)
 	}
 	return nil
 }
@@ -104,29 +116,49 @@ func (n *nodes) failLeader(ctx context.Context, gauge, fault string, w *plainWri
 	if err != nil {
 		return 0, err
 	}
-	p, follower := n.processes[leader], n.urls[(leader+1+rand.N(len(n.urls)-1))%len(n.urls)]
-	pause, err := w.longestPause(ctx, follower, settleTime+rand.N(settleTime/2), func() error {
-		switch fault {
-		case "freeze":
-			return p.Pause()
-		case "stop":
-			_ = p.Stop(syscall.SIGTERM) // etcd exits by the signal
-		default:
-			_ = p.Stop(os.Kill)
-		}
+	follower := n.urls[(leader+1+rand.N(len(n.urls)-1))%len(n.urls)]
+	pause, err := w.longestPause(ctx, follower, settleTime+rand.N(settleTime/2), func() error { return n.fail(ctx, leader, fault) })
+	return pause, errors.Join(err, n.restart(ctx, leader))
+}
+
+// fail causes a fault of a node, which lasts until restart.
+func (n *nodes) fail(ctx context.Context, node int, fault string) error {
+	p := n.processes[node]
+	switch fault {
+	case "freeze":
+		return p.Pause()
+	case "stop":
+		_ = p.Stop(syscall.SIGTERM) // etcd exits by the signal
 		return nil
-	})
+	case "host":
+		if err := n.hosts[node].enter(ctx, "dark", readyTime); err != nil {
+			return err
+		}
+	}
 	_ = p.Stop(os.Kill)
-	if err != nil {
-		return 0, err
+	return nil
+}
+
+// restart kills a node, reconnects its host, and starts the node again.
+func (n *nodes) restart(ctx context.Context, node int) error {
+	p := n.processes[node]
+	_ = p.Stop(os.Kill)
+	if n.hosts != nil {
+		if err := reconnectHosts(ctx); err != nil {
+			return err
+		}
 	}
 	again := exec.Command(p.Path, p.Args[1:]...)
 	again.Env = p.Env
-	if p, err = testnode.Start(again, filepath.Join(n.folder, fmt.Sprintf("n%d.log", leader+1))); err != nil {
-		return 0, err
+	p, err := testnode.Start(again, n.logOf(node))
+	if err == nil {
+		n.processes[node] = p
 	}
-	n.processes[leader] = p
-	return pause, nil
+	return err
+}
+
+func (n *nodes) logOf(node int) string {
+	return filepath.Join(n.folder, fmt.Sprintf("n%d.log", node+1))
 }
 
 // awaitLeader waits until every node accepts a write and exactly one leads, and returns the number of that node.

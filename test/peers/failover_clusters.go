@@ -8,24 +8,74 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/internal/security/authority"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testproxy"
 )
 
-// Inside the network namespace of withSlowLink, a packet for farHost arrives later at nearHost.
-const loopback, nearHost, farHost = "127.0.0.1", "192.0.2.1", "192.0.2.2"
+const loopback = "127.0.0.1"
 
-// placed returns a member whose peers reach it through the slow link, if there is one.
-func (o failoverOptions) placed(m member) member {
-	if o.RoundTrip > 0 {
-		m.peer, m.peers = strings.Replace(m.peer, loopback, nearHost, 1), slices.Clone(m.peers)
-		for i, peer := range m.peers {
-			m.peers[i] = strings.Replace(peer, loopback, farHost, 1)
+// placement says where and how the nodes of a cluster run. By default, they reach each other on loopback.
+type placement struct {
+	failoverOptions
+	// proxied puts a TCP proxy before each node's port for its peers.
+	proxied bool
+	// onHosts gives each node a host of asRouter, beginning at firstHost.
+	onHosts   bool
+	firstHost host
+	// wrapper is a command line that runs each node.
+	wrapper       []string
+	logsElections bool
+}
+
+// start is like startCluster.
+func (p placement) start(ctx context.Context, folder, path string, line func(m member) (env, command []string)) (*nodes, error) {
+	n := &nodes{folder: folder}
+	members := make([]member, p.Nodes)
+	peers := make([]string, p.Nodes)
+	for i := range members {
+		name := fmt.Sprintf("n%d", i+1)
+		members[i] = member{name: name, folder: filepath.Join(folder, name), number: i, peers: peers}
+		if err := p.place(n, &members[i]); err != nil {
+			return n, err
 		}
 	}
-	return m
+	for i, m := range members {
+		env, command := line(m)
+		if command = slices.Concat(p.wrapper, command); p.onHosts {
+			command = n.hosts[i].command(command...)
+		}
+		n.urls = append(n.urls, "http://"+m.client)
+		if err := n.launch(m.name, env, command[0], command[1:]...); err != nil {
+			return n, err
+		}
+	}
+	return n, n.ready(ctx, path)
+}
+
+// place sets the addresses of a member, and enters the one that its peers dial into their shared list.
+func (p placement) place(n *nodes, m *member) error {
+	if p.onHosts {
+		h := p.firstHost + host(m.number)
+		n.hosts = append(n.hosts, h)
+		m.client, m.peer = h.ip()+":8080", h.ip()+":7080"
+		m.peers[m.number] = m.peer
+		return nil
+	}
+	free, err := n.addresses(3)
+	if err != nil {
+		return err
+	}
+	m.client, m.peer, m.peers[m.number] = free[0], free[1], free[1]
+	if p.proxied {
+		proxy, err := testproxy.ListenTCP(free[2], m.peer)
+		if err != nil {
+			return err
+		}
+		n.proxies, m.peers[m.number] = append(n.proxies, proxy), free[2]
+	}
+	return nil
 }
 
 // certificateFlags makes a certificate for all nodes, and returns the flags with the paths of its files.
@@ -34,7 +84,11 @@ func certificateFlags(folder, certFlag, keyFlag, caFlag string) ([]string, error
 	if err := authority.Create(folder, 2*lifetime); err != nil {
 		return nil, err
 	}
-	cert, key, err := authority.Issue(folder, "node", []string{loopback, farHost}, lifetime)
+	addresses := []string{loopback}
+	for h := range host(hostCount) {
+		addresses = append(addresses, h.ip())
+	}
+	cert, key, err := authority.Issue(folder, "node", addresses, lifetime)
 	return []string{certFlag, cert, keyFlag, key, caFlag, filepath.Join(folder, authority.CertFile)}, err
 }
 
@@ -51,14 +105,17 @@ func (o failoverOptions) dappleCredentials(ctx context.Context, binary, folder s
 	return []string{"--cluster-key-file", file}, os.WriteFile(file, key, 0o600)
 }
 
-func dappleForFailover(binary string) func(context.Context, string, failoverOptions) (*nodes, writeAt, error) {
-	return func(ctx context.Context, folder string, o failoverOptions) (*nodes, writeAt, error) {
+func dappleForFailover(binary string) func(context.Context, string, placement) (*nodes, writeAt, error) {
+	return func(ctx context.Context, folder string, o placement) (*nodes, writeAt, error) {
 		flags, err := o.dappleCredentials(ctx, binary, folder)
 		if err != nil {
 			return nil, nil, err
 		}
-		n, err := startCluster(ctx, o.Nodes, folder, "/readyz", func(m member) (env, command []string) {
-			return dappleCommand(binary, o.placed(m), flags)
+		if o.logsElections {
+			flags = append(flags, "--log-level", "info")
+		}
+		n, err := o.start(ctx, folder, "/readyz", func(m member) (env, command []string) {
+			return dappleCommand(binary, m, flags)
 		})
 		if err != nil {
 			return n, nil, err
@@ -81,8 +138,8 @@ func dappleForFailover(binary string) func(context.Context, string, failoverOpti
 	}
 }
 
-func etcdForFailover(binary string) func(context.Context, string, failoverOptions) (*nodes, writeAt, error) {
-	return func(ctx context.Context, folder string, o failoverOptions) (n *nodes, _ writeAt, err error) {
+func etcdForFailover(binary string) func(context.Context, string, placement) (*nodes, writeAt, error) {
+	return func(ctx context.Context, folder string, o placement) (n *nodes, _ writeAt, err error) {
 		var flags []string
 		scheme, written := "http", 0
 		if o.Certificates {
@@ -91,8 +148,8 @@ func etcdForFailover(binary string) func(context.Context, string, failoverOption
 				return nil, nil, err
 			}
 		}
-		n, err = startCluster(ctx, o.Nodes, folder, "/health", func(m member) (env, command []string) {
-			return nil, append(etcdCommand(binary, scheme, o.placed(m)), flags...)
+		n, err = o.start(ctx, folder, "/health", func(m member) (env, command []string) {
+			return nil, append(etcdCommand(binary, scheme, m), flags...)
 		})
 		return n, func(ctx context.Context, url string) error {
 			written++

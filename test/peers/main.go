@@ -16,7 +16,7 @@ import (
 
 // options are the command line.
 type options struct {
-	Workloads []string      `arg:"" optional:"" name:"workload" help:"Workloads to run; by default all but lookup-large. rse-dumps, folders, queries, failover or slowest must be the only one."`
+	Workloads []string      `arg:"" optional:"" name:"workload" help:"Workloads to run; by default all but lookup-large. rse-dumps, folders, queries, failover, elections, silent-node or slowest must be the only one."`
 	Files     int           `default:"5000000" help:"Files of lookup-large, rse-dumps and folders, with two replicas each. queries and slowest load at most 1,000,000."`
 	Rounds    int           `short:"r" default:"5" help:"How often each is measured."`
 	Seconds   int           `short:"d" default:"10" help:"Seconds of each measurement."`
@@ -26,7 +26,8 @@ type options struct {
 	Scripts   string        `default:"scripts" help:"The folder of scripts."`
 	Hello     string        `hidden:"" help:"Measure nothing, but be the server at this address that says hello."`
 
-	Failover failoverOptions `embed:"" group:"failover"`
+	Failover  failoverOptions `embed:"" group:"failover"`
+	Elections electionOptions `embed:"" group:"elections"`
 }
 
 // Run measures, prints, and fails where something could not be measured.
@@ -45,6 +46,12 @@ func (c *options) Run(ctx context.Context) error {
 	}
 	if slices.Equal(c.Workloads, []string{failover}) {
 		return c.measureFailover(ctx)
+	}
+	if slices.Equal(c.Workloads, []string{elections}) {
+		return c.measureElections(ctx)
+	}
+	if slices.Equal(c.Workloads, []string{silentNode}) {
+		return c.measureSilentNode(ctx)
 	}
 	if slices.Equal(c.Workloads, []string{queries}) {
 		return c.measureQueries(ctx)

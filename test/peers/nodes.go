@@ -17,6 +17,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/testkit/environ"
 	"github.com/dapple-catalogue/dapple/internal/testkit/ports"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testnode"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testproxy"
 )
 
 const (
@@ -33,6 +34,8 @@ type nodes struct {
 	reserved  []*ports.Reservation // of the processes, until they have ended
 	account   *syscall.Credential  // that the processes run as, nil for our own
 	endSignal syscall.Signal       // that ends a process, 0 for SIGTERM
+	hosts     []host               // of the processes, unless they run on loopback
+	proxies   []*testproxy.TCP
 }
 
 // launch starts a process; what it prints goes to name.log in the folder. Environment variables are added to our own.
@@ -56,6 +59,9 @@ func (n *nodes) stop() {
 		ending.Go(func() { _ = p.Stop(cmp.Or(n.endSignal, syscall.SIGTERM)) })
 	}
 	ending.Wait()
+	for _, p := range n.proxies {
+		_ = p.Close()
+	}
 	for _, r := range n.reserved {
 		_ = r.Release()
 	}
@@ -139,21 +145,7 @@ type member struct {
 // startCluster starts a cluster, each node with the environment and the command that line returns, and waits
 // until every node answers a path.
 func startCluster(ctx context.Context, size int, folder, path string, line func(m member) (env, command []string)) (*nodes, error) {
-	n := &nodes{folder: folder}
-	addresses, err := n.addresses(2 * size)
-	if err != nil {
-		return n, err
-	}
-	clients, peers := addresses[:size], addresses[size:]
-	for i := range size {
-		name := fmt.Sprintf("n%d", i+1)
-		n.urls = append(n.urls, "http://"+clients[i])
-		env, command := line(member{name, filepath.Join(folder, name), clients[i], peers[i], i, peers})
-		if err := n.launch(name, env, command[0], command[1:]...); err != nil {
-			return n, err
-		}
-	}
-	return n, n.ready(ctx, path)
+	return placement{failoverOptions: failoverOptions{Nodes: size}}.start(ctx, folder, path, line)
 }
 
 // followerFirst moves a follower to the front of the URLs, where the workloads for one node read. gauge is the

@@ -32,7 +32,7 @@ type system struct {
 	// open prepares nodes that have just been started for the measurement slowest. It is nil if the system cannot take it.
 	open func(ctx context.Context, n *nodes) (steadyTarget, error)
 	// startFailover starts a cluster for the measurement failover. It is nil if the system elects no leader.
-	startFailover func(ctx context.Context, folder string, o failoverOptions) (*nodes, writeAt, error)
+	startFailover func(ctx context.Context, folder string, p placement) (*nodes, writeAt, error)
 }
 
 // systems returns the selected systems that can run here, and why the others cannot.

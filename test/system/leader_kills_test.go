@@ -6,10 +6,17 @@ import (
 	"net/http"
 	"testing"
 
+	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testproxy"
 	"github.com/dapple-catalogue/dapple/test/compat"
 )
 
-var historyKills = flag.Int("leader-kills", 8, "number of kills of TestHistoryAcrossLeaderKills")
+var (
+	historyKills  = flag.Int("leader-kills", 8, "number of kills of TestHistoryAcrossLeaderKills")
+	silentLeaders = flag.Int("silent-leaders", 6, "number of faults of TestHistoryAcrossSilentLeaders")
+)
 
 // killsPerCluster bounds the length of one history, because the check's memory grows with its square.
 const killsPerCluster = 10
@@ -27,12 +34,77 @@ func TestHistoryAcrossLeaderKills(t *testing.T) {
 			for _, p := range c.nodes[:kind.earlier] {
 				p.program, p.extra = compat.ProgramOf(t, "3c958973"), []string{"--min-free-disk", "0"}
 			}
-			c.killLeaders(min(each, *historyKills-i*each))
+			c.failLeaders(min(each, *historyKills-i*each), killUntilRepair)
 		})
 	}
 }
 
-func (c *cluster) killLeaders(kills int) {
+// The same holds if no refused connection reveals the fault, also beside nodes of release 0.8.0, which then wait for
+// Raft's timer. A leader that is only cut off keeps serving clients while its successor is elected.
+func TestHistoryAcrossSilentLeaders(t *testing.T) {
+	t.Parallel()
+	faults := []struct {
+		name    string
+		prepare func(t *testing.T, nodes int) (*cluster, leaderFault)
+	}{{"behind a proxy", killsBehindProxies}, {"dead host", deadHosts}, {"cut off", cutOffHosts}}
+	kinds := []struct{ nodes, earlier int }{{3, 0}, {3, 1}, {5, 0}, {5, 2}}
+	each := min(killsPerCluster, (*silentLeaders+2)/3)
+	for i := 0; i*each < *silentLeaders; i++ {
+		fault, kind := faults[i%len(faults)], kinds[i%len(kinds)]
+		t.Run(fmt.Sprintf("%s, %d nodes, %d of 0.8.0", fault.name, kind.nodes, kind.earlier), func(t *testing.T) {
+			c, fail := fault.prepare(t, kind.nodes)
+			for _, p := range c.nodes[:kind.earlier] {
+				p.program = compat.ProgramOf(t, "e597a4f4")
+			}
+			c.failLeaders(min(each, *silentLeaders-i*each), fail)
+		})
+	}
+}
+
+// leaderFault makes a leader fail until repair is called.
+type leaderFault func(leader *process) (repair func())
+
+func killUntilRepair(leader *process) (repair func()) {
+	leader.kill()
+	return leader.start
+}
+
+func killsBehindProxies(t *testing.T, nodes int) (*cluster, leaderFault) {
+	c := newCluster(t, nodes, "--min-free-disk", "0")
+	for _, p := range c.nodes {
+		p.listen = testcluster.FreeAddress(t)
+		proxy, err := testproxy.ListenTCP(p.cluster, p.listen)
+		require.NoError(t, err)
+		t.Cleanup(func() { proxy.Close() })
+	}
+	return c, killUntilRepair
+}
+
+func cutOffHosts(t *testing.T, nodes int) (*cluster, leaderFault) {
+	l := newHosts(t, nodes, "--cluster-insecure", "--min-free-disk", "0")
+	return l.cluster, func(leader *process) func() {
+		// One command cuts all of the leader's links at the same moment.
+		l.rule(leader, `tcp dport != 8080 drop
+			add chain inet cut leaving { type filter hook output priority 0; }
+			add rule inet cut leaving tcp sport != 8080 drop`)
+		return l.heal
+	}
+}
+
+func deadHosts(t *testing.T, nodes int) (*cluster, leaderFault) {
+	c, cutOff := cutOffHosts(t, nodes)
+	return c, func(leader *process) func() {
+		heal := cutOff(leader)
+		leader.kill()
+		return func() {
+			heal()
+			leader.start()
+		}
+	}
+}
+
+// failLeaders requires that the surviving nodes accept a write after each fault, and that the history is linearizable.
+func (c *cluster) failLeaders(faults int, fail leaderFault) {
 	t := c.t
 	c.start()
 	root := login(t, c.nodes[0])
@@ -42,14 +114,14 @@ func (c *cluster) killLeaders(kills int) {
 		nodes = append(nodes, root.at(p))
 	}
 	h, stop := startHistory(t, nodes)
-	for i := range kills {
+	for i := range faults {
 		h.awaitMore(t, operationsBetween)
 		leader := c.leader(root, c.nodes...)
-		leader.kill()
+		repair := fail(leader)
 		for _, p := range c.others(leader) {
 			root.at(p).must(t, http.MethodPost, fmt.Sprintf("/accounts/root/scopes/kill%d%s", i, p.name), nil, http.StatusCreated)
 		}
-		leader.start()
+		repair()
 		c.waitReady(leader)
 	}
 	h.awaitMore(t, operationsBetween)

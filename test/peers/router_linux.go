@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"slices"
@@ -13,36 +12,56 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-const linkName = "slow"
+const (
+	linkName = "slow"
+	// routerName is the name under which this program runs in its own namespaces.
+	routerName = "compare-router"
+)
 
-// withSlowLink calls do in a network namespace in which packets for farHost arrive at nearHost after a delay. To get there,
-// it runs this program again. A TCP proxy would not do, because it would accept connections for a dead node.
-func withSlowLink(ctx context.Context, delay time.Duration, do func() error) error {
-	devices, err := net.Interfaces()
-	if err != nil {
-		return err
-	}
-	if slices.ContainsFunc(devices, func(d net.Interface) bool { return d.Flags&net.FlagUp != 0 }) { // none is up in a new namespace
+// asRouter calls do in a network namespace that forwards packets between the hosts, after a delay. To get there, it
+// runs this program again. The hosts vanish when that program ends.
+func asRouter(ctx context.Context, delay time.Duration, do func() error) error {
+	if os.Args[0] != routerName {
 		again := exec.CommandContext(ctx, "/proc/self/exe", os.Args[1:]...)
+		again.Args[0], again.Env = routerName, append(os.Environ(), "NO_PROXY=*", "no_proxy=*")
 		again.Stdout, again.Stderr = os.Stdout, os.Stderr
-		again.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET}
+		again.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET, Unshareflags: syscall.CLONE_NEWNS}
 		again.Cancel = func() error { return again.Process.Signal(syscall.SIGTERM) }
 		if err := again.Run(); err != nil {
 			return fmt.Errorf("in a new network namespace: %w", err)
 		}
 		return nil
 	}
+	if err := runScript(ctx, `
+		mkdir -p /run/netns
+		mount -t tmpfs hosts /run/netns
+		ip link set lo up
+		cd /proc/sys/net/ipv4
+		echo 1 >ip_forward
+		echo 0 | tee conf/all/rp_filter conf/default/rp_filter
+		echo '`+faultRules+`' | nft -f -`); err != nil {
+		return err
+	}
+	for h := range host(hostCount) {
+		if err := h.create(ctx); err != nil {
+			return err
+		}
+	}
+	if delay == 0 {
+		return do()
+	}
 	link, err := openTUN()
 	if err != nil {
 		return fmt.Errorf("create a TUN device: %w", err)
 	}
 	defer link.Close()
-	for _, args := range [][]string{
-		{"link", "set", "lo", "up"}, {"address", "add", nearHost, "peer", farHost, "dev", linkName}, {"link", "set", linkName, "up"},
-	} {
-		if out, err := exec.CommandContext(ctx, "ip", args...).CombinedOutput(); err != nil {
-			return fmt.Errorf("ip %v: %w: %s", args, err, out)
-		}
+	if err := runScript(ctx, fmt.Sprintf(`
+		ip link set %[1]s up
+		ip route add default dev %[1]s table 1
+		ip rule add priority 1 iif lo lookup main
+		ip rule add priority 2 iif %[1]s lookup main
+		ip rule add priority 3 lookup 1`, linkName)); err != nil {
+		return err
 	}
 	go reflectPackets(link, delay)
 	return do()
@@ -65,7 +84,7 @@ func openTUN() (*os.File, error) {
 	return os.NewFile(uintptr(fd), linkName), nil
 }
 
-// reflectPackets returns each IPv4 packet after a delay, with its source and destination exchanged. That changes no checksum.
+// reflectPackets returns each packet after a delay.
 func reflectPackets(link *os.File, delay time.Duration) {
 	type packet struct {
 		data []byte
@@ -85,9 +104,6 @@ func reflectPackets(link *os.File, delay time.Duration) {
 		if err != nil {
 			return
 		}
-		if version := b[0] >> 4; version == 4 {
-			source, destination := b[12:16], b[16:20]
-			inFlight <- packet{slices.Concat(b[:12], destination, source, b[20:n]), time.Now().Add(delay)}
-		}
+		inFlight <- packet{slices.Clone(b[:n]), time.Now().Add(delay)}
 	}
 }

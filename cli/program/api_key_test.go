@@ -16,6 +16,8 @@ func TestAPIKeyCommands(t *testing.T) {
 	u := newUser(t)
 	u.logIn(urls, "--account root")
 	add, file := "account api-key add --password-file "+filepath.Join(u.home, "password"), filepath.Join(u.home, "key")
+	_, help, _ := u.run("account api-key")
+	require.Contains(t, help, "account api-key revoke")
 	u.fails(cli.ExitUsage, "no password", "account api-key add ci")
 	u.fails(cli.ExitUsage, "from 1s to 366d", add+" ci --lifetime 367d")
 	key := u.prints(add + " ci --read-only --lifetime 366d")

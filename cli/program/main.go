@@ -145,9 +145,15 @@ func runCommand(ctx context.Context, parsed *kong.Context, stderr io.Writer) int
 
 // namesNoCommand reports whether args is empty, or names only a command group.
 func namesNoCommand(parser *kong.Kong, args []string) bool {
-	return len(args) == 0 || len(args) == 1 && slices.ContainsFunc(parser.Model.Children, func(group *kong.Node) bool {
-		return group.Name == args[0] && len(group.Children) > 0
-	})
+	group := parser.Model.Node
+	for _, name := range args {
+		at := slices.IndexFunc(group.Children, func(below *kong.Node) bool { return below.Name == name })
+		if at < 0 {
+			return false
+		}
+		group = group.Children[at]
+	}
+	return len(group.Children) > 0
 }
 
 // commandAliases maps subcommand names that are common in other programs to Dapple's names.

@@ -40,3 +40,8 @@ def test_list_upload_and_download(run, site, tmp_path, with_key):
     assert team in scopes and site.scope not in scopes
     with pytest.raises(AssertionError, match="(?i)denied|confined|authenticate"):
         rucio("replica", "list", "file", f"{site.scope}:{site.files(1)[0]['name']}")
+    if with_key:  # shows that the client has used the key, and not the configured password
+        requests.post(f"{URL}/auth/revoke", json={"token": login[-1]}, headers={"Authorization": f"Bearer {login[-1]}"},
+                      timeout=60).raise_for_status()
+        with pytest.raises(AssertionError, match="(?i)authenticate"):
+            rucio("replica", "list", "file", f"{team}:set")

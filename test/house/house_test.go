@@ -22,9 +22,9 @@ var imports = map[string][]string{
 	"catalogue/account":  {"catalogue/kv", "catalogue/names", "catalogue/changes", "command"},
 	"catalogue/rse":      {"internal/catalogue/rseindex", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "command"},
 	"catalogue/exchange": {"catalogue/kv", "catalogue/changes", "catalogue/account", "catalogue/rse", "command"},
-	"catalogue/did":      {"catalogue/internal/metaindex", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "command"},
-	"catalogue":          {"internal/catalogue/storedpath", "catalogue/internal/metaindex", "catalogue/internal/graph", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/limit", "catalogue/transfer", "catalogue/internal/custody", "command", "internal/catalogue/share", "internal/catalogue/trash"},
-	"catalogue/query":    {"catalogue/rule", "catalogue/internal/ruleends", "catalogue/internal/custody", "internal/catalogue/rseindex", "catalogue/internal/metaindex", "catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
+	"catalogue/did":      {"internal/catalogue/signedurl", "catalogue/internal/metaindex", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "command"},
+	"catalogue":          {"internal/catalogue/signedurl", "internal/catalogue/storedpath", "catalogue/internal/metaindex", "catalogue/internal/graph", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/limit", "catalogue/transfer", "catalogue/internal/custody", "command", "internal/catalogue/share", "internal/catalogue/trash"},
+	"catalogue/query":    {"internal/catalogue/rangetime", "catalogue/rule", "catalogue/internal/ruleends", "catalogue/internal/custody", "internal/catalogue/rseindex", "catalogue/internal/metaindex", "catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
 
 	"catalogue/internal/custody": {
 		"catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/limit", "command",
@@ -83,6 +83,8 @@ var imports = map[string][]string{
 	"cluster/internal/clock":        {},
 	"cluster/internal/addressbook":  {},
 	"internal/catalogue/storedpath": {"catalogue/kv", "catalogue/names", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
+	"internal/catalogue/rangetime":  {"catalogue/did", "internal/text/units"},
+	"internal/catalogue/signedurl":  {"catalogue/kv", "catalogue/rse"},
 	"internal/catalogue/trash":      {"internal/catalogue/idset", "catalogue/kv", "catalogue/names", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
 	"internal/catalogue/rewind":     {"internal/catalogue/trash", "catalogue/kv", "catalogue/account", "catalogue/did", "catalogue/rse", "catalogue/rule", "catalogue/transfer", "command"},
 
@@ -169,6 +171,7 @@ var imports = map[string][]string{
 	"httpapi/signing": {"internal/files/textfile", "httpapi/edge", "catalogue/kv", "catalogue/account", "catalogue/rse", "command"},
 	"httpapi/traces":  {"httpapi/edge", "httpapi/rucio", "httpapi/state", "command", "internal/logging/logfile"},
 	"httpapi": {
+		"internal/catalogue/rangetime",
 		"internal/catalogue/confine", "catalogue/names",
 		"internal/catalogue/trash", "internal/catalogue/storedpath", "httpapi/accounts", "httpapi/auth", "httpapi/dumps", "httpapi/edge", "httpapi/geo", "httpapi/movers", "httpapi/operate", "httpapi/reports",
 		"httpapi/rses", "httpapi/rucio", "httpapi/rules", "internal/catalogue/rseattr",
@@ -190,7 +193,7 @@ var imports = map[string][]string{
 	// Clients of the API. The Go client is a library for others: nothing of the server comes with it.
 	"client":       {},
 	"bench":        {"client", "internal/httpload", "internal/process/timing"},
-	"importer":     {"internal/text/shell", "catalogue/names", "catalogue/rse", "importer/internal/mirror", "importer/internal/workbook", "internal/files/checksum", "internal/files/listing", "client", "command", "dump", "internal/text/units"},
+	"importer":     {"internal/catalogue/rangetime", "internal/catalogue/signedurl", "internal/text/shell", "catalogue/names", "catalogue/rse", "importer/internal/mirror", "importer/internal/workbook", "internal/files/checksum", "internal/files/listing", "client", "command", "dump", "internal/text/units"},
 	"migration":    {"internal/catalogue/rseattr", "client", "internal/process/timing"},
 	"mover":        {"internal/files/marker", "client", "command", "dump", "storage", "internal/files/checksum", "internal/files/watchdog", "internal/process/timing"},
 	"notify":       {"client", "internal/files/durable", "internal/process/timing"},
@@ -198,14 +201,14 @@ var imports = map[string][]string{
 	"storagecheck": {"internal/files/marker", "internal/files/listing", "client", "command", "dump", "storage"},
 	"shadow":       {"internal/text/jsondiff", "internal/process/timing"},
 
-	"cli":         {"catalogue/did", "internal/files/textfile", "internal/text/where", "client", "cli/internal/keeping", "internal/catalogue/rseattr", "cli/internal/columns", "cli/internal/renaming", "cli/internal/undo", "internal/files/filetree", "internal/files/durable", "internal/text/severity", "internal/text/typo", "internal/security/password", "internal/text/units", "cli/internal/localcopies", "internal/cmdline/locations", "cli/internal/removal", "cli/internal/storageflags", "cli/internal/version", "internal/process/timing"},
+	"cli":         {"internal/catalogue/rangetime", "catalogue/did", "internal/files/textfile", "internal/text/where", "client", "cli/internal/keeping", "internal/catalogue/rseattr", "cli/internal/columns", "cli/internal/renaming", "cli/internal/undo", "internal/files/filetree", "internal/files/durable", "internal/text/severity", "internal/text/typo", "internal/security/password", "internal/text/units", "cli/internal/localcopies", "internal/cmdline/locations", "cli/internal/removal", "cli/internal/storageflags", "cli/internal/version", "internal/process/timing"},
 	"cli/operate": {"internal/text/shell", "internal/files/textfile", "cli", "client", "internal/text/units", "internal/process/timing"},
 
 	"cli/internal/flagvalue":     {"internal/text/units"},
 	"importer/internal/workbook": {"internal/files/xmlstream"},
 	"internal/files/xmlstream":   {},
 	"internal/files/textfile":    {},
-	"internal/text/where":        {"internal/text/units"},
+	"internal/text/where":        {"catalogue/did", "internal/catalogue/rangetime", "internal/text/units"},
 	"internal/files/listing":     {"dump", "internal/files/xmlstream"},
 	"importer/internal/mirror":   {"catalogue/did", "catalogue/kv", "catalogue/names", "catalogue/rse", "client", "command"},
 
@@ -305,6 +308,7 @@ var foreign = map[string][]string{
 	"internal/catalogue":    notInApply,
 	"internal/process/halt": notInApply,
 	"internal/text/shell":   notInApply,
+	"internal/text/units":   notInApply,
 	"fsm":                   {"net/http", "math/rand", "crypto/rand", "github.com/gin-gonic/gin"},
 	"transport":             {"github.com/cockroachdb/pebble", "github.com/gin-gonic/gin"},
 	"cluster":               {"github.com/cockroachdb/pebble", "github.com/gin-gonic/gin"},

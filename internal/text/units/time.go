@@ -12,14 +12,14 @@ import (
 var (
 	// dateTimePattern matches a date, optionally followed by a time of day and a zone.
 	dateTimePattern = regexp.MustCompile(`^(?i)(?:(?:mon|tue|wed|thu|fri|sat|sun)[a-z]*,? )?(.+?)` +
-		`(?:(?:T|,? )([0-9]{1,2}):([0-9]{2})(?::([0-9]{2})([.,][0-9]+)?)? ?([AP]M)? ?(.*))?$`)
+		`(?:(?:T|,? | at )([0-9]{1,2}):([0-9]{2})(?::([0-9]{2})([.,][0-9]+)?)? ?([AP]M)? ?(.*))?$`)
 	yearFirst = regexp.MustCompile(`^([0-9]{4})[-/.]([0-9]{1,2})[-/.]([0-9]{1,2})$`)
 	yearLast  = regexp.MustCompile(`^([0-9]{1,2})[-/.] ?([0-9]{1,2})[-/.] ?([0-9]{4}|[0-9]{2})$`)
 	isoDate   = regexp.MustCompile(`^[0-9]{4}-[0-9]{2}-[0-9]{2}`)
 	// versionPattern matches text such as 1.2.10, which is more likely a version than a date.
 	versionPattern = regexp.MustCompile(`^[0-9]\.[0-9]{1,2}\.[0-9]{2}$`)
-	// offsetPattern matches a UTC offset, optionally followed by the zone's name, as Go prints it.
-	offsetPattern = regexp.MustCompile(`^(?:UTC|GMT)?([+-])([01]?[0-9]|2[0-3])(?::?([0-5][0-9]))?(?: [A-Z]+)?$`)
+	// offsetPattern matches a UTC offset, optionally followed by the zone's name, as Go and JavaScript print it.
+	offsetPattern = regexp.MustCompile(`^(?:UTC|GMT)?([+-])([01]?[0-9]|2[0-3])(?::?([0-5][0-9])(?::([0-5][0-9]))?)?(?: [A-Z]+| \(.+\))?$`)
 	// unixTime matches seconds since 1970. With ten digits, they cannot be a spreadsheet's day number or a date.
 	unixTime = regexp.MustCompile(`^(1[0-9]{9})(\.[0-9]+)?$`)
 )
@@ -27,6 +27,16 @@ var (
 // namedMonths lists accepted date layouts in which day and month cannot be confused: those that spell out the
 // month, and YYYYMMDD. Numeric dates with separators, such as 2024-03-04, are parsed separately.
 var namedMonths = []string{"2 Jan 2006", "2 January 2006", "2-Jan-2006", "Jan 2, 2006", "January 2, 2006", "Jan 2 2006", "20060102"}
+
+// respellings convert further forms to those of dateTimePattern.
+var respellings = []struct {
+	form  *regexp.Regexp
+	usual string
+}{
+	{regexp.MustCompile(`^(\d{4}-?\d\d-?\d\dT\d\d)(\d\d)(\d\d)`), "$1:$2:$3"},                   // 20240304T060000Z
+	{regexp.MustCompile(`^(\d{4}-\d\d-\d\d[T ]\d\d)(Z|[+-]\d\d:\d\d)?$`), "$1:00$2"},            // only the hour
+	{regexp.MustCompile(`^(\w{3} \w+ \w+) (\d\d:[\d:.]+)( UTC| GMT)? (\d{4})\b`), "$1 $4 $2$3"}, // C's ctime
+}
 
 // ParseTime reads a date, or a date with a time of the day, such as 2024-03-04, 2024-03-04 06:00 or
 // 2024-03-04T06:00:00+02:00. Without a zone, the time is in UTC. The result is in UTC.
@@ -39,8 +49,14 @@ func ParseTimeAt(text string, clock *time.Location) (time.Time, error) {
 	if part := unixTime.FindStringSubmatch(plain); part != nil {
 		return time.Unix(int64(parseDigits(part[1])), int64(parseNanoseconds(part[2]))).UTC(), nil
 	}
+	if len(text) > maxLength {
+		return time.Time{}, notTime(text, "")
+	}
+	for _, r := range respellings {
+		plain = r.form.ReplaceAllString(plain, r.usual)
+	}
 	part := dateTimePattern.FindStringSubmatch(plain)
-	if part == nil || len(text) > maxLength {
+	if part == nil {
 		return time.Time{}, notTime(text, "")
 	}
 	date, err := parseDate(text, part[1])
@@ -120,7 +136,7 @@ func parseZone(text, zone string) (time.Duration, error) {
 	if part == nil {
 		return 0, notTime(text, ": write its zone as Z or as an offset such as +02:00, because the names of zones are ambiguous")
 	}
-	return time.ParseDuration(part[1] + part[2] + "h" + cmp.Or(part[3], "0") + "m")
+	return time.ParseDuration(part[1] + part[2] + "h" + cmp.Or(part[3], "0") + "m" + cmp.Or(part[4], "0") + "s")
 }
 
 // parseDigits converts digits that a pattern has matched. An empty string is 0.

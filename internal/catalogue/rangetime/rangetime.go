@@ -1,0 +1,61 @@
+// Package rangetime decides which texts a range condition compares as times. Both searches and all warnings about
+// times use it. Equality uses only did.ParseSearchTime, because the stored metadata index depends on that.
+package rangetime
+
+import (
+	"regexp"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/internal/text/units"
+)
+
+// Example is a spelling to suggest for a text that Parse does not read.
+const Example = "2026-01-31 or 2026-01-31T06:00:00+01:00"
+
+// namedMonth matches a date up to the first digit after the name of its month.
+const namedMonth = `(?:[a-z]{3,9},? )?(?:\d\d?[- ])?(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*[- ]+\d`
+
+var (
+	// clearOrder matches the beginning of a date whose form shows which part is the month. It excludes 25/03/2026,
+	// whose column also has 04/03/2026, and texts that may be numbers or versions, such as 20260301 and 2026.3.1.
+	clearOrder = regexp.MustCompile(`^(?i)(?:\d{4}[-/]\d|\d{8}T|` + namedMonth + `)`)
+	// timeLike matches texts that are meant as times, but not labels such as 2026-03-01_run2.
+	timeLike = regexp.MustCompile(`^(?i)(?:(?:19|20)\d\d[-/:]\d\d?[-/:]\d\d?(?:[TZ]?$|[T, ]+\d|[-+_]\d\d[-:.]\d\d)|` +
+		`\d{8}T\d|` + namedMonth + `.*\d:\d\d|\d\d?-[a-z]{3}-\d\d$)`)
+)
+
+// Parse returns the microseconds since 1970 of a bound or a stored value. A time without a zone is in UTC.
+func Parse(text string) (micros int64, ok bool) {
+	if len(text) < len("2026-3-1") {
+		return 0, false
+	}
+	if text[4] == '-' || text[3] == ',' { // the usual forms need no pattern
+		if micros, ok = did.ParseSearchTime(text); ok {
+			return micros, true
+		}
+	}
+	if !clearOrder.MatchString(strings.TrimSpace(text)) {
+		return 0, false
+	}
+	at, err := units.ParseTime(text)
+	return at.UnixMicro(), err == nil
+}
+
+// IsUnreadable reports whether a text looks like a time, although Parse does not read it.
+func IsUnreadable(text string) bool {
+	_, ok := Parse(text)
+	return !ok && (timeLike.MatchString(strings.TrimSpace(text)) || units.IsLocalDate(text))
+}
+
+// BeginsLike reports whether a text begins with a model, apart from the values of its digits.
+func BeginsLike(text, model string) bool {
+	for i := range len(model) {
+		if i == len(text) || text[i] != model[i] && (!isDigit(text[i]) || !isDigit(model[i])) {
+			return false
+		}
+	}
+	return true
+}
+
+func isDigit(b byte) bool { return b >= '0' && b <= '9' }

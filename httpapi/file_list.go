@@ -15,6 +15,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 	"github.com/dapple-catalogue/dapple/httpapi/state"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/rangetime"
 )
 
 // maxSortedPage is the maximum number of lines per page of a sorted list, whose names the node keeps in memory.
@@ -172,6 +173,9 @@ func parseCopiesParameter(key, value string) (int, error) {
 }
 
 func parseTimeParameter(key, value string) (*int64, error) {
+	if micros, ok := rangetime.Parse(value); ok {
+		return &micros, nil
+	}
 	micros, err := rucio.ParseTime(key, value)
 	return &micros, err
 }

@@ -1,7 +1,6 @@
 package query
 
 import (
-	"cmp"
 	"encoding/json"
 	"strings"
 
@@ -133,14 +132,8 @@ func comparesWith(key string, op operator, operand typedValue) valueTest {
 			return ok && order.acceptsOrder(number.Compare(operand.number))
 		}
 	}
-	if bound, isTime := did.ParseSearchTime(operand.text); isTime && key != keyName {
-		return func(value typedValue) bool {
-			if value.kind != kindString {
-				return false
-			}
-			micros, ok := did.ParseSearchTime(value.text)
-			return ok && order.acceptsOrder(cmp.Compare(micros, bound))
-		}
+	if inRange := timeRange(op, operand.text); inRange != nil && key != keyName {
+		return func(value typedValue) bool { return value.kind == kindString && inRange(value.text) }
 	}
 	return func(value typedValue) bool {
 		return value.kind == kindString && order.acceptsOrder(strings.Compare(value.text, operand.text))

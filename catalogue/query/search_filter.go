@@ -10,6 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/rangetime"
 )
 
 type operator byte
@@ -44,6 +45,8 @@ type condition struct {
 	// quoted is set if the value is in quotation marks, and exact is then the text between them.
 	quoted bool
 	exact  string
+	// inRange is set if the condition orders the values of a user-defined key by time.
+	inRange func(stored string) bool
 }
 
 // searchKind says how the values of a key are compared.
@@ -136,7 +139,15 @@ func (c *condition) parseValue() error {
 		}
 	case searchTime:
 		form = "a time such as 2026-12-31T23:59:59"
-		c.micros, ok = did.ParseSearchTime(c.text)
+		if c.isOrdering() {
+			c.micros, ok = rangetime.Parse(c.text)
+		} else {
+			c.micros, ok = did.ParseSearchTime(c.text)
+		}
+	case searchJSON:
+		if c.isOrdering() {
+			c.inRange = timeRange(c.operator, c.text)
+		}
 	case searchText:
 		if c.key == keyGUID {
 			c.text = strings.ToLower(strings.ReplaceAll(c.text, "-", ""))
@@ -232,6 +243,9 @@ func (c *condition) holdsJSON(value string) bool {
 	}
 	if c.wild || c.quoted {
 		return c.holdsText(text)
+	}
+	if c.inRange != nil {
+		return c.inRange(text)
 	}
 	if want, ok := did.ParseDecimal(c.text); ok {
 		n, isNumber := did.ParseDecimal(text)

@@ -7,7 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dapple-catalogue/dapple/internal/text/units"
+	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/rangetime"
 )
 
 // Condition compares a metadata key with a value.
@@ -42,12 +43,22 @@ func (c Condition) Doubt() string {
 		return fmt.Sprintf("%s is compared with the text %q; the operators are = != < <= > and >=", c.Key, c.Value)
 	case c.doubtOfValue() != "":
 		return c.doubtOfValue()
-	case c.isOrdering() && units.IsLocalDate(c.Value):
-		return fmt.Sprintf("%s is compared with the text %q, letter by letter; write a date as YYYY-MM-DD", c.Key, c.Value)
-	case c.isOrdering() && numberFirst.MatchString(c.Value) && kindOf(c.Value) == "" && !month.MatchString(c.Value):
+	case !c.isOrdering():
+	case rangetime.IsUnreadable(c.Value):
+		return fmt.Sprintf("%s is compared with the text %q, letter by letter; write a date as YYYY-MM-DD, such as %s", c.Key, c.Value, rangetime.Example)
+	case number.MatchString(c.Value) && holdsTexts(c.Key):
+		return fmt.Sprintf(`%s is compared with the text %q, letter by letter, so that 9 is above 10; `+
+			`with dapple ls, --where '{%[3]q: %[2]s}' compares numbers, and '{%[3]q: %[2]q}' texts`, c.Key, c.Value, c.Filter())
+	case numberFirst.MatchString(c.Value) && kindOf(c.Value) == "" && !date.MatchString(c.Value) && !month.MatchString(c.Value):
 		return fmt.Sprintf("%s is compared with the text %q, letter by letter, so that 9 is above 100; write a number without a unit", c.Key, c.Value)
 	}
 	return ""
+}
+
+// holdsTexts reports whether a key is built in, and stores a number as a text.
+func holdsTexts(key string) bool {
+	field, builtIn := did.FindMetadataField(key)
+	return builtIn && field.Kind == did.MetaText
 }
 
 // Mismatch returns a warning if the condition can never match the metadata value stored, because the two values
@@ -62,10 +73,10 @@ func (c Condition) Mismatch(stored string) string {
 
 // kindOf names the type by which the API compares a value, or returns "" if it compares the value as text.
 func kindOf(value string) string {
-	switch {
+	switch _, isTime := rangetime.Parse(value); {
 	case number.MatchString(value):
 		return "numbers"
-	case date.MatchString(value):
+	case isTime:
 		return "dates in the form YYYY-MM-DD"
 	}
 	return ""

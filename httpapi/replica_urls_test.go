@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"crypto/md5"
 	"fmt"
 	"html"
 	"net/url"
@@ -105,4 +106,39 @@ func TestRegistrationStripsASignature(t *testing.T) {
 	check("s", "ordinary", "ordinary"+signature, "ordinary")
 	check("p", "question", "why?not", "why?not")
 	check("p", "saved"+signature, "saved"+signature, "saved"+signature)
+}
+
+func TestRegistrationKnowsMoreSignaturesFromLevel16(t *testing.T) {
+	for _, signature := range []string{
+		"?temp_url_sig=0&temp_url_expires=1", "?AWSAccessKeyId=me&Signature=0", "?X-Goog-Algorithm=a&X-Goog-Signature=0",
+		"?response-content-disposition=inline&X-Amz-Signature=0", "?Expires=1&GoogleAccessId=me&Signature=0",
+	} {
+		ts, derived := newURLServer(t, false), newURLServer(t, true)
+		check := func(name, given, want string) {
+			t.Helper()
+			body := fileAtStore("p", name, storeFolder+given)
+			for range 2 {
+				require.Empty(t, ts.Do("POST", "/replicas", body).Want(t, 201, "").Raw("X-Dapple-Ignored-Parameters"))
+			}
+			require.Contains(t, ts.urlsOf("p", name), storeFolder+want)
+			found := ts.Do("POST", "/replicas/dids", `{"rse": "STORE", "pfns": ["`+storeFolder+given+`"]}`)
+			require.Contains(t, found.Want(t, 200, "").Body.String(), `"`+name+`"`)
+		}
+		raise := func(level uint32) {
+			ts.CommandAs("", command.TypeRaiseFeatures, &command.RaiseFeatures{Level: level})
+			derived.CommandAs("", command.TypeRaiseFeatures, &command.RaiseFeatures{Level: level})
+		}
+		derived.Do("POST", "/rses/STORE/protocols/http", `{"hostname": "store.example", "port": 80, "prefix": "/d",
+			"impl": "rucio.rse.protocols.gfal.Default", "domains": {"wan": {"write": 1}}}`).Want(t, 201, "")
+		hash := md5.Sum([]byte("s:signed"))
+		hashed := fileAtStore("s", "signed", fmt.Sprintf("http://store.example:80/d/s/%02x/%02x/signed%s", hash[0], hash[1], signature))
+		raise(kv.Level15)
+		check("old", "old"+signature, "old"+signature)
+		require.Contains(t, derived.Do("POST", "/replicas", hashed).Body.String(), "does not match")
+		raise(kv.Level16)
+		check("old", "old"+signature, "old"+signature)
+		check("new", "new%20file"+signature, "new file")
+		check("script", "get.php?id=7&sig=1", "get.php?id=7&sig=1")
+		derived.Do("POST", "/replicas", hashed).Want(t, 201, "")
+	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/signedurl"
 )
 
 // PFNFinder finds the replicas that PFNs refer to. It reads the RSEs once.
@@ -176,8 +177,12 @@ func (f *PFNFinder) resolveFile(m *PFNMatch) error {
 	if err := f.resolvePath(m); err != nil || !m.Exists || rse.CleanPFN(whole.path) != whole.path {
 		return err
 	}
+	unsigned, err := signedurl.StripAtLevel(f.v, whole.path)
+	if err != nil {
+		return err
+	}
 	literal, err := account.HasPathNames(f.v, m.Scope)
-	if literal {
+	if literal && unsigned == whole.path {
 		*m = whole
 	}
 	return err

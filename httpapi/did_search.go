@@ -45,7 +45,9 @@ func searchDIDs(req *edge.Request) {
 			}
 			return nil
 		}
+		refusal := checkFileListOptions(req)
 		for found, err := range search.DIDs(v, proceed) {
+			refusal = nil
 			if err != nil {
 				return err
 			}
@@ -65,7 +67,7 @@ func searchDIDs(req *edge.Request) {
 				return err
 			}
 		}
-		return nil
+		return refusal
 	})
 }
 
@@ -158,6 +160,18 @@ func newSearch(req *edge.Request) (search *query.Search, form foundForm, err err
 // fileListOption matches the options of GET /files that a search would take for metadata, and then find nothing.
 var fileListOption = regexp.MustCompile(`^(sort=-?(bytes|created_at|updated_at)|with=(,?(pfns|meta|times))+)$`)
 
+// checkFileListOptions returns the error for a search that finds nothing, if an option of GET /files is the likely cause.
+func checkFileListOptions(req *edge.Request) error {
+	given := req.Request.URL.Query()
+	for _, key := range []string{"sort", "with"} {
+		if value := given.Get(key); fileListOption.MatchString(key+"="+value) && !given.Has("after") && !given.Has("offset") {
+			return command.Errorf(command.CodeInvalidValue, "%s=%.64s is an option of GET /files/SCOPE, which a search does not have: "+
+				"to search for metadata with the key '%s', put it into 'filters'", key, value, key)
+		}
+	}
+	return nil
+}
+
 // searchConditions parses the conditions of a search into groups, of which one must match. Identical
 // query parameters count once.
 func searchConditions(req *edge.Request) ([][]query.Condition, error) {
@@ -167,10 +181,6 @@ func searchConditions(req *edge.Request) ([][]query.Condition, error) {
 		case "filters", "type", "limit", "offset", "long", "recursive", queryMixedKeys:
 		default:
 			for _, value := range slices.Compact(slices.Sorted(slices.Values(req.QueryArray(key)))) {
-				if fileListOption.MatchString(key + "=" + value) {
-					return nil, command.Errorf(command.CodeInvalidValue, "%s=%.64s is an option of GET /files/SCOPE, which a search does not have: "+
-						"to search for metadata with the key '%s', put it into 'filters'", key, value, key)
-				}
 				all = append(all, query.Condition{Key: key, Value: value})
 			}
 		}

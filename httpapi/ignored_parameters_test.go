@@ -50,3 +50,9 @@ func TestSearchRefusesOptionsOfTheFileList(t *testing.T) {
 		ts.Do("GET", "/dids/s/dids/search?"+condition, "").Want(t, 200, "")
 	}
 }
+
+func TestSearchFindsMetadataThatResemblesAnOption(t *testing.T) {
+	ts := didServer(t)
+	ts.Do("POST", "/dids/s/f0/meta/sort", `{"value": "bytes"}`).Want(t, 201, "")
+	require.Contains(t, ts.Do("GET", "/dids/s/dids/search?sort=bytes", "").Want(t, 200, "").Body.String(), "f0")
+}

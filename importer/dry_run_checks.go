@@ -15,6 +15,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/importer/internal/mirror"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/signedurl"
 )
 
 // rememberedFiles is the size of a dry run's caches. An input line is checked for conflicts with at most this many
@@ -275,7 +276,8 @@ func (h *rehearsal) checkReplica(ctx context.Context, i *item, one *replica) err
 		return itemError{fmt.Errorf("%s is closed for writing", at.Name)}
 	case at.Volatile:
 		return itemError{fmt.Errorf("%s is volatile, and takes no replicas", at.Name)}
-	case at.Deterministic && one.pfn != "" && !at.AcceptsPFN(i.file.Scope, i.file.Name, one.pfn):
+	case at.Deterministic && one.pfn != "" && !at.AcceptsPFN(i.file.Scope, i.file.Name, one.pfn) &&
+		!at.AcceptsPFN(i.file.Scope, i.file.Name, signedurl.Strip(one.pfn)):
 		return itemError{fmt.Errorf("the PFN %s does not match the expected PFNs of %s", one.pfn, at.Name)}
 	case at.Deterministic:
 		return asItemError(at.CheckTemplatePath(i.file.Scope, i.file.Name))

@@ -61,6 +61,8 @@ type importRun struct {
 	checkpoint *checkpoint
 	tally      tally
 	warnings   warningSet
+	// dateKinds is the set of each dateKind that the metadata has had.
+	dateKinds sync.Map
 	// unusedFlags holds the command-line flags that have not affected an item yet.
 	unusedFlags []optionalFlag
 	renamings   []*renaming

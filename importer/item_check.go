@@ -11,6 +11,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/signedurl"
 )
 
 // itemError is an error that the importer finds itself and that refuses only one item.
@@ -32,7 +33,10 @@ func (r *importRun) prepareItem(ctx context.Context, i *item) error {
 	if len(i.datasets) == 0 && r.cfg.Dataset.Name != "" {
 		i.datasets = []client.DIDName{r.cfg.Dataset}
 	}
-	r.useURLColumn(i)
+	if err := r.useURLColumn(ctx, i); err != nil {
+		return err
+	}
+	r.unsignMetadata(i, signedurl.Strip)
 	r.decodeURLs(i)
 	if err := cmp.Or(r.checkValues(i), r.checkSHA256(i), r.checkPathsAreFiles(i)); err != nil {
 		return itemError{err}

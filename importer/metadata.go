@@ -77,8 +77,10 @@ func (r *importRun) warnOfIncomparable(i *item) {
 			// be dates.
 			_ = json.Unmarshal(raw, &text)
 		}
-		if units.IsLocalDate(text) {
-			r.addWarning(i, key+" has dates that are stored as texts, which comparisons in searches skip: write them as YYYY-MM-DD", text)
+		if digits, isNumber := value.(json.Number); isNumber {
+			r.warnOfTime(i, key, digits.String())
+		} else {
+			r.warnOfTime(i, key, text)
 		}
 		if isText && isMisspeltNumber(text) || numberOrText.MatchString(text) {
 			r.addWarning(i, key+" has numbers that are stored as texts, which comparisons in searches skip: write them like -12500.5, and in a workbook as numbers", text)

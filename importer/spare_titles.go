@@ -3,6 +3,7 @@ package importer
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"encoding/json"
 	"fmt"
 	"regexp"
@@ -119,17 +120,39 @@ func nameAfterURL(i *item, one *replica) error {
 }
 
 // useURLColumn takes the value of the column url as the PFN of a replica that would be refused without one.
-func (r *importRun) useURLColumn(i *item) {
+func (r *importRun) useURLColumn(ctx context.Context, i *item) error {
 	if i.url == "" {
-		return
+		return nil
 	}
 	if r.destinations != nil && len(i.replicas) > 0 && !strings.HasPrefix(i.file.Name, "/") {
 		if deterministic, known := r.destinations.rses[i.replicas[0].rse]; known && !deterministic {
-			i.replicas[0].pfn, i.replicas[0].path, i.replicas[0].isURL = i.url, "", true
-			return
+			return r.locateByURL(ctx, i, &i.replicas[0])
 		}
 	}
 	if !i.urlIsMeta {
 		r.addWarning(i, "columns that are not imported: url, which counts only at an RSE that is not deterministic", "")
 	}
+	return nil
+}
+
+// locateByURL makes the item's URL the PFN of a replica. If the URL is metadata too, and the column file gives a path,
+// the URL may instead be a page about the file.
+func (r *importRun) locateByURL(ctx context.Context, i *item, one *replica) error {
+	if one.pathIsSpare && i.urlIsMeta {
+		at, err := r.destinations.readRSE(ctx, one.rse)
+		if err != nil {
+			return err
+		}
+		pfn, _ := pfnOfURL(i.url) // decodeURLs reports the error
+		path, isThere := at.WholePathOfPFN(cmp.Or(pfn, i.url))
+		if !isThere {
+			r.warnOfLine(i.source, i.itemPosition, "url is not at the RSE, so it is only metadata, and file gives the path")
+			return nil
+		}
+		if !strings.HasSuffix("/"+path, "/"+one.path) {
+			r.warnOfLine(i.source, i.itemPosition, "url gives the path, and differs from file: if it is only metadata, add --column file=path")
+		}
+	}
+	one.pfn, one.path, one.isURL = i.url, "", true
+	return nil
 }

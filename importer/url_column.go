@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/catalogue/names"
-	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/signedurl"
 )
 
 // A PFN is literal text, whereas the path of a web URL has escapes and ends at a query. This file converts the values
@@ -23,8 +23,11 @@ var (
 	secondURL = regexp.MustCompile(`(?s)://.*[\s,;|'"][A-Za-z][A-Za-z0-9+]*://`)
 	urlEscape = regexp.MustCompile(`%[0-9A-Fa-f]{2}`)
 	// objectVersion matches the parameters with which a signed URL selects one version of an object.
-	objectVersion = regexp.MustCompile(`&(versionId|generation)=`)
+	objectVersion = regexp.MustCompile(`(^|&)(versionId|generation)=`)
 )
+
+var errQuery = errors.New("the URL has a query, which a replica cannot store: " +
+	"remove it if the server sends the same file without it, or write a ? of the file's name as %3F")
 
 // pfnOfURL returns the PFN of the file that a URL names. A path with an invalid escape counts as literal text.
 func pfnOfURL(address string) (string, error) {
@@ -35,8 +38,8 @@ func pfnOfURL(address string) (string, error) {
 		return address, nil
 	}
 	bare, query, _ := strings.Cut(address, "?")
-	if bare != rse.WithoutSignature(address) || objectVersion.MatchString(query) {
-		return "", errors.New("the URL has a query, which a replica cannot store: remove it if the server sends the same file without it, or write a ? of the file's name as %3F")
+	if bare != signedurl.Strip(address) || objectVersion.MatchString(query) {
+		return "", errQuery
 	}
 	host := urlHost.FindString(bare)
 	if path, err := url.PathUnescape(bare[len(host):]); err == nil {
@@ -94,7 +97,7 @@ func (r *importRun) warnOfURL(i *item, address string) {
 	case strings.Contains(strings.ToUpper(bare), "%2F"):
 		r.warnOfLine(i.source, i.itemPosition, "%2F in a URL is taken as /: check that the server accepts both")
 	case signed:
-		r.addWarning(i, "the signatures of URLs are not stored, so readers need their own access to the storage", "")
+		r.addWarning(i, "the signatures of URLs are not stored in PFNs, so readers need their own access to the storage", "")
 	}
 }
 
@@ -124,6 +127,7 @@ func (i *item) literalName(one *replica) client.DIDName {
 func (r *importRun) compareURLs(ctx context.Context, items []*item) ([]*item, error) {
 	var dids []client.DIDName
 	for _, i := range items {
+		r.dropQuery(i)
 		if one := i.urlReplica(); one != nil {
 			dids = append(dids, slices.Compact([]client.DIDName{i.didName(), i.literalName(one)})...)
 		}
@@ -171,6 +175,26 @@ func (r *importRun) compareURL(i *item, known map[client.DIDName]knownDID) error
 			"if such a file cannot be downloaded, remove it with dapple replica delete, and import it again")
 	}
 	return nil
+}
+
+// dropQuery removes a query such as ?download=1 in a scope whose names are not paths, where a PFN ends at a ? anyway.
+func (r *importRun) dropQuery(i *item) {
+	one := i.urlReplica()
+	if one == nil {
+		return
+	}
+	address := one.written.text
+	bare, query, _ := strings.Cut(address, "?")
+	if !errors.Is(one.written.refusal, errQuery) || i.pathNames || one.namesFile || objectVersion.MatchString(query) {
+		return
+	}
+	one.written.text = bare
+	if one.pfn, one.written.refusal = pfnOfURL(bare); one.pfn == bare {
+		one.written = nil
+	}
+	r.warnOfLine(i.source, i.itemPosition, "the query of a URL is not stored in its PFN: check that the server sends the same file without it")
+	// The query may be a signature of an unknown kind.
+	r.unsignMetadata(i, func(text string) string { return strings.ReplaceAll(text, address, bare) })
 }
 
 // isWrittenAs reports whether a PFN has the path that the replica's URL has as literal text.

@@ -128,7 +128,7 @@ func TestImportNamesTheCause(t *testing.T) {
 	require.Contains(t, said, "name its columns of metadata with --meta")
 	_, said = do(0, "import", "--scope", "im", "--meta", "day", table)
 	require.Contains(t, said, "day has dates that are stored as texts")
-	_, said = do(0, "import", writeFile(t, `{"did":"im:\u00e9","meta":{"day":"13 May 2024"}}`))
+	_, said = do(0, "import", writeFile(t, `{"did":"im:\u00e9","meta":{"day":"13/05/2024"}}`))
 	require.Contains(t, said, "day has dates that are stored as texts")
 	_, said = do(0, "import", "--scope", "im", "--meta", "day", writeFile(t, "name;day\n\u00e9;2024-03-04\n"))
 	require.NotContains(t, said, "stored as texts")

@@ -57,6 +57,12 @@ func (t *webTransport) sendRetrying(by http.RoundTripper, request *http.Request)
 	}
 }
 
+// Busy reports whether the server may accept the same request a little later.
+func (e *statusError) Busy() bool {
+	return hasWebStatus(e, http.StatusRequestTimeout, http.StatusTooManyRequests, http.StatusInternalServerError,
+		http.StatusBadGateway, http.StatusServiceUnavailable, http.StatusGatewayTimeout)
+}
+
 // isDropped reports whether the server has closed or reset a connection.
 func isDropped(err error) bool {
 	if failed, ok := errors.AsType[*net.OpError](err); ok {

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/command"
@@ -19,12 +20,16 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/files/checksum"
 	"github.com/dapple-catalogue/dapple/internal/files/filetree"
 	"github.com/dapple-catalogue/dapple/internal/files/watchdog"
+	"github.com/dapple-catalogue/dapple/internal/process/timing"
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
 // maxAttempts is the maximum number of attempts to read one replica. An attempt that makes no progress is not
 // retried.
 const maxAttempts = 4
+
+// busyPauses are the pauses before the further attempts at a busy server. They are short, because each file waits.
+var busyPauses = []time.Duration{100 * time.Millisecond, 400 * time.Millisecond, 1500 * time.Millisecond}
 
 // md5UpTo is the size up to which every download gets its MD5 and SHA-256 checked. A higher value finds more
 // edits that keep the Adler-32, and slows down more downloads: a fast network delivers bytes faster than a core
@@ -43,6 +48,8 @@ func (e targetError) Unwrap() error { return e.error }
 // source is one PFN from which a file can be read, with its RSE.
 type source struct {
 	rse, pfn string
+	// retries counts the attempts that have found the server busy.
+	retries int
 }
 
 // subfolder is an open folder below the target. It stays open for the next file, which is usually in the same folder.
@@ -102,7 +109,7 @@ func (d *download) fetchFile(ctx context.Context, f *client.Replicas, last *subf
 func (d *download) sourcesOf(f *client.Replicas) (all []source, err error) {
 	for rse, pfns := range f.RSEs {
 		for _, pfn := range d.usable(rse, pfns) {
-			all = append(all, source{rse, pfn})
+			all = append(all, source{rse: rse, pfn: pfn})
 		}
 	}
 	silences := make(map[string]int, len(f.RSEs))
@@ -186,16 +193,16 @@ func (d *download) hasContent(ctx context.Context, folder *storage.Root, name st
 }
 
 // readAny downloads a file into the temporary file p from the first source that works, and returns the checksums
-// of the content.
+// of the content. It returns to a busy server after the other sources.
 func (d *download) readAny(ctx context.Context, f *client.Replicas, sources []source, p *part) (checksum.Sums, error) {
 	var failures []error
-	for _, from := range sources {
-		got, err := d.readFrom(ctx, f, from, p)
-		if errors.Is(err, storage.ErrMissing) || errors.Is(err, storage.ErrDamaged) {
-			d.reportFault(f, from.rse, from.pfn, missingOrDamaged)
-		} else if errors.Is(err, syscall.EIO) && !errors.As(err, new(targetError)) {
-			d.reportFault(f, from.rse, from.pfn, command.ReasonUnreadable)
+	for n := 0; n < len(sources); n++ {
+		from := sources[n]
+		if from.retries > 0 {
+			_ = timing.Sleep(ctx, busyPauses[from.retries-1]) // the read reports a cancellation
 		}
+		got, err := d.readFrom(ctx, f, from, p)
+		d.reportIfFaulty(f, from, err)
 		if err == nil && len(failures) > 0 && !d.isKnownAbsent(sources[0].rse, failures) {
 			d.report.printNote("warning: %s:%s came from %s after a failure %v", f.Scope, f.Name, from.rse, errors.Join(failures...))
 		}
@@ -205,9 +212,30 @@ func (d *download) readAny(ctx context.Context, f *client.Replicas, sources []so
 		if err == nil || ctx.Err() != nil || errors.As(err, new(targetError)) {
 			return got, err
 		}
-		failures = append(failures, fmt.Errorf("at %s: %w", from.rse, err))
+		if from.retries == 0 || !isBusy(err) {
+			failures = append(failures, fmt.Errorf("at %s: %w", from.rse, err))
+		}
+		if isBusy(err) && from.retries < len(busyPauses) {
+			from.retries++
+			sources = append(sources, from)
+		}
 	}
 	return checksum.Sums{}, errors.Join(failures...)
+}
+
+// reportIfFaulty tells the catalogue of a replica that the result of a read shows to be missing, damaged or unreadable.
+func (d *download) reportIfFaulty(f *client.Replicas, from source, err error) {
+	if errors.Is(err, storage.ErrMissing) || errors.Is(err, storage.ErrDamaged) {
+		d.reportFault(f, from.rse, from.pfn, missingOrDamaged)
+	} else if errors.Is(err, syscall.EIO) && !errors.As(err, new(targetError)) {
+		d.reportFault(f, from.rse, from.pfn, command.ReasonUnreadable)
+	}
+}
+
+// isBusy reports whether a web server has responded with a temporary failure. The library for S3 retries by itself.
+func isBusy(err error) bool {
+	var response interface{ Busy() bool }
+	return errors.As(err, &response) && response.Busy()
 }
 
 // isKnownAbsent reports whether the warning for a failed download can be skipped: all failures say that the file

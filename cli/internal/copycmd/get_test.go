@@ -345,3 +345,27 @@ func TestGetRefusesAStrangersForgeryOfALargeFile(t *testing.T) {
 	require.Contains(t, l.dapple(cli.ExitFailure, "get", "lab:large", target, "--rses", "SCRATCHDISK"), "its MD5 is")
 	tree{}.requireOnDisk(t, target)
 }
+
+func TestGetRetriesABusyServer(t *testing.T) {
+	l := newLab(t)
+	server, all := l.addDAV("WEB"), tree{"a": "one"}
+	l.stock("WEB", server.disk, "lab", all)
+	get := func(code, requests int, statuses ...int) string {
+		t.Helper()
+		var served atomic.Int32
+		server.answer(func(w http.ResponseWriter, _ *http.Request) bool {
+			n := int(served.Add(1))
+			if n <= len(statuses) {
+				w.WriteHeader(statuses[n-1])
+			}
+			return n <= len(statuses)
+		})
+		target := t.TempDir()
+		l.dapple(code, "get", "lab:all", target)
+		require.EqualValues(t, requests, served.Load())
+		return target
+	}
+	all.requireOnDisk(t, get(0, 3, 503, 429))
+	get(cli.ExitFailure, 4, 500, 502, 503, 504)
+	get(cli.ExitFailure, 1, 400)
+}

@@ -48,7 +48,9 @@ func (l *didListCmd) Run(ctx context.Context, s *Streams) error {
 		columns = append(columns, Col("LAST READ", func(d *client.FoundDID) string { return Moment(d.AccessedAt) }))
 	}
 	return l.Do(s, func(api *client.Client) error {
-		found := onEmpty(findDIDs(ctx, api, search, s.Err, !l.ForPrograms()), func() { explainEmpty(ctx, api, search, l.Where, s.Err) })
+		found := onEmpty(findDIDs(ctx, api, search, s.Err, !l.ForPrograms()), func() {
+			explainEmpty(ctx, l.Where, sampleDIDs(api, search), where.Condition.Mismatch, s.Err)
+		})
 		if l.Sort == "size" {
 			largest, _, err := keepLargest(found, cmp.Or(l.Limit, 100), bytesOfFound)
 			if err != nil {
@@ -88,7 +90,7 @@ func (l *didListCmd) buildSearch(s *Streams) (client.DIDSearch, error) {
 
 // parameterKeys are the metadata keys that clash with the API's query parameters. Conditions on
 // them must be sent in the parameter filters.
-var parameterKeys = []string{"after", "consistency", "filters", "long", "max_stale", "offset", "page_size", "page_time"}
+var parameterKeys = []string{"after", "consistency", "filters", "long", "max_stale", "offset", "page_size", "page_time", "sort", "with"}
 
 // addConditions adds the conditions of --where to a search.
 func (l *didListCmd) addConditions(search *client.DIDSearch, s *Streams) error {

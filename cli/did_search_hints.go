@@ -32,9 +32,12 @@ func onEmpty[T any](list iter.Seq2[T, error], then func()) iter.Seq2[T, error] {
 	}
 }
 
-// explainEmpty says why a search found no DIDs. It warns of each metadata condition whose key no DID has, or whose
-// value has another type than the stored one. It ignores its own errors, because the search itself has succeeded.
-func explainEmpty(ctx context.Context, api *client.Client, search client.DIDSearch, conditions []string, warnings io.Writer) {
+// sampler returns the value of a key at the first searched DID that has one. The value may be nil for a built-in key.
+type sampler func(ctx context.Context, key string) (value any, found bool, err error)
+
+// explainEmpty says why a search found no DIDs. It warns of each metadata condition whose key no DID has, or for which
+// mismatch has a warning about a stored value. It ignores its own errors, because the search itself has succeeded.
+func explainEmpty(ctx context.Context, conditions []string, sample sampler, mismatch func(where.Condition, string) string, warnings io.Writer) {
 	ctx, stop := context.WithTimeout(ctx, explainTimeout)
 	defer stop()
 	for _, text := range conditions {
@@ -45,14 +48,12 @@ func explainEmpty(ctx context.Context, api *client.Client, search client.DIDSear
 			continue
 		}
 		var warning string
-		switch holder, err := findDIDWithKey(ctx, api, search, c.Key); {
+		switch stored, found, err := sample(ctx, c.Key); {
 		case err != nil:
-		case holder == nil:
-			warning = fmt.Sprintf("none of the searched DIDs has a value for the key %q%s", c.Key, keyHint(ctx, api, search, c.Key))
-		default:
-			if stored, isText := readCustomText(ctx, api, *holder, c.Key); isText {
-				warning = c.Mismatch(stored)
-			}
+		case !found:
+			warning = fmt.Sprintf("none of the searched DIDs has a value for the key %q%s", c.Key, keyHint(ctx, sample, c.Key))
+		case stored != nil:
+			warning = mismatch(c, valueText(stored))
 		}
 		if warning != "" {
 			fmt.Fprintln(warnings, "warning:", warning)
@@ -60,17 +61,8 @@ func explainEmpty(ctx context.Context, api *client.Client, search client.DIDSear
 	}
 }
 
-// findDIDWithKey returns the first of the searched DIDs that has a value for a key, or nil.
-func findDIDWithKey(ctx context.Context, api *client.Client, search client.DIDSearch, key string) (*client.DIDName, error) {
-	probe := client.DIDSearch{Scope: search.Scope, Name: search.Name, Type: search.Type, Limit: 1, Conditions: map[string]string{key + ".ne": "None"}}
-	for d, err := range findDIDs(ctx, api, probe, io.Discard, false) {
-		return &client.DIDName{Scope: d.Scope, Name: d.Name}, err
-	}
-	return nil, nil
-}
-
 // keyHint returns a "did you mean" suffix for a metadata key that no DID has, or "".
-func keyHint(ctx context.Context, api *client.Client, search client.DIDSearch, key string) string {
+func keyHint(ctx context.Context, sample sampler, key string) string {
 	lower := strings.ToLower(key)
 	if lower == "size" {
 		return "; the size has the key bytes"
@@ -79,17 +71,31 @@ func keyHint(ctx context.Context, api *client.Client, search client.DIDSearch, k
 		if other == key {
 			continue
 		}
-		if holder, err := findDIDWithKey(ctx, api, search, other); err == nil && holder != nil {
+		if _, found, err := sample(ctx, other); err == nil && found {
 			return fmt.Sprintf("; did you mean %q?", other)
 		}
 	}
 	return ""
 }
 
-// readCustomText returns the value of a DID's custom metadata key, if that value is a string.
-func readCustomText(ctx context.Context, api *client.Client, did client.DIDName, key string) (text string, isText bool) {
-	for meta, err := range api.MetadataOfMany(ctx, []client.DIDName{did}, "JSON") {
-		isText = err == nil && json.Unmarshal(meta[key], &text) == nil
+// sampleDIDs returns the sampler for a search of did list.
+func sampleDIDs(api *client.Client, search client.DIDSearch) sampler {
+	return func(ctx context.Context, key string) (any, bool, error) {
+		probe := client.DIDSearch{Scope: search.Scope, Name: search.Name, Type: search.Type, Limit: 1, Conditions: map[string]string{key + ".ne": "None"}}
+		for d, err := range findDIDs(ctx, api, probe, io.Discard, false) {
+			if err != nil {
+				return nil, false, err
+			}
+			return readCustomValue(ctx, api, client.DIDName{Scope: d.Scope, Name: d.Name}, key), true, nil
+		}
+		return nil, false, nil
 	}
-	return text, isText
+}
+
+// readCustomValue returns the value of a DID's custom metadata key, or nil.
+func readCustomValue(ctx context.Context, api *client.Client, did client.DIDName, key string) (value any) {
+	for meta := range api.MetadataOfMany(ctx, []client.DIDName{did}, "JSON") {
+		_ = json.Unmarshal(meta[key], &value) // a failure only costs a hint
+	}
+	return value
 }

@@ -41,7 +41,11 @@ type lsCmd struct {
 }
 
 // timeFlag is an argument for a point in time: a date or a time, by default in UTC, or an age.
-type timeFlag time.Time
+type timeFlag struct {
+	at time.Time
+	// doubt is set for a time of day without a zone, on a host that is not in UTC.
+	doubt error
+}
 
 // UnmarshalText reads the argument for kong.
 func (t *timeFlag) UnmarshalText(text []byte) error {
@@ -49,7 +53,10 @@ func (t *timeFlag) UnmarshalText(text []byte) error {
 	if age, notAge := units.ParseDuration(string(text)); err != nil && notAge == nil {
 		at, err = time.Now().Add(-age), nil
 	}
-	*t = timeFlag(at)
+	*t = timeFlag{at: at}
+	if strings.ContainsAny(string(text), ":T") {
+		_, t.doubt = units.ParseTimeAt(string(text), time.Local)
+	}
 	return err
 }
 
@@ -79,15 +86,14 @@ func (l *lsCmd) Run(ctx context.Context, s *Streams) error {
 	if q.Where, err = fileConditions(l.Where, s.Err); err != nil {
 		return err
 	}
+	if doubt := cmp.Or(l.CreatedAfter.doubt, l.CreatedBefore.doubt, l.UpdatedAfter.doubt); doubt != nil {
+		fmt.Fprintf(s.Err, "warning: %v. It is taken as UTC\n", doubt)
+	}
 	if l.Count || l.GroupBy != nil {
 		return l.printCounts(ctx, s, q)
 	}
 	return l.Do(s, func(api *client.Client) error {
-		err := PrintList(s, &l.Format, onEmpty(api.FindFiles(ctx, q), func() {
-			if strings.Contains(q.Prefix, "*") {
-				fmt.Fprintln(s.Err, "warning: a prefix has no wildcards: omit the *, or use -r --where 'name=PATTERN'")
-			}
-		}), l.columns(q)...)
+		err := PrintList(s, &l.Format, onEmpty(api.FindFiles(ctx, q), func() { l.explainEmpty(ctx, api, q, s.Err) }), l.columns(q)...)
 		if l.Sort == "" || l.Limit != nil {
 			return err
 		}
@@ -106,6 +112,9 @@ func (l *lsCmd) printCounts(ctx context.Context, s *Streams, q client.FileQuery)
 			if err != nil {
 				return err
 			}
+			if total.Files == 0 {
+				l.explainEmpty(ctx, api, q, s.Err)
+			}
 			return PrintList(s, &l.Format, Each([]client.FileCount{total}),
 				Col("FILES", func(c *client.FileCount) string { return formatCount(&c.Files) }),
 				Col("SIZE", func(c *client.FileCount) string { return formatSize(&c.Bytes) }))
@@ -114,7 +123,7 @@ func (l *lsCmd) printCounts(ctx context.Context, s *Streams, q client.FileQuery)
 		if err != nil {
 			return err
 		}
-		return PrintList(s, &l.Format, Each(groups),
+		return PrintList(s, &l.Format, onEmpty(Each(groups), func() { l.explainEmpty(ctx, api, q, s.Err) }),
 			Col("VALUE", func(g *client.FileGroup) string {
 				if text, isText := g.Value.(string); isText {
 					return strconv.Quote(text) // "30" and 30 are two groups
@@ -161,7 +170,7 @@ func (l *lsCmd) buildQuery() (client.FileQuery, error) {
 	q := client.FileQuery{
 		Folders: !l.Recursive && l.Dataset == nil, Dataset: textOrEmpty(l.Dataset),
 		Totals: l.Totals, RSE: textOrEmpty(l.RSE), MD5: textOrEmpty(l.MD5), SHA256: textOrEmpty(l.SHA256),
-		CreatedAfter: time.Time(l.CreatedAfter), CreatedBefore: time.Time(l.CreatedBefore), UpdatedAfter: time.Time(l.UpdatedAfter),
+		CreatedAfter: l.CreatedAfter.at, CreatedBefore: l.CreatedBefore.at, UpdatedAfter: l.UpdatedAfter.at,
 		NotRSE: textOrEmpty(l.NotRSE), Sort: string(l.Sort), WithPFNs: slices.Contains(l.With, "pfns"), WithMeta: slices.Contains(l.With, "meta"),
 		WithTimes: slices.Contains(l.With, "times") || l.Sort.field() == "updated_at",
 	}

@@ -32,10 +32,13 @@ func fileConditions(arguments []string, warnings io.Writer) (json.RawMessage, er
 
 // conditionObject returns one argument of --where as a JSON object.
 func conditionObject(argument string, warnings io.Writer) (string, error) {
-	if object := strings.TrimSpace(argument); strings.HasPrefix(object, "{") {
+	if object := strings.TrimSpace(argument); isObject(object) {
 		if !json.Valid([]byte(object)) {
 			return "", fmt.Errorf("%s is not valid JSON", object)
 		}
+		var conditions map[string]any
+		_ = json.Unmarshal([]byte(object), &conditions) // it skips only numbers beyond a float64
+		warnOfBounds(conditions, warnings)
 		return object, nil
 	}
 	c, err := where.Parse(argument)
@@ -96,6 +99,8 @@ func literalOf(text string) any {
 	}
 	return nil
 }
+
+func isObject(argument string) bool { return strings.HasPrefix(strings.TrimSpace(argument), "{") }
 
 func isQuoted(text string) bool {
 	return len(text) >= 2 && (text[0] == '"' || text[0] == '\'') && text[len(text)-1] == text[0]

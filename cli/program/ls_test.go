@@ -68,3 +68,28 @@ func TestLsQueries(t *testing.T) {
 		l.fails(exitUsage, cause, "ls lab "+flags)
 	}
 }
+
+func TestLsWarnsOfDoubtfulConditions(t *testing.T) {
+	l := newLaboratory(t, map[string]string{"a": "1"})
+	l.prints("add data lab:all")
+	l.prints("did meta lab:a Sample=S1 released=2025-05-05T00:00:00Z year=2005 version=10 sort=bytes")
+	for condition, warning := range map[string]string{
+		"sample=S1": `did you mean "Sample"?`, "released=2025-05-05": "compares text", "year>=2005-01-01": `skips values such as "2005"`,
+		"version<9": `'{"version.lt": 9}' compares numbers`, "released>2025-02-30": "YYYY-MM-DD", `{"released.gt":"05.04.2025"}`: "YYYY-MM-DD",
+	} {
+		for _, flags := range []string{"", " --count", " --group-by year", " --dataset all"} {
+			l.expect("ls lab --where "+condition+flags, 0, warning)
+		}
+	}
+	for _, condition := range []string{
+		"Sample=S2", "Sample.ilike=x", "name=b", "bytes>9", "year>2010", `{"version.lt":9}`, `version<"0"`, `{"Sample":"a=b"}`,
+		"released>2025-05-05T00:00", "released=2025-05-06T00:00:00Z",
+	} {
+		code, out, said := l.run("ls lab -o {{.name}} --where " + condition)
+		require.Zero(t, code, said)
+		require.Empty(t, out+said, condition)
+	}
+	l.expect("did list lab --where year>=2005-01-01", 0, `skips values such as "2005"`)
+	require.Equal(t, "a\n", l.prints("did list lab -o {{.name}} --where sort=bytes"))
+	require.Empty(t, l.prints("did list lab -o {{.name}} --where sort=-bytes"))
+}

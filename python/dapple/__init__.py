@@ -5,15 +5,21 @@
         print(file.name, file.bytes, file.urls)
 """
 
+import logging
+
+from ._version import __version__
 from .client import Client
 from .errors import (
-    AccessDenied, ChangesGone, Conflict, DappleError, IgnoredParameters, InvalidRequest, LoginFailed, NotFound,
-    OutcomeUnknown, PreconditionFailed, StaleRead, Unavailable, Unreadable,
+    AccessDenied, ChangesGone, Conflict, DappleError, IgnoredParameters, InvalidRequest, LikelyMistake, LoginFailed,
+    NotFound, OutcomeUnknown, PreconditionFailed, StaleRead, Unavailable, Unreadable, UnreadableFile,
 )
 from .model import Change, Count, File, FileStatus, Folder, Group, NewFile, Response
 
 __all__ = [
     "AccessDenied", "Change", "ChangesGone", "Client", "Conflict", "Count", "DappleError", "File", "FileStatus",
-    "Folder", "Group", "IgnoredParameters", "InvalidRequest", "LoginFailed", "NewFile", "NotFound", "OutcomeUnknown",
-    "PreconditionFailed", "Response", "StaleRead", "Unavailable", "Unreadable",
+    "Folder", "Group", "IgnoredParameters", "InvalidRequest", "LikelyMistake", "LoginFailed", "NewFile", "NotFound",
+    "OutcomeUnknown", "PreconditionFailed", "Response", "StaleRead", "Unavailable", "Unreadable", "UnreadableFile",
+    "__version__",
 ]
+
+logging.getLogger(__name__).addHandler(logging.NullHandler())

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping, Set
+from collections.abc import Iterator, Mapping, Set
 from dataclasses import fields
 from datetime import date, datetime, timezone
 from email.utils import parsedate_to_datetime
@@ -17,6 +17,8 @@ HTTP_SCHEMES = {"http": "http", "dav": "http", "https": "https", "davs": "https"
 
 
 def _plain(value: Any) -> Any:
+    if isinstance(value, datetime) and value != value:  # NaT, the missing time of pandas
+        return None
     if isinstance(value, datetime) and value.tzinfo:
         return value.astimezone(timezone.utc).isoformat().replace("+00:00", "Z")
     if isinstance(value, date):
@@ -30,9 +32,38 @@ def _plain(value: Any) -> Any:
     raise TypeError(f"a value of the type {type(value).__name__} cannot be sent as JSON")
 
 
-def to_json(value: Any) -> str:
-    """Encode a value, which may contain times and sets."""
+def _encode(value: Any) -> str:
     return json.dumps(value, default=_plain, allow_nan=False, ensure_ascii=False, separators=(",", ":"))
+
+
+def to_json(value: Any) -> str:
+    """Encode a value, which may contain times and sets. An error names the file and the key."""
+    try:
+        return _encode(value)
+    except (TypeError, ValueError):
+        for place, leaf in leaves(value):
+            try:
+                _encode(leaf)
+            except TypeError as error:
+                raise TypeError(f"{place}: {error}") from None
+            except ValueError:
+                raise ValueError(f"{place}: JSON cannot hold {leaf!r:.80}: write None for a missing value") from None
+        raise
+
+
+def leaves(value: Any, keys: tuple[str, ...] = (), owner: str = "") -> Iterator[tuple[str, Any]]:
+    """Yield the values of a request other than texts and integers, each with a place such as "meta.x of lab:a"."""
+    if isinstance(value, Mapping):
+        if not owner and "scope" in value and "name" in value:
+            keys, owner = (), f" of {value['scope']}:{value['name']}"
+        for key, item in value.items():
+            if not isinstance(item, (str, int)):
+                yield from leaves(item, (*keys, str(key)), owner)
+    elif isinstance(value, (list, tuple, Set)):
+        for item in value:
+            yield from leaves(item, keys, owner)
+    elif not isinstance(value, (str, int)):
+        yield (".".join(keys) or "a value") + owner, value
 
 
 def without_none(values: Mapping[str, Any]) -> dict[str, Any]:

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
+from contextlib import suppress
 from itertools import islice
 from typing import Any
 
-from ._encoding import from_json
-from ._session import Session
+from ._encoding import HTTP_SCHEMES, from_json
+from ._response import list_of
+from ._session import FRESH, Session
 from .errors import NotFound
 from .model import FileStatus
 
@@ -27,20 +29,38 @@ def look_up(session: Session, dids: Iterable[Mapping[str, str]],
     """Yield the status of those DIDs that are files, in their order."""
     remaining = iter(dids)
     while batch := list(islice(remaining, _BATCH)):
-        found = session.request("POST", "/dids/bulkmeta", {"dids": batch, "plugin": "ALL"}, headers=headers).data
+        found = list_of(session.request("POST", "/dids/bulkmeta", {"dids": batch, "plugin": "ALL"}, headers=headers))
         files = {(item["scope"], item["name"]): item for item in found if item["did_type"] == "FILE"}
         if not files:
             continue
         try:
-            listed = session.request("POST", "/replicas/list", {
+            listed = list_of(session.request("POST", "/replicas/list", {
                 "dids": [{"scope": scope, "name": name} for scope, name in files],
                 "all_states": True, "ignore_availability": True, "resolve_archives": False,
                 "versions": True, "verdicts": True, "signature_lifetime": 0,
-            }, headers=headers).data
+            }, headers=headers))
         except NotFound:  # all have just been deleted
             continue
         replicas = {(item["scope"], item["name"]): item for item in listed}
         yield from (_status(item, replicas[did]) for did, item in files.items() if did in replicas)
+
+
+def find_sources(session: Session, scope: str, name: str) -> Mapping[str, Any]:
+    """Return the item of /replicas/list for a download. Only a fresh node can show that the file is missing."""
+    body = {
+        "dids": [{"scope": scope, "name": name}], "schemes": ["file", *HTTP_SCHEMES], "verdicts": True,
+        "all_states": True, "ignore_availability": False, "resolve_archives": False,
+    }
+
+    def ask(headers: Mapping[str, str] | None) -> Mapping[str, Any]:
+        listed = list_of(session.request("POST", "/replicas/list", body, {"page_size": 1}, headers))
+        if not listed or (listed[0]["scope"], listed[0]["name"]) != (scope, name):  # a dataset lists its files
+            raise NotFound(f"there is no file {scope}:{name}")
+        return dict(listed[0])
+
+    with suppress(NotFound):
+        return ask(None)
+    return ask(FRESH)
 
 
 def best_first(listed: Mapping[str, Any]) -> list[str]:

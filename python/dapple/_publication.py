@@ -5,6 +5,8 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Mapping
+from datetime import datetime, timezone
+from email.utils import parsedate_to_datetime
 from typing import Any
 
 from ._encoding import HTTP_SCHEMES, api_path, to_json
@@ -31,28 +33,63 @@ class Publication:
         self._files = {(file["scope"], file["name"]): file for file in files}
         if not files or len(self._files) != len(files):
             raise ValueError("a publication needs at least one file, and each name only once")
+        to_json([{"scope": scope, "name": name, "meta": meta}, *files])  # only here can an error name the file
 
-    def publish(self) -> None:
-        """Create the dataset with its files and its rule, or else compare it. Then close it."""
+    def publish(self) -> list[str]:
+        """Create the dataset with its files and its rule, or else compare it. Then close it, and return any warning."""
         self._compare_files(published=False)  # a registration would keep another URL or other metadata
-        account = self._read("/accounts/whoami")["account"]
+        rule = {"account": self._read("/accounts/whoami")["account"], "copies": 1, "rse_expression": self._rse}
         try:
             self._session.request("POST", self._path, {
                 "type": "DATASET", "statuses": {"monotonic": True}, "meta": self._meta,
-                "rse": self._rse, "dids": list(self._files.values()),
-                "rules": [{"account": account, "copies": 1, "rse_expression": self._rse}],
+                "rse": self._rse, "dids": list(self._files.values()), "rules": [rule],
             })
         except Conflict as error:
             try:
                 self._compare_dataset()
             except NotFound:  # the conflict has another cause
                 raise error from None
+        did = f"{self._scope}:{self._name}"
         try:
-            if self._read(self._path + "/status")["open"]:
+            status = self._read(self._path + "/status")
+            if status["open"]:
                 self._close()
+            doubt = self._ensure_rule(rule)
         except DappleError as error:  # no refusal, after which the caller might delete the stored files
-            raise OutcomeUnknown(f"{self._scope}:{self._name} exists with its files, but may still be open, "
-                                 f"so repeat the call ({error})") from error
+            raise OutcomeUnknown(f"{did} exists, but may still be open, or lack its rule or a replica, "
+                                 f"so keep the stored files, and repeat the call ({error})") from error
+        if not doubt and status["expired_at"] and self._meta.get("lifetime") is None:  # that key has its own warning
+            doubt = f"it expires with its rule on {status['expired_at']}: set its metadata lifetime to None"
+        return [f"{did} is published, but {doubt}"] if doubt else []
+
+    def _ensure_rule(self, wanted: Mapping[str, Any]) -> str | None:
+        """Restore the rule of a withdrawn release, but not one that was moved or limited. Return any doubt."""
+        if not (rules := self._live_rules()):
+            cause = "it has ended again"
+            try:
+                dids = [{"scope": self._scope, "name": self._name}]
+                self._session.request("POST", "/rules", {**wanted, "dids": dids})
+            except OutcomeUnknown:
+                raise
+            except DappleError as error:  # another publisher may have been faster
+                cause = str(error)
+            if not (rules := self._live_rules()):
+                return f"no rule keeps its files, so a mover may delete them. Restoring the rule has failed: {cause}"
+            self._compare_dataset()  # a mover may have begun to delete
+        if not (here := [rule for rule in rules if rule["rse_expression"] == self._rse]):
+            return f"its rule names {rules[0]['rse_expression']}: publish it there, or add a rule for {self._rse}"
+        if not (lasting := [rule for rule in here if not rule["expires_at"]]):
+            return f"its rule {here[0]['id']} ends on {here[0]['expires_at']}: set the rule's lifetime to None"
+        if all(rule["state"] == "WAITING_APPROVAL" for rule in lasting):
+            return f"its rule {lasting[0]['id']} keeps no files until an admin approves it"
+        return None
+
+    def _live_rules(self) -> list[Any]:
+        response = self._session.request("GET", self._path + "/rules", headers=FRESH)
+        date = response.headers.get("Date")  # this host's clock may differ from the cluster's
+        now = parsedate_to_datetime(date) if date else datetime.now(timezone.utc)
+        return [rule for rule in response.data
+                if not rule["expires_at"] or parsedate_to_datetime(rule["expires_at"]) > now]
 
     def _close(self) -> None:
         try:

@@ -11,13 +11,18 @@ from .model import Response
 _ERRORS = {
     400: errors.InvalidRequest, 401: errors.AccessDenied, 403: errors.AccessDenied, 404: errors.NotFound,
     409: errors.Conflict, 410: errors.ChangesGone, 412: errors.PreconditionFailed, 413: errors.InvalidRequest,
-    414: errors.InvalidRequest, 423: errors.Conflict, 429: errors.Unavailable, 502: errors.Unavailable,
-    503: errors.Unavailable, 504: errors.Unavailable, 507: errors.Unavailable,
+    414: errors.InvalidRequest, 423: errors.Conflict, 429: errors.Unavailable, 431: errors.InvalidRequest,
+    502: errors.Unavailable, 503: errors.Unavailable, 504: errors.Unavailable, 507: errors.Unavailable,
 }
+_NO_ROUTE = "NotFound"  # a missing item has a class of its own, such as ScopeNotFound
+_NOT_THE_API = "the client's URL does not lead to the API of a current Dapple"
 
 
 def read_body(raw: Any) -> Any:
     """Read and decode the body of urllib3's response. Incomplete JSON raises ValueError."""
+    if raw.status == 431:  # the node resets the connection before the body ends
+        raw.close()
+        return "the URL and the headers are too long: split the parameters"
     body, kind = raw.read(), raw.headers.get("Content-Type", "")
     if not body and raw.length_remaining is None and not raw.chunked:
         raise ValueError("the response ends after its headers")
@@ -43,8 +48,15 @@ def is_temporary(response: Response) -> bool:
     return response.status in (429, 502, 503, 504)
 
 
-def error_of(response: Response) -> errors.DappleError:
-    """Return the error for an unsuccessful response."""
+def list_of(response: Response) -> list[Any]:
+    """Return the items of a list. The empty page of another web server must not pass for an empty list."""
+    if not isinstance(response.data, list):
+        raise errors.DappleError(f"{_NOT_THE_API} (it has responded with {response.data!r:.200})")
+    return response.data
+
+
+def error_of(response: Response, any_route: bool = False) -> errors.DappleError:
+    """Return the error for an unsuccessful response. Without `any_route`, the API is known to have the route."""
     kind = response.headers.get("ExceptionClass")
     if kind and isinstance(response.data, dict):
         message = response.data.get("ExceptionMessage", kind)
@@ -55,6 +67,9 @@ def error_of(response: Response) -> errors.DappleError:
     error_type = _ERRORS.get(response.status, errors.DappleError)
     if (response.status, kind) == (500, "UnsupportedOperation"):  # Rucio's status for some refusals
         error_type = errors.InvalidRequest
+    if response.status == 404 and kind in (None, _NO_ROUTE):
+        if not (any_route and (kind or "X-Dapple-Node" in response.headers)):
+            error_type, message = errors.DappleError, f"{_NOT_THE_API} ({message})"
     error = errors.LoginFailed(message) if kind == "CannotAuthenticate" else error_type(message)
     error.status, error.kind = response.status, kind
     return error

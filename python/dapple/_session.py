@@ -13,8 +13,8 @@ from typing import Any
 from ._encoding import to_json, to_query
 from ._http import PerProcess
 from ._nodes import Call, Nodes
-from ._response import error_of, is_fallback, is_temporary
-from .errors import DappleError, IgnoredParameters, LoginFailed, OutcomeUnknown, StaleRead
+from ._response import error_of, is_fallback, is_temporary, list_of
+from .errors import DappleError, IgnoredParameters, InvalidRequest, LoginFailed, OutcomeUnknown, StaleRead
 from .model import Response
 
 # The headers of a read that must see all acknowledged writes.
@@ -22,6 +22,7 @@ FRESH = {"X-Dapple-Consistency": "linearizable"}
 
 _TOKEN = "X-Rucio-Auth-Token"
 _LOGINS_PER_REQUEST = 3  # a new token can expire too while the cluster is unavailable
+_LONGEST_QUERY = 72 << 10  # above this, a node closes the connection, which looks like an outage
 _READING_POSTS = {
     "/replicas/list", "/replicas/exists", "/replicas/dids", "/replicas/getdidsfromreplicas", "/replicas/datasets_bulk",
     "/dids/bulkfiles", "/dids/bulkmeta", "/locks/bulk_locks_for_dids", "/deletions/paths",
@@ -38,10 +39,13 @@ class Session:
         self._login_lock = PerProcess(threading.Lock)
 
     def request(self, method: str, path: str, body: Any = None, params: Mapping[str, Any] | None = None,
-                headers: Mapping[str, str] | None = None, streams: ExitStack | None = None) -> Response:
-        """Return a successful response, or raise DappleError."""
+                headers: Mapping[str, str] | None = None, streams: ExitStack | None = None,
+                any_route: bool = False) -> Response:
+        """Return a successful response, or raise DappleError. With `any_route`, an unknown route is NotFound."""
         route, _, query = path.partition("?")
         query = "&".join(filter(None, [query, to_query(params or {})]))
+        if len(query) > _LONGEST_QUERY:
+            raise InvalidRequest(f"the parameters take {len(query)} bytes, but a URL has at most 64 KiB: split them")
         # A list then comes as one JSON array, which cannot be cut unnoticed.
         headers = {"Accept": "application/json", "Content-Type": "application/json", **self._headers, **(headers or {})}
         call = Call(method, f"{route}?{query}" if query else route, _encode_headers(headers),
@@ -51,17 +55,17 @@ class Session:
         if is_fallback(response) and not streams and not is_temporary(response):
             warnings.warn(StaleRead(StaleRead.__doc__), stacklevel=3)
         if response.status >= 300 and not (response.status == 303 and "X-Dapple-Node" in response.headers):
-            raise error_of(response)
+            raise error_of(response, any_route)
         if ignored := response.headers.get("X-Dapple-Ignored-Parameters"):
             warnings.warn(IgnoredParameters(f"{method} {route} has ignored: {ignored}"), stacklevel=3)
         return response
 
     def items(self, path: str, params: Mapping[str, Any]) -> Iterator[Any]:
         """Yield the items of all pages of a list."""
-        after = None
+        after = params.get("after")
         while True:
             page = self.request("GET", path, params={**params, "after": after})
-            yield from page.data
+            yield from list_of(page)
             if not (after := page.headers.get("X-Dapple-Next")):
                 return
 
@@ -97,6 +101,8 @@ class Session:
                 if response.status == 206:
                     accounts = response.headers.get("X-Rucio-Auth-Accounts")
                     raise LoginFailed(f"the user has several accounts: set DAPPLE_ACCOUNT to one of {accounts}")
+                if response.status == 404:  # as a NotFound, it would pass for a missing file
+                    raise LoginFailed(f"cannot log in: {error_of(response)}")
                 if _TOKEN not in response.headers:
                     raise error_of(response)
                 self._token = response.headers[_TOKEN]

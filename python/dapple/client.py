@@ -5,19 +5,23 @@ from __future__ import annotations
 import os
 import ssl
 from collections.abc import Iterable, Iterator, Mapping
+from functools import partial
 from itertools import islice
 from pathlib import Path
 from typing import IO, Any, Union
 from urllib.parse import urlsplit
 
+from . import _doubts
 from ._download import Storages
-from ._encoding import HTTP_SCHEMES, api_path, from_json, without_none
+from ._encoding import api_path, from_json, without_none
 from ._feed import read_changes
-from ._lookup import look_up
+from ._file import DownloadedFile
+from ._lookup import find_sources, look_up
 from ._nodes import Nodes
 from ._publication import Publication
+from ._response import list_of
 from ._session import FRESH, Session
-from .errors import Conflict, LoginFailed, NotFound
+from .errors import Conflict, DappleError, LoginFailed, NotFound
 from .model import Change, Count, File, FileStatus, Folder, Group, NewFile, Response
 
 # One or more names in the method's scope, or files, which have their own scope.
@@ -54,7 +58,8 @@ class Client:
         login = {} if token else {**headers, **_login_headers(user, password)}
         headers.update(without_none({"X-Rucio-Auth-Token": token, "X-Dapple-Consistency": consistency}))
         self._session = Session(Nodes(urls, ca, timeout), login, headers, retry_for)
-        self._storages = Storages(_split(os.getenv("DAPPLE_FOLDER", "") if folder is None else folder), ca, timeout)
+        folders = _split(os.getenv("DAPPLE_FOLDER", "") if folder is None else folder)
+        self._storages = Storages(folders, ca, timeout, retry_for)
 
     def __enter__(self) -> Client:
         return self
@@ -76,12 +81,21 @@ class Client:
         """
         if "delimiter" in filters:
             raise TypeError("files() lists no folders: use ls()")
+        _doubts.warn(_doubts.of_filters({"where": where, **filters}))
         return (from_json(File, item) for item in self._list(scope, where=where, sort=sort, limit=limit, **filters))
 
     def ls(self, scope: str, folder: str = "", **options: Any) -> Iterator[File | Folder]:
         """Yield the files and the subfolders of a folder. It takes the options of `files`, and `totals=True`."""
-        prefix = folder.rstrip("/")
-        for item in self._list(scope, prefix=prefix and prefix + "/", delimiter="/", **options):
+        if "prefix" in options:
+            raise TypeError("ls() takes a folder: for another prefix, use files()")
+        _doubts.warn(_doubts.of_filters(options))
+        return self._list_folder(scope, folder, options)
+
+    def _list_folder(self, scope: str, folder: str, options: Mapping[str, Any]) -> Iterator[File | Folder]:
+        prefix = folder.rstrip("/") and folder.rstrip("/") + "/"
+        if len(folder) > len(prefix) and any(self._list(scope, prefix=folder, limit=1)):
+            prefix = folder  # names such as /store/a or run//b have a folder without a name
+        for item in self._list(scope, prefix=prefix, delimiter="/", **options):
             yield from_json(File, item) if item["type"] == "FILE" else from_json(Folder, item)
 
     def _list(self, scope: str, limit: int | None = None, **params: Any) -> Iterator[Any]:
@@ -91,14 +105,22 @@ class Client:
 
     def count(self, scope: str, **filters: Any) -> Count:
         """Count the files that `files` would yield."""
+        _doubts.warn(_doubts.of_filters(filters))
         return from_json(Count, self._count(scope, group_by=None, **filters)[0])
 
     def count_by(self, scope: str, key: str, **filters: Any) -> list[Group]:
         """Count the files for each of up to 1,000 values of a metadata key, most files first."""
+        _doubts.warn(_doubts.of_filters(filters))
         return [from_json(Group, item) for item in self._count(scope, group_by=key, **filters)]
 
     def _count(self, scope: str, **params: Any) -> Any:
-        return self._session.request("GET", api_path("files", scope), params={**params, "count": True}).data
+        return list_of(self._session.request("GET", api_path("files", scope), params={**params, "count": True}))
+
+    def _scopes(self) -> list[str]:
+        try:
+            return list_of(self._session.request("GET", "/scopes"))
+        except NotFound as error:  # this list always exists
+            raise DappleError(f"the client's URL has a wrong path ({error})") from error
 
     def stat(self, scope: str, name: str) -> FileStatus:
         """Return one file, or raise NotFound."""
@@ -115,11 +137,15 @@ class Client:
 
     def register(self, scope: str, files: Iterable[NewFile], *, rse: str) -> None:
         """Register up to 10,000 replicas: all or none. A known replica keeps its URL and metadata, with a warning."""
-        self._write_replicas("POST", rse, [_new_item(scope, file) for file in files])
+        items = [_new_item(scope, file) for file in files]
+        _doubts.warn(_doubts.of_items(items))
+        self._write_replicas("POST", rse, items)
 
     def replace(self, scope: str, file: NewFile, *, rse: str, if_version: int) -> None:
         """Register new content under a known name. Read `stat(...).versions[rse]` before you overwrite the file."""
-        self._write_replicas("POST", rse, [{**_new_item(scope, file), "replace": True, "if_version": if_version}])
+        items = [{**_new_item(scope, file), "replace": True, "if_version": if_version}]
+        _doubts.warn(_doubts.of_items(items))
+        self._write_replicas("POST", rse, items)
 
     def set_state(self, scope: str, names: Names, state: str, *, rse: str) -> None:
         """Set the state of up to 10,000 replicas, such as AVAILABLE or UNAVAILABLE."""
@@ -139,10 +165,13 @@ class Client:
     def set_meta(self, scope: str, names: Names, meta: Mapping[str, Any]) -> None:
         """Set metadata keys of files, datasets or containers. Their other keys stay."""
         items = [{**did, "meta": meta} for did in _dids(scope, names)]
+        _doubts.warn(_doubts.of_items(items[:1]))
         self._session.request("POST", "/dids/bulkdidsmeta", {"dids": items})
 
-    def delete_meta(self, scope: str, name: str, key: str) -> None:
+    def delete_meta(self, scope: str, name: str | File, key: str) -> None:
         """Remove a custom metadata key. To remove a built-in key, set it to None."""
+        if isinstance(name, File):
+            scope, name = name.scope, name.name
         self._session.request("DELETE", api_path("dids", scope, name, "meta"), params={"key": key})
 
     def publish(self, scope: str, name: str, files: Iterable[NewFile | File | str], *, rse: str,
@@ -152,10 +181,12 @@ class Client:
         New files are registered in the same write as the dataset. The others must be available at the RSE. The rule
         needs a quota there.
         Repeating the call succeeds, and completes an interrupted one. Other files, sizes, checksums, URLs or metadata
-        raise Conflict, and change nothing.
+        raise Conflict, and change nothing. A rule that has ended is restored. If no rule keeps the files at the RSE
+        indefinitely, LikelyMistake says why.
         """
         items = [_dids(scope, file)[0] if isinstance(file, (str, File)) else _new_item(scope, file) for file in files]
-        Publication(self._session, scope, name, rse, items, meta or {}).publish()
+        _doubts.warn(_doubts.of_release({"scope": scope, "name": name, "meta": meta}, items))
+        _doubts.warn(Publication(self._session, scope, name, rse, items, meta or {}).publish())
 
     def attach(self, scope: str, name: str, children: Names, *, create: str | None = None) -> None:
         """Add files to a dataset, or datasets to a container, unless it has them already.
@@ -201,22 +232,23 @@ class Client:
     def open(self, scope: str, name: str) -> IO[bytes]:
         """Download a file to a temporary file, verify its size and checksums, and return it for reading.
 
-        If a replica fails, the next one is tried. If all fail, Unreadable names each cause.
+        If a replica fails, the next one is tried, and temporary failures are retried. If all fail, UnreadableFile
+        names each cause. The file can be shared by forks. Its pickle contains the login, and downloads it again.
         """
-        listed = self._session.request("POST", "/replicas/list", {
-            "dids": _dids(scope, name), "schemes": ["file", *HTTP_SCHEMES], "verdicts": True,
-            "all_states": True, "ignore_availability": False, "resolve_archives": False,
-        }, {"page_size": 1}).data
-        if not listed or (listed[0]["scope"], listed[0]["name"]) != (scope, name):  # a dataset lists its files
-            raise NotFound(f"there is no file {scope}:{name}")
-        return self._storages.download(listed[0])
+        copy, checksums = self._storages.download(find_sources(self._session, scope, name), self._sign)
+        return DownloadedFile(f"{scope}/{name}", copy, checksums, partial(self.open, scope, name))
+
+    def _sign(self, rse: str, url: str) -> str:
+        params = {"rse": rse, "url": url, "svc": "s3", "op": "read"}
+        return str(self._session.request("GET", "/credentials/signurl", params=params).data)
 
     def request(self, method: str, path: str, body: Any = None, *, params: Mapping[str, Any] | None = None,
                 headers: Mapping[str, str] | None = None) -> Response:
         """Send any request of the REST API, with the same logins, retries and errors. `path` must be escaped."""
         if not path.startswith("/") or "#" in path:
             raise ValueError(f"the path must begin with a slash, and be escaped with urllib.parse.quote: {path}")
-        return self._session.request(method.upper(), path, body, params, headers)
+        _doubts.warn(_doubts.of_numpy([body, params]))
+        return self._session.request(method.upper(), path, body, params, headers, any_route=True)
 
 
 def _split(values: str | Path | Iterable[str | Path]) -> list[str]:

@@ -46,8 +46,16 @@ class OutcomeUnknown(DappleError):
     """The write may have taken effect, or may still do so. Do not clean up as after a refusal."""
 
 
-class Unreadable(DappleError, OSError):
+class Unreadable(DappleError):
     """No replica has delivered the registered content."""
+
+
+class UnreadableFile(Unreadable, OSError):
+    """The same failure, from opening or downloading a file."""
+
+
+class LikelyMistake(UserWarning):
+    """The call proceeds, but may not do what you mean."""
 
 
 class IgnoredParameters(UserWarning):

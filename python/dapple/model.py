@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any
 
-from ._encoding import escape_pfn
+from ._encoding import HTTP_SCHEMES, escape_pfn
 
 
 @dataclass(frozen=True)
@@ -38,22 +38,28 @@ class File:
     created_at: datetime
     updated_at: datetime
     accessed_at: datetime | None
-    rses: list[str]
-    pfns: list[str]
-    meta: dict[str, Any]
+    rses: list[str] = field(hash=False)
+    pfns: list[str] = field(hash=False)
+    meta: dict[str, Any] = field(hash=False)
 
     @property
     def urls(self) -> list[str]:
-        """The PFNs, with the paths of HTTP, WebDAV and S3 escaped for use as links."""
+        """The PFNs, with the paths of HTTP, WebDAV and S3 escaped. They keep their schemes."""
         return [escape_pfn(pfn) for pfn in self.pfns]
+
+    @property
+    def links(self) -> list[str]:
+        """The URLs that a browser can open, with the scheme http or https."""
+        parts = (url.partition("://") for url in self.urls)
+        return [f"{HTTP_SCHEMES[scheme]}://{rest}" for scheme, _, rest in parts if scheme in HTTP_SCHEMES]
 
 
 @dataclass(frozen=True)
 class FileStatus(File):
     """A file with the state and the version of each replica, by RSE."""
 
-    states: dict[str, str]
-    versions: dict[str, int]
+    states: dict[str, str] = field(hash=False)
+    versions: dict[str, int] = field(hash=False)
 
 
 @dataclass(frozen=True)

@@ -1,9 +1,14 @@
 import os
+import time
 import uuid
 from contextlib import closing
 
+import fsspec
 import pytest
-from servers import Cluster
+from servers import PASSWORD, Cluster, serve
+from storage import Storage
+
+from dapple.fs import DappleFileSystem
 
 
 @pytest.fixture(scope="session", autouse=True)
@@ -50,3 +55,29 @@ def add_rse(cluster, scope):
         cluster.allow(scope, name + " --folder app")
         return name
     return add
+
+
+@pytest.fixture
+def storage(app, scope, add_rse):
+    """A web server with an RSE of its own."""
+    storage = Storage(app, scope)
+    with serve(storage.respond) as storage.url:
+        storage.rse = add_rse(storage.url + "/" + scope)
+        yield storage
+
+
+@pytest.fixture
+def login(cluster, scope):
+    """The storage options of the application."""
+    fsspec.register_implementation("dapple", DappleFileSystem, clobber=True)
+    return {"nodes": cluster.urls, "user": scope, "password": PASSWORD}
+
+
+@pytest.fixture(params=["JST-9", "PST8PDT"])
+def zone(request):
+    """Runs a test east and west of UTC."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("TZ", request.param)
+        time.tzset()
+        yield
+    time.tzset()

@@ -42,7 +42,9 @@ class Cluster:
             subprocess.run("openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=node -keyout key.pem -out cert.pem "
                            "-addext subjectAltName=IP:127.0.0.1".split(), cwd=folder, check=True, capture_output=True)
             self.ca = str(folder / "cert.pem")
-            self.flags += ["--http-tls-cert=cert.pem", "--http-tls-key=key.pem"]
+            self.flags += ["--http-tls-cert=cert.pem", "--http-tls-key=key.pem", "--store-keys=keys.json"]
+            (folder / "keys.json").touch(0o600)
+            (folder / "keys.json").write_text("{}")
 
     def start(self):
         """Start or resume the nodes that do not run, and wait until all vote."""
@@ -99,7 +101,7 @@ class Cluster:
 
 
 @contextmanager
-def serve(respond):
+def serve(respond, tls=None):
     """Yield the URL of a server. respond(request) returns the bytes to send before the connection closes."""
     class Handler(BaseHTTPRequestHandler):
         def do_GET(self):
@@ -109,9 +111,11 @@ def serve(respond):
         do_POST = do_PUT = do_DELETE = do_GET
 
     with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
+        if tls:
+            server.socket = tls.wrap_socket(server.socket, server_side=True)
         threading.Thread(target=server.serve_forever, args=(0.02,)).start()
         try:
-            yield f"http://127.0.0.1:{server.server_port}"
+            yield f"{'https' if tls else 'http'}://127.0.0.1:{server.server_port}"
         finally:
             server.shutdown()
 

@@ -10,10 +10,13 @@ import pytest
 from dapple import NewFile
 
 PROGRAM = """
-import pathlib, sys, pandas
+import importlib.metadata, pathlib, sys, pandas
 print(pandas.read_csv(sys.argv[1]).y.sum())
 package = pathlib.Path(sys.modules["dapple"].__file__).parent
 assert package.is_relative_to(sys.prefix) and (package / "py.typed").exists()
+installed = importlib.metadata.distribution("dapple-client")
+assert installed.version == sys.modules["dapple"].__version__
+assert "import dapple" in installed.read_text("METADATA") and "LICENSE" in [file.name for file in installed.files]
 """
 
 

@@ -42,12 +42,13 @@ def set_up(cluster, tmp_path, monkeypatch):
     return run
 
 
-@pytest.mark.parametrize("flags", ["", "--confined"])
-def test_first_guide_and_tasks(set_up, flags):
+@pytest.mark.parametrize("flags, zone", [("", "JST-9"), ("--confined", "PST8PDT")], indirect=["zone"])
+def test_first_guide_and_tasks(set_up, flags, zone):
     guide, tasks = "start/first-application.md", "use/application-tasks.md"
     set_up(guide, flags)
-    printed = subprocess.check_output([sys.executable, "-c", blocks(guide, "python")[0]], text=True)
-    assert printed == blocks(guide, "text")[0]
+    ran = subprocess.run([sys.executable, "-c", blocks(guide, "python")[0]], text=True, capture_output=True)
+    assert (ran.returncode, ran.stdout) == (0, blocks(guide, "text")[0]), ran.stderr
+    assert "LikelyMistake" not in ran.stderr
     set_up(tasks, flags)
     session = doctest.DocTestParser().get_doctest("\n".join(blocks(tasks, "pycon")), {}, tasks, None, 0)
     assert doctest.DocTestRunner(verbose=False, optionflags=doctest.ELLIPSIS).run(session).failed == 0

@@ -1,0 +1,56 @@
+"""The local paths to which the file system downloads."""
+
+from __future__ import annotations
+
+import errno
+import os
+import shutil
+import uuid
+from collections.abc import Container, Iterable
+from pathlib import Path
+from typing import IO
+
+
+def check_targets(pairs: Iterable[tuple[str, str]], files: Container[str], folder: str | None) -> None:
+    """Check that each source has a local path of its own, below the folder. Sources that are not files are folders."""
+    resolved = [(source, Path(os.path.realpath(target))) for source, target in pairs]
+    owners = {path: source for source, path in resolved if source in files}
+    top = folder and os.path.realpath(folder)
+    for source, path in resolved:
+        if top and not path.is_relative_to(top):
+            raise PermissionError(f"cannot download {source}: its name, or a symbolic link, leads out of {folder}")
+        for needed in (path, *path.parents):
+            if owners.get(needed, source) != source:
+                raise FileExistsError(f"{owners[needed]} and {source} would both need {needed}: get them separately")
+
+
+def write_target(content: IO[bytes], target: str) -> None:
+    """Write a verified download. A full disk leaves no partial file, which a cache would serve."""
+    if os.path.exists(target):
+        _overwrite(content, target)
+        return
+    path = Path(os.path.realpath(target))
+    path.parent.mkdir(parents=True, exist_ok=True)
+    part = path.with_name(f".dapple-{uuid.uuid4()}.part")
+    try:
+        with part.open("xb") as file:
+            shutil.copyfileobj(content, file)
+        part.replace(path)
+    finally:
+        part.unlink(missing_ok=True)
+
+
+def _overwrite(content: IO[bytes], target: str) -> None:
+    """Write in place, because the target may be a device, or a temporary file that the caller has open."""
+    with open(target, "wb", opener=lambda path, flags: os.open(path, flags & ~os.O_TRUNC, 0o666)) as file:
+        is_regular, old_size = os.path.isfile(target), os.path.getsize(target)
+        try:
+            if is_regular and hasattr(os, "posix_fallocate"):
+                os.posix_fallocate(file.fileno(), 0, getattr(content, "size", 0))
+        except OSError as error:  # other errors only say that no space can be reserved
+            if error.errno in (errno.ENOSPC, errno.EDQUOT):
+                file.truncate(old_size)
+                raise
+        shutil.copyfileobj(content, file)
+        if is_regular:
+            file.truncate()

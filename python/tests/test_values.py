@@ -1,0 +1,130 @@
+"""Doubtful values get one warning at the caller's line. Any other LikelyMistake fails a test."""
+
+import subprocess
+from contextlib import contextmanager
+from datetime import datetime, timedelta, timezone
+from decimal import Decimal
+
+import numpy
+import pandas
+import pytest
+from servers import forward, reply, serve
+
+import dapple
+from dapple import NewFile
+
+
+@contextmanager
+def one_warning(text):
+    with pytest.warns(dapple.LikelyMistake, match=text) as caught:
+        yield
+    assert [each.filename for each in caught if each.category is dapple.LikelyMistake] == [__file__]
+
+
+def test_local_times(cluster, app, scope, zone):
+    soon = datetime.now(timezone.utc) + timedelta(hours=1)
+    naive = soon.replace(tzinfo=None)
+    with one_warning(f"tombstone of {scope}:a .*timezone.utc"):
+        app.register(scope, [NewFile(name, 1, tombstone=naive) for name in "ab"], rse="DISK")
+    app.register(scope, [NewFile("c", 1, tombstone=soon, meta={"t": naive})], rse="DISK")
+    for method in (app.files, app.ls):
+        with one_warning("created_after has no zone"):
+            assert len(list(method(scope, created_after=naive - timedelta(hours=2), created_before=naive))) == 3
+    assert app.count(scope, created_before=soon.astimezone(), where={"t.lte": naive}).files == 1
+    for time, warns in {"2020-01-01 12:00": True, "2020-01-01T12:00Z": False, "2020-01-01": False, "2d": False}.items():
+        listed = subprocess.run(["dapple", "ls", scope, "--created-after", time], capture_output=True, text=True,
+                                env={**cluster.environment(scope), "TZ": "Asia/Tokyo"}, check=True)
+        assert ("taken as UTC" in listed.stderr) == warns
+
+
+def test_times_of_pandas_and_numpy(app, scope, zone):
+    times = pandas.Series([*pandas.date_range("2026-03-01", periods=4, freq="60min"), None], dtype="datetime64[ns]")
+    app.register(scope, [NewFile(f"f{n}", 1, meta={"t": time}) for n, time in enumerate(times)], rse="DISK")
+    for bound in (times[1], times.values[1].astype("datetime64[us]"), "2026-03-01 01:00", "2026-03-01 10:00+09"):
+        assert app.count(scope, where={"t.gte": bound}).files == 3
+    for missing in (None, pandas.NaT, times.values[4]):
+        assert app.count(scope, where={"t": missing}).files == 1
+    with one_warning(f"meta.n of {scope}:f0 .*astype"):
+        app.set_meta(scope, ["f0", "f1"], {"n": times.values[0], "all": times.values})
+    with one_warning("n.gte"):
+        assert app.count(scope, where={"n.gte": times.values[0]}).files == 2
+    assert app.count(scope, where={"n": times.values[0].astype("int64")}).files == 2
+
+
+def test_filters_and_lifetime(cluster, app, scope):
+    with one_warning(f"{scope}:a .*app_lifetime"):
+        app.register(scope, [NewFile(name, 1, meta={"lifetime": 9000, "k": 1}) for name in "ab"], rse="DISK")
+    app.set_meta(scope, "a", {"lifetime": None})
+    app.request("POST", f"/dids/{scope}/a/meta/lifetime", {"value": 9000})
+    with one_warning("md5=None"):
+        assert app.count(scope, md5=None, sha256=None, dataset=None).files == 2
+    cursor = app.request("GET", f"/files/{scope}?page_size=1&with=pfns,meta,times").headers["X-Dapple-Next"]
+    [second] = set(app.files(scope, after=cursor))
+    app.delete_meta(scope, second, "k")
+    assert "k" not in app.stat(scope, "b").meta
+    with pytest.raises(TypeError, match="use files"):
+        app.ls(scope, prefix="a")
+    for length in (62, 63, 64, 66, 200):
+        with pytest.raises(dapple.InvalidRequest):
+            cluster.client(scope, retry_for=10).count(scope, where={"name.in": ["x" * length] * 1000})
+
+
+def test_errors_name_the_file_and_the_key(app, scope):
+    for value, error in [(numpy.nan, ValueError), (numpy.array([numpy.inf]), ValueError), (pandas.NA, TypeError),
+                         ({"inner": Decimal(1)}, TypeError)]:
+        files = [NewFile("a", 1, meta={"k": 1.5}), NewFile("b", 1, meta={"k": value})]
+        with pytest.raises(error, match=f"meta.k.* of {scope}:b"):
+            app.register(scope, files, rse="DISK")
+        with pytest.raises(error, match=f"meta.k.* of {scope}:b"):
+            app.publish(scope, "v1", files, rse="DISK")
+
+
+def end_rule(app, scope, seconds=0):
+    [rule] = app.request("GET", f"/dids/{scope}/v1/rules").data
+    app.request("PUT", f"/rules/{rule['id']}", {"options": {"purge_replicas": True, "lifetime": seconds}})
+
+
+@pytest.mark.parametrize("scope", ["", "--confined"], indirect=True)
+def test_rule_keeps_a_release_or_a_warning_says_why_not(cluster, app, scope, storage):
+    def publish(rse="DISK"):
+        app.publish(scope, "v1", ["a"], rse=rse)
+
+    storage.add({"a": b"1"})
+    app.register(scope, [NewFile("a", 1)], rse="DISK")
+    publish()
+    end_rule(app, scope)
+    publish()
+    with pytest.raises(dapple.Conflict):
+        app.unregister(scope, "a", rse="DISK")
+    with one_warning("its rule names DISK"):
+        publish(storage.rse)
+    app.request("POST", f"/dids/{scope}/v1/meta/lifetime", {"value": 9000})
+    with one_warning("it expires"):
+        publish()
+    end_rule(app, scope, 9000)
+    with one_warning("ends on"):
+        publish()
+    end_rule(app, scope)
+    cluster.client("root").request("POST", f"/accountlimits/local/{scope}/DISK", {"bytes": 0})
+    with one_warning("no rule keeps its files.*quota"):
+        publish()
+
+
+def test_replica_that_goes_while_the_rule_is_restored(cluster, app, scope):
+    def delete_first(request):
+        if (request.command, request.path) == ("POST", "/rules"):
+            app.unregister(scope, "a", rse="DISK")
+        return reply(*forward(request, cluster.urls[0]))
+
+    files = [NewFile("a", 1), NewFile("b", 1)]
+    app.publish(scope, "v1", files, rse="DISK")
+    end_rule(app, scope)
+    with serve(delete_first) as url, pytest.raises(dapple.OutcomeUnknown, match=f"{scope}:a"):
+        cluster.client(scope, url).publish(scope, "v1", files, rse="DISK")
+
+
+def test_release_with_files_of_another_scope(cluster, app, scope):
+    cluster.client("root").request("POST", f"/accounts/{scope}/scopes/r{scope}")
+    app.register(scope, [NewFile("a", 1), NewFile("b", 1)], rse="DISK")
+    with one_warning(f"{scope}:a can still be replaced"):
+        app.publish("r" + scope, "v1", app.files(scope), rse="DISK")

@@ -5,8 +5,9 @@ from __future__ import annotations
 import errno
 import os
 import shutil
+import unicodedata
 import uuid
-from collections.abc import Container, Iterable
+from collections.abc import Container, Iterable, Iterator
 from pathlib import Path
 from typing import IO
 
@@ -22,6 +23,17 @@ def check_targets(pairs: Iterable[tuple[str, str]], files: Container[str], folde
         for needed in (path, *path.parents):
             if owners.get(needed, source) != source:
                 raise FileExistsError(f"{owners[needed]} and {source} would both need {needed}: get them separately")
+
+
+def each_distinct(pairs: Iterable[tuple[str, str]]) -> Iterator[tuple[str, str]]:
+    """Yield the pairs to write, until a target turns out to be an earlier one, as on a disk that ignores case."""
+    written: dict[str, tuple[str, str]] = {}
+    for source, target in pairs:
+        folded = unicodedata.normalize("NFD", str(target)).casefold()
+        earlier, path = written.setdefault(folded, (source, target))
+        if earlier != source and os.path.isfile(target) and os.path.samefile(path, target):
+            raise FileExistsError(f"{earlier} and {source} would both need {target}: get them separately")
+        yield source, target
 
 
 def write_target(content: IO[bytes], target: str) -> None:

@@ -17,7 +17,7 @@ from fsspec import AbstractFileSystem  # type: ignore
 from fsspec.callbacks import NoOpCallback  # type: ignore
 from fsspec.implementations.local import make_path_posix  # type: ignore
 
-from ._targets import check_targets, write_target
+from ._targets import check_targets, each_distinct, write_target
 from ._tree import describe, list_folder, list_tree
 from .client import Client
 from .errors import InvalidRequest, NotFound, Unreadable
@@ -171,16 +171,16 @@ class DappleFileSystem(AbstractFileSystem):  # type: ignore
             raise Unreadable(*error.args) from None
 
     def get(self, rpath: Any, lpath: Any, recursive: bool = False, callback: Any = None, **options: Any) -> None:
-        """Download files. Fail before the first one if two would become one, or if one would leave the target."""
+        """Download files. Fail if two would become one, or if one would leave the target."""
         lpath = os.fspath(lpath) if isinstance(lpath, os.PathLike) else lpath
         rpath = rpath.lstrip("/") if isinstance(rpath, str) else rpath
         pairs = self._pair_with_targets(rpath, lpath, recursive, options)
-        if recursive or len(pairs) > 1:
+        if (recursive or len(pairs) > 1) and not any(hasattr(target, "write") for _, target in pairs):
             folder = make_path_posix(lpath) if isinstance(lpath, str) else None
             check_targets(pairs, set(self._files_among(source for source, _ in pairs)), folder)
         callback = callback or NoOpCallback()
         callback.set_size(len(pairs))
-        for source, target in callback.wrap(pairs):
+        for source, target in callback.wrap(each_distinct(pairs)):
             if hasattr(type(callback), "branched"):
                 with callback.branched(source, target) as child:
                     self.get_file(source, target, child, **options)

@@ -8,7 +8,7 @@ import numpy
 import pandas
 import pytest
 import zarr
-from servers import reply, serve
+from servers import reply, serve, wait_for
 from storage import on_disk
 
 import dapple
@@ -104,6 +104,27 @@ def test_each_method_under_each_failure(cluster, app, scope, storage, login, tmp
     check("bad replica")
     with pytest.raises(dapple.LoginFailed):  # only once, because the nodes slow down wrong passwords
         DappleFileSystem(**{**login, "password": "wrong"}).isfile(f"{scope}/d/a")
+
+
+def test_file_without_a_usable_replica_is_not_missing(cluster, app, scope, add_rse, login):
+    def is_lost():
+        return app.request("GET", f"/dids/{scope}/a/meta").data["availability"] == "LOST"
+
+    def check():
+        assert fs.isfile(f"{scope}/a") and fs.find(scope) == [f"{scope}/a"]
+        with pytest.raises(dapple.Unreadable):
+            fs.cat(f"{scope}/a")
+
+    fs, base = DappleFileSystem(**login), f"root://127.0.0.1:1094/{scope}"
+    rse = add_rse(base)
+    app.publish(scope, "v1", [dapple.NewFile("a", 1, base + "/app/a")], rse=rse)
+    check()
+    cluster.run("cluster setting lost-grace=0s")
+    bad = {"dids": [{"scope": scope, "name": "a"}], "rse": rse, "reason": "test"}
+    cluster.client("root").request("POST", "/replicas/bad/dids", bad)
+    wait_for(is_lost)
+    check()
+    cluster.run("cluster setting --reset lost-grace")
 
 
 def test_absence_is_no_failure(app, scope, login):

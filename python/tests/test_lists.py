@@ -1,5 +1,7 @@
 """Lists and recursive downloads, with the names that Rucio's schemas allow."""
 
+import os
+
 import pytest
 from servers import PASSWORD, forward, reply, serve
 from storage import on_disk
@@ -71,3 +73,12 @@ def test_download_refuses_names_without_a_path_of_their_own(grid, login, tmp_pat
     with pytest.raises(OSError, match=cause):
         DappleFileSystem(**login).get(grid(*names) + "/", f"{tmp_path}/to", recursive=True)
     assert not on_disk(tmp_path)
+
+
+def test_download_notices_a_disk_that_ignores_case(grid, login, tmp_path):
+    fs, scope = DappleFileSystem(**login), grid("A", "a")
+    (tmp_path / "A").touch()
+    os.link(tmp_path / "A", tmp_path / "a")
+    with pytest.raises(FileExistsError, match="both"):
+        fs.get(scope + "/", str(tmp_path), recursive=True)
+    assert (tmp_path / "A").read_bytes() == b"A"

@@ -50,7 +50,7 @@ func TestWarningsOfTimesThatRangesSkip(t *testing.T) {
 	s := newSite(t)
 	s.addRSE(t, "LOOSE", false)
 	for cells, said := range map[[2]string]string{
-		{"2026-03-06 14:30", "6 Mar 2026"}: "", {"2026", "2025"}: "", {"2026-03-01_run2", "x"}: "",
+		{"2026-03-06 14:30", "6 Mar 2026"}: "", {"2026", "2025"}: "", {"2026-03-06", "46087.6"}: "numbers", {"2026-03-01_run2", "x"}: "",
 		{"2026-03-06 14:30 CET", "x"}: "stored as texts", {"2026-03-06", "2026"}: "years or months", {"2026-03", "2026-03-06"}: "years or months",
 	} {
 		got := s.importLists(t, Config{RSE: "LOOSE", Meta: []string{"t"}}, "in", "path,size,t\na,1,"+cells[0]+"\nb,1,"+cells[1]+"\n")

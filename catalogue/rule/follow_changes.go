@@ -110,10 +110,6 @@ func (s *settler) followAttachment(e *changes.Followed) error {
 			return err
 		}
 	}
-	dataset := e.Ref
-	if e.Kind == changes.AttachmentRemoved {
-		dataset = kv.Ref{}
-	}
 	if len(rules) == 0 {
 		if e.Kind == changes.AttachmentAdded {
 			return nil
@@ -125,9 +121,9 @@ func (s *settler) followAttachment(e *changes.Followed) error {
 	}
 	if e.DID == command.TypeFile && s.budget > 0 {
 		if e.Kind == changes.AttachmentRemoved {
-			return s.settleFile(e.Child, dataset, nil)
+			return s.settleChild(e.Child, e.Ref, kv.Ref{}, nil)
 		}
-		return s.settleFile(e.Child, dataset, ruleNumbers(rules))
+		return s.settleFile(e.Child, e.Ref, ruleNumbers(rules))
 	}
 	if len(rules) > rulesPerFile {
 		return s.queue.enqueueUnderMany(e, rules)

@@ -17,7 +17,7 @@ func (f *lockedFile) sparesOriginal(r *Rule, replica *did.Replica) (bool, error)
 	if !f.level14 && (r.PurgeReplicas || movesAway) {
 		return false, nil
 	}
-	original, err := custody.OnlyBorrows(f.tx, f.custodyLock(r, replica))
+	original, err := custody.OnlyBorrows(f.tx, &custody.Lock{Account: r.Account, Replica: replica})
 	if err != nil {
 		return false, err
 	}
@@ -31,7 +31,7 @@ func (f *lockedFile) sparesOriginal(r *Rule, replica *did.Replica) (bool, error)
 // passOriginalOn makes another copy the original, in the place of the one that the rule r leaves. It reports false if
 // no copy may succeed it, or if the rule has no right to give the original up.
 func (f *lockedFile) passOriginalOn(r *Rule, original *did.Replica) (bool, error) {
-	switch may, err := f.rights.MayGiveUp(f.tx, f.custodyLock(r, original)); {
+	switch may, err := f.mayGiveUp(r, original); {
 	case err != nil:
 		return false, err
 	case !may:
@@ -114,9 +114,10 @@ func (f *lockedFile) leavesRights(number uint64, replica *did.Replica) (bool, er
 	case r == nil:
 		return false, nil
 	case r.Account == replica.Registrant:
-		return true, nil
+		l, err := f.custodyLock(r, replica)
+		return !l.Exposed, err
 	case f.level14:
-		return f.rights.MayGiveUp(f.tx, f.custodyLock(r, replica))
+		return f.mayGiveUp(r, replica)
 	default:
 		return false, nil
 	}

@@ -17,7 +17,7 @@ type ruleBook struct {
 	tx changes.Tx
 	at kv.Stamp
 	// Each of these is set if the cluster has reached that feature level.
-	level10, level11, level13, level14 bool
+	level10, level11, level13, level14, level16 bool
 
 	rules          map[uint64]*Rule             // by number; nil for a removed rule
 	order          []*Rule                      // the cached rules, in the order of first access

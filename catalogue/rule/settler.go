@@ -57,6 +57,7 @@ func newSettler(tx changes.Tx, at kv.Stamp, files int) (*settler, error) {
 	c := &commandState{ruleBook: newRuleBook(tx, at), level9: level >= kv.Level9, budget: files, sizeWork: newSizeWork()}
 	s := &settler{commandState: c, selector: newRSESelector(c), queue: settleQueue{commandState: c}, immobile: map[uint64]bool{}}
 	s.level11, s.level13, s.level14 = level >= kv.Level11, level >= kv.Level13, level >= kv.Level14
+	s.level16 = level >= kv.Level16
 	if s.level10 = level >= kv.Level10; s.level10 && err == nil {
 		s.rulesAboveLimit, err = share.RulesAbove.In(tx)
 	}

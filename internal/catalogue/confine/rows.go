@@ -97,9 +97,7 @@ func (v *View) showRule(value []byte) ([]byte, bool, error) {
 	if err != nil {
 		return nil, false, err
 	}
-	if r.Error != "" {
-		r.Error = withheld
-	}
+	r.Error = v.showRuleError(r.Error)
 	return rule.AppendRecord(nil, r), v.ids[r.DID.Scope], nil
 }
 
@@ -139,7 +137,7 @@ func (v *View) showIndex(table byte, b, value []byte) (_ []byte, shown bool, err
 	return value, shown, err
 }
 
-// showRSE omits the other applications, whose names are usually those of their scopes.
+// showRSE omits hidden scopes, and the other applications, whose names are usually those of their scopes.
 func (v *View) showRSE(value []byte) ([]byte, bool, error) {
 	r, err := rse.ParseRecord(0, value)
 	if err != nil {
@@ -151,9 +149,13 @@ func (v *View) showRSE(value []byte) ([]byte, bool, error) {
 		other, isFolder := strings.CutPrefix(a.Key, attributeFolder)
 		return isFolder && other != v.account || a.Key == account.AttributeApplicationAccounts && !isApplication
 	})
-	for i := range r.Attributes {
-		if r.Attributes[i].Key == account.AttributeApplicationAccounts {
+	for i, a := range r.Attributes {
+		switch a.Key {
+		case account.AttributeApplicationAccounts:
 			r.Attributes[i].Value = v.account
+		case "in_place_for":
+			isHidden := func(item string) bool { return !v.names[strings.TrimSuffix(item, ":*")] }
+			r.Attributes[i].Value = strings.Join(slices.DeleteFunc(strings.Split(a.Value, ","), isHidden), ",")
 		}
 	}
 	return rse.AppendRecord(nil, r), true, nil

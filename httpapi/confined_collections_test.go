@@ -1,0 +1,86 @@
+package httpapi
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/testkit/apitest"
+)
+
+// play performs steps on collections. Names that begin with c are containers. A rule is root's, at ONE, and purges.
+func (ts teamServer) play(t *testing.T, steps string) {
+	t.Helper()
+	for step := range strings.SplitSeq(steps, "; ") {
+		w := strings.Fields(step)
+		path := "/dids/" + strings.Replace(w[1], ":", "/", 1)
+		switch w[0] {
+		case "add":
+			kind := map[bool]string{true: "CONTAINER", false: "DATASET"}[strings.Contains(w[1], ":c")]
+			ts.Do("POST", path, teamDIDs(w[2], `, "type": "`+kind+`"`)).Want(t, 201, "")
+		case "attach":
+			ts.Do("POST", path+"/dids", teamDIDs(w[2], "")).Want(t, 201, "")
+		case "detach":
+			ts.Do("DELETE", path+"/dids", teamDIDs(w[2], "")).Want(t, 200, "")
+		case "rule":
+			ts.Do("POST", "/rules", teamDIDs(w[1], `, "account": "root", "copies": 1, "rse_expression": "ONE", "purge_replicas": true`)).Want(t, 201, "")
+		case "team-rule":
+			ts.team("POST", "/rules", teamRule(w[1], "ONE")).Want(t, 201, "")
+		case "delete":
+			ts.Do("POST", path+"/meta/lifetime", `{"value": 0}`).Want(t, 201, "")
+		case "hand-over":
+			ts.Do("PUT", "/scopes/team/"+w[1], "").Want(t, 201, "")
+		case "level":
+			kv.PutFeatureLevel(ts.Store.Tx, map[string]uint64{"15": kv.Level15, "16": kv.Level16}[w[1]])
+		default:
+			require.Fail(t, step)
+		}
+	}
+}
+
+func TestEndOfACollectionSparesWhatItsScopeMayNotDelete(t *testing.T) {
+	const foreign, own = "add team:in app:f; ", "add app:set app:f; "
+	for steps, stays := range map[string]bool{
+		foreign + "rule team:in; delete team:in":                                true,
+		foreign + "rule team:in; team-rule team:in; delete team:in":             true,
+		foreign + "add hidden:c team:in; rule hidden:c; delete team:in":         true,
+		foreign + "add app:c team:in; rule app:c; delete team:in":               true,
+		own + "add team:c app:set; add app:c team:c; rule app:c; delete team:c": true,
+
+		// The lock is older than the attachment, the owner or the level.
+		own + "add app:c1 app:set; add app:c app:c1; rule app:c; add team:c app:set; attach app:c team:c; delete app:c1; delete team:c": true,
+		own + foreign + "add app:c app:set; rule app:c; team-rule team:in; attach app:c team:in; delete app:set; delete team:in":        true,
+		"add hidden:in app:f; rule hidden:in; hand-over hidden; delete hidden:in":                                                       true,
+		"level 15; " + foreign + "rule team:in; level 16; delete team:in":                                                               true,
+		"level 15; " + foreign + "add app:c team:in; rule app:c; level 16; delete team:in":                                              true,
+
+		"level 15; " + foreign + "rule team:in; delete team:in":                      false,
+		own + foreign + "add hidden:c app:set; rule hidden:c; delete app:set":        false,
+		own + foreign + "add hidden:c app:set; rule hidden:c; delete hidden:c":       false,
+		own + foreign + "add app:c app:set; rule app:c; detach app:set app:f":        false,
+		own + foreign + "rule app:set; rule team:in; delete team:in; delete app:set": false,
+		"add hidden:in app:f; rule hidden:in; delete hidden:in":                      false,
+	} {
+		for _, registrant := range []string{"root", "joe"} {
+			if registrant == "joe" && !stays && !strings.Contains(steps[strings.LastIndex(steps, ";"):], "app:") {
+				continue // an application's original outlives every collection of another scope
+			}
+			t.Run(fmt.Sprint(registrant, " ", steps), func(t *testing.T) {
+				ts := newTeamServer(t)
+				ts.Command(command.TypeAddScope, &command.AddScope{Name: "app", Account: "joe"})
+				ts.Command(command.TypeSetAccountLimit, &command.SetAccountLimit{Account: "joe", Rse: "ONE", Bytes: -1})
+				ts.Do("POST", "/replicas", teamReplica("app:f", ""), apitest.As(registrant)).Want(t, 201, "")
+				ts.play(t, steps)
+				_, d, err := did.Find(ts.Store.Tx, "app", "f")
+				require.NoError(t, err)
+				require.Empty(t, d.Replicas[0].Locks)
+				require.EqualValues(t, map[bool]int64{true: 0, false: did.Obsolete}[stays], d.Replicas[0].Tombstone)
+			})
+		}
+	}
+}

@@ -150,7 +150,7 @@ func (i *rseImport) setAttributes(c *command.ImportedRSE) error {
 }
 
 func (i *rseImport) setAttribute(key, value string) error {
-	if err := validateAttribute(key, value); err != nil || i.rse.hasEffectiveValue(key, names.NormalizeAttribute(value)) {
+	if err := validateAttribute(i.tx, key, value); err != nil || i.rse.hasEffectiveValue(key, names.NormalizeAttribute(value)) {
 		return err
 	}
 	before, _ := i.rse.Attribute(key)

@@ -63,7 +63,7 @@ func (w *worker) newQueue(
 	report func(context.Context, []client.JobReport) error,
 ) *queue {
 	return &queue{
-		lease: lease, avoided: w.markers.awayRSEs, renew: renew, report: report, cfg: &w.cfg, failed: func() { w.failed.Add(1) },
+		lease: w.withFences(lease), avoided: w.markers.awayRSEs, renew: renew, report: report, cfg: &w.cfg, failed: func() { w.failed.Add(1) },
 		reports: make(chan client.JobReport, 1000), slots: make(chan struct{}, w.cfg.Parallel), slotTime: slotTime,
 		held: map[client.Job]context.CancelCauseFunc{}, running: map[client.Job]bool{}, waiting: map[string]int{}, reported: make(chan struct{}, 1),
 	}

@@ -79,6 +79,9 @@ func (del *deleter) emptyQuarantine(ctx context.Context, rse string, until time.
 	// Leave the files that this mover cannot reach to another mover.
 	files = slices.DeleteFunc(files, func(f client.QuarantinedFile) bool { return len(usable(f.PFNs)) == 0 })
 	for batch := range slices.Chunk(files, quarantineBatch) {
+		if err := del.learnFences(ctx); err != nil {
+			return err
+		}
 		if err := del.deleteQuarantined(ctx, rse, batch, usable); err != nil {
 			return err
 		}

@@ -54,7 +54,7 @@ func (w *worker) listStored(ctx context.Context, rse string, names []client.DIDN
 	query := client.ReplicaQuery{DIDs: names, RSEs: rse, Domain: "all", Versions: true, OnlyOwn: true}
 	for r, err := range w.cfg.Client.ListReplicas(ctx, query) {
 		if errors.Is(err, client.ErrNotFound) { // requested files have been deleted from the catalogue
-			return files, nil
+			break
 		}
 		if err != nil {
 			return nil, err
@@ -62,6 +62,9 @@ func (w *worker) listStored(ctx context.Context, rse string, names []client.DIDN
 		if len(r.RSEs[rse]) > 0 {
 			files = append(files, storedAt(&r, rse, usable))
 		}
+	}
+	if err := w.learnFences(ctx); err != nil {
+		return nil, err
 	}
 	return files, nil
 }

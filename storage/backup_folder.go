@@ -33,7 +33,7 @@ func (f backupFolder) Put(ctx context.Context, name string, write func(w io.Writ
 	}
 	defer func() { _ = root.Close() }() // a folder handle has nothing to flush
 	part := "." + name + "." + rand.Text() + temporary
-	err = replaceFile(&Root{Root: root}, part, 0o600, func(file *os.File) error { return write(file) }, func() error {
+	err = replaceFile(fencedRoot{outer: &Root{Root: root}}, part, 0o600, func(file *os.File) error { return write(file) }, func() error {
 		if err := ctx.Err(); err != nil {
 			return err
 		}

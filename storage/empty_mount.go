@@ -40,7 +40,7 @@ func (r *Replicas) LooksEmpty(ctx context.Context, root, expected string) (bool,
 }
 
 // isEmpty reports whether a folder is missing or has no entries.
-func isEmpty(root *Root, name string) bool {
+func isEmpty(root fencedRoot, name string) bool {
 	folder, err := root.Open(name)
 	if err != nil {
 		return errors.Is(err, fs.ErrNotExist)

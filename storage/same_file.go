@@ -77,7 +77,7 @@ type prober interface {
 }
 
 func (r *folderReplica) probe(_ context.Context, look func(name string) error) error {
-	if r.root.isAbsent(r.name) {
+	if r.root.outer.isAbsent(r.name) {
 		return nil
 	}
 	if _, err := r.root.Lstat(r.name); err != nil {
@@ -86,7 +86,7 @@ func (r *folderReplica) probe(_ context.Context, look func(name string) error) e
 	name := partName()
 	probe := path.Join(path.Dir(r.name), name)
 	defer func() { _ = r.root.Remove(probe) }()
-	if err := r.root.WriteFile(probe, nil, 0o644); err != nil {
+	if err := r.root.change(probe, func(root *os.Root, name string) error { return root.WriteFile(name, nil, 0o644) }); err != nil {
 		return err
 	}
 	return look(name)
@@ -199,7 +199,7 @@ func (r *folderReplica) checkSpelling(at string, refusal error) error {
 		if other == name {
 			continue
 		}
-		if r.root.isAbsent(folder + other) {
+		if r.root.outer.isAbsent(folder + other) {
 			return nil
 		}
 		if _, err := r.root.Lstat(folder + other); err != nil {

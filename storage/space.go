@@ -82,7 +82,7 @@ func spaceIn(folders []*folder, clean string, holds bool) (Space, error) {
 			return Space{}, err
 		}
 		defer folder.Close()
-		if holds && isEmpty(root, path.Clean(name)) {
+		if holds && isEmpty(fencedRoot{outer: root}, path.Clean(name)) {
 			return Space{}, fmt.Errorf("nothing is in %s, as if its disk were not mounted: %w", clean, fs.ErrNotExist)
 		}
 		s, err := diskSpace(folder)

@@ -232,6 +232,7 @@ components:
         marker: {type: string, description: 'With `markers`, instead of `stored`: the id that the marker must have. It is empty if the RSE has no marker yet.'}
         away: {type: boolean, description: 'With `markers`: the marker was missing when a mover last looked.'}
         may_report: {type: boolean, description: 'With `markers`: the RSE has a marker or may get one, and your account may report it with `POST /trash/report`.'}
+        confined_folders: {type: array, items: {type: string}, description: 'With `markers`, at a local RSE: the folders of confined accounts below the root. Follow no symbolic link out of them.'}
         has_files: {type: boolean, description: 'With `markers`: the RSE has available replicas.'}
         due: {type: boolean, description: 'With `markers`: no mover has found the marker within the last 10 minutes.'}
     Job:

@@ -35,7 +35,7 @@ func ReadForDID(body *rucio.Fields, scope, name string, limit int) ([]*command.A
 		}
 		// As in Rucio, a rule that is created with its DID gets the transfer activity "default" if it names none.
 		// Rules from POST /rules have a different default.
-		options.Activity = cmp.Or(options.Activity, "default")
+		options.Activity = cmp.Or(options.Activity, activityWithDID)
 		all[i] = &command.AddRules{Dids: []*command.DIDName{{Scope: scope, Name: name}}, Options: options, Ids: newIDs(1)}
 	}
 	return all, nil

@@ -14,7 +14,7 @@ type Keepers struct {
 	Originals map[string]string `json:"originals"`
 }
 
-// KeepingRule is a rule as it concerns one file.
+// KeepingRule is a rule as it concerns one file. ID and Account are "" if the rule is hidden from a confined account.
 type KeepingRule struct {
 	ID      string `json:"id"`
 	Account string `json:"account"`

@@ -194,7 +194,7 @@ components:
                 type: object
                 required: [id, account, state, copies, rses, trusted, until]
                 properties:
-                  id: {type: string}
+                  id: {type: string, description: 'Empty, like `account`, if the rule is hidden from your confined account. Such a rule is described only by its locks on the file.'}
                   account: {type: string}
                   state: {type: string}
                   copies: {type: integer}

@@ -1,6 +1,7 @@
 package query
 
 import (
+	"errors"
 	"maps"
 	"slices"
 
@@ -97,7 +98,9 @@ func (s *keeperSearch) findKeepers(ref kv.Ref, d *did.DID) (*Keepers, error) {
 	}
 	for _, number := range slices.Sorted(maps.Keys(ends)) {
 		one, err := s.describeRule(number, ref, d)
-		if err != nil {
+		if errors.Is(err, kv.ErrConfined) {
+			one = describeHiddenRule(number, d)
+		} else if err != nil {
 			return nil, err
 		}
 		if one.RSEs = lockedAt[number]; ends[number] != ruleends.Never {
@@ -140,6 +143,21 @@ func (s *keeperSearch) describeRule(number uint64, file kv.Ref, d *did.DID) (one
 		one.Trusted, err = s.managesScope(one.Account, file.Scope)
 	}
 	return one, err
+}
+
+// describeHiddenRule describes a rule that a confined account may not read, by its locks on a file. It has no names,
+// and is not trusted.
+func describeHiddenRule(number uint64, d *did.DID) KeepingRule {
+	one := KeepingRule{State: command.RuleOK}
+	for i := range d.Replicas {
+		if r := &d.Replicas[i]; r.LockedBy(number) {
+			one.Copies++
+			if !r.IsPresent() {
+				one.State = command.RuleReplicating
+			}
+		}
+	}
+	return one
 }
 
 // managesScope reports whether an account is an administrator, or owns a scope.

@@ -1,13 +1,15 @@
 // Package custody tests that movers destroy no file by mistake. Each seed is one run with a real node, real movers and real
 // folders. Two owners, a stranger and root act at random. Servers fail, movers die or see only their own site, and root restores
 // older backups. Disks are unmounted, lost, swapped, mounted twice or return errors. The catalogue learns of that only from
-// movers and commands, most of which run as real processes (commands_test.go). Every fifth seed has the movers of 0.2.0 to 0.7.0, and
+// movers and commands, most of which run as real processes (commands_test.go). Every fifth seed has the movers of 0.2.0 to 0.8.0, and
 // every seventh one has exFAT disks, which ignore case. Mounts need root; without it, the runs leave them out.
 //
 // In every third seed, some RSEs have keep_last_copies=true. TestLastCopies has such RSEs in every seed, and plays scenes
 // (scenes_test.go): renames, free, other accounts' rules, unknown files, a cache, a server that ignores case, restored snapshots and
 // old catalogues. At these RSEs, a second oracle (guarantee_test.go) uses only the disks and the test's record of its own acts.
 // Each history has a last phase (last_phase_test.go): all lifetimes pass, all storage evicts what it may, and all trash falls due.
+//
+// TestTeams has two confined teams, and an admin who puts the files of each into the collections of the other (teams_test.go).
 //
 // The oracle (ledger_test.go, purge_test.go, damage_test.go) reads the disks and keeps its own record of who wants which content.
 // A run fails with one of these checks:
@@ -23,6 +25,7 @@
 //	copies     a rule lacks copies although all storages work again
 //	deletion   a file that everybody has given up stays on a disk, or in the trash after its time
 //	content    an available replica lacks the present content of a file that an application replaces (TestReplacements)
+//	teams      a team has changed or received a file of the other, or has removed a copy that was registered for it (TestTeams)
 //	harness    a request that must succeed has failed, or a mover does not end
 //
 // The check guarantee exempts only temporary files, and an unreadable copy that was lost after its verification.

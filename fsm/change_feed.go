@@ -8,18 +8,16 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// recordChanges advances the catalogue's revision counter after a command, and writes the command's events as one
-// record of the change feed.
+// recordChanges advances the catalogue's revision counter after a command, and writes the command's events to the
+// change feed.
 func (m *Machine) recordChanges(at kv.Stamp, index uint64) {
 	noted := &m.overlay.noted
 	m.state.revision += max(noted.Count(), 1)
-	key, value := noted.Record(at, index, m.state.feed.Total)
-	if key == nil {
-		return
+	for key, value := range noted.Records(at, index, m.state.feed.Total) {
+		m.overlay.Put(key, value)
+		m.state.feed.Total += changes.RecordSize(key, value)
+		m.state.feedChanged = true
 	}
-	m.overlay.Put(key, value)
-	m.state.feed.Total += uint64(len(key) + len(value))
-	m.state.feedChanged = true
 	noted.Begin() // frees large buffers now, because the next command may be long in coming
 }
 

@@ -41,6 +41,9 @@ func (m *Machine) applyCommand(index uint64, c *command.Command) (command.Result
 // executeCommand runs a command and returns its result. A refusal is a result. After an error, the
 // machine must stop.
 func (m *Machine) executeCommand(index uint64, run *commandHandler, c *command.Command) (command.Result, error) {
+	if m.state.entry.defers(c) {
+		return m.deferCommand(index, c), nil
+	}
 	if c.Type == command.TypeOnce {
 		return m.executeOnce(index, c)
 	}
@@ -53,10 +56,14 @@ func (m *Machine) executeCommand(index uint64, run *commandHandler, c *command.C
 	}
 	m.pace.NoteWrite(c.Issuer)
 	m.overlay.beginCommand()
+	if m.state.entry.applies {
+		m.overlay.noted.SplitRecords()
+	}
 	at := kv.Stamp{Revision: m.state.revision + 1, Time: m.state.time, Issuer: c.Issuer}
 	started := time.Now() // only for metrics and throttling of slow writers; it does not affect the replicated state
 	payload, err := m.runWithLimits(index, run, at, c.Payload, started)
 	took, work := time.Since(started), m.overlay.cost.totalWork(len(c.Payload))
+	m.state.entry.charge(&m.overlay.cost)
 	m.chargeInMemory(index, c, work, started)
 	m.pace.End(took, work)
 	m.stats.observeCommand(c.Type, took)

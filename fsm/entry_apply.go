@@ -110,6 +110,9 @@ func (m *Machine) applyCommands(entry *raft.Log) ([]command.Result, error) {
 	// stopped.
 	m.state.timeStands = decoded.Time <= m.state.time+1
 	m.state.time = max(decoded.Time, m.state.time+1)
+	if err := m.state.entry.begin(m.overlay); err != nil {
+		return nil, err
+	}
 	results := make([]command.Result, len(decoded.Commands))
 	for i := range decoded.Commands {
 		c := &decoded.Commands[i]

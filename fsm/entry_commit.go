@@ -19,7 +19,9 @@ func (m *Machine) commitBatch() error {
 	}
 	defer s.release()
 	st, tx := m.state, m.overlay
-	st.sessions.writeChanged(tx)
+	if err := st.sessions.writeChanged(tx); err != nil {
+		return err
+	}
 	kv.PutClock(tx, st.revision, st.time)
 	if st.feedChanged {
 		changes.PutFeed(tx, st.feed)
@@ -31,7 +33,10 @@ func (m *Machine) commitBatch() error {
 	if st.termsChanged {
 		tx.Put(kv.LocalKey(localTerms), appendTimeline(nil, st.terms))
 	}
-	batch := s.db.NewBatchWithSize(tx.size() + tx.size()/4)
+	if m.cfg.beforeCommit != nil {
+		m.cfg.beforeCommit(tx)
+	}
+	batch := s.db.NewBatchWithSize(tx.size() + batchOverhead*(len(tx.changes)+1))
 	defer batch.Close()
 	keys, err := tx.writeTo(batch, m.noteWrite)
 	if err == nil {
@@ -51,7 +56,7 @@ func (m *Machine) commitBatch() error {
 		return err
 	}
 	if tx.referenceChanged {
-		m.reference.beginGeneration()
+		m.reference.beginGeneration(m.cfg.CacheBytes)
 	}
 	m.reader.gaps.Commit()
 	st.membersChanged, st.feedChanged, st.termsChanged = false, false, false
@@ -92,6 +97,9 @@ func (m *Machine) afterCommit(s *store) error {
 	m.publishIndex()
 	return nil
 }
+
+// batchOverhead is the space that Pebble's batch reserves for the kind and the lengths of one write.
+const batchOverhead = 12
 
 // commitBytes is the size of the buffered, uncommitted writes at which the state machine commits them before the
 // end of the batch of log entries, so that large entries cannot exhaust memory.

@@ -39,6 +39,7 @@ func (m *Machine) executeOnce(index uint64, c *command.Command) (command.Result,
 		return command.Result{Code: command.CodeKeyReused, Index: index, Message: "the key was used for another request"}, nil
 	case found:
 		m.stats.countCommand(c.Type, outcomeRepeated)
+		m.state.entry.written += len(kept.Result)
 		result, _, err := command.ParseResult(kept.Result)
 		result.Repeated = true
 		return result, err

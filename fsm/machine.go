@@ -165,7 +165,7 @@ func (m *Machine) adoptStore(s *store, st *state) {
 	m.reader = &dbReader{db: s.db, again: true, unflushed: newUnflushedFilter(s.db, unflushedKeys)}
 	m.counters = rseCounters{}
 	m.overlay = newOverlay(commandReader{m.reader, &m.reference, m.counters})
-	m.reference.beginGeneration()
+	m.reference.beginGeneration(m.cfg.CacheBytes)
 	m.onceFrom = 0
 	if st.clusterID != nil {
 		m.clusterID.Store(st.clusterID)

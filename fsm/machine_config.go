@@ -34,6 +34,8 @@ type Config struct {
 
 	fs    vfs.FS           // file system that tests substitute; nil means the real disk
 	extra []commandHandler // additional commands that tests register
+	// beforeCommit lets tests examine the writes of each batch.
+	beforeCommit func(*overlay)
 }
 
 // On returns a copy of the configuration that uses fs instead of the real disk. It is for tests.

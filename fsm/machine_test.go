@@ -18,6 +18,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/testkit/valuesize"
 )
 
 // Pebble leaves a goroutine of its scheduler behind where opening a store fails, as tests with
@@ -89,7 +90,15 @@ func joinScan(v kv.View, low, high []byte) (string, error) {
 func testConfig(fs vfs.FS) Config {
 	return Config{
 		Dir: "/state", MemTableBytes: 1 << 20, CacheBytes: 1 << 20, Strict: true, fs: fs,
-		extra: []commandHandler{ownCommand(typeScript, runScript)},
+		extra: []commandHandler{ownCommand(typeScript, runScript)}, beforeCommit: panicAtLargeValue,
+	}
+}
+
+func panicAtLargeValue(o *overlay) {
+	for _, c := range o.changes {
+		if err := valuesize.Check(o, c.key, c.value); err != nil && c.key[0] != scriptTable[0] {
+			panic(err)
+		}
 	}
 }
 

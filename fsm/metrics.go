@@ -20,6 +20,8 @@ const (
 	// outcomeVoid is a command that was not executed, because the session with which its proposer detects
 	// duplicates is unknown, or its sequence number in that session is stale.
 	outcomeVoid = "void"
+	// outcomeDeferred is a command that was not executed, because its log entry was full.
+	outcomeDeferred = "deferred"
 )
 
 type metrics struct {

@@ -67,6 +67,7 @@ func newOverlay(base kv.View) *overlay {
 
 // beginCommand starts a command. Until the next call, rollback can undo its writes.
 func (o *overlay) beginCommand() {
+	clear(o.journal) // its values would keep the memory of earlier batches alive
 	o.journal = o.journal[:0]
 	o.noted.Begin()
 	o.cost = cost{}
@@ -91,6 +92,7 @@ func (o *overlay) reset() {
 	}
 	clear(o.indexes)
 	clear(o.changes)
+	clear(o.journal)
 	o.changes, o.journal = o.changes[:0], o.journal[:0]
 	o.order.reset()
 	o.memory.reset()
@@ -159,8 +161,23 @@ func (o *overlay) ExemptBytes() (end func()) {
 
 func (o *overlay) Put(key, value []byte) {
 	if o.cost.exceeded == nil {
-		o.writeChange(key, o.memory.copy(value), changePut)
+		o.writeChange(key, o.copyValue(key, value), changePut)
 	}
+}
+
+// smallValue is the size up to which a value always goes into the arena.
+const smallValue = 256
+
+// copyValue copies the new value of a key. A command may write one key thousands of times, which counts only once
+// against its limit. The arena would keep all these versions, so the garbage collector gets them instead.
+func (o *overlay) copyValue(key, value []byte) []byte {
+	if len(value) > smallValue {
+		if place, known := o.indexes[string(key)]; known {
+			o.memory.used += max(len(value)-len(o.changes[place].value), 0)
+			return slices.Clip(slices.Clone(value))
+		}
+	}
+	return o.memory.copy(value)
 }
 
 func (o *overlay) Delete(key []byte) {

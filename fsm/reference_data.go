@@ -13,8 +13,9 @@ import (
 // one of them ends the generation, and the next one begins empty.
 
 const (
-	// referenceCacheBytes bounds the size of the cached reference records and their keys. A full cache is emptied.
-	referenceCacheBytes = 32 << 20
+	// The size of the block cache, divided by referenceShare, bounds that of the cached reference records and their
+	// keys. A full cache is emptied.
+	referenceShare = 8
 	// maxReferenceRecord is the size of the largest record that is cached.
 	maxReferenceRecord = 64 << 10
 	// referenceOverhead is about what a cached record takes besides its key and value.
@@ -29,6 +30,7 @@ type referenceGeneration struct {
 	mu     sync.RWMutex
 	values map[string]referenceValue
 	bytes  int
+	limit  int
 }
 
 type referenceValue struct {
@@ -50,7 +52,7 @@ func (g *referenceGeneration) cacheValue(key, value []byte, found bool) {
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.bytes > referenceCacheBytes {
+	if g.bytes > g.limit {
 		clear(g.values)
 		g.bytes = 0
 	}
@@ -80,9 +82,9 @@ type referenceData struct {
 // record becomes visible, and call beginGeneration afterwards to start an empty cache.
 func (d *referenceData) endGeneration() { d.current.Store(nil) }
 
-func (d *referenceData) beginGeneration() {
+func (d *referenceData) beginGeneration(blockCache int64) {
 	d.last++
-	d.current.Store(&referenceGeneration{number: d.last, values: map[string]referenceValue{}})
+	d.current.Store(&referenceGeneration{number: d.last, values: map[string]referenceValue{}, limit: int(blockCache / referenceShare)})
 }
 
 // readThrough reads a key from r, through the cache g if the key holds reference data (accounts, identities,

@@ -9,6 +9,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/longvalue"
 )
 
 // maxClosed is the number of closed session ids that are remembered per node name. A delayed RegisterSession
@@ -50,7 +51,13 @@ func loadSessions(v kv.View) (sessions, error) {
 
 func listSessions(v kv.View) ([]*session, error) {
 	low, high := kv.SessionRange()
-	return kv.Collect(kv.Records(v, low, high, func(_, value []byte) (*session, error) { return parseSession(value) }))
+	return kv.Collect(kv.Records(v, low, high, func(key, first []byte) (*session, error) {
+		value, err := longvalue.Complete(v, key, first)
+		if err != nil {
+			return nil, err
+		}
+		return parseSession(value)
+	}))
 }
 
 func (all *sessions) markChanged(s *session) {
@@ -61,14 +68,17 @@ func (all *sessions) markChanged(s *session) {
 }
 
 // writeChanged writes each session that has changed since the last commit to the store, as one record.
-func (all *sessions) writeChanged(tx changes.Tx) {
+func (all *sessions) writeChanged(tx changes.Tx) error {
 	for _, s := range all.touched {
 		s.touched = false
 		if all.byID[s.id] == s { // skip a session that a newer session of the same node has replaced
-			tx.Put(kv.SessionKey(s.member.Node), appendSession(nil, s))
+			if err := longvalue.Put(tx, kv.SessionKey(s.member.Node), appendSession(nil, s)); err != nil {
+				return err
+			}
 		}
 	}
 	all.touched = all.touched[:0]
+	return nil
 }
 
 // registerSession opens a session, and closes the earlier one of the same node name. Repeating a

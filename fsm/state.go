@@ -35,6 +35,7 @@ type state struct {
 	debts share.Debts
 	lone  share.Lone
 	burst share.Burst
+	entry entryBudget
 
 	membersChanged, feedChanged, termsChanged bool // whether the membership, change feed or Raft term history has uncommitted changes
 }

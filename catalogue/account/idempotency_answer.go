@@ -8,6 +8,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/longvalue"
 )
 
 // Answer is the stored response to a request with an idempotency key. A repeated request gets the same response.
@@ -30,8 +31,12 @@ const answerFormat = 1
 // FindAnswer returns the stored response to an account's request with an idempotency key. It returns false if
 // there is none, or if it has expired at the log time now.
 func FindAnswer(v kv.View, account string, key []byte, now int64) (Answer, bool, error) {
-	b, found, err := v.Get(answerKey(account, key))
+	place := answerKey(account, key)
+	b, found, err := v.Get(place)
 	if err != nil || !found {
+		return Answer{}, false, err
+	}
+	if b, err = longvalue.Complete(v, place, b); err != nil {
 		return Answer{}, false, err
 	}
 	a, err := ParseAnswer(b)
@@ -56,9 +61,8 @@ func PutAnswer(tx changes.Tx, account string, key []byte, a Answer) error {
 		}
 		tx.Delete(OnceExpiryKey(old.Expires, place))
 	}
-	tx.Put(place, AppendAnswer(nil, a))
 	tx.Put(OnceExpiryKey(a.Expires, place), nil)
-	return nil
+	return longvalue.Put(tx, place, AppendAnswer(nil, a))
 }
 
 // ForgetAnswers deletes a few expired responses to requests with an idempotency key. from is a lower bound on the expiry times
@@ -81,7 +85,9 @@ func ForgetAnswers(tx changes.Tx, from, now int64) (int64, error) {
 			return from, err
 		}
 		from = int64(at)
-		tx.Delete(append([]byte{kv.TableAnswer}, rest...))
+		if err := longvalue.Delete(tx, append([]byte{kv.TableAnswer}, rest...)); err != nil {
+			return from, err
+		}
 		tx.Delete(key)
 	}
 	if len(expired) < maxExpiredPerCommand {

@@ -1,6 +1,9 @@
 package changes
 
 import (
+	"bytes"
+	"iter"
+
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
@@ -8,9 +11,16 @@ import (
 // safe for concurrent use.
 type Log struct {
 	count  uint64
-	events []byte
+	events []byte // of the open record
 	names  changeNames
 	record []byte
+	// splits is set by SplitRecords. closed then holds the records before the open one.
+	splits bool
+	closed []closedRecord
+	// size is the length that the events would have in one record. Once a record is closed, unsplit has the names
+	// that such a record would abbreviate.
+	size    int
+	unsplit changeNames
 	// followed holds the command's events that rules must react to, until package rule fetches them.
 	followed []Followed
 	// made holds the collections that the command has created, until package subscription fetches them.
@@ -18,6 +28,20 @@ type Log struct {
 	// edits holds the command's changes to the metadata of collections, until package subscription fetches them.
 	edits []Edit
 }
+
+// closedRecord has the encoded events of a record. end is the number of the command's events up to its last one.
+type closedRecord struct {
+	events []byte
+	end    uint64
+}
+
+// recordBytes is the size from which a record takes no further event. Pebble never splits a value, and an iterator
+// holds one block of each sorted run, so a scan near the feed needs dozens of times this size. It must never change.
+const recordBytes = 32 << 10
+
+// SplitRecords spreads the events of the running command over small records, as feature level 16 does. Call it after
+// Begin.
+func (l *Log) SplitRecords() { l.splits = true }
 
 // maxReusedBytes is the largest buffer of events that a Log keeps for the next command.
 const maxReusedBytes = 1 << 20
@@ -28,14 +52,16 @@ func (l *Log) Begin() {
 		l.events, l.record = nil, nil
 	}
 	l.count, l.events, l.followed, l.made, l.edits = 0, l.events[:0], nil, nil, nil
+	l.splits, l.closed, l.size = false, nil, 0
 	l.names.reset()
 }
 
 // Count returns how many events the command has emitted.
 func (l *Log) Count() uint64 { return l.count }
 
-// Size returns how many bytes the events of the command take in the feed.
-func (l *Log) Size() int { return len(l.events) }
+// Size returns how many bytes the events of the command take in one record. Further records repeat some names, but
+// that must not push a command over its limit on written bytes.
+func (l *Log) Size() int { return l.size }
 
 // Note adds a change event of the running command, and returns the event's revision, its position in the change
 // feed. at holds the command's time and first revision.
@@ -46,19 +72,54 @@ func (l *Log) Note(at kv.Stamp, c *Change) (revision uint64) {
 	if c.Kind >= ReplicaVouched {
 		return at.Revision
 	}
+	if l.splits && len(l.events) >= recordBytes {
+		l.closeRecord()
+	}
 	l.events = l.names.appendChange(l.events, c)
+	if len(l.closed) == 0 {
+		l.size = len(l.events)
+	} else {
+		l.record = l.unsplit.appendChange(l.record[:0], c)
+		l.size += len(l.record)
+	}
 	l.count++
 	return at.Revision + l.count - 1
 }
 
-// Record returns the key and value of the feed record with the command's events, or nil if there are none. Both are
-// valid until Begin. index is the index of the log entry, and total the size of all earlier records in bytes.
-func (l *Log) Record(at kv.Stamp, index, total uint64) (key, value []byte) {
-	if l.count == 0 {
-		return nil, nil
+func (l *Log) closeRecord() {
+	if len(l.closed) == 0 {
+		l.unsplit, l.names = l.names, l.unsplit
 	}
-	h := recordHeader{index: index, time: at.Time, Total: total, issuer: at.Issuer, count: l.count}
-	l.record = h.append(l.record[:0])
-	l.record = append(l.record, l.events...)
-	return changeKey(at.Revision + l.count - 1), l.record
+	l.closed = append(l.closed, closedRecord{bytes.Clone(l.events), l.count})
+	l.events = l.events[:0]
+	l.names.reset()
+}
+
+// Records returns the keys and values of the feed records with the command's events. A value is valid until the next
+// one, Note or Begin. index is the index of the log entry, and total the size of all earlier records in bytes.
+func (l *Log) Records(at kv.Stamp, index, total uint64) iter.Seq2[[]byte, []byte] {
+	return func(yield func(key, value []byte) bool) {
+		h := recordHeader{index: index, time: at.Time, Total: total, issuer: at.Issuer}
+		for i, done := 0, uint64(0); done < l.count; i++ {
+			next := closedRecord{l.events, l.count}
+			if i < len(l.closed) {
+				next = l.closed[i]
+			}
+			h.count, done = next.end-done, next.end
+			l.record = append(h.append(l.record[:0]), next.events...)
+			key := changeKey(at.Revision + done - 1)
+			if !yield(key, l.record) {
+				return
+			}
+			h.Total += RecordSize(key, l.record)
+		}
+	}
+}
+
+// Record returns the first of Records, or nil if there are no events. Without SplitRecords, it is the only one.
+func (l *Log) Record(at kv.Stamp, index, total uint64) (key, value []byte) {
+	for key, value = range l.Records(at, index, total) {
+		break
+	}
+	return key, value
 }

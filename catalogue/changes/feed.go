@@ -158,7 +158,25 @@ func FindTrim(v kv.View, before int64, most uint64) (through uint64, err error) 
 	if low == f.Through {
 		return 0, nil
 	}
-	return low, nil
+	return endOfWrite(v, low)
+}
+
+// endOfWrite returns the last revision of the record with a revision, or of the records that may continue it. So the
+// feed never begins with a part of a write's events.
+func endOfWrite(v kv.View, revision uint64) (last uint64, err error) {
+	var index uint64
+	err = v.Scan(changeKey(revision), kv.PrefixEnd([]byte{kv.TableChange}), func(key, value []byte) (bool, error) {
+		c, err := OpenRecord(key, value)
+		if err != nil {
+			return false, err
+		}
+		if last != 0 && c.index != index {
+			return false, nil
+		}
+		last, index = c.Last, c.index
+		return len(value) >= recordBytes, nil
+	})
+	return last, err
 }
 
 // Trim returns f updated for a TrimChanges command, which drops the oldest events of the change feed. due is false

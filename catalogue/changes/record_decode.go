@@ -9,7 +9,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// recordHeader starts a record, which holds the events of one command. The record's key is the revision of its last event.
+// recordHeader starts a record, which holds events of one command. The record's key is the revision of its last event.
 type recordHeader struct {
 	index uint64
 	time  int64
@@ -34,7 +34,7 @@ func readChangeHeader(r *kv.RecordReader) recordHeader {
 	return recordHeader{index: r.Uvarint(), time: r.Varint(), Total: r.Uvarint(), issuer: r.Text(), count: r.Uvarint()}
 }
 
-// Record decodes one stored record of the change feed, which holds the events of one command.
+// Record decodes one stored record of the change feed, which holds events of one command.
 type Record struct {
 	recordHeader
 	Last  uint64 // revision of the last event
@@ -42,7 +42,7 @@ type Record struct {
 	names changeNames
 }
 
-// OpenRecord reads the header of a stored change feed record, which holds the events of one command. The events
+// OpenRecord reads the header of a stored change feed record, which holds events of one command. The events
 // are decoded later, so value must stay valid.
 func OpenRecord(key, value []byte) (*Record, error) {
 	last, rest, err := kv.ParseNumber(key[1:])

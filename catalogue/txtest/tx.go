@@ -3,6 +3,7 @@ package txtest
 import (
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/internal/testkit/valuesize"
 )
 
 // Tx is an in-memory changes.Tx whose change feed is stored as the state machine stores it. Use
@@ -48,6 +49,14 @@ func (t *Tx) Scan(low, high []byte, visit func(key, value []byte) (bool, error))
 	return t.MemStore.Scan(low, high, visit)
 }
 
+// Put implements kv.Writer. From feature level 16 on, it panics at a value that is too large for its table.
+func (t *Tx) Put(key, value []byte) {
+	if err := valuesize.Check(t.MemStore, key, value); err != nil {
+		panic(err)
+	}
+	t.MemStore.Put(key, value)
+}
+
 // Note implements changes.Tx.
 func (t *Tx) Note(at kv.Stamp, c changes.Change) uint64 {
 	t.Writes++
@@ -55,6 +64,9 @@ func (t *Tx) Note(at kv.Stamp, c changes.Change) uint64 {
 		t.before = t.flushEvents()
 		t.changes.Begin()
 		t.running = at
+		if level, _ := kv.FeatureLevel(t.MemStore); level >= kv.Level16 {
+			t.changes.SplitRecords()
+		}
 	}
 	return t.changes.Note(at, &c)
 }
@@ -87,17 +99,16 @@ func (t *Tx) Trim(through uint64) {
 
 // flushEvents stores the events of the running command and returns the size of the change feed in bytes.
 func (t *Tx) flushEvents() uint64 {
-	key, value := t.changes.Record(t.running, t.running.Revision, t.before)
-	if key == nil {
-		return t.before
+	feed := changes.Feed{Through: t.through, Total: t.before}
+	for key, value := range t.changes.Records(t.running, t.running.Revision, t.before) {
+		feed.Total += changes.RecordSize(key, value)
+		t.writeUncounted(func() {
+			if t.Revision() > t.through {
+				t.MemStore.Put(key, value)
+			}
+			changes.PutFeed(t, feed)
+		})
 	}
-	feed := changes.Feed{Through: t.through, Total: t.before + changes.RecordSize(key, value)}
-	t.writeUncounted(func() {
-		if t.Revision() > t.through {
-			t.Put(key, value)
-		}
-		changes.PutFeed(t, feed)
-	})
 	return feed.Total
 }
 

@@ -28,6 +28,8 @@ type dispatcher struct {
 	sending sync.WaitGroup
 	// crowded is set if the last group had several commands, so that more writers are likely to be ready to run.
 	crowded bool
+	// deferred is the time at which apply last deferred a command that this node had appended, or nil.
+	deferred atomic.Pointer[time.Time]
 }
 
 // dispatchGroups sends the queued proposals until the node ends.
@@ -162,7 +164,8 @@ func (d *dispatcher) appendGroup(ps []*Proposal, commands []command.Command) {
 	w := d.w
 	c := w.Raft()
 	var waits []func()
-	for _, e := range encodeEntries(&w.clock, commands) {
+	ps, entries := d.encodeGroup(ps, commands)
+	for _, e := range entries {
 		part := ps[:e.count]
 		ps = ps[e.count:]
 		if e.err != nil {
@@ -181,6 +184,7 @@ func (d *dispatcher) appendGroup(ps []*Proposal, commands []command.Command) {
 			w.Queue.recordResponseTime(part)
 			for i, p := range part {
 				p.enterApplyStage(begun)
+				d.noteDeferral(&results[i])
 				d.deliverResult(p, results[i])
 			}
 		})

@@ -37,6 +37,12 @@ type Entry struct {
 // encodeEntries encodes commands as one log entry. It halves a group that is too large, so only a
 // command that is too large alone fails. Entries are stamped in their order.
 func encodeEntries(clock *Clock, commands []command.Command) []Entry {
+	// Apply never defers the cluster's own commands, but clients can cause many expiries at once. So each begins an entry.
+	for i := 1; i < len(commands); i++ {
+		if commands[i].Type == command.TypeExpireDIDs {
+			return append(encodeEntries(clock, commands[:i]), encodeEntries(clock, commands[i:])...)
+		}
+	}
 	data, err := command.EncodeEntry(command.Entry{Time: clock.nextStamp(), Commands: commands})
 	switch {
 	case err == nil:

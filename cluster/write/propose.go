@@ -12,7 +12,8 @@ import (
 // Propose appends a command to the log from any node, and returns its result once the leader has applied it.
 // A command that the catalogue refuses is a Result whose code is not CodeOK, not an error. An error is always
 // a *command.Error. Without a deadline in ctx, Propose waits for Config.ProposeTimeout. The payload must not
-// change until Propose returns.
+// change until Propose returns. A Result with CodeQueueFull means that the log entry was full: the command was not
+// executed, and may be proposed again.
 func (w *Writer) Propose(ctx context.Context, t command.Type, issuer string, payload []byte) (command.Result, error) {
 	r, err := w.propose(ctx, t, issuer, payload)
 	w.Metrics.countProposal(r, err)

@@ -19,7 +19,7 @@ var imports = map[string][]string{
 	"catalogue/kv":       {"command"},
 	"catalogue/names":    {"catalogue/kv", "command"},
 	"catalogue/changes":  {"catalogue/kv", "command"},
-	"catalogue/account":  {"catalogue/kv", "catalogue/names", "catalogue/changes", "command"},
+	"catalogue/account":  {"internal/catalogue/longvalue", "catalogue/kv", "catalogue/names", "catalogue/changes", "command"},
 	"catalogue/rse":      {"internal/catalogue/rseindex", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "command"},
 	"catalogue/exchange": {"catalogue/kv", "catalogue/changes", "catalogue/account", "catalogue/rse", "command"},
 	"catalogue/did":      {"internal/catalogue/signedurl", "catalogue/internal/metaindex", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "command"},
@@ -33,6 +33,7 @@ var imports = map[string][]string{
 
 	"catalogue/internal/metaindex": {"catalogue/kv"},
 	"catalogue/internal/ruleends":  {"catalogue/kv", "catalogue/did", "catalogue/rule"},
+	"internal/catalogue/longvalue": {"catalogue/kv"},
 	"internal/catalogue/idset":     {"catalogue/kv"},
 	"internal/catalogue/rseindex":  {"catalogue/kv"},
 	"catalogue/internal/graph":     {"catalogue/kv", "catalogue/did"},
@@ -74,6 +75,7 @@ var imports = map[string][]string{
 	"fsm/suspect": {"fsm/disk"},
 	"fsm/archive": {"fsm/disk", "command"},
 	"fsm": {
+		"internal/catalogue/longvalue",
 		"fsm/disk", "fsm/archive", "fsm/suspect", "catalogue/kv", "catalogue/changes", "catalogue/account", "catalogue/registry", "command",
 		"fsm/internal/gaps", "internal/text/shell", "internal/process/halt", "internal/catalogue/rewind", "internal/catalogue/share",
 	},

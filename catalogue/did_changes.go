@@ -35,6 +35,8 @@ type didChanges struct {
 	// foreign counts the parent datasets that belong to other accounts, and that the command has read without
 	// counting them against its limit on work (see maxForeignParents).
 	foreign int
+	// decodedKeys counts the metadata keys that the command has read.
+	decodedKeys int
 
 	// allowed caches the kinds of change, by scope, for which the issuing account has passed the permission check.
 	allowed map[scopeEffect]bool
@@ -53,6 +55,7 @@ type changedDID struct {
 	allowed didEffect           // the kinds of change to this DID (create, attach and so on) that are already authorized
 	empty   bool                // set if the DID is a collection that has no children in the store
 	stored  []did.MetadataEntry // the DID's metadata before the command; read from the store when first needed
+	packed  []byte              // the same metadata as a record, beyond maxDecodedKeys; stored then has only the key events
 	read    bool                // set once the DID's existing metadata has been loaded from the store
 	meta    did.MetadataEdits   // the command's changes to the DID's metadata
 	planned []did.MetadataEntry // the initial metadata, if the command registers the DID as a new file
@@ -398,7 +401,12 @@ func (c *didChanges) writeMetadata(tx changes.Tx, d *changedDID) error {
 	}
 	d.changed = true
 	if d.read && d.events.IsZero() {
-		return did.PutMetadataOver(tx, c.at, d.ref, d.did, d.stored, meta)
+		stored, err := c.storedMetadata(d)
+		if err != nil {
+			return err
+		}
+		d.stored, d.packed = nil, nil // tx now gets a copy
+		return did.PutMetadataOver(tx, c.at, d.ref, d.did, stored, meta)
 	}
 	return did.PutMetadata(tx, c.at, d.ref, d.did, meta)
 }

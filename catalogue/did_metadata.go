@@ -1,7 +1,9 @@
 package catalogue
 
 import (
+	"bytes"
 	"math"
+	"strings"
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
@@ -69,6 +71,9 @@ func (c *didChanges) storedEvents(d *changedDID) (int64, error) {
 	if d.did.HoldsEvents() {
 		return did.StoredEvents(c.v, d.ref, d.did)
 	}
+	if d.packed != nil {
+		return did.EventsIn(d.stored)
+	}
 	stored, err := c.storedMetadata(d)
 	if err != nil {
 		return 0, err
@@ -79,6 +84,9 @@ func (c *didChanges) storedEvents(d *changedDID) (int64, error) {
 // storedMetadata returns the metadata that a DID had before the command, and caches it. A command may read only a
 // limited number of records, and large metadata counts as several.
 func (c *didChanges) storedMetadata(d *changedDID) ([]did.MetadataEntry, error) {
+	if d.packed != nil {
+		return did.ParseMetadata(d.packed)
+	}
 	if d.read || d.isNew {
 		return d.stored, nil
 	}
@@ -86,8 +94,25 @@ func (c *didChanges) storedMetadata(d *changedDID) ([]did.MetadataEntry, error) 
 	if err != nil {
 		return nil, err
 	}
-	d.stored, d.read = stored, true
+	c.keepMetadata(d, stored)
 	return stored, c.work.SpendOn(max(did.MetadataBytes(stored)-did.FreeMetadata, 0)/did.MetadataPerRecord, "the metadata of '"+d.ref.Name+"'")
+}
+
+// maxDecodedKeys is the number of metadata keys that a command keeps decoded. A short key then takes eight times its
+// stored size, which no limit counts.
+const maxDecodedKeys = 200_000
+
+// keepMetadata caches the stored metadata of a DID.
+func (c *didChanges) keepMetadata(d *changedDID, stored []did.MetadataEntry) {
+	d.read = true
+	if c.decodedKeys += len(stored); c.decodedKeys <= maxDecodedKeys {
+		d.stored = stored
+		return
+	}
+	d.packed = bytes.Clone(did.AppendMetadata(nil, stored)) // without the spare capacity
+	if events, found := did.FindMetadata(stored, did.MetaEvents); found {
+		d.stored = []did.MetadataEntry{{Key: did.MetaEvents, Value: strings.Clone(events)}}
+	}
 }
 
 // checkMetadataSizes refuses metadata that becomes too large. Metadata that is already too large may shrink.

@@ -21,6 +21,8 @@ type namedEntry struct {
 	managed bool
 	// snapshot holds the saved records of the file if the entry is a replica that is to be restored.
 	snapshot *trash.Snapshot
+	// partial is set if snapshot lacks the metadata and the datasets.
+	partial bool
 	// paid is set if the restored replica already counts against the quota of a rule.
 	paid bool
 }
@@ -97,8 +99,11 @@ func RestoreTrash(tx changes.Tx, at kv.Stamp, c *command.RestoreTrash) ([]byte, 
 		if err != nil {
 			return nil, err
 		}
-		e.Permanent, entries[i].snapshot = e.managed || !plan.wasGivenUp(), plan.snapshot
+		e.Permanent = e.managed || !plan.wasGivenUp()
 		entries[i].paid = plan.isPaidByRule()
+		if err := entries[i].keepSnapshot(tx, plan.snapshot); err != nil {
+			return nil, err
+		}
 	}
 	if err := admitRestores(tx, at, entries); err != nil {
 		return nil, err

@@ -52,10 +52,36 @@ func admitRestores(tx changes.Tx, at kv.Stamp, entries []namedEntry) error {
 		}
 	}
 	for _, e := range entries {
-		if e.snapshot != nil {
-			tx.Put(trash.SnapshotKey(e.ID), trash.AppendSnapshot(nil, e.snapshot))
+		if err := e.putSnapshot(tx); err != nil {
+			return err
 		}
 	}
+	return nil
+}
+
+// keepSnapshot keeps the entry's snapshot, which may be nil, for putSnapshot. From feature level 16 on, it keeps only
+// the file's record, because the metadata and datasets of 1,000 entries can take a gigabyte.
+func (e *namedEntry) keepSnapshot(v kv.View, s *trash.Snapshot) (err error) {
+	e.snapshot = s
+	if e.partial, err = kv.Reached(v, kv.Level16); e.partial && s != nil {
+		e.snapshot = &trash.Snapshot{DID: s.DID}
+	}
+	return err
+}
+
+// putSnapshot stores the changes to the file's record in the entry's snapshot, if it has one.
+func (e *namedEntry) putSnapshot(tx kv.Writer) (err error) {
+	s := e.snapshot
+	if s == nil {
+		return nil
+	}
+	if e.partial {
+		if s, err = trash.LoadSnapshot(tx, e.ID); err != nil {
+			return err
+		}
+		s.DID = e.snapshot.DID
+	}
+	tx.Put(trash.SnapshotKey(e.ID), trash.AppendSnapshot(nil, s))
 	return nil
 }
 

@@ -18,8 +18,8 @@ const (
 	flushTimeout, finalFlushTimeout = 10 * time.Second, time.Second
 )
 
-// flushBatch writes the collected traces (clients' reports of file accesses) to the trace file, and records the
-// accesses in the catalogue. within is the timeout for the writes to the catalogue.
+// flushBatch records the file accesses that the collected traces report in the catalogue.
+// within is the timeout for the writes to the catalogue.
 func (in *Inbox) flushBatch(within time.Duration) {
 	in.mu.Lock()
 	b := in.batch
@@ -27,9 +27,6 @@ func (in *Inbox) flushBatch(within time.Duration) {
 	in.mu.Unlock()
 	if b == nil {
 		return
-	}
-	if len(b.lines) > 0 {
-		_, _ = in.file.Write(b.lines) // the file queues the lines, and counts those that it drops
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), within)
 	defer cancel()

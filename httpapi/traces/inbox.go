@@ -24,7 +24,6 @@ const (
 	// cannot crowd out all others.
 	sourceTraces = maxTraces / 4
 	maxAccesses  = 10_000
-	maxLineBytes = 32 << 20
 	// maxText is the maximum length in bytes of a scope, name or RSE in a trace. A read with a longer one is not recorded.
 	maxText = 512
 )
@@ -55,7 +54,6 @@ type batch struct {
 	count    int
 	sources  map[string]int // number of traces per client address
 	accesses map[access]struct{}
-	lines    []byte // the traces as JSON lines, to append to the trace file
 }
 
 // access identifies the replica that a client has reported reading. If rse is "", it identifies a dataset instead.
@@ -95,10 +93,8 @@ func (in *Inbox) addToBatch(source string, items []rucio.Object) {
 	}
 	b.count += len(items)
 	b.sources[source] += len(items)
-	if len(b.lines)+len(lines) <= maxLineBytes {
-		b.lines = append(b.lines, lines...)
-	} else {
-		in.metrics.countDropped(dropLines, len(items))
+	if len(lines) > 0 {
+		_, _ = in.file.Write(lines) // the file queues the lines, and counts those that it drops
 	}
 	for _, item := range items {
 		for _, a := range accessesOf(item) {

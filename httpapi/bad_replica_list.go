@@ -134,6 +134,7 @@ func badPFNs(v state.View, rse string, show func(pfn string) error) func(r *quer
 			return nil
 		}
 		shown[pfn] = true
+		kv.HoldName(v, pfn)
 		return show(pfn)
 	}
 	return func(r *query.BadRow) error {

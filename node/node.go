@@ -232,7 +232,7 @@ func (n *Node) serverConfig(cfg Config) (httpapi.Config, error) {
 	}
 	n.metrics.MustRegister(n.logs.queues)
 	common := edge.Config{
-		Node: cfg.NodeID, ClusterID: n.machine.ClusterID, Version: cfg.Version,
+		Node: cfg.NodeID, ClusterID: n.machine.ClusterID, Version: cfg.Version, MemoryLimit: cfg.MemoryLimit,
 		Proposer: n.cluster, Reader: reader{n.machine}, Freshness: n.cluster, DefaultConsistency: cfg.DefaultConsistency,
 		Limits: cfg.Limits, TLS: files, TrustedProxies: proxies, CertificateProxies: certificateProxies, CORSOrigins: cfg.CORSOrigins, HTTP2: cfg.HTTP2, NetHTTP: cfg.NetHTTP,
 		Logger: cfg.Logger, Registry: n.metrics, CatalogueRegistry: n.catalogueMetrics, AuditLog: audit, AccessLog: access, Tracer: n.tracer(), TraceRatio: cfg.OTLPRatio,

@@ -22,3 +22,19 @@ func CountObjects(v View, n int) {
 		c.CountObjects(n)
 	}
 }
+
+// Hold tells the view of a query that the query keeps more bytes in memory, or fewer if the number is negative. Call it
+// for memory that grows with the catalogue. It may wait for other queries. If the node lacks the memory, the view's
+// next read fails. The state machine ignores it.
+func Hold(v View, bytes int) {
+	if h, ok := v.(interface{ Hold(bytes int) }); ok {
+		h.Hold(bytes)
+	}
+}
+
+// HoldName is Hold for a name in a set and a list. It returns the bytes that it has counted.
+func HoldName(v View, name string) int {
+	const overhead = 128
+	Hold(v, overhead+len(name))
+	return overhead + len(name)
+}

@@ -17,6 +17,8 @@ const (
 	// maxMemberBatch is the maximum number of keys that are read ahead in one dataset. In all datasets together, it
 	// is maxMergedDatasets.
 	maxMemberBatch = 256
+	// maxBatchBytes ends a batch of long names early. memberOverhead is the memory of a key besides its bytes.
+	maxBatchBytes, memberOverhead = 32 << 10, 32
 )
 
 // scanMembers visits the files of the query's dataset or container from the key low on, in order and each once.
@@ -68,6 +70,7 @@ func (q *FolderQuery) openDatasets(v kv.View, from []byte) (lists memberLists, e
 		}
 		if len(list.keys) > 0 {
 			lists = append(lists, list)
+			kv.HoldName(v, dataset.Name)
 		}
 	}
 	return lists, nil
@@ -77,12 +80,18 @@ func (q *FolderQuery) openDatasets(v kv.View, from []byte) (lists memberLists, e
 type memberList struct {
 	prefix []byte // of the dataset's attachments
 	keys   [][]byte
+	held   int // the bytes of the last batch
 }
 
 func (l *memberList) readBatch(v kv.View, from []byte, size int) error {
+	kv.Hold(v, -l.held)
+	l.keys, l.held = nil, 0
 	return v.Scan(slices.Concat(l.prefix, from), kv.PrefixEnd(l.prefix), func(key, _ []byte) (bool, error) {
 		l.keys = append(l.keys, inTable(kv.TableDID, key[len(l.prefix):]))
-		return len(l.keys) < size, nil
+		more := memberOverhead + len(key) - len(l.prefix)
+		l.held += more
+		kv.Hold(v, more)
+		return len(l.keys) < size && l.held < maxBatchBytes, nil
 	})
 }
 

@@ -26,6 +26,8 @@ type Config struct {
 	// Version is the program's version.
 	Version string
 	Limits  Limits
+	// MemoryLimit is the memory of the process in bytes, or 0 if it has no limit.
+	MemoryLimit int64
 	// DefaultConsistency says how to serve a read that names no level: "fresh", "linearizable" or "session". The
 	// default is "fresh", which is linearizable if possible, and otherwise like "session".
 	DefaultConsistency string

@@ -86,11 +86,18 @@ func (l *longReads) refuseRead(ctx context.Context, by Limit, full string) error
 	if err := ctx.Err(); err != nil {
 		return err // the client has left
 	}
+	l.noteShortage(full)
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.lastRefusal[full] = time.Now()
 	return OverLimit(by, min(l.meanDuration, maxRetryAfter), "too many long lists and searches at a time; try again later, or read them in pages "+
 		"(--max-long-reads is %d, and one account may have half of them)", l.limits.LongReads)
+}
+
+// noteShortage makes the slow clients of an account, or of all accounts for "", lose their long reads.
+func (l *longReads) noteShortage(account string) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.lastRefusal[account] = time.Now()
 }
 
 // longRead is a running read that scans or sends much data. It occupies one of the Limits.LongReads slots. Only

@@ -79,12 +79,22 @@ func (p pagePart) acquire(ctx context.Context) error {
 	return nil
 }
 
+// release gives some of the part's bytes back.
+func (p *pagePart) release(bytes int64) {
+	if bytes > 0 {
+		p.all.Release(bytes)
+		p.own.Release(bytes)
+		p.bytes -= bytes
+	}
+}
+
 // pageMemory is the reservation of one page. Its zero value holds nothing.
 type pageMemory struct {
 	account string
 	classes pageBudget // the page's own class, and the larger ones
 	parts   []pagePart
 	bytes   int64 // the sum of the parts
+	used    int64 // the size of the page so far
 }
 
 // reservePage waits for the memory of the page that a read asks for, unless the read has that memory already. After
@@ -137,6 +147,7 @@ func refusePage() error {
 // growTo extends the reservation of a page whose lines are unusually long. It returns a LimitError instead of waiting,
 // because pages that wait while they hold memory could block each other.
 func (m *pageMemory) growTo(bytes int64) error {
+	m.used = bytes
 	if m.bytes == 0 || m.bytes >= min(bytes, pageBytes) {
 		return nil
 	}
@@ -155,9 +166,7 @@ func (m *pageMemory) shrinkTo(bytes int64) {
 	for i := len(m.parts) - 1; i >= 0 && m.bytes > bytes; i-- {
 		part := &m.parts[i]
 		spare := min(part.bytes, m.bytes-bytes)
-		part.all.Release(spare)
-		part.own.Release(spare)
-		part.bytes -= spare
+		part.release(spare)
 		m.bytes -= spare
 	}
 }

@@ -40,7 +40,7 @@ func (req *Request) proposeInShare(t command.Type, payload []byte) (command.Resu
 		if err := req.awaitShare(); err != nil {
 			return command.Result{}, err
 		}
-		result, err := req.proposeInTime(account, t, payload)
+		result, err := req.proposeUntilRun(account, t, payload)
 		if err != nil || result.Code != command.CodeOverloaded {
 			return result, err
 		}

@@ -1,6 +1,7 @@
 package replication
 
 import (
+	"slices"
 	"sync"
 	"time"
 
@@ -44,7 +45,7 @@ func (t *Transport) resizeRequest(peer raft.ServerID, q *raft.AppendEntriesReque
 	bytes := 0
 	for i, e := range q.Entries {
 		if bytes += sizeOf(e); bytes >= requestBytes {
-			q.Entries = q.Entries[:i+1]
+			q.Entries = slices.Clone(q.Entries[:i+1]) // frees the other entries
 			return
 		}
 	}

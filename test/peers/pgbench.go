@@ -68,9 +68,9 @@ func preparePostgres(ctx context.Context, url string, seed bool) error {
 	return nil
 }
 
-// measure runs a workload against the primary. pgbench sends all but register-bulk, because it cannot send a COPY.
+// measure runs a workload against the primary. pgbench sends all but bulk writes, because it cannot send a COPY.
 func (p postgresPrograms) measure(ctx context.Context, n *nodes, w workload, d time.Duration) (httpload.Result, error) {
-	if w.name == "register-bulk" {
+	if w.name == "register-bulk" || w.name == bulkMeta {
 		return measureCopy(ctx, n, w, d)
 	}
 	var err error

@@ -20,11 +20,17 @@ import (
 type copier struct {
 	conn       *pgx.Conn
 	rows, name []byte
+	// meta has the JSON for the column meta of each row of a COPY. It is nil if the table has no such column.
+	meta [][]byte
 }
 
 // copyRows commits count files of a series, with one replica each.
 func (c *copier) copyRows(ctx context.Context, series, first, count int) error {
-	const fields, endOfRows, sizeBytes = 6, 0xffff, 8
+	const endOfRows, sizeBytes, jsonbVersion = 0xffff, 8, 1
+	fields, columns := uint16(6), "scope, name, rse, bytes, adler32, state"
+	if c.meta != nil {
+		fields, columns = fields+1, columns+", meta"
+	}
 	c.rows = append(c.rows[:0], "PGCOPY\n\xff\r\n\x00"+"\x00\x00\x00\x00"+"\x00\x00\x00\x00"...) // signature, no flags, no extension
 	for i := range count {
 		c.name = appendName(c.name[:0], series, first+i)
@@ -32,9 +38,12 @@ func (c *copier) copyRows(ctx context.Context, series, first, count int) error {
 		b = appendField(appendField(appendField(b, "bench"), c.name), "BENCH_0001")
 		b = binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint32(b, sizeBytes), 1<<20)
 		c.rows = appendField(appendField(b, "0cc737eb"), "A")
+		if c.meta != nil {
+			c.rows = append(append(binary.BigEndian.AppendUint32(c.rows, uint32(1+len(c.meta[i]))), jsonbVersion), c.meta[i]...)
+		}
 	}
 	c.rows = binary.BigEndian.AppendUint16(c.rows, endOfRows)
-	tag, err := c.conn.PgConn().CopyFrom(ctx, bytes.NewReader(c.rows), "COPY replicas (scope, name, rse, bytes, adler32, state) FROM STDIN (FORMAT binary)")
+	tag, err := c.conn.PgConn().CopyFrom(ctx, bytes.NewReader(c.rows), "COPY replicas ("+columns+") FROM STDIN (FORMAT binary)")
 	if err != nil {
 		return err
 	}
@@ -48,7 +57,7 @@ func appendField[T string | []byte](b []byte, text T) []byte {
 	return append(binary.BigEndian.AppendUint32(b, uint32(len(text))), text...)
 }
 
-// measureCopy runs register-bulk in a closed loop.
+// measureCopy runs register-bulk or bulkMeta in a closed loop.
 func measureCopy(ctx context.Context, n *nodes, w workload, d time.Duration) (httpload.Result, error) {
 	if err := preparePostgres(ctx, n.urls[0], false); err != nil {
 		return httpload.Result{}, err
@@ -61,6 +70,14 @@ func measureCopy(ctx context.Context, n *nodes, w workload, d time.Duration) (ht
 		}
 		defer func() { _ = conn.Close(ctx) }()
 		copiers = append(copiers, &copier{conn: conn})
+	}
+	if w.name == bulkMeta {
+		if _, err := countRows(ctx, n.urls[0], "ALTER TABLE replicas ADD meta jsonb"); err != nil {
+			return httpload.Result{}, err
+		}
+		for series, c := range copiers {
+			c.meta = metadataObjects(series)
+		}
 	}
 	from := time.Now().Add(warmup)
 	to, latencies := from.Add(d), make([][]time.Duration, w.clients)

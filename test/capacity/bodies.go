@@ -15,7 +15,8 @@ import (
 // bodiesCmd checks that a node with default settings survives many large bodies at once, by default with 256 MiB.
 type bodiesCmd struct {
 	common
-	Clients int      `default:"100" help:"Bodies of each shape that are sent at once."`
+	Cluster bool     `help:"Send every kind of write and of long read to three nodes, by default with 512 MiB, beside a slow follower and backups."`
+	Clients int      `help:"Bodies of each shape that are sent at once. The default is 100, or 32 with --cluster."`
 	Alone   int      `default:"1" help:"Bodies of each shape that are then sent one by one."`
 	Files   int      `default:"500000" help:"Files to load and search first, so that the node's caches are full."`
 	Only    []string `sep:"none" help:"Send only the shape with this name. Repeat it for several shapes." placeholder:"NAME"`
@@ -105,13 +106,15 @@ type bodiesPart struct {
 
 // Run fails if the node ends, or if it refuses a body that comes alone for lack of memory.
 func (c *bodiesCmd) Run(ctx context.Context) (err error) {
-	c.Memory = cmp.Or(c.Memory, 256)
-	maxBody := int(min(16+max(0, c.Memory-256)/4, 64)) << 20 // the default of --max-body under that limit
-	shapes := slices.DeleteFunc(bodyShapes(maxBody), func(s bodyShape) bool { return c.Only != nil && !slices.Contains(c.Only, s.name) })
+	c.Serve = append(c.Serve, "--trusted-proxy=127.0.0.1") // or all accounts together would have the share of one source
+	if c.Cluster {
+		return c.runTrial(ctx)
+	}
+	c.Memory, c.Clients = cmp.Or(c.Memory, 256), cmp.Or(c.Clients, 100)
+	shapes := slices.DeleteFunc(bodyShapes(c.maxBody()), func(s bodyShape) bool { return c.Only != nil && !slices.Contains(c.Only, s.name) })
 	if len(shapes) < len(c.Only) || c.Clients < 1 || c.Alone < 1 {
 		return errors.New("--clients and --alone must be at least 1, and --only must name shapes that a run without it prints")
 	}
-	c.Serve = append(c.Serve, "--trusted-proxy=127.0.0.1") // or all accounts together would have the share of one source
 	f, err := startFleet(ctx, c.common, 1)
 	if err != nil {
 		return err
@@ -134,6 +137,9 @@ func (c *bodiesCmd) Run(ctx context.Context) (err error) {
 	}
 	return err
 }
+
+// maxBody returns the default of --max-body under the memory limit.
+func (c *bodiesCmd) maxBody() int { return int(min(16+max(0, c.Memory-256)/4, 64)) << 20 }
 
 // fillCaches loads datasets, and scans them.
 func (f *fleet) fillCaches(ctx context.Context, datasets int) error {

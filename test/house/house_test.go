@@ -19,7 +19,7 @@ var imports = map[string][]string{
 	"catalogue/kv":       {"command"},
 	"catalogue/names":    {"catalogue/kv", "command"},
 	"catalogue/changes":  {"catalogue/kv", "command"},
-	"catalogue/account":  {"internal/catalogue/longvalue", "catalogue/kv", "catalogue/names", "catalogue/changes", "command"},
+	"catalogue/account":  {"internal/catalogue/apikey", "internal/catalogue/longvalue", "catalogue/kv", "catalogue/names", "catalogue/changes", "command"},
 	"catalogue/rse":      {"internal/catalogue/rseindex", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "command"},
 	"catalogue/exchange": {"catalogue/kv", "catalogue/changes", "catalogue/account", "catalogue/rse", "command"},
 	"catalogue/did":      {"internal/catalogue/signedurl", "catalogue/internal/metaindex", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "command"},
@@ -33,13 +33,14 @@ var imports = map[string][]string{
 
 	"catalogue/internal/metaindex": {"catalogue/kv"},
 	"catalogue/internal/ruleends":  {"catalogue/kv", "catalogue/did", "catalogue/rule"},
+	"internal/catalogue/apikey":    {"catalogue/kv", "command"},
 	"internal/catalogue/longvalue": {"catalogue/kv"},
 	"internal/catalogue/idset":     {"catalogue/kv"},
 	"internal/catalogue/rseindex":  {"catalogue/kv"},
 	"catalogue/internal/graph":     {"catalogue/kv", "catalogue/did"},
 
 	"catalogue/invariants": {
-		"internal/catalogue/rseindex",
+		"internal/catalogue/apikey", "internal/catalogue/rseindex",
 		"catalogue/internal/metaindex", "internal/catalogue/trash", "catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did",
 		"catalogue/limit", "catalogue/transfer", "catalogue/rule", "catalogue/subscription", "catalogue/internal/custody", "command",
 	},
@@ -146,7 +147,7 @@ var imports = map[string][]string{
 	"httpapi/geo":    {"httpapi/rucio", "catalogue/query", "catalogue/kv", "catalogue/rse", "command"},
 	"httpapi/edge":   {"internal/catalogue/confine", "internal/security/login", "httpapi/rucio", "httpapi/state", "catalogue/kv", "catalogue/names", "catalogue/account", "command", "internal/process/settings", "internal/catalogue/share", "internal/limits/slots", "internal/process/timing"},
 	"httpapi/server": {"httpapi/edge", "httpapi/state", "internal/process/timing", "httpapi/rucio", "command", "internal/limits/connlimit", "httpapi/internal/plainhttp"},
-	"httpapi/auth":   {"internal/files/textfile", "httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue/kv", "catalogue/account", "command", "internal/limits/slots", "internal/security/password", "internal/process/settings"},
+	"httpapi/auth":   {"internal/catalogue/apikey", "internal/files/textfile", "httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue/kv", "catalogue/account", "command", "internal/limits/slots", "internal/security/password", "internal/process/settings"},
 	"httpapi/operate": {
 		"httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue", "catalogue/kv", "catalogue/names", "catalogue/account", "catalogue/rse",
 		"client", "cluster", "cluster/members", "cluster/voters", "command", "internal/catalogue/upgrade", "internal/catalogue/indexes",
@@ -161,7 +162,7 @@ var imports = map[string][]string{
 		"httpapi/auth", "httpapi/edge", "httpapi/rucio", "httpapi/rules", "httpapi/state", "catalogue/kv", "catalogue/names", "catalogue/account",
 		"catalogue/rse", "catalogue/did", "catalogue/exchange", "command",
 	},
-	"httpapi/movers": {"internal/catalogue/idset", "internal/catalogue/trash", "internal/catalogue/storedpath", "catalogue/kv", "catalogue/account", "catalogue/rse", "httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue/did", "catalogue/query", "catalogue/job", "catalogue/transfer", "command"},
+	"httpapi/movers": {"internal/catalogue/confine", "internal/catalogue/idset", "internal/catalogue/trash", "internal/catalogue/storedpath", "catalogue/kv", "catalogue/account", "catalogue/rse", "httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue/did", "catalogue/query", "catalogue/job", "catalogue/transfer", "command"},
 	"httpapi/dumps": {
 		"httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue", "catalogue/query", "catalogue/kv", "catalogue/account", "catalogue/rse",
 		"catalogue/did", "command", "dump",
@@ -181,8 +182,8 @@ var imports = map[string][]string{
 		"catalogue/account", "catalogue/rse", "catalogue/did", "command", "internal/process/settings", "internal/limits/slots", "internal/process/timing",
 	},
 
-	"console":      {"internal/text/shell", "internal/text/where", "internal/catalogue/rseattr", "client", "console/form", "console/internal/nametext", "console/load", "internal/text/severity", "internal/text/typo", "internal/limits/slots"},
-	"console/form": {"internal/text/units"},
+	"console":      {"internal/catalogue/apikey", "internal/text/shell", "internal/text/where", "internal/catalogue/rseattr", "client", "console/form", "console/internal/nametext", "console/load", "internal/text/severity", "internal/text/typo", "internal/limits/slots"},
+	"console/form": {"internal/catalogue/apikey", "internal/text/units"},
 	"console/load": {},
 
 	"node": {
@@ -203,7 +204,7 @@ var imports = map[string][]string{
 	"storagecheck": {"internal/files/marker", "internal/files/listing", "client", "command", "dump", "storage"},
 	"shadow":       {"internal/text/jsondiff", "internal/process/timing"},
 
-	"cli":         {"internal/catalogue/rangetime", "catalogue/did", "internal/files/textfile", "internal/text/where", "client", "cli/internal/keeping", "internal/catalogue/rseattr", "cli/internal/columns", "cli/internal/renaming", "cli/internal/undo", "internal/files/filetree", "internal/files/durable", "internal/text/severity", "internal/text/typo", "internal/security/password", "internal/text/units", "cli/internal/localcopies", "internal/cmdline/locations", "cli/internal/removal", "cli/internal/storageflags", "cli/internal/version", "internal/process/timing"},
+	"cli":         {"internal/catalogue/apikey", "internal/catalogue/rangetime", "catalogue/did", "internal/files/textfile", "internal/text/where", "client", "cli/internal/keeping", "internal/catalogue/rseattr", "cli/internal/columns", "cli/internal/renaming", "cli/internal/undo", "internal/files/filetree", "internal/files/durable", "internal/text/severity", "internal/text/typo", "internal/security/password", "internal/text/units", "cli/internal/localcopies", "internal/cmdline/locations", "cli/internal/removal", "cli/internal/storageflags", "cli/internal/version", "internal/process/timing"},
 	"cli/operate": {"internal/text/shell", "internal/files/textfile", "cli", "client", "internal/text/units", "internal/process/timing"},
 
 	"cli/internal/flagvalue":     {"internal/text/units"},

@@ -49,10 +49,10 @@ func TestManualStaysShort(t *testing.T) {
 	assert.LessOrEqual(t, total, mostManualWords, "words of the manual")
 }
 
-// Only the pages on upgrades, the decision records and the measurements name a release or a feature level.
+// Only the pages on upgrades, the decision records, the guarantees and the measurements name a release or a feature level.
 func TestManualDescribesToday(t *testing.T) {
 	version := regexp.MustCompile(`[ (]0\.\d+\.0\b|\b[Ll]evels? \d+`)
-	exempt := regexp.MustCompile(`^docs/(releases/|adr/|operate/(upgrading|sizing)\.md|reference/limits\.md)`)
+	exempt := regexp.MustCompile(`^docs/(releases/|adr/|operate/(upgrading|sizing)\.md|reference/(limits|guarantees)\.md)`)
 	current := regexp.MustCompile(`Number = "(.+)"`).FindStringSubmatch(readText(t, "cli/internal/version/version.go"))[1]
 	for page := range pages(t, tree(t)) {
 		if strings.HasPrefix(page, "docs/") && !exempt.MatchString(page) {

@@ -14,6 +14,7 @@ import (
 )
 
 // play performs steps on collections. Names that begin with c are containers. A rule is root's, at ONE, and purges.
+// The steps register and state concern the replica of app:f at ONE.
 func (ts teamServer) play(t *testing.T, steps string) {
 	t.Helper()
 	for step := range strings.SplitSeq(steps, "; ") {
@@ -35,6 +36,10 @@ func (ts teamServer) play(t *testing.T, steps string) {
 			ts.Do("POST", path+"/meta/lifetime", `{"value": 0}`).Want(t, 201, "")
 		case "hand-over":
 			ts.Do("PUT", "/scopes/team/"+w[1], "").Want(t, 201, "")
+		case "register":
+			ts.Do("POST", "/replicas", strings.Replace(teamReplica("app:f", ""), `"bytes"`, `"state": "`+w[1][:1]+`", "bytes"`, 1)).Want(t, 201, "")
+		case "state":
+			ts.Do("PUT", "/replicas", `{"rse": "ONE", "files": [{"scope": "app", "name": "f", "state": "`+w[1][:1]+`"}]}`).Want(t, 200, "")
 		case "level":
 			kv.PutFeatureLevel(ts.Store.Tx, map[string]uint64{"15": kv.Level15, "16": kv.Level16}[w[1]])
 		default:
@@ -82,5 +87,50 @@ func TestEndOfACollectionSparesWhatItsScopeMayNotDelete(t *testing.T) {
 				require.EqualValues(t, map[bool]int64{true: 0, false: did.Obsolete}[stays], d.Replicas[0].Tombstone)
 			})
 		}
+	}
+}
+
+func TestOnlyARecordedCopyGoesWithAnExposedLock(t *testing.T) {
+	const keep = "add hidden:in app:f; rule hidden:in"
+	for steps, stays := range map[string]bool{
+		"register COPYING; state AVAILABLE; " + keep:                                     true,
+		"register COPYING; " + keep:                                                      true,
+		"register AVAILABLE; " + keep + "; state COPYING; state AVAILABLE":               true,
+		"register AVAILABLE; " + keep + "; state UNAVAILABLE":                            true,
+		"level 15; register COPYING; state AVAILABLE; " + keep + "; level 16":            true,
+		"level 15; " + keep + "; state AVAILABLE; level 16":                              true,
+		"level 15; " + keep + "; level 16":                                               false,
+		keep + "; state AVAILABLE":                                                       false,
+		"add app:set app:f; rule app:set; state AVAILABLE; " + keep + "; delete app:set": false,
+	} {
+		t.Run(steps, func(t *testing.T) {
+			ts := newTeamServer(t)
+			ts.Command(command.TypeAddScope, &command.AddScope{Name: "app", Account: "joe"})
+			ts.Do("POST", "/replicas", strings.Replace(teamReplica("app:f", ""), "ONE", "TWO", 1)).Want(t, 201, "")
+			ts.play(t, steps+"; hand-over hidden; delete hidden:in")
+			_, d, err := did.Find(ts.Store.Tx, "app", "f")
+			require.NoError(t, err)
+			require.Len(t, d.Replicas, 2)
+			require.False(t, d.IsLocked())
+			require.Equal(t, stays, d.Replicas[0].Tombstone == 0 && d.Replicas[1].Tombstone == 0)
+		})
+	}
+}
+
+func TestExposedLockLeavesAnApplicationItsRights(t *testing.T) {
+	for _, steps := range []string{
+		"add team:in app:f; rule team:in",
+		"add team:in app:f; add hidden:c team:in; rule hidden:c",
+		"add app:set app:f; add hidden:c app:set; rule hidden:c; add team:in app:f; attach hidden:c team:in",
+	} {
+		t.Run(steps, func(t *testing.T) {
+			ts := newTeamServer(t)
+			ts.Command(command.TypeAddScope, &command.AddScope{Name: "app", Account: "joe"})
+			ts.Command(command.TypeSetAccountLimit, &command.SetAccountLimit{Account: "joe", Rse: "ONE", Bytes: -1})
+			ts.Do("POST", "/replicas", teamReplica("app:f", ""), apitest.As("joe")).Want(t, 201, "")
+			ts.play(t, steps)
+			bad := `{"replicas": [{"scope": "app", "name": "f", "rse": "ONE"}], "reason": "damaged"}`
+			require.JSONEq(t, "{}", ts.Do("POST", "/replicas/bad", bad, apitest.As("joe")).Want(t, 201, "").Body.String())
+		})
 	}
 }

@@ -51,7 +51,7 @@ func (r *Replica) Unlock(rule uint64) bool {
 	at, found := slices.BinarySearch(r.Locks, rule)
 	switch {
 	case found && len(r.Locks) == 1:
-		r.Locks, r.Offered, r.Borrowed, r.Original, r.Returns = nil, false, false, false, 0
+		r.Locks, r.Offered, r.Borrowed, r.Original, r.Exposed, r.Returns = nil, false, false, false, false, 0
 	case found:
 		r.Locks = slices.Concat(r.Locks[:at], r.Locks[at+1:])
 	}

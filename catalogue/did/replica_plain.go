@@ -17,7 +17,7 @@ const (
 	plainNumbersBeforeLocks = replicaUpdated | replicaTombstone
 	plainNumbersAfterPath   = replicaAccessed | replicaVerified | replicaBorrowed | replicaRegistrant | replicaWritten
 
-	plainFlags = plainNumbersBeforeLocks | replicaLocks | replicaPath | plainNumbersAfterPath | replicaOriginal
+	plainFlags = plainNumbersBeforeLocks | replicaLocks | replicaPath | plainNumbersAfterPath | replicaOriginal | replicaMadeByRule | replicaExposed
 )
 
 // skipPlainReplica skips the replica with which b begins. It returns how much the number of its RSE exceeds that of the

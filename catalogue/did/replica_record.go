@@ -76,6 +76,12 @@ type Replica struct {
 	// Substitute is set, since feature level 15, if the replica has taken the place of a bad permanent one, or was
 	// restored as a permanent one under the locks of rules. Every rule only borrows it, unless it has a tombstone.
 	Substitute bool
+	// MadeByRule is set, since feature level 16, if a rule has created the replica. It is cleared if a rule finds that
+	// the replica has been kept since, for example by the removal of its tombstone.
+	MadeByRule bool
+	// Exposed is set, since feature level 16, once a container's rule has locked the replica through a scope whose owner
+	// may not delete it. It is cleared with the last lock.
+	Exposed bool
 	// Registrant is the number of the unprivileged account that registered the replica. While no rule locks the
 	// replica, it counts against that account's quota. The field is cleared when the replica is locked by a rule
 	// whose removal may cause its deletion. If that rule belongs to the untrusted account in Claimant, the field is
@@ -108,6 +114,8 @@ const (
 	replicaChanged
 	replicaOriginal
 	replicaSubstitute
+	replicaMadeByRule
+	replicaExposed
 )
 
 // IsUpload reports whether the replica belongs to an upload that is in progress or has timed out.

@@ -64,6 +64,12 @@ func (r *Replica) custodyFlags() (flags uint64) {
 	if r.Original {
 		flags |= replicaOriginal
 	}
+	if r.MadeByRule {
+		flags |= replicaMadeByRule
+	}
+	if r.Exposed {
+		flags |= replicaExposed
+	}
 	if r.Registrant != 0 {
 		flags |= replicaRegistrant
 	}
@@ -91,6 +97,7 @@ func appendCustody(b []byte, r *Replica, flags uint64) []byte {
 func readCustody(r *kv.RecordReader, v *Replica, flags uint64) {
 	v.Adopted, v.Offered, v.Borrowed = flags&replicaAdopted != 0, flags&replicaOffered != 0, flags&replicaBorrowed != 0
 	v.Original, v.Substitute = flags&replicaOriginal != 0, flags&replicaSubstitute != 0
+	v.MadeByRule, v.Exposed = flags&replicaMadeByRule != 0, flags&replicaExposed != 0
 	if flags&replicaClaimant != 0 {
 		v.Claimant = r.Uint32()
 	}

@@ -16,6 +16,7 @@ import (
 // it is confirmed or verified, and which tombstone (deletion mark) it gets back when it is unlocked.
 func (c *invariants) checkCustody(ref kv.Ref, d *did.DID, r *did.Replica) {
 	require(!r.Original || r.Borrowed, "the replica at RSE %d is an original that no rule has borrowed", r.RSE)
+	require(!r.Exposed || len(r.Locks) > 0, "the replica at RSE %d is exposed without a lock", r.RSE)
 	require(!r.Substitute || len(r.Locks) == 0 || r.Borrowed && r.Returns == 0, "a rule has taken over the substitute at RSE %d", r.RSE)
 	if r.Claimant == 0 && r.Registrant == 0 && r.Verified == 0 && !r.Adopted && !r.Offered && !r.Borrowed {
 		return

@@ -14,7 +14,8 @@ import (
 // With more of them, the lock of a container's rule counts as exposed.
 const maxExposingCollections = 1000
 
-// custodyLock describes the lock that a rule has, or is about to get, on a replica.
+// custodyLock describes the lock that a rule has, or is about to get, on a replica. It marks the replica if a
+// collection below the rule's container exposes the lock, because that collection may be gone when the lock ends.
 func (f *lockedFile) custodyLock(r *Rule, replica *did.Replica) (*custody.Lock, error) {
 	l := &custody.Lock{Account: r.Account, DID: r.DID, File: f.ref, Record: f.d, Replica: replica}
 	if !f.mayBeExposed(r) {
@@ -26,6 +27,9 @@ func (f *lockedFile) custodyLock(r *Rule, replica *did.Replica) (*custody.Lock, 
 	}
 	if err == nil && atRisk && !l.Exposed && r.Type == command.TypeContainer {
 		l.Exposed, err = f.isExposedBelow(r, l)
+		if l.Exposed && !replica.Exposed {
+			replica.Exposed, f.changed = true, true
+		}
 	}
 	return l, err
 }
@@ -44,7 +48,8 @@ func (f *lockedFile) isExposedBelow(r *Rule, l *custody.Lock) (bool, error) {
 	}
 	if !slices.Contains(f.ancestors, r.DID) {
 		// The file has left the container. If the rule has not taken the replica over, the lock may have been exposed.
-		if !custody.IsGivenUp(l.Replica) && !l.Replica.Original {
+		// No rule takes an original over, so its mark decides.
+		if !custody.IsGivenUp(l.Replica) && (l.Replica.Exposed || !l.Replica.Original) {
 			return true, nil
 		}
 		if f.parent == (kv.Ref{}) {
@@ -89,24 +94,14 @@ func (f *lockedFile) mayGiveUp(r *Rule, replica *did.Replica) (bool, error) {
 	return f.rights.MayGiveUp(f.tx, l)
 }
 
-// reviewLocks adapts the replicas that a rule locks to the collections through which it now reaches the file. If those
-// may have become more, it reclaims the replicas of exposed locks.
-func (f *lockedFile) reviewLocks(r *Rule, attached bool) error {
+// reviewLocks reclaims the replicas of a rule's exposed locks. Call it when the rule may have got a further way to the file.
+func (f *lockedFile) reviewLocks(r *Rule) error {
 	for i := range f.d.Replicas {
-		replica := &f.d.Replicas[i]
-		if !replica.LockedBy(r.Number) {
-			continue
-		}
-		if attached {
+		if replica := &f.d.Replicas[i]; replica.LockedBy(r.Number) {
 			if err := f.reclaimIfExposed(r, replica); err != nil {
 				return err
 			}
 		}
-		was := replica.Original
-		if err := f.returnRights(replica); err != nil {
-			return err
-		}
-		f.changed = f.changed || replica.Original != was
 	}
 	return nil
 }
@@ -121,11 +116,7 @@ func (f *lockedFile) reclaimIfExposed(r *Rule, replica *did.Replica) error {
 	switch l, err := f.custodyLock(r, replica); {
 	case err != nil:
 		return err
-	case !l.Exposed:
-		return nil
-	}
-	replica.Original, f.changed = false, true
-	if !custody.IsGivenUp(replica) {
+	case !l.Exposed, !custody.IsGivenUp(replica):
 		return nil
 	}
 	var returns int64
@@ -143,6 +134,6 @@ func (f *lockedFile) reclaimIfExposed(r *Rule, replica *did.Replica) error {
 			break
 		}
 	}
-	replica.Borrowed, replica.Returns = true, returns
+	replica.Borrowed, replica.Returns, f.changed = true, returns, true
 	return nil
 }

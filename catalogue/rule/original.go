@@ -108,16 +108,20 @@ func (f *lockedFile) returnRights(replica *did.Replica) error {
 // leavesRights reports whether an application keeps its rights over an original that the rule with a number locks. That
 // is so for its own rules and, since feature level 14, for the rules that have the right to give the replica up.
 func (f *lockedFile) leavesRights(number uint64, replica *did.Replica) (bool, error) {
-	switch r, err := f.loadRule(number); {
+	r, err := f.loadRule(number)
+	if err != nil {
+		return false, err
+	}
+	if r == nil {
+		return false, nil
+	}
+	switch l, err := f.custodyLock(r, replica); { // marks a new original whose lock is exposed
 	case err != nil:
 		return false, err
-	case r == nil:
-		return false, nil
 	case r.Account == replica.Registrant:
-		l, err := f.custodyLock(r, replica)
-		return !l.Exposed, err
+		return true, nil
 	case f.level14:
-		return f.mayGiveUp(r, replica)
+		return f.rights.IsEntitled(f.tx, l)
 	default:
 		return false, nil
 	}

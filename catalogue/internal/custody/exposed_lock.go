@@ -1,8 +1,6 @@
 package custody
 
 import (
-	"slices"
-
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
@@ -15,7 +13,7 @@ import (
 // IsAtRisk reports whether it matters who can end a lock: the rule's account may delete the replica, and the replica
 // is more than a copy that rules have made.
 func (r *Rights) IsAtRisk(v kv.View, l *Lock) (bool, error) {
-	if l.Replica.Claimant != 0 || IsStrangers(l.Replica) || IsGivenUp(l.Replica) && !wasRegistered(l.Record, l.Replica) {
+	if l.Replica.Claimant != 0 || IsStrangers(l.Replica) || IsGivenUp(l.Replica) && !mayHoldRegisteredData(l.Replica) {
 		return false, nil
 	}
 	return r.mayDelete(v, l.Account, l)
@@ -33,13 +31,9 @@ func IsGivenUp(r *did.Replica) bool {
 	return tombstone != 0 && tombstone <= max(r.Created, r.Accessed)
 }
 
-// wasRegistered reports whether no rule can have made a replica: it had its data from the start, or was the first
-// upload of its file. A rule that takes a replica over leaves no other evidence.
-func wasRegistered(d *did.DID, r *did.Replica) bool {
-	isSource := func(other did.Replica) bool {
-		return other.Created <= r.Created && other.WrittenAt() < r.WrittenAt() && other.IsPresent()
-	}
-	return r.IsPresent() && (r.WrittenAt() <= r.Created || r.Created <= d.Created && !slices.ContainsFunc(d.Replicas, isSource))
+// mayHoldRegisteredData reports whether a replica has had data or is being uploaded, and is not known as a rule's copy.
+func mayHoldRegisteredData(r *did.Replica) bool {
+	return !r.MadeByRule && (r.IsPresent() || r.Written != 0 || r.IsUpload())
 }
 
 // IsForeign reports whether the owner of a scope lacks the right to delete the replica of a lock.

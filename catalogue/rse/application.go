@@ -51,18 +51,40 @@ func (r *RSE) formerApplicationKey(name string) []byte {
 	return kv.SystemKey(fmt.Sprintf("former-application/%d/%s", r.ID, name))
 }
 
-// rememberApplications records the applications that the RSE is about to lose if an attribute gets a new value.
+// FormerFolders returns the folders that accounts have lost at the RSE since feature level 16, by account.
+func (r *RSE) FormerFolders(v kv.View) (map[string][]string, error) {
+	low := r.formerFolderKey("")
+	entries, err := kv.List(v, low, func(key, _ []byte) (string, error) { return string(key[len(low):]), nil })
+	folders := map[string][]string{}
+	for _, entry := range entries {
+		owner, folder, _ := strings.Cut(entry, "=")
+		folders[owner] = append(folders[owner], folder)
+	}
+	return folders, err
+}
+
+func (r *RSE) formerFolderKey(entry string) []byte {
+	return kv.SystemKey(fmt.Sprintf("former-folder/%d/%s", r.ID, entry))
+}
+
+// rememberApplications records the applications, or the application's folder, that the RSE is about to lose if an
+// attribute gets a new value.
 func (r *RSE) rememberApplications(tx kv.Writer, key, value string) error {
-	if key != account.AttributeApplicationAccounts {
+	owner, isFolder := strings.CutPrefix(key, "application_folder.")
+	former, _ := r.Attribute(key)
+	if !isFolder && key != account.AttributeApplicationAccounts || former == "" || former == value {
 		return nil
 	}
 	remembers, err := kv.Reached(tx, kv.Level16)
 	if !remembers {
 		return err
 	}
-	listed, _ := r.Attribute(key)
+	if isFolder {
+		tx.Put(r.formerFolderKey(owner+"="+former), []byte{kv.SystemFormat})
+		return nil
+	}
 	staying := strings.Split(value, ",")
-	for name := range strings.SplitSeq(listed, ",") {
+	for name := range strings.SplitSeq(former, ",") {
 		if name != "" && !slices.Contains(staying, name) {
 			tx.Put(r.formerApplicationKey(name), []byte{kv.SystemFormat})
 		}

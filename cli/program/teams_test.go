@@ -79,6 +79,24 @@ func TestRunningMoverFollowsNoLinkOutOfANewTeamsFolder(t *testing.T) {
 	require.Equal(t, map[string]string{"open/out": "S", "green/within": "G"}, l.disk("far"))
 }
 
+func TestMoverFollowsNoLinkOutOfAFormerFolder(t *testing.T) {
+	l, as := newLocalTeams(t)
+	l.write("store", map[string]string{"teams/other/private": "S", "teams/g/own": "G"})
+	l.prints("rse add SHARED --non-deterministic --protocol file://" + l.top + "/store")
+	l.prints("account add-application green SHARED --confined --folder teams --new-password-file password")
+	l.prints("rse attribute SHARED application_folder.green=/teams/g")
+	for name, target := range map[string]string{"out": "../other/private", "within": "own"} {
+		require.NoError(t, os.Symlink(target, "store/teams/g/"+name))
+		l.prints("replica add SHARED green:" + name + " 1 --pfn file://" + l.top + "/store/teams/g/" + name + as("green"))
+		l.prints("rule add green:" + name + " 1 FAR")
+	}
+	l.prints("account remove-application green *")
+	l.prints("account delete green")
+	_, _, said := l.run("mover --once --folder " + l.top)
+	require.Equal(t, map[string]string{"green/within": "G"}, l.disk("far"), said)
+	l.checkInvariants()
+}
+
 func TestBackupByPlainNamesIsStuckUntilRepaired(t *testing.T) {
 	l, as := newLocalTeams(t)
 	l.addLocalRSEs("PLAIN")

@@ -1,6 +1,7 @@
 package confine
 
 import (
+	"path"
 	"slices"
 	"strings"
 
@@ -10,6 +11,7 @@ import (
 )
 
 // LocalFolders returns the folders of confined accounts and of their scopes, for each RSE that has the protocol file.
+// It includes former folders, where replicas may remain.
 // v must be unfiltered. The result is shared, and must not be modified.
 func LocalFolders(v kv.View) (map[string][]string, error) {
 	return kv.Cached(kv.CacheOf(v), kv.CacheConfinedFolders, struct{}{}, func() (map[string][]string, error) {
@@ -20,6 +22,12 @@ func LocalFolders(v kv.View) (map[string][]string, error) {
 		elements = slices.DeleteFunc(elements, func(e *rse.RSE) bool {
 			return !slices.ContainsFunc(e.Protocols, func(p rse.Protocol) bool { return p.Scheme == "file" })
 		})
+		former := make([]map[string][]string, len(elements))
+		for i, e := range elements {
+			if former[i], err = e.FormerFolders(v); err != nil {
+				return nil, err
+			}
+		}
 		found := map[string][]string{}
 		for a, err := range account.All(v) {
 			if err != nil {
@@ -32,15 +40,15 @@ func LocalFolders(v kv.View) (map[string][]string, error) {
 			if err != nil {
 				return nil, err
 			}
-			for _, e := range elements {
-				found[e.Name] = append(found[e.Name], listFolders(e, a.Name, scopes)...)
+			for i, e := range elements {
+				found[e.Name] = append(found[e.Name], listFolders(e, a.Name, scopes, former[i][a.Name])...)
 			}
 		}
 		return found, nil
 	})
 }
 
-func listFolders(element *rse.RSE, owner string, scopes []string) (folders []string) {
+func listFolders(element *rse.RSE, owner string, scopes, former []string) (folders []string) {
 	if own, _ := element.Attribute(attributeFolder + owner); own != "" {
 		folders = append(folders, own)
 	}
@@ -52,5 +60,9 @@ func listFolders(element *rse.RSE, owner string, scopes []string) (folders []str
 			folders = append(folders, "/"+strings.Join(segments[:depth], "/"))
 		}
 	}
-	return slices.Compact(folders)
+	// Links may lead anywhere within a present folder, so the folders below it need no entry.
+	isInner := func(inner string) bool {
+		return slices.ContainsFunc(folders, func(outer string) bool { return strings.HasPrefix(path.Join("/", inner), path.Join("/", outer)+"/") })
+	}
+	return slices.Compact(slices.DeleteFunc(slices.Concat(folders, former), isInner))
 }

@@ -145,7 +145,20 @@ func (n *Node) joinAndRun() {
 // ReadLog calls visit with the entries that this node has applied, from an index on, until visit
 // returns false. It returns raft.ErrLogNotFound if the log no longer has one of them.
 func (n *Node) ReadLog(from uint64, visit func(*raft.Log) (more bool)) error {
-	return n.core.Store.Read(from, n.core.Config.Machine.AppliedIndex(), visit)
+	applied, term := n.core.Config.Machine.Position()
+	if from > applied {
+		return nil
+	}
+	// A snapshot changes the state before the log drops the replaced entries, which may never have been committed.
+	// Only a log that has the state's last entry has the right ones before it.
+	var last raft.Log
+	if err := n.core.Store.GetLog(applied, &last); err != nil {
+		return err
+	}
+	if last.Term != term {
+		return raft.ErrLogNotFound
+	}
+	return n.core.Store.Read(from, applied, visit)
 }
 
 // HoldLog keeps Raft from truncating the log entries at index from and later until the next call, within a size

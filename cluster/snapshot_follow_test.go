@@ -160,6 +160,32 @@ func TestSnapshotReplacesEntriesThatWereNotCommitted(t *testing.T) {
 	}
 }
 
+// afterInstall calls a function when the state has a snapshot, and the log still has the replaced entries.
+type afterInstall struct {
+	installing
+	then func()
+}
+
+func (m afterInstall) Restore(stream io.ReadCloser) error {
+	defer m.then()
+	return m.installing.Restore(stream)
+}
+
+// A deposed leader archives its log just when its successor may send it a snapshot.
+func TestReadLogSkipsEntriesThatASnapshotIsReplacing(t *testing.T) {
+	t.Parallel()
+	const tail, lost, term = 40, 50, 51
+	for _, length := range []uint64{2 * tail, tail / 2} {
+		read := make(chan func(), 1)
+		l := newLed(t, func(c *Config) { c.Machine = afterInstall{c.Machine.(installing), func() { (<-read)() }} })
+		require.True(t, l.append(l.last, l.term, tail, lost))
+		result := make(chan error, 1)
+		read <- func() { result <- l.ReadLog(l.last+1, func(*raft.Log) bool { return false }) }
+		l.install(l.last+length, term)
+		require.ErrorIs(t, <-result, raft.ErrLogNotFound)
+	}
+}
+
 // A snapshot that comes late must not set a follower back: it has entries behind it, which may change the membership.
 func TestSnapshotOfEntriesThatTheLogHas(t *testing.T) {
 	t.Parallel()

@@ -39,7 +39,7 @@ type Config struct {
 	Attempts int
 	// Timeout limits how long each attempt waits without progress: during the upload, for the response to begin, and
 	// within the response if the node answers nothing else either. The default is 30 s.
-	// Use the context to limit the total time. A request leaves a frozen node after 2 s if another node is untried.
+	// Use the context to limit the total time. A request leaves a frozen node after about 1 s if another node responds.
 	Timeout time.Duration
 	// Wait, if set, is called before each attempt. If it returns an error, the request fails. It
 	// can be the Wait method of a rate limiter.

@@ -101,7 +101,7 @@ func TestDeadLeaderIsReplacedWithoutTheTimer(t *testing.T) {
 				fault(t, f, network, old.Config.NodeID)
 				eventually(t, func() bool { return f.nodes[others[0]].core.Raft().CurrentTerm() > term }, "no election")
 				require.NoError(t, old.Transport.Close())
-				network.dark.Clear() // or the nodes would stop slowly
+				network.dark.Clear()           // or the nodes would stop slowly
 				for _, other := range others { // a busy machine can split the votes
 					require.NoError(t, f.nodes[other].core.Raft().Settings.SetTimeouts(old.Config.Heartbeat, old.Config.Election))
 				}

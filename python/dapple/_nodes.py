@@ -132,7 +132,8 @@ class Nodes:
         send = partial(self.connections.send, call.method, url + call.target, timeout, dict(call.headers), call.body)
         others = [other for other in self._urls if other != url]
         # If one node after the other seems frozen, the request itself may congest their links, so wait at the last one.
-        raw = send_unless_frozen(send, self._is_alive, url, others) if call.abandoned < len(others) else send()
+        may_abandon = bool(others) and call.abandoned + 1 < len(self._urls)
+        raw = send_unless_frozen(send, self._is_alive, url, others) if may_abandon else send()
         call.in_doubt = call.in_doubt or raw.status in (502, 504)
         with self._sessions_lock.get():
             for name, index in _SESSION_COOKIE.findall(raw.headers.get("Set-Cookie", "")):

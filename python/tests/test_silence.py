@@ -59,6 +59,12 @@ def test_abandoned_write_keeps_its_key_and_is_in_doubt(caplog):
     assert "/healthz" in caplog.text and "hidden" not in caplog.text
 
 
+def test_frozen_node_that_is_listed_twice_is_left_twice(caplog):
+    with node([], PATIENCE, PATIENCE) as frozen, node([]) as healthy:
+        assert post(frozen, frozen, healthy) == 201
+    assert caplog.text.count("/healthz") == 2
+
+
 @pytest.mark.parametrize("scheme", ["http", "https"])
 def test_stuck_upload_or_handshake_is_abandoned(scheme, caplog):
     with socket.create_server(("127.0.0.1", 0)) as frozen, node([]) as healthy:

@@ -36,7 +36,7 @@ func (r *importRun) prepareItem(ctx context.Context, i *item) error {
 	if err := r.useURLColumn(ctx, i); err != nil {
 		return err
 	}
-	r.unsignMetadata(i, signedurl.Strip)
+	r.unsignMetadata(i, signedurl.StripInText)
 	r.decodeURLs(i)
 	if err := cmp.Or(r.checkValues(i), r.checkSHA256(i), r.checkPathsAreFiles(i)); err != nil {
 		return itemError{err}

@@ -153,7 +153,9 @@ func newSearch(req *edge.Request) (search *query.Search, form foundForm, err err
 	if err != nil {
 		return nil, form, err
 	}
-	search, err = query.NewSearch(req.Param("scope"), groups, options)
+	if search, err = query.NewSearch(req.Param("scope"), groups, options); err == nil {
+		warnOfBounds(req, slices.Concat(groups...))
+	}
 	return search, form, err
 }
 

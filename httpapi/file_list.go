@@ -100,6 +100,10 @@ func setFolderParameter(req *edge.Request, v kv.View, q *query.FolderQuery, key 
 		if q.Dataset = value; value == "" || len(value) > names.MaxNameBytes {
 			return badParameter(key, value, "the name of a dataset or container")
 		}
+	case "where":
+		if q.Filter.Where, err = query.ParseFileConditions(value); err == nil {
+			warnOfBounds(req, textConditions(value))
+		}
 	case "sort":
 		q.Sort, err = readFileSort(req, value)
 	case "with", "count", "group_by": // they select the form of the response
@@ -111,8 +115,6 @@ func setFolderParameter(req *edge.Request, v kv.View, q *query.FolderQuery, key 
 
 func setFileFilter(v kv.View, filter *query.FileFilter, key, value string) (err error) {
 	switch key {
-	case "where":
-		filter.Where, err = query.ParseFileConditions(value)
 	case "fewer_copies_than":
 		filter.FewerCopiesThan, err = parseCopiesParameter(key, value)
 	case "rse":

@@ -19,6 +19,7 @@ info:
     - A read at a node that knows no leader falls back to that node's data, and its response has the header `X-Dapple-Fallback: true`.
       Such a read returns 503 instead of 404 for an unknown DID, replica or rule.
     - A response lists the ignored query parameters and keys of the body in the header `X-Dapple-Ignored-Parameters`.
+    - If the bound of a range only looks like a time, the header `X-Dapple-Warning` says so.
     - A write that cannot honour `if_version`, `If-Match`, a `keep_copies` above 0 or a true `dry_run` gets 400. So does one that misspells them, as in `dryRun`.
     - An unknown path returns 404 `NotFound`. A path of Rucio that Dapple does not serve returns 404 `UnsupportedOperation`.
       A method that the path does not support returns 405 `UnsupportedOperation`.

@@ -21,7 +21,7 @@ var timeSpellings = []struct {
 	{time.Hour, []string{"2006-01-02T15", "2006-01-02 15:04-07", "2006-01-02T15-07:00"}},
 	{time.Minute, []string{
 		"2006-01-02 15:04", "2006-01-02T15:04", "2006-01-02T15:04Z07:00", "2006-01-02 3:04 PM", "2006/01/02 15:04", "Jan 2, 2006, 3:04\u202fPM",
-		"January 2, 2006 at 3:04 PM",
+		"January 2, 2006 at 3:04 PM", "20060102T1504", "2006-01-02T15:04-07:00[Europe/Berlin]",
 	}},
 	{time.Second, []string{
 		time.DateTime, time.RFC3339, time.ANSIC, time.RFC1123Z, "2006-01-02T15:04:05-0700", "2006-01-02 15:04:05-07", "2006-01-02 15:04:05 UTC",
@@ -96,7 +96,25 @@ func TestTextsThatResembleTimesKeepTheirMeaning(t *testing.T) {
 	check("t", "2026-03-01T18:00:00", "t001")
 	check("t.gte", "2026-03-01_run2", "t003")
 	check("t.gte", "2026-03-01 12:00", "t000", "t001", "t002")
+	check("t.gte", "2026-03-01, 6:00:01 p.m.")
 	check("t.gte", "2026-03-01 12:00:00", "t000", "t001")
 	check("created_after", "2999-03-01 12:00+01")
 	check("created_before", "2999-03-01 12:00", "t000", "t001", "t002", "t003")
+}
+
+func TestBoundThatOnlyLooksLikeATimeGetsAWarning(t *testing.T) {
+	ts := didServer(t)
+	for condition, warns := range map[[2]string]bool{
+		{"t.gte", "01/03/2026"}: true, {"t.lt", "2026-03-01 18:00 MÉZ\n"}: true,
+		{"t.gte", "2026-03-01 18:00"}: false, {"t.gte", "2026-03-01_run2"}: false, {"t", "01/03/2026"}: false,
+	} {
+		for _, path := range []string{
+			"/files/s?" + whereParameter(fmt.Sprintf(`{"a": 1, %q: %q}`, condition[0], condition[1])),
+			"/dids/s/dids/search?" + condition[0] + "=" + url.QueryEscape(condition[1]),
+		} {
+			warning := ts.Do("GET", path, "").Want(t, 200, "").Header().Get(headerWarning)
+			require.Equal(t, warns, warning != "", path)
+			require.Regexp(t, `^[ -~]*$`, warning)
+		}
+	}
 }

@@ -20,7 +20,8 @@ const preflightAge = 600
 var exposedHeaders = [...]string{
 	rucio.HeaderToken, rucio.HeaderExpires, rucio.HeaderAccount, rucio.HeaderAccounts,
 	edge.HeaderClass, edge.HeaderMessage, edge.HeaderIndex, edge.HeaderNext, edge.HeaderRepeated, edge.HeaderIgnored, edge.HeaderRequestID,
-	headerNode, headerContact, headerLevel, headerFallback, "X-Dapple-Partial", "Link", "Retry-After", "Allow", "WWW-Authenticate",
+	headerNode, headerContact, headerLevel, headerFallback, "X-Dapple-Partial", "X-Dapple-Warning",
+	"Link", "Retry-After", "Allow", "WWW-Authenticate",
 }
 
 // newCrossOrigin returns the CORS handler for the allowed origins, or nil if there are none. It fails on an invalid origin.

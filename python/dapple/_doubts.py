@@ -14,6 +14,7 @@ from typing import Any
 
 from ._encoding import api_path, leaves
 from .errors import LikelyMistake
+from .model import Response
 
 # NumPy converts these types to integers, because Python's times end at microseconds.
 _FINE_TIME = re.compile(r"(datetime|timedelta)64\[[npfa]s]")
@@ -25,6 +26,12 @@ def warn(doubts: Iterable[str]) -> None:
     """Warn at the line that has called a method of Client. Only that method itself may call this function."""
     for doubt in doubts:
         warnings.warn(LikelyMistake(doubt), stacklevel=3)
+
+
+def pass_on(response: Response, depth: int) -> None:
+    """Repeat a node's warning at the caller's line, which is `depth` functions of this package away."""
+    if doubt := response.headers.get("X-Dapple-Warning"):
+        warnings.warn(LikelyMistake(doubt), stacklevel=depth + 2)
 
 
 def of_filters(filters: Mapping[str, Any]) -> Iterator[str]:

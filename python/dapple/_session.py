@@ -10,6 +10,7 @@ from collections.abc import Iterator, Mapping
 from contextlib import ExitStack
 from typing import Any
 
+from ._doubts import pass_on
 from ._encoding import to_json, to_query
 from ._http import PerProcess
 from ._nodes import Call, Nodes
@@ -65,6 +66,8 @@ class Session:
         after = params.get("after")
         while True:
             page = self.request("GET", path, params={**params, "after": after})
+            if after == params.get("after"):  # each page has the same warning
+                pass_on(page, depth=2)
             yield from list_of(page)
             if not (after := page.headers.get("X-Dapple-Next")):
                 return

@@ -114,7 +114,9 @@ class Client:
         return [from_json(Group, item) for item in self._count(scope, group_by=key, **filters)]
 
     def _count(self, scope: str, **params: Any) -> Any:
-        return list_of(self._session.request("GET", api_path("files", scope), params={**params, "count": True}))
+        response = self._session.request("GET", api_path("files", scope), params={**params, "count": True})
+        _doubts.pass_on(response, depth=2)
+        return list_of(response)
 
     def _scopes(self) -> list[str]:
         try:
@@ -248,7 +250,9 @@ class Client:
         if not path.startswith("/") or "#" in path:
             raise ValueError(f"the path must begin with a slash, and be escaped with urllib.parse.quote: {path}")
         _doubts.warn(_doubts.of_numpy([body, params]))
-        return self._session.request(method.upper(), path, body, params, headers, any_route=True)
+        response = self._session.request(method.upper(), path, body, params, headers, any_route=True)
+        _doubts.pass_on(response, depth=1)
+        return response
 
 
 def _split(values: str | Path | Iterable[str | Path]) -> list[str]:

@@ -51,6 +51,20 @@ def test_times_of_pandas_and_numpy(app, scope, zone):
     assert app.count(scope, where={"n": times.values[0].astype("int64")}).files == 2
 
 
+def test_bound_that_only_looks_like_a_time(app, scope):
+    app.register(scope, [NewFile(name, 1, meta={"t": "2026-01-01"}) for name in "abc"], rse="DISK")
+    where = {"t.gte": "01/03/2026"}
+    for method in (app.files, app.ls):
+        with one_warning("01/03/2026.*2026-01-31"):
+            assert len(list(method(scope, where=where, page_size=1))) == 3
+    with one_warning("01/03/2026"):
+        app.count(scope, where=where)
+    with one_warning("01/03/2026"):
+        app.count_by(scope, "t", where=where)
+    with one_warning("01/03/2026"):
+        app.request("GET", f"/dids/{scope}/dids/search", params=where)
+
+
 def test_filters_and_lifetime(cluster, app, scope):
     with one_warning(f"{scope}:a .*app_lifetime"):
         app.register(scope, [NewFile(name, 1, meta={"lifetime": 9000, "k": 1}) for name in "ab"], rse="DISK")

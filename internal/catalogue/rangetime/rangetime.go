@@ -13,16 +13,27 @@ import (
 // Example is a spelling to suggest for a text that Parse does not read.
 const Example = "2026-01-31 or 2026-01-31T06:00:00+01:00"
 
+const month = `(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)(?:r?uary|ch|il|e|y|ust|t|t?ember|ober)?`
+
 // namedMonth matches a date up to the first digit after the name of its month.
-const namedMonth = `(?:[a-z]{3,9},? )?(?:\d\d?[- ])?(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*[- ]+\d`
+const namedMonth = `(?:[a-z]{3,9},? )?(?:\d\d?[- ])?` + month + `[- ]+\d`
 
 var (
 	// clearOrder matches the beginning of a date whose form shows which part is the month. It excludes 25/03/2026,
 	// whose column also has 04/03/2026, and texts that may be numbers or versions, such as 20260301 and 2026.3.1.
 	clearOrder = regexp.MustCompile(`^(?i)(?:\d{4}[-/]\d|\d{8}T|` + namedMonth + `)`)
 	// timeLike matches texts that are meant as times, but not labels such as 2026-03-01_run2.
-	timeLike = regexp.MustCompile(`^(?i)(?:(?:19|20)\d\d[-/:]\d\d?[-/:]\d\d?(?:[TZ]?$|[T, ]+\d|[-+_]\d\d[-:.]\d\d)|` +
-		`\d{8}T\d|` + namedMonth + `.*\d:\d\d|\d\d?-[a-z]{3}-\d\d$)`)
+	timeLike = regexp.MustCompile(`^(?i)(?:` + strings.Join([]string{
+		`(?:19|20)\d\d[-/:]\d\d?[-/:]\d\d?(?:[TZ]?$|[T, ]+\d|[-+_]\d\d[-:.]\d\d)`,
+		// 20260301 18:00
+		`(?:19|20)\d{6}(?:T\d| \d\d?:|[-_ ]\d{6}$)`,
+		// March 1st, 2026
+		namedMonth + `(?:.*\d:\d\d|\w*,? \d{4}$)`,
+		// 2026-Mar-01, 01MAR2026 and Mar-26
+		`(?:\d{1,4}(?:st|nd|rd|th)?[-/. ]*)?` + month + `[-/., ]*(?:\d\d){1,2}(?:$|[T:, ]+\d)`,
+		// other languages
+		`\d\d?-\pL{3}-\d\d$|\d\d?\.? \pL{3,}\.? (?:19|20)\d\d\b|\d{4}[年년] ?\d`,
+	}, "|") + `)`)
 )
 
 // Parse returns the microseconds since 1970 of a bound or a stored value. A time without a zone is in UTC.

@@ -12,14 +12,14 @@ import (
 var (
 	// dateTimePattern matches a date, optionally followed by a time of day and a zone.
 	dateTimePattern = regexp.MustCompile(`^(?i)(?:(?:mon|tue|wed|thu|fri|sat|sun)[a-z]*,? )?(.+?)` +
-		`(?:(?:T|,? | at )([0-9]{1,2}):([0-9]{2})(?::([0-9]{2})([.,][0-9]+)?)? ?([AP]M)? ?(.*))?$`)
+		`(?:(?:T|,? | at )([0-9]{1,2}):([0-9]{2})(?::([0-9]{2})([.,][0-9]+)?)? ?([AP]\.?M\.?)? ?(.*))?$`)
 	yearFirst = regexp.MustCompile(`^([0-9]{4})[-/.]([0-9]{1,2})[-/.]([0-9]{1,2})$`)
 	yearLast  = regexp.MustCompile(`^([0-9]{1,2})[-/.] ?([0-9]{1,2})[-/.] ?([0-9]{4}|[0-9]{2})$`)
 	isoDate   = regexp.MustCompile(`^[0-9]{4}-[0-9]{2}-[0-9]{2}`)
 	// versionPattern matches text such as 1.2.10, which is more likely a version than a date.
 	versionPattern = regexp.MustCompile(`^[0-9]\.[0-9]{1,2}\.[0-9]{2}$`)
 	// offsetPattern matches a UTC offset, optionally followed by the zone's name, as Go and JavaScript print it.
-	offsetPattern = regexp.MustCompile(`^(?:UTC|GMT)?([+-])([01]?[0-9]|2[0-3])(?::?([0-5][0-9])(?::([0-5][0-9]))?)?(?: [A-Z]+| \(.+\))?$`)
+	offsetPattern = regexp.MustCompile(`^(?:UTC|GMT)?([+-])([01]?[0-9]|2[0-3])(?::?([0-5][0-9])(?::([0-5][0-9]))?)?(?: [A-Z]+| \(.+\)|\[.+\])?$`)
 	// unixTime matches seconds since 1970. With ten digits, they cannot be a spreadsheet's day number or a date.
 	unixTime = regexp.MustCompile(`^(1[0-9]{9})(\.[0-9]+)?$`)
 )
@@ -34,6 +34,7 @@ var respellings = []struct {
 	usual string
 }{
 	{regexp.MustCompile(`^(\d{4}-?\d\d-?\d\dT\d\d)(\d\d)(\d\d)`), "$1:$2:$3"},                   // 20240304T060000Z
+	{regexp.MustCompile(`^(\d{4}-?\d\d-?\d\dT\d\d)(\d\d)`), "$1:$2"},                            // 20240304T0600
 	{regexp.MustCompile(`^(\d{4}-\d\d-\d\d[T ]\d\d)(Z|[+-]\d\d:\d\d)?$`), "$1:00$2"},            // only the hour
 	{regexp.MustCompile(`^(\w{3} \w+ \w+) (\d\d:[\d:.]+)( UTC| GMT)? (\d{4})\b`), "$1 $4 $2$3"}, // C's ctime
 }

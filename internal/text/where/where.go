@@ -46,6 +46,8 @@ func (c Condition) Doubt() string {
 	case !c.isOrdering():
 	case rangetime.IsUnreadable(c.Value):
 		return fmt.Sprintf("%s is compared with the text %q, letter by letter; write a date as YYYY-MM-DD, such as %s", c.Key, c.Value, rangetime.Example)
+	case inQuotes.MatchString(c.Value) && isTime(strings.Trim(c.Value, `"'`)):
+		return fmt.Sprintf("%s is compared with the text %s, letter by letter; to compare times, omit the quotation marks", c.Key, c.Value)
 	case number.MatchString(c.Value) && holdsTexts(c.Key):
 		return fmt.Sprintf(`%s is compared with the text %q, letter by letter, so that 9 is above 10; `+
 			`with dapple ls, --where '{%[3]q: %[2]s}' compares numbers, and '{%[3]q: %[2]q}' texts`, c.Key, c.Value, c.Filter())
@@ -71,12 +73,17 @@ func (c Condition) Mismatch(stored string) string {
 	return fmt.Sprintf("%s skips values such as %q, which are not %s", c, stored, kind)
 }
 
+func isTime(text string) bool {
+	_, ok := rangetime.Parse(text)
+	return ok
+}
+
 // kindOf names the type by which the API compares a value, or returns "" if it compares the value as text.
 func kindOf(value string) string {
-	switch _, isTime := rangetime.Parse(value); {
+	switch {
 	case number.MatchString(value):
 		return "numbers"
-	case isTime:
+	case isTime(value):
 		return "dates in the form YYYY-MM-DD"
 	}
 	return ""

@@ -26,7 +26,7 @@ func TestParse(t *testing.T) {
 
 func TestDoubt(t *testing.T) {
 	for text, doubted := range map[string]bool{
-		"a>10C": true, "a.gt=10C": true, "a<04.03.2024": true, "a>2024-03-04 06:00 CET": true, "version<9": true,
+		"a>10C": true, "a.gt=10C": true, "a<04.03.2024": true, "a>2024-03-04 06:00 CET": true, "version<9": true, `a>"2024-03-04 06:00"`: true,
 		"a>May 13, 2024": false, "a>2024-03-04 06:00": false, "a>2024-03-04_run2": false, `version<"9"`: false, "version=9": false, "bytes<9": false,
 		"a=10C": false, "a>-1e3": false, "a>2024-03-04": false, "a>2024-03": false, "a>b": false, "bytes>1kB": false,
 		"a==1": true, "a=>1": true, "a= 1": true, "a=1": false, "a=": false, "a>=1": false,

@@ -13,7 +13,7 @@ from glob import has_magic
 from itertools import groupby
 from typing import Any
 
-from fsspec import AbstractFileSystem  # type: ignore
+from fsspec import AbstractFileSystem, FSMap  # type: ignore
 from fsspec.callbacks import NoOpCallback  # type: ignore
 from fsspec.implementations.local import make_path_posix  # type: ignore
 
@@ -35,6 +35,13 @@ class _With:
 
     def __getattr__(self, name: str) -> Any:
         return getattr(self._fs, name)
+
+
+class _Mapping(FSMap):  # type: ignore
+    """A mapping whose keys keep their leading slashes, so that run//b cannot hide run/b."""
+
+    def __iter__(self) -> Iterator[str]:
+        return (path.removeprefix(self.root.strip("/")).removeprefix("/") for path in self.fs.find(self.root))
 
 
 class DappleFileSystem(AbstractFileSystem):  # type: ignore
@@ -129,6 +136,29 @@ class DappleFileSystem(AbstractFileSystem):  # type: ignore
         found = {entry["name"]: entry for name, match in matches.items() for entry in spellings.get(name, [match])}
         return dict(sorted(found.items())) if detail else sorted(found)
 
+    def expand_path(self, path: Any, recursive: bool = False, maxdepth: int | None = None, **options: Any) -> list[str]:
+        """Expand patterns and folders. An existing name such as b[1].csv is no pattern, which would select b1.csv."""
+        paths = self._strip_protocol([path] if isinstance(path, (str, os.PathLike)) else list(path))
+        found = set(filter(self._exists_with_brackets, paths))
+        others = [each for each in paths if each not in found]
+        if recursive:
+            found.update(*(self.find(each, maxdepth, withdirs=True) for each in found))
+        try:
+            found.update(super().expand_path(others, recursive, maxdepth, **options))
+        except FileNotFoundError:
+            if not found:
+                raise
+        return sorted(found)
+
+    def _exists_with_brackets(self, path: str) -> bool:
+        with suppress(InvalidRequest):  # a pattern need not be a valid name
+            return "[" in path and not has_magic(self._split(path)[0]) and self.exists(path)
+        return False
+
+    def get_mapper(self, root: str = "", *args: Any, **options: Any) -> Any:
+        """Return the files below a folder as a mapping."""
+        return _Mapping(root, self, *args, **options)
+
     def info(self, path: str, **options: Any) -> dict[str, Any]:
         """Describe a file or a folder. If a name is both, it counts as a file."""
         scope, name = self._split(path)
@@ -190,8 +220,11 @@ class DappleFileSystem(AbstractFileSystem):  # type: ignore
 
     def _pair_with_targets(self, rpath: Any, lpath: Any, recursive: bool, options: Any) -> list[tuple[str, str]]:
         if isinstance(rpath, list) and isinstance(lpath, list) and len(rpath) == len(lpath):
-            if not any(map(has_magic, self._strip_protocol(rpath))):
+            if all(map(self._exists_with_brackets, filter(has_magic, self._strip_protocol(rpath)))):
                 return list(zip(self._strip_protocol(rpath), lpath))  # fsspec 2022 would sort only the sources
+        if isinstance(rpath, str) and isinstance(lpath, str) and not lpath.endswith("/") and not os.path.isdir(lpath):
+            if self._exists_with_brackets(rpath) and self.isfile(rpath):  # fsspec would make the target a folder
+                return [(self._strip_protocol(rpath), make_path_posix(lpath))]
         pairs = []
         planner = _With(self, get_file=lambda source, target, **_: pairs.append((source, target)))
         AbstractFileSystem.get(planner, rpath, lpath, recursive, **options)

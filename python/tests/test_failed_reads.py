@@ -96,6 +96,9 @@ def test_each_method_under_each_failure(cluster, app, scope, storage, login, tmp
         for response in FOREIGN_RESPONSES:
             with serve(lambda request: response) as url:
                 check(repr(response), nodes=url, **options)
+    cluster.client("root").request("PUT", f"/rses/{storage.rse}", {"availability_read": False})
+    check("closed RSE")
+    cluster.client("root").request("PUT", f"/rses/{storage.rse}", {"availability_read": True})
     app.set_state(scope, "d/a", "UNAVAILABLE", rse=storage.rse)
     check("no available replica")
     app.set_state(scope, "d/a", "AVAILABLE", rse=storage.rse)

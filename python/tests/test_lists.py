@@ -41,6 +41,20 @@ def test_lists_are_complete(grid, login):
         walked = sorted(f"{folder}/{name}" for folder, _, files in fs.walk(scope, depth) for name in files)
         assert walked == fs.find(scope, depth) and len(walked) == count
     assert fs.cat(paths) == {f"{scope}/{name}": name.encode() for name in names}
+    assert dict(fs.get_mapper(scope)) == {name: name.encode() for name in names}
+
+
+def test_existing_name_is_no_pattern(storage, scope, login, tmp_path):
+    files = {name: name.encode() for name in ("b[1].csv", "b1.csv", "d[1]/f", "d1/g")}
+    storage.add(files)
+    fs = DappleFileSystem(**login)
+    assert dict(fs.get_mapper(scope)) == files
+    assert fs.cat(f"{scope}/b[12].csv") == {f"{scope}/b1.csv": b"b1.csv"}
+    fs.get(f"{scope}/b[1].csv", f"{tmp_path}/one")
+    fs.get(f"{scope}/d[1]", f"{tmp_path}/d", recursive=True)
+    assert on_disk(tmp_path) == {"one": b"b[1].csv", "d/f": b"d[1]/f"}
+    fs.get(f"{scope}/*", f"{tmp_path}/all", recursive=True)
+    assert on_disk(tmp_path / "all") == files
 
 
 def test_find_needs_no_request_per_folder(cluster, app, scope, monkeypatch):

@@ -1,7 +1,9 @@
 package console
 
 import (
+	"bytes"
 	"cmp"
+	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
@@ -22,7 +24,22 @@ type change struct {
 	ChildScope    string `json:"child_scope"`
 	ChildName     string `json:"child_name"`
 	Key, Reason   string
-	Value         any
+	Value         shortValue
+}
+
+// shortValue is the beginning of a JSON value as a page shows it. A page has many events, each with up to 64 KiB.
+type shortValue string
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (s *shortValue) UnmarshalJSON(encoded []byte) error {
+	const shownCharacters = 1000
+	var value any
+	err := decodeResponse(&apiResponse{body: *bytes.NewBuffer(encoded)}, &value)
+	text := formatAny(value)
+	if *s = shortValue(fmt.Sprintf("%.*s", shownCharacters, text)); len(*s) < len(text) {
+		*s += "…"
+	}
+	return err
 }
 
 // Text says what happened in words.
@@ -36,7 +53,7 @@ func (c change) Text() string {
 	case c.New != "":
 		return verb + " as " + stateWord(c.New)
 	case c.Key != "":
-		return verb + " " + c.Key + " = " + formatAny(c.Value)
+		return verb + " " + c.Key + " = " + string(c.Value)
 	}
 	return verb
 }

@@ -46,9 +46,9 @@ func (p *page) awaitBody() error {
 }
 
 // takeSlot waits until the limit on concurrent pages admits this one, and returns the function that frees its slot.
-// The change feed and backups need no slot, because the API limits their routes.
+// A backup needs no slot, because it is streamed.
 func (p *page) takeSlot() (free func(), err error) {
-	if path := strings.TrimPrefix(p.r.URL.Path, Root); path == "changes/next" || path == "backup" {
+	if p.r.URL.Path == Root+"backup" {
 		return func() {}, nil
 	}
 	ctx, cancel := context.WithTimeout(p.r.Context(), slotWait)
@@ -57,7 +57,7 @@ func (p *page) takeSlot() (free func(), err error) {
 		p.w.Header().Set("Retry-After", "1")
 		perAccount, total := pageLimits(p.console.LongReads)
 		return nil, &apiError{Status: http.StatusTooManyRequests, Message: fmt.Sprintf("too many pages are in progress: the limit is a quarter of "+
-			"--max-long-reads (%d), and a quarter of that for one account (%d); try again later", total, perAccount)}
+			"--max-long-reads (%d), and a quarter of that for one account (%d). A small memory limit lowers both; try again later", total, perAccount)}
 	}
 	return free, nil
 }

@@ -28,7 +28,7 @@ func TestPagesOfOneAccountLeaveSlotsToOthers(t *testing.T) {
 	err := take(short, "eve", "search")
 	require.Equal(t, http.StatusTooManyRequests, statusOf(err))
 	require.ErrorContains(t, err, "--max-long-reads (4), and a quarter of that for one account (1)")
-	require.NoError(t, take(t.Context(), "eve", "changes/next"))
+	require.NoError(t, take(t.Context(), "eve", "backup"))
 	require.NoError(t, take(t.Context(), "ann", "search"))
 }
 

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -51,11 +52,15 @@ func (s *searchPage) addMatchedValues(p *page) error {
 		name := didName{d.Scope, d.Name}
 		lines[name], dids = &s.DIDs[i], append(dids, name)
 	}
-	all, err := postAll[map[string]any](p, "/dids/bulkmeta", map[string]any{"dids": dids, "plugin": "ALL"})
+	all, err := postAll[json.RawMessage](p, "/dids/bulkmeta", map[string]any{"dids": dids, "plugin": "ALL"})
 	if err != nil {
 		return err
 	}
-	for _, meta := range all {
+	for _, encoded := range all { // decoded metadata can take ten times its size
+		var meta map[string]any
+		if err := decodeResponse(&apiResponse{body: *bytes.NewBuffer(encoded)}, &meta); err != nil {
+			return err
+		}
 		line := lines[didName{formatAny(meta["scope"]), formatAny(meta["name"])}]
 		for _, key := range keys {
 			if line != nil && meta[key] != nil {

@@ -18,7 +18,7 @@ func (n *Node) serveConsole(cfg Config) error {
 		return err
 	}
 	pages, err := console.New(console.Config{
-		API: n.server.Handler(), Node: cfg.NodeID, Version: cfg.Version, Issuers: issuers, LongReads: n.server.Limits().LongReads,
+		API: n.server.Handler(), Node: cfg.NodeID, Version: cfg.Version, Issuers: issuers, LongReads: cfg.consoleReads(n.server.Limits().LongReads),
 		Load: n.metrics, Metrics: prometheus.Gatherers{n.metrics, n.catalogueMetrics}, FollowerLag: n.followerLag,
 	})
 	if err == nil {

@@ -57,6 +57,15 @@ func (c *Config) memTableBytes() int64 {
 	return c.MemoryLimit / memTableShare
 }
 
+// consoleReads lowers the number of long reads from which the console derives its concurrent pages, to one page per
+// 64 MiB. A page may buffer 16 MiB.
+func (c *Config) consoleReads(longReads int) int {
+	if !c.hasLittleMemory() {
+		return longReads
+	}
+	return min(longReads, int(c.MemoryLimit>>24))
+}
+
 // HeapLimit returns the value for debug.SetMemoryLimit with which a process of one node stays within MemoryLimit, or 0
 // if it needs none.
 func (c Config) HeapLimit() int64 {

@@ -45,6 +45,9 @@ type Original struct{ RSE, Account string }
 // maxCachedRules bounds the memory of a keeperSearch, which drops its caches once they have this many rules.
 const maxCachedRules = 100_000
 
+// ruleBytes is about the memory of a decoded rule.
+const ruleBytes = 600
+
 // keeperSearch finds the Keepers of the files of one list.
 type keeperSearch struct {
 	v     kv.View
@@ -65,7 +68,9 @@ func newKeeperSearch(v kv.View, asker string) *keeperSearch {
 
 func (s *keeperSearch) findKeepers(ref kv.Ref, d *did.DID) (*Keepers, error) {
 	if len(s.rules) > maxCachedRules {
-		*s = *newKeeperSearch(s.v, s.asker)
+		kv.Hold(s.v, -len(s.rules)*ruleBytes)
+		clear(s.rules)
+		clear(s.managers)
 	}
 	ends, err := s.ends.Find(ref, d)
 	if err != nil {
@@ -134,6 +139,7 @@ func (s *keeperSearch) describeRule(number uint64, file kv.Ref, d *did.DID) (one
 			return one, err
 		}
 		s.rules[number] = r
+		kv.Hold(s.v, ruleBytes)
 	}
 	one = KeepingRule{ID: r.IDString(), State: r.State, Copies: r.Copies}
 	if one.Account, err = s.names.Account(r.Account); err != nil {

@@ -12,6 +12,9 @@ import (
 // workingStep is the working memory that a read may hold without a reservation, and the step in which it reserves more.
 const workingStep = 256 << 10
 
+// begunWait is how long a read waits for memory if its response has begun, so that a refusal breaks it off.
+const begunWait = 5 * time.Minute
+
 // workingBudget bounds the memory that reads hold besides their output, such as the visited datasets of a container.
 //
 // A read learns its size midway, and reads that wait for each other's memory would never end. So a read takes shared
@@ -83,9 +86,6 @@ func (v *QueryView) awaitLarge() error {
 	}
 	defer func() { v.extendDeadline(time.Since(began)) }()
 	req.Node.longReads.noteShortage("")
-	if v.hasSent { // it is too late for an error response
-		return budget.large.Acquire(v.ctx, 1)
-	}
 	refusal := OverLimit(limitLongReads, 0, "too many reads of large containers or counts are running; try again later")
 	if !budget.accountWaiting.Take(req.Issuer(), 1) {
 		return refusal
@@ -95,7 +95,11 @@ func (v *QueryView) awaitLarge() error {
 		return refusal
 	}
 	defer budget.waiting.Release(1)
-	waiting, cancel := context.WithTimeoutCause(v.ctx, pageWait, refusal)
+	patience := pageWait
+	if v.hasSent {
+		patience = begunWait
+	}
+	waiting, cancel := context.WithTimeoutCause(v.ctx, patience, refusal)
 	defer cancel()
 	if budget.large.Acquire(waiting, 1) != nil {
 		return context.Cause(waiting)

@@ -28,8 +28,8 @@ func readSteps() []trialStep {
 		get("pages of metadata", "/files/lab?prefix=largest&with=meta&sort=bytes&page_size=1000"),
 		get("small pages of metadata", "/files/lab?prefix=largest&with=meta&page_size=100"),
 		get("dataset in the console", "/ui/dids/lab/largest"),
-		get("search in the console", "/ui/dids?scope=lab&type=file&name=largest*"),
-		get("changes in the console", "/ui/changes"),
+		get("search in the console", "/ui/search?q=name%3Dlargest*+label%3D0*"),
+		get("changes in the console", "/ui/changes/next?kind=did"),
 		get("changes", "/changes?since=0&follow=false&scope=lab&name=largest1"),
 		post("metadata of many", "/dids/bulkmeta", someOf(200, `{"plugin":"ALL","inherit":true,"dids":*}`, inLab("largest%d"))),
 	}), using("long", []trialStep{

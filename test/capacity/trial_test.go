@@ -16,7 +16,7 @@ import (
 // smallRoutes says why the trial needs no step for some routes. Each pattern spells its routes out, so that it
 // matches no later one. A star stands for a parameter of the path.
 var smallRoutes = map[string][]string{
-	"it writes one small record, or a few": {
+	"it writes one record of bounded size, or a few": {
 		`(POST|DELETE) /(accountlimits(/local|/global)?/*|accounts/*/limits/(local|global))/*`,
 		`(POST|PUT|DELETE) /accounts/*`, `(POST|DELETE) /accounts/*/(attr/*|identities|api-keys/*)`,
 		`POST /accounts/*/(path_)?scopes/*`, `(POST|PUT) /scopes/*/*`, `PUT /identities/*/(userpass|x509)`, `PUT /auth/password`, `POST /auth/revoke`,

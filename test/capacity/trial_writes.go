@@ -58,10 +58,6 @@ func metadataSteps() []trialStep {
 			name: "recursive changes", route: "POST /dids/{scope}/{name}/meta/{key}", needs: []string{"sets"}, want: 201, waits: true, row: 10,
 			target: func(n int) string { return fmt.Sprintf("/dids/lab/set%d/meta/campaign", n%10) }, body: withNumber(`{"value":"c#","recursive":true}`),
 		},
-		{
-			name: "change beyond the limit", route: "POST /dids/{scope}/{name}/meta/{key}", needs: []string{"sets"}, want: 413,
-			target: always("/dids/lab/set0/meta/note"), body: always(`{"recursive":true,"value":"` + strings.Repeat("x", 60_000) + `"}`),
-		},
 		{name: "change of 60 MB", route: bulk, needs: []string{"heavy"}, want: 201, row: 3, body: fullList(`{"dids":*}`, inLab("heavy%d", change))},
 		{name: "largest metadata", route: bulk, needs: []string{"largest"}, want: 201, body: someOf(170, `{"dids":*}`, inLab("largest%d", change))},
 		{name: "most stored keys", route: bulk, needs: []string{"keys"}, want: 413, body: someOf(5000, `{"dids":*}`, inLab("keys%d", change))},

@@ -28,6 +28,9 @@ type collection struct {
 	parents []kv.Ref
 }
 
+// cachedBytes is about the memory of one cached collection, rule or parent.
+const cachedBytes = 256
+
 // Search finds the Ends of files in one view.
 type Search struct {
 	v kv.View
@@ -77,6 +80,7 @@ func (s *Search) Find(ref kv.Ref, d *did.DID) (Ends, error) {
 // findInheritedEnds returns the rules of a file's parents and of the collections above them.
 func (s *Search) findInheritedEnds(parents []kv.Ref) (Ends, error) {
 	if s.cached > maxCached {
+		kv.Hold(s.v, -s.cached*cachedBytes)
 		*s = *NewSearch(s.v)
 	}
 	order, err := s.appendTopDown(nil, parents, map[kv.Ref]bool{})
@@ -115,7 +119,9 @@ func (s *Search) appendTopDown(order, refs []kv.Ref, seen map[kv.Ref]bool) (_ []
 				return nil, err
 			}
 			s.collections[ref] = c
-			s.cached += 1 + len(c.rules) + len(c.parents)
+			entries := 1 + len(c.rules) + len(c.parents)
+			s.cached += entries
+			kv.Hold(s.v, entries*cachedBytes)
 		}
 		if order, err = s.appendTopDown(order, c.parents, seen); err != nil {
 			return nil, err

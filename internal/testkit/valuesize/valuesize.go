@@ -15,6 +15,10 @@ const usualBound = 256 << 10
 var bounds = map[byte]int{
 	// A chunk has 1,024 names of up to 1 KiB.
 	kv.TableIndexQueue: 1100 << 10,
+	// An RSE has up to 256 protocols of 5 KB, and as many attributes.
+	kv.TableRSE: 2 << 20,
+	// A file has a path of up to 4 KiB for each replica. This bound is for 250 RSEs.
+	kv.TableDID: 1 << 20,
 	// A snapshot has the names of 1,000 datasets, and the metadata of its file.
 	kv.TableTrashSnapshot: 1200 << 10,
 }

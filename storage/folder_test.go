@@ -61,7 +61,9 @@ func TestDiskWithoutAnswer(t *testing.T) {
 	f, err := newFolder(t.TempDir())
 	require.NoError(t, err)
 	defer f.close()
-	find := func() (Replica, error) { return (&Replicas{folders: []*folder{f}}).inFolders(&url.URL{Path: f.path + "/f"}) }
+	find := func() (Replica, error) {
+		return (&Replicas{folders: []*folder{f}}).inFolders(&url.URL{Path: f.path + "/f"})
+	}
 	require.NoError(t, f.checkPresent(t.Context()))
 	file, err := find()
 	require.NoError(t, err)

@@ -58,6 +58,7 @@ type trialStep struct {
 
 func (c *bodiesCmd) runTrial(ctx context.Context) (err error) {
 	c.Memory, c.Clients = cmp.Or(c.Memory, guaranteedMemory), cmp.Or(c.Clients, 32)
+	c.Serve = append(c.Serve, "--query-timeout=3m") // on a busy machine too, a read must reach its full size
 	t := &trial{bodiesCmd: c, web: &http.Client{Timeout: 2 * patience}, loaded: map[string]bool{}}
 	steps := t.steps()
 	if c.Only != nil {

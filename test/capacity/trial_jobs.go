@@ -63,7 +63,7 @@ func (t *trial) ruleSteps() []trialStep {
 		},
 		{name: "renew transfers", route: "POST /transfers/renew", want: 200, body: t.jobList("jobs", "")},
 		{name: "report transfers", route: "POST /transfers/report", want: 200, body: t.jobList("reports", `,"outcome":"done"`)},
-		{name: "locks of a rule", route: "GET /rules/{rule}/locks", want: 200, target: ofRule("/locks")},
+		{name: "locks of a rule", route: "GET /rules/{rule}/locks", want: 200, target: ofRule("/locks?page_size=2000")},
 		{name: "analysis of a rule", route: "GET /rules/{rule}/analysis", want: 200, target: ofRule("/analysis")},
 		{name: "delete a rule", route: "DELETE /rules/{rule}", want: 200, once: true, prepare: newRule("long", "A", 1), target: ofRule(""), body: always(`{}`)},
 		{

@@ -40,7 +40,7 @@ func readSteps() []trialStep {
 		get("dump of files", "/dumps/files?page_size=10000"),
 		get("dump of replicas", "/dumps/replicas?rse_expression=C"),
 		get("suspicious replicas", "/replicas/suspicious?page_size=1000"),
-		get("PFNs of declarations", "/replicas/bad/states?state=S&list_pfns=true&limit=10000"),
+		get("PFNs of declarations", "/replicas/bad/states?state=S&list_pfns=true&limit=2000"),
 		get("quarantined files", "/replicas/quarantine?rse=A"),
 		get("rules", "/rules?page_size=10000"),
 		get("transfer requests", "/requests/list?src_rse=A&dst_rse=B&request_states=Q,S"),

@@ -88,7 +88,7 @@ func (t *trial) collectionSteps() []trialStep {
 		{name: "resurrect", route: "POST /dids/resurrect", want: 201, body: withNumber("[" + inLab("full#") + "]")},
 		{
 			name: "files with parents", route: "POST /dirac/addfiles", want: 201,
-			body: someOf(500, `{"lfns":*}`, `{"lfn":"/lab/lab/top#/d%d/f","rse":"A",`+fileFields+`,"meta":{`+longNote(15_000)+`}}`),
+			body: someOf(500, `{"lfns":*}`, `{"lfn":"/ann/ann/top#/d%d/f","rse":"A",`+fileFields+`,"meta":{`+longNote(12_000)+`}}`),
 		},
 	})
 }

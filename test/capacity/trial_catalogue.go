@@ -50,7 +50,7 @@ func (t *trial) setUp(ctx context.Context) (err error) {
 				`"domains":{"wan":{"read":1,"write":1,"delete":1,"third_party_copy_read":1,"third_party_copy_write":1}}}`,
 			"POST /accounts/ann/limits/local/"+rse+` {"bytes":-1}`, "POST /accounts/root/limits/local/"+rse+` {"bytes":-1}`)
 	}
-	return t.callAll(ctx, requests...)
+	return t.callAll(ctx, append(requests, `POST /rses/A/attr/ANY {"value":true}`)...) // /dirac/addfiles makes rules for it
 }
 
 // load adds those parts to the catalogue that it lacks.

@@ -94,8 +94,11 @@ func sampleDIDs(api *client.Client, search client.DIDSearch) sampler {
 
 // readCustomValue returns the value of a DID's custom metadata key, or nil.
 func readCustomValue(ctx context.Context, api *client.Client, did client.DIDName, key string) (value any) {
-	for meta := range api.MetadataOfMany(ctx, []client.DIDName{did}, "JSON") {
-		_ = json.Unmarshal(meta[key], &value) // a failure only costs a hint
+	for meta, err := range api.MetadataOfMany(ctx, []client.DIDName{did}, "JSON") {
+		if err != nil {
+			return nil // a failure only costs a hint
+		}
+		_ = json.Unmarshal(meta[key], &value)
 	}
 	return value
 }

@@ -90,7 +90,7 @@ func TestOnlyThePurgeDestroysFiles(t *testing.T) {
 		"storage.removeName: MethodDelete", "storage.RemoveTrashFolders: MethodDelete", "storage.RemoveTrashFolders: Remove",
 		"storage.removeEmptyFolders: Rmdir", "storage.uploadFile: sendPut", "storage.putInNew: sendPut",
 		"storage.sendPut: MethodPut", "storage.RoundTrip: MethodDelete", "storage.RoundTrip: MethodPut",
-		"storage.checkTwin: MethodDelete",
+		"storage.checkTwin: MethodDelete", "storage.Remove: Remove",
 
 		// A move overwrites nothing. It removes its source only after it has checked the target, or else its own copy.
 		"storage.Rename: Delete", "storage.Rename: Delete", "storage.copyFrom: Content that overwrites",
@@ -156,7 +156,7 @@ var destroyers = map[string][]string{
 	"unix":    {"Rmdir", "Unlink", "Unlinkat", "Rename", "Renameat", "Renameat2"},
 	"http":    {"MethodDelete", "MethodPut"},
 	"minio":   {"RemoveObject", "RemoveObjects", "RemoveIncompleteUpload"},
-	"storage": {"RemoveTrashFolders", "RemoveParts", "removeName", "removeFile", "renameOver", "sendMove", "sendPut"},
+	"storage": {"Remove", "RemoveTrashFolders", "RemoveParts", "removeName", "removeFile", "renameOver", "sendMove", "sendPut"},
 	"mover":   {"purgeFile", "removeFolders"},
 }
 

@@ -74,6 +74,7 @@ components:
         read_only: {type: boolean, description: 'Whether the key changes nothing, and signs URLs only for reading.'}
         digest:
           type: string
+          pattern: '^[0-9a-fA-F]{64}$'
           description: The hexadecimal SHA-256 of a key that you have made from `dapple_ACCOUNT_` and at least 26 random letters and digits.
       additionalProperties: false
     AddedAPIKey:

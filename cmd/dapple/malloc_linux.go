@@ -16,8 +16,12 @@ __attribute__((constructor)) static void limit_arenas(void) {
 	if (getenv("MALLOC_ARENA_MAX") == NULL) {
 		mallopt(M_ARENA_MAX, 2);
 	}
-	mallopt(M_MMAP_THRESHOLD, 1 << 20);
-	mallopt(M_TRIM_THRESHOLD, 4 << 20);
+	if (getenv("MALLOC_MMAP_THRESHOLD_") == NULL) {
+		mallopt(M_MMAP_THRESHOLD, 1 << 20);
+	}
+	if (getenv("MALLOC_TRIM_THRESHOLD_") == NULL) {
+		mallopt(M_TRIM_THRESHOLD, 4 << 20);
+	}
 #endif
 }
 */

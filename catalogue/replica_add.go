@@ -38,7 +38,7 @@ func (r Registrar) Add(tx changes.Tx, at kv.Stamp, c *command.AddReplicas) ([]by
 	if err != nil {
 		return nil, err
 	}
-	return payload, r.write(tx, at, plan)
+	return payload, r.write(tx, at, plan, c.Files)
 }
 
 // AddReporting executes command.AddReplicasReporting: it is like Add, but skips refused
@@ -62,11 +62,11 @@ func (r Registrar) AddReporting(tx changes.Tx, at kv.Stamp, c *command.AddReplic
 	if err != nil {
 		return nil, err
 	}
-	return payload, r.write(tx, at, plan)
+	return payload, r.write(tx, at, plan, c.Files)
 }
 
 // write stores a plan, which must not be used afterwards.
-func (r Registrar) write(tx changes.Tx, at kv.Stamp, plan *replicaPlan) error {
+func (r Registrar) write(tx changes.Tx, at kv.Stamp, plan *replicaPlan, files []*command.NewFile) error {
 	defer plan.memory.release()
 	replaced := plan.replacements()
 	if err := plan.write(tx, at); err != nil {
@@ -75,10 +75,12 @@ func (r Registrar) write(tx changes.Tx, at kv.Stamp, plan *replicaPlan) error {
 	if err := plan.advanceRewritten(tx, at); err != nil {
 		return err
 	}
-	if len(replaced) == 0 {
-		return nil
+	if len(replaced) > 0 {
+		if err := r.Rules.FollowReplacements(tx, at, replaced); err != nil {
+			return err
+		}
 	}
-	return r.Rules.FollowReplacements(tx, at, replaced)
+	return plan.writeSetMeta(tx, at, files)
 }
 
 func (r Registrar) planReplicas(v kv.View, at kv.Stamp, name string, files []*command.NewFile, ignore bool, report *refusals) (*replicaPlan, error) {

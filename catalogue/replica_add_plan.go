@@ -138,7 +138,7 @@ func (c *planCheck) planNextFile(i int, named []namedFile) error {
 		return command.Errorf(command.CodeInvalidValue, "File %s:%s is named twice", named[i].file.Scope, named[i].file.Name)
 	}
 	if err := c.planFile(i, named[i]); err != nil {
-		return c.skipBad(err)
+		return c.skipBad(named[i].file, err)
 	}
 	return c.foreseePlanned(&c.plan.files[len(c.plan.files)-1], named[i].file)
 }
@@ -168,7 +168,7 @@ func (c *planCheck) sortFiles(files []*command.NewFile, report *refusals) ([]nam
 }
 
 func (c *planCheck) resolveRef(f *command.NewFile, scopes *did.ScopeIDs) (kv.Ref, error) {
-	if c.attached == nil {
+	if c.attached == nil && len(f.SetMeta) == 0 { // otherwise, only a new replica needs a PFN
 		if err := c.needPFN(f); err != nil {
 			return kv.Ref{}, err
 		}
@@ -218,6 +218,9 @@ func (c *planCheck) planFile(i int, n namedFile) error {
 	}
 	planned := plannedFile{ref: n.ref, scope: f.Scope, d: &c.plan.memory.records[i], item: n.item}
 	found, err := c.loadRecord(&planned)
+	if err == nil {
+		err = c.checkSetMeta(&planned, f)
+	}
 	if err != nil {
 		return err
 	}
@@ -298,7 +301,7 @@ func (c *planCheck) planKnownFile(p *plannedFile, f *command.NewFile, path strin
 	at, there := p.d.Replica(c.plan.rse.ID)
 	there = there && p.claim == nil
 	p.isKept = there
-	if err := cmp.Or(c.checkLost(p, f), checkNotOutdated(f, p.d, !there)); err != nil {
+	if err := cmp.Or(c.checkLost(p, f), checkNotOutdated(f, p.d, !there), checkNamesContent(p, f)); err != nil {
 		return err
 	}
 	if there && p.d.Replicas[at].Path != path {

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/command"
 )
 
 // A command that registers several files may name one whose replica at the RSE is declared bad. At feature level 9,
@@ -18,14 +19,17 @@ func (e badCopyError) Unwrap() error { return e.error }
 
 // skipBad handles the refusal to register one of a command's files. If the cause is that the file's replica at the
 // RSE is declared bad, it skips that file, so that the other files are still registered. The replica stays bad. If
-// no other file is left, the command is refused.
-func (c *planCheck) skipBad(refusal error) error {
+// no other file is left, or f sets metadata, the command is refused.
+func (c *planCheck) skipBad(f *command.NewFile, refusal error) error {
 	if refusal == nil {
 		return nil
 	}
 	var bad badCopyError
 	if !errors.As(refusal, &bad) {
 		return refusal
+	}
+	if len(f.SetMeta) > 0 {
+		return bad.error
 	}
 	if skips, err := kv.Reached(c.v, kv.Level10); err != nil || !skips || c.reports || c.attached != nil {
 		return cmp.Or(err, bad.error)

@@ -17,6 +17,9 @@ const (
 	DropSHA256Level = 14
 )
 
+// SetMetaLevel is the feature level from which a registration can have NewFile.SetMeta.
+const SetMetaLevel = 16
+
 // conditionsLevel is the feature level from which a deletion can keep copies, and a write can return versions.
 const conditionsLevel = 14
 

@@ -27,6 +27,9 @@ type NewFile struct {
 	// replica had before its file was overwritten. Both need feature level 13.
 	Replace   bool   `json:"replace,omitempty"`
 	IfVersion uint64 `json:"if_version,omitempty"`
+	// SetMeta takes the place of Meta, and also changes the metadata of a known file, in the same write. The file must
+	// have or get the content that the checksums name. Other keys stay. It needs the feature level SetMetaLevel.
+	SetMeta map[string]any `json:"set_meta,omitempty"`
 }
 
 type newFiles struct {
@@ -93,6 +96,8 @@ type NewState struct {
 	// SHA256 is the checksum of the stored file. A replica does not become available if the catalogue has another
 	// one. It needs feature level 13.
 	SHA256 string `json:"sha256,omitempty"`
+	// PFN is the URL of the stored file. From feature level 14, a replica with another URL does not become available.
+	PFN string `json:"pfn,omitempty"`
 }
 
 // UpdateStates atomically changes the states of replicas at an RSE.

@@ -134,7 +134,7 @@ func (n *itemCounts) addRuleOrJobCommand(c proto.Message) {
 func (n *itemCounts) addFiles(files []*NewFile) {
 	for _, f := range files {
 		n.named++
-		n.keys += len(f.GetMeta())
+		n.keys += len(f.GetMeta()) + len(f.GetSetMeta())
 	}
 }
 

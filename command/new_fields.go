@@ -49,6 +49,8 @@ var newFields = map[protoreflect.FullName]uint64{
 	"dapple.command.ReplicaName.sha256":                   14,
 	"dapple.command.ReplicaName.pfn":                      14,
 	"dapple.command.DeleteReplicas.keep_copies":           14,
+
+	"dapple.command.NewFile.set_meta": 16,
 }
 
 // FieldFeatures returns the feature level from which every member knows a field of a command, or 0 if the command

@@ -36,9 +36,11 @@ type NewFile struct {
 	Tombstone int64                  `protobuf:"varint,8,opt,name=tombstone,proto3" json:"tombstone,omitempty"`                                                                // microseconds since 1970; 0 means none
 	Meta      map[string]string      `protobuf:"bytes,9,rep,name=meta,proto3" json:"meta,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // metadata of a file that is new: key to JSON
 	// The following fields need feature level 13.
-	Sha256        string `protobuf:"bytes,10,opt,name=sha256,proto3" json:"sha256,omitempty"`                         // 64 hexadecimal digits, empty where unknown
-	Replace       bool   `protobuf:"varint,11,opt,name=replace,proto3" json:"replace,omitempty"`                      // the RSE now holds new content under the file's name
-	IfVersion     uint64 `protobuf:"varint,12,opt,name=if_version,json=ifVersion,proto3" json:"if_version,omitempty"` // with replace: the version that the replica had before its file was overwritten
+	Sha256    string `protobuf:"bytes,10,opt,name=sha256,proto3" json:"sha256,omitempty"`                         // 64 hexadecimal digits, empty where unknown
+	Replace   bool   `protobuf:"varint,11,opt,name=replace,proto3" json:"replace,omitempty"`                      // the RSE now holds new content under the file's name
+	IfVersion uint64 `protobuf:"varint,12,opt,name=if_version,json=ifVersion,proto3" json:"if_version,omitempty"` // with replace: the version that the replica had before its file was overwritten
+	// Since feature level 16: metadata to set, also on a known file, if it has or gets this content. Key to JSON.
+	SetMeta       map[string]string `protobuf:"bytes,13,rep,name=set_meta,json=setMeta,proto3" json:"set_meta,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -155,6 +157,13 @@ func (x *NewFile) GetIfVersion() uint64 {
 		return x.IfVersion
 	}
 	return 0
+}
+
+func (x *NewFile) GetSetMeta() map[string]string {
+	if x != nil {
+		return x.SetMeta
+	}
+	return nil
 }
 
 // AddReplicas registers file replicas at an RSE; files that are unknown become DIDs.
@@ -1683,7 +1692,7 @@ type AddReport_Refusal struct {
 
 func (x *AddReport_Refusal) Reset() {
 	*x = AddReport_Refusal{}
-	mi := &file_replica_proto_msgTypes[25]
+	mi := &file_replica_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1695,7 +1704,7 @@ func (x *AddReport_Refusal) String() string {
 func (*AddReport_Refusal) ProtoMessage() {}
 
 func (x *AddReport_Refusal) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[25]
+	mi := &file_replica_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1744,7 +1753,7 @@ type VersionMismatch_Item struct {
 
 func (x *VersionMismatch_Item) Reset() {
 	*x = VersionMismatch_Item{}
-	mi := &file_replica_proto_msgTypes[26]
+	mi := &file_replica_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1756,7 +1765,7 @@ func (x *VersionMismatch_Item) String() string {
 func (*VersionMismatch_Item) ProtoMessage() {}
 
 func (x *VersionMismatch_Item) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[26]
+	mi := &file_replica_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1810,7 +1819,7 @@ type NotDeclared_RSE struct {
 
 func (x *NotDeclared_RSE) Reset() {
 	*x = NotDeclared_RSE{}
-	mi := &file_replica_proto_msgTypes[27]
+	mi := &file_replica_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1822,7 +1831,7 @@ func (x *NotDeclared_RSE) String() string {
 func (*NotDeclared_RSE) ProtoMessage() {}
 
 func (x *NotDeclared_RSE) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[27]
+	mi := &file_replica_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1864,7 +1873,7 @@ type Quarantine_File struct {
 
 func (x *Quarantine_File) Reset() {
 	*x = Quarantine_File{}
-	mi := &file_replica_proto_msgTypes[28]
+	mi := &file_replica_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1876,7 +1885,7 @@ func (x *Quarantine_File) String() string {
 func (*Quarantine_File) ProtoMessage() {}
 
 func (x *Quarantine_File) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[28]
+	mi := &file_replica_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1924,7 +1933,7 @@ var File_replica_proto protoreflect.FileDescriptor
 
 const file_replica_proto_rawDesc = "" +
 	"\n" +
-	"\rreplica.proto\x12\x0edapple.command\"\xfc\x02\n" +
+	"\rreplica.proto\x12\x0edapple.command\"\xf9\x03\n" +
 	"\aNewFile\x12\x14\n" +
 	"\x05scope\x18\x01 \x01(\tR\x05scope\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -1939,8 +1948,12 @@ const file_replica_proto_rawDesc = "" +
 	" \x01(\tR\x06sha256\x12\x18\n" +
 	"\areplace\x18\v \x01(\bR\areplace\x12\x1d\n" +
 	"\n" +
-	"if_version\x18\f \x01(\x04R\tifVersion\x1a7\n" +
+	"if_version\x18\f \x01(\x04R\tifVersion\x12?\n" +
+	"\bset_meta\x18\r \x03(\v2$.dapple.command.NewFile.SetMetaEntryR\asetMeta\x1a7\n" +
 	"\tMetaEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a:\n" +
+	"\fSetMetaEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xa8\x01\n" +
 	"\vAddReplicas\x12\x10\n" +
@@ -2085,7 +2098,7 @@ func file_replica_proto_rawDescGZIP() []byte {
 	return file_replica_proto_rawDescData
 }
 
-var file_replica_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
+var file_replica_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
 var file_replica_proto_goTypes = []any{
 	(*NewFile)(nil),               // 0: dapple.command.NewFile
 	(*AddReplicas)(nil),           // 1: dapple.command.AddReplicas
@@ -2112,31 +2125,33 @@ var file_replica_proto_goTypes = []any{
 	(*DeclareDamaged)(nil),        // 22: dapple.command.DeclareDamaged
 	(*DeclaredDamaged)(nil),       // 23: dapple.command.DeclaredDamaged
 	nil,                           // 24: dapple.command.NewFile.MetaEntry
-	(*AddReport_Refusal)(nil),     // 25: dapple.command.AddReport.Refusal
-	(*VersionMismatch_Item)(nil),  // 26: dapple.command.VersionMismatch.Item
-	(*NotDeclared_RSE)(nil),       // 27: dapple.command.NotDeclared.RSE
-	(*Quarantine_File)(nil),       // 28: dapple.command.Quarantine.File
+	nil,                           // 25: dapple.command.NewFile.SetMetaEntry
+	(*AddReport_Refusal)(nil),     // 26: dapple.command.AddReport.Refusal
+	(*VersionMismatch_Item)(nil),  // 27: dapple.command.VersionMismatch.Item
+	(*NotDeclared_RSE)(nil),       // 28: dapple.command.NotDeclared.RSE
+	(*Quarantine_File)(nil),       // 29: dapple.command.Quarantine.File
 }
 var file_replica_proto_depIdxs = []int32{
 	24, // 0: dapple.command.NewFile.meta:type_name -> dapple.command.NewFile.MetaEntry
-	0,  // 1: dapple.command.AddReplicas.files:type_name -> dapple.command.NewFile
-	0,  // 2: dapple.command.AddReplicasReporting.files:type_name -> dapple.command.NewFile
-	25, // 3: dapple.command.AddReport.refused:type_name -> dapple.command.AddReport.Refusal
-	4,  // 4: dapple.command.UpdateReplicaStates.files:type_name -> dapple.command.ReplicaChange
-	6,  // 5: dapple.command.DeleteReplicas.files:type_name -> dapple.command.ReplicaName
-	5,  // 6: dapple.command.UpdateReplicaStatesIf.update:type_name -> dapple.command.UpdateReplicaStates
-	7,  // 7: dapple.command.DeleteReplicasIf.deletion:type_name -> dapple.command.DeleteReplicas
-	26, // 8: dapple.command.VersionMismatch.items:type_name -> dapple.command.VersionMismatch.Item
-	11, // 9: dapple.command.DeclareBad.replicas:type_name -> dapple.command.ReplicaAt
-	11, // 10: dapple.command.DeclareSuspicious.replicas:type_name -> dapple.command.ReplicaAt
-	27, // 11: dapple.command.NotDeclared.rses:type_name -> dapple.command.NotDeclared.RSE
-	11, // 12: dapple.command.SetTombstones.replicas:type_name -> dapple.command.ReplicaAt
-	28, // 13: dapple.command.Quarantine.files:type_name -> dapple.command.Quarantine.File
-	14, // [14:14] is the sub-list for method output_type
-	14, // [14:14] is the sub-list for method input_type
-	14, // [14:14] is the sub-list for extension type_name
-	14, // [14:14] is the sub-list for extension extendee
-	0,  // [0:14] is the sub-list for field type_name
+	25, // 1: dapple.command.NewFile.set_meta:type_name -> dapple.command.NewFile.SetMetaEntry
+	0,  // 2: dapple.command.AddReplicas.files:type_name -> dapple.command.NewFile
+	0,  // 3: dapple.command.AddReplicasReporting.files:type_name -> dapple.command.NewFile
+	26, // 4: dapple.command.AddReport.refused:type_name -> dapple.command.AddReport.Refusal
+	4,  // 5: dapple.command.UpdateReplicaStates.files:type_name -> dapple.command.ReplicaChange
+	6,  // 6: dapple.command.DeleteReplicas.files:type_name -> dapple.command.ReplicaName
+	5,  // 7: dapple.command.UpdateReplicaStatesIf.update:type_name -> dapple.command.UpdateReplicaStates
+	7,  // 8: dapple.command.DeleteReplicasIf.deletion:type_name -> dapple.command.DeleteReplicas
+	27, // 9: dapple.command.VersionMismatch.items:type_name -> dapple.command.VersionMismatch.Item
+	11, // 10: dapple.command.DeclareBad.replicas:type_name -> dapple.command.ReplicaAt
+	11, // 11: dapple.command.DeclareSuspicious.replicas:type_name -> dapple.command.ReplicaAt
+	28, // 12: dapple.command.NotDeclared.rses:type_name -> dapple.command.NotDeclared.RSE
+	11, // 13: dapple.command.SetTombstones.replicas:type_name -> dapple.command.ReplicaAt
+	29, // 14: dapple.command.Quarantine.files:type_name -> dapple.command.Quarantine.File
+	15, // [15:15] is the sub-list for method output_type
+	15, // [15:15] is the sub-list for method input_type
+	15, // [15:15] is the sub-list for extension type_name
+	15, // [15:15] is the sub-list for extension extendee
+	0,  // [0:15] is the sub-list for field type_name
 }
 
 func init() { file_replica_proto_init() }
@@ -2152,7 +2167,7 @@ func file_replica_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_replica_proto_rawDesc), len(file_replica_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   29,
+			NumMessages:   30,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

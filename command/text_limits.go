@@ -33,7 +33,7 @@ var textLimits = []struct {
 		time_zone isp asn qos_class lfn2pfn_algorithm scheme hostname prefix impl extended_attributes`},
 	// These fields need no length limit here. The metadata of a DID has a limit on its total size, and the failure
 	// reason in a mover's report is truncated.
-	{MaxDecoded, "MetaEntry.key MetaEntry.value SetEntry.key SetEntry.value DIDMetadata.delete JobReport.reason TrashReport.reason"},
+	{MaxDecoded, "MetaEntry.key MetaEntry.value SetEntry.key SetEntry.value SetMetaEntry.key SetMetaEntry.value DIDMetadata.delete JobReport.reason TrashReport.reason"},
 }
 
 // textLimit returns the limit of a field, or false if textLimits does not have it.

@@ -59,6 +59,7 @@ func worstOfMany() map[string]worstCase {
 				d, err := did.Get(s.m.overlay, "s", f.Name)
 				require.NoError(s.t, err)
 				f.Replace, f.IfVersion, f.Bytes, f.Adler32, f.Md5 = true, d.Replicas[0].Revision, d.Bytes+1, d.Adler32, d.MD5
+				f.SetMeta = map[string]string{"events": "3", "own": "1"}
 			}
 			return command.TypeAddReplicas, c, 2 * manyItems // each file has two replicas
 		},

@@ -283,6 +283,11 @@ components:
           minimum: 1
           description: With `replace`, the version that the replica at this RSE had before you overwrote its file. The request gets 412 if the replica no
             longer exists, or if it has another version and other content.
+        set_meta:
+          type: object
+          description: Instead of `meta`, metadata to set in the same write, also on a known file. Other keys stay. It has the permissions, limits and
+            events of any change of metadata. If the file keeps its content, the item needs its MD5 or SHA-256, or its Adler-32 if it has no other
+            checksum, and an existing replica needs no `pfn`. It needs feature level 16.
       dependentRequired: {if_version: [replace]}
       additionalProperties: false
     NewReplicas:
@@ -304,7 +309,7 @@ components:
         tombstone_kept: {type: boolean, description: 'Present if the replica already existed, and kept a tombstone other than the requested one. The default is none.'}
         path_kept: {type: boolean, description: 'Present if the replica already existed, and kept its path instead of taking the PFN''s path.'}
         state_kept: {type: boolean, description: 'Present from feature level 13 if the replica already existed, and kept a state other than the requested one. The default is `AVAILABLE`.'}
-        meta_kept: {type: boolean, description: 'Present from feature level 13 if the file already existed, and lacks a value of `meta`. A registration does not change its metadata.'}
+        meta_kept: {type: boolean, description: 'Present from feature level 13 if the file already existed, and lacks a value of `meta`. Only `set_meta` changes its metadata.'}
         ExceptionClass: {type: string}
         ExceptionMessage: {type: string, description: 'After 100 refusals, or below feature level 12, it is cut to 120 bytes.'}
       additionalProperties: false

@@ -80,7 +80,7 @@ type itemScanner struct {
 	// conditional is set if an item may have the key if_version, which makes the write fail unless the replica still
 	// has that version.
 	conditional bool
-	// replaces is set if an item may have the key replace, which says that the RSE holds new content.
+	// replaces is set if an item may have the keys replace and set_meta, which change a known file.
 	replaces bool
 	// scope is the previous item's scope. It is reused, because most items of a list have the same one.
 	scope string
@@ -160,6 +160,8 @@ func (s *itemScanner) readField(i int, item *fileItem, key []byte) error {
 		return s.versionField(i, item)
 	case "replace":
 		return s.replaceField(i, item)
+	case "set_meta":
+		return s.setMetaField(i, item)
 	case "type":
 		item.given |= fieldType
 		return s.typeField(i)
@@ -301,6 +303,17 @@ func (s *itemScanner) metaField(i int, item *fileItem) (err error) {
 		return s.invalidItemError(i, "'meta' is not of type 'object'")
 	}
 	item.Meta, err = s.readMetadata(func(value json.RawMessage) (string, error) { return string(value), nil })
+	return err
+}
+
+func (s *itemScanner) setMetaField(i int, item *fileItem) (err error) {
+	if !s.replaces {
+		return s.invalidItemError(i, "Additional properties are not allowed ('set_meta' was unexpected)")
+	}
+	if s.peekByte() != '{' {
+		return s.invalidItemError(i, "'set_meta' is not of type 'object'")
+	}
+	item.SetMeta, err = s.readMetadata(compactText)
 	return err
 }
 

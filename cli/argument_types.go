@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"encoding/json"
 	"fmt"
 	"math"
 	"strconv"
@@ -13,6 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
 	"github.com/dapple-catalogue/dapple/internal/text/units"
+	"github.com/dapple-catalogue/dapple/internal/text/where"
 )
 
 // didName is an argument SCOPE:NAME.
@@ -110,17 +110,7 @@ func (s *setting) UnmarshalText(text []byte) error {
 	if !found || key == "" {
 		return fmt.Errorf("%q is not KEY=VALUE", text)
 	}
-	*s = setting{key, value, value}
-	decoder := json.NewDecoder(strings.NewReader(value))
-	decoder.UseNumber()
-	var parsed any
-	if !json.Valid([]byte(value)) || decoder.Decode(&parsed) != nil {
-		return nil
-	}
-	switch parsed.(type) {
-	case json.Number, bool, nil:
-		s.value = parsed
-	}
+	*s = setting{key: key, text: value, value: where.Scalar(value)}
 	return nil
 }
 

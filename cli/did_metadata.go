@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -58,19 +57,16 @@ func (m *didMetaCmd) Run(ctx context.Context, s *Streams) error {
 	})
 }
 
-// likeVersion matches a number that equals another one which is a different version: 1.10 equals 1.1.
-var likeVersion = regexp.MustCompile(`^[0-9]+\.[1-9][0-9]*0$`)
-
 // valueOf returns the value to store for an argument.
 func (m *didMetaCmd) valueOf(s *Streams, set setting) any {
-	if _, isText := set.value.(string); isText || m.Text {
+	if m.Text {
 		return where.Value(set.key, set.text)
 	}
-	if likeVersion.MatchString(set.text) && set.key != "version" { // that built-in key stores text
-		s.printWarnings([]string{fmt.Sprintf("%s=%s is read as a number, which equals %s: if it is a version, set it with --text",
-			set.key, set.text, strings.TrimRight(set.text, "0"))})
+	value, warning := where.MetadataValue(set.key, set.text, "--text")
+	if warning != "" {
+		s.printWarnings([]string{warning})
 	}
-	return set.value
+	return value
 }
 
 // deleteKey deletes a metadata key, or drops the file's SHA-256.

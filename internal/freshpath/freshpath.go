@@ -20,7 +20,7 @@ var lastPart = regexp.MustCompile(`(?s)^.*\.dapple-([a-z2-7]{16})(?:\.[^./]*)?$`
 func New(plain string) string {
 	folder, base := path.Split(plain)
 	extension := path.Ext(base)
-	if len(extension) > maxExtension {
+	if len(extension) > maxExtension || extension == base { // .dapple-RANDOM.part would be a temporary file
 		extension = ""
 	}
 	stem := base[:min(len(base)-len(extension), maxStem)]

@@ -13,6 +13,7 @@ func TestNewPathHasItsOwnPart(t *testing.T) {
 	for plain, want := range map[string]string{
 		"/lab/run.7/table.csv":                  "/lab/run.7/table.dapple-*.csv",
 		"/lab/run.7/table":                      "/lab/run.7/table.dapple-*",
+		".part":                                 ".part.dapple-*",
 		"a.tar.gz":                              "a.tar.dapple-*.gz",
 		"a" + earlier:                           "a" + earlier + ".dapple-*",
 		"a" + earlier + ".csv":                  "a" + earlier + ".dapple-*.csv",

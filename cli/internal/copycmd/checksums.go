@@ -27,4 +27,9 @@ func hasherFor(want checksum.Sums) *checksum.Hasher {
 	return checksum.NewHasherFor(want)
 }
 
+// hasContent reports whether a file of the catalogue, which may be nil, agrees with the sums of a local file.
+func hasContent(f *client.Replicas, local checksum.Sums) bool {
+	return f != nil && compareSums(local, locations.SumsOf(f)) == nil
+}
+
 func hasChecksum(f *client.Replicas) bool { return locations.SumsOf(f).HasChecksum() }

@@ -30,6 +30,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cli/internal/addcmd"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/node"
 )
 
 // asCommand makes the test binary run a command, so that a test can kill it.
@@ -123,10 +124,10 @@ type lab struct {
 	url, user string
 }
 
-func newLab(t *testing.T) *lab {
+func newLab(t *testing.T, options ...func(*node.Config)) *lab {
 	t.Helper()
 	t.Parallel()
-	l := &lab{t: t, url: testcluster.Start(t, 1).URLs()[0], user: testcluster.User}
+	l := &lab{t: t, url: testcluster.Start(t, 1, options...).URLs()[0], user: testcluster.User}
 	var err error
 	l.Client, err = client.New(client.Config{URLs: []string{l.url}, User: l.user, Password: testcluster.Password, Account: "root"})
 	require.NoError(t, err)

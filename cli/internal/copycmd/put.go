@@ -1,6 +1,7 @@
 package copycmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"path"
 	"path/filepath"
 	"strings"
+	"sync"
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
@@ -21,6 +23,9 @@ import (
 // so that large files become available soon after their upload.
 const batchBytes = 1 << 30
 
+// batchMetaBytes limits the metadata of all files of a batch, so that their registration fits into one write.
+const batchMetaBytes = 256 << 10
+
 // Put is the command `dapple put`, which uploads local files to an RSE and registers them in a dataset.
 type Put struct {
 	cli.Session `embed:""`
@@ -28,6 +33,10 @@ type Put struct {
 	RSE         string   `name:"rse" env:"-" help:"RSE to upload to; by default one that suits the dataset."`
 	Prefix      string   `env:"-" help:"Folder to put in front of each file's name, such as run7." placeholder:"FOLDER"`
 	Exclude     []string `env:"-" sep:"none" help:"Leave out files and subfolders that match, such as '*.tmp' or 'raw/cache'; may be repeated. System files in folders, such as .DS_Store, are always left out." placeholder:"PATTERN"`
+	Name        *string  `env:"-" help:"Name for a single file; by default its base name." placeholder:"NAME"`
+	Replace     bool     `env:"-" help:"Give changed files of the dataset their new content, at a non-deterministic RSE. The earlier content expires with the trash."`
+	Meta        []string `env:"-" sep:"none" help:"Metadata to set on each file, also on unchanged ones; may be repeated. Other keys stay." placeholder:"KEY=VALUE"`
+	MetaFile    *string  `env:"-" help:"File with such metadata as a JSON object. --meta overrides its keys." placeholder:"FILE"`
 	Options     options  `embed:""`
 }
 
@@ -52,8 +61,13 @@ type upload struct {
 	// ruled are the RSEs that the dataset's active, non-expiring rules may use.
 	ruled       []string
 	reportFault faultReporter
-	// storesSHA256 is set if the cluster's feature level lets a file have a SHA-256.
-	storesSHA256 bool
+	level       uint64 // the cluster's feature level
+
+	meta              map[string]any
+	metaBytes         int
+	warnedOfTwoWrites sync.Once
+	// taken has the names of all files so far, if one input could otherwise replace another.
+	taken map[string]bool
 
 	batch []*localFile
 	names map[string]bool // names of the files in the current batch
@@ -70,8 +84,8 @@ type input struct {
 
 // Run uploads as many files as it can, and returns an error if any file failed.
 func (c *Put) Run(ctx context.Context, s *cli.Streams) error {
-	u := &upload{Put: c, storages: newStorages(c.Options.Stall), names: map[string]bool{}}
-	if err := u.parseArguments(); err != nil {
+	u := &upload{Put: c, storages: newStorages(c.Options.Stall), names: map[string]bool{}, taken: map[string]bool{}}
+	if err := cmp.Or(u.parseArguments(), u.parseMetadata(s.Err)); err != nil {
 		return cli.WithCode(cli.ExitUsage, err)
 	}
 	web, err := c.Options.checkFlags()
@@ -81,11 +95,12 @@ func (c *Put) Run(ctx context.Context, s *cli.Streams) error {
 	// A node that lags behind might not show a file that another run of put has already uploaded.
 	return c.DoFresh(s, func(api *client.Client) (err error) {
 		u.api = api
-		level, _, err := u.api.FeatureLevel(ctx)
-		if err != nil {
+		if u.level, _, err = api.FeatureLevel(ctx); err != nil {
 			return err
 		}
-		u.storesSHA256 = level >= client.SHA256Level
+		if c.Replace && u.level < replaceLevel {
+			return fmt.Errorf("--replace needs feature level %d: %w", replaceLevel, client.ErrNeedsUpgrade)
+		}
 		if u.replicas, err = c.Options.openReplicas(api, web); err != nil {
 			return err
 		}
@@ -107,9 +122,11 @@ func (c *Put) Run(ctx context.Context, s *cli.Streams) error {
 		u.report.updateSummary(func(s *summary) { s.RSE = u.to.RSE.RSE })
 		err = c.Options.guardDisks(ctx, u.uploadInputs)
 		u.report.line.Stop()
+		u.printExpiry()
 		if err == nil {
 			err = u.finishRules(ctx, s, web)
 		}
+		u.report.updateSummary(func(s *summary) { s.Complete = err == nil && s.Failed == 0 })
 		return u.report.printSummary(c.Options.JSON, u.to.RSE.RSE, err)
 	})
 }
@@ -143,6 +160,17 @@ func (u *upload) parseArguments() (err error) {
 		}
 		u.inputs = append(u.inputs, one)
 	}
+	return u.checkName()
+}
+
+func (u *upload) checkName() error {
+	switch {
+	case u.Name == nil:
+	case len(u.inputs) > 1 || u.inputs[0].folder != "":
+		return errors.New("--name needs a single file: for a folder or several files, use --prefix")
+	case *u.Name == "." || !fs.ValidPath(*u.Name):
+		return fmt.Errorf("--name %q must be a relative path without . and .. in it, such as run7/table.csv", *u.Name)
+	}
 	return nil
 }
 
@@ -160,6 +188,8 @@ func (u *upload) uploadInputs(ctx context.Context) error {
 			err = u.addFolder(ctx, one)
 		case filetree.Patterns(u.Exclude).Match(filepath.Base(one.path), false):
 			u.report.updateSummary(func(s *summary) { s.Excluded++ })
+		case u.Name != nil:
+			err = u.addFile(ctx, one.path, *u.Name, one.size)
 		default:
 			err = u.addFile(ctx, one.path, filepath.Base(one.path), one.size)
 		}
@@ -200,7 +230,15 @@ func (u *upload) addFolder(ctx context.Context, in input) error {
 // catalogue shows whether it has the same content.
 func (u *upload) addFile(ctx context.Context, file, name string, size int64) error {
 	name = path.Join(u.Prefix, name)
-	if u.names[name] || len(u.batch) == batchFiles || u.bytes >= batchBytes && len(u.batch) >= u.Options.Parallel {
+	if u.Replace && len(u.inputs) > 1 {
+		if u.taken[name] {
+			u.report.addFailure(file, conflictError("another file of this upload has the name "+name))
+			return nil
+		}
+		u.taken[name] = true
+	}
+	full := len(u.batch) == batchFiles || len(u.batch)*u.metaBytes >= batchMetaBytes
+	if u.names[name] || full || u.bytes >= batchBytes && len(u.batch) >= u.Options.Parallel {
 		if err := u.uploadBatch(ctx); err != nil {
 			return err
 		}

@@ -43,7 +43,19 @@ type localFile struct {
 	// copied is set if this run has written the file. unwritten is set if the write failed and left nothing in the
 	// storage.
 	copied, unwritten bool
-	err               error
+	// replaces is the version of the destination's replica that is to get this content, or 0.
+	replaces uint64
+	// hasMeta is set once a registration has given the file the upload's metadata.
+	hasMeta bool
+	err     error
+}
+
+// registeredSums returns those checksums of a file with unchanged content that the catalogue can compare.
+func (f *localFile) registeredSums() filetree.Sums {
+	if f.known == nil {
+		return f.Sums
+	}
+	return locations.SumsOf(f.known)
 }
 
 func didsOf(batch []*localFile) []client.DIDName {
@@ -65,16 +77,19 @@ func (u *upload) uploadBatch(ctx context.Context) error {
 	batch := u.batch
 	u.batch, u.bytes = nil, 0
 	clear(u.names)
-	steps := []func(context.Context, []*localFile) error{
-		u.inParallel(readLocal), u.lookUpFiles, u.assignPFNs, u.inParallel(u.inspectDestination), u.registerReplicas, u.removeParts,
-		u.inParallel(u.writeFile), u.keepFiles, u.makeAvailable,
+	if err := runSteps(ctx, batch, u.inParallel(readLocal), u.lookUpFiles, u.assignPFNs, u.inParallel(u.inspectDestination)); err != nil {
+		return err
 	}
-	for _, step := range steps {
-		if pending := filterFiles(batch, func(f *localFile) bool { return f.err == nil && !f.available }); len(pending) > 0 {
-			if err := step(ctx, pending); err != nil {
-				return err
-			}
-		}
+	added := filterFiles(batch, func(f *localFile) bool { return f.replaces == 0 })
+	if err := runSteps(ctx, added, u.registerReplicas, u.removeParts, u.inParallel(u.writeFile), u.keepFiles, u.makeAvailable); err != nil {
+		return err
+	}
+	changed := filterFiles(batch, func(f *localFile) bool { return f.replaces != 0 })
+	if err := runSteps(ctx, changed, u.rehearseSwitch, u.keepFiles, u.inParallel(u.writeFile), u.switchContent); err != nil {
+		return err
+	}
+	if err := u.setMetadata(ctx, batch); err != nil {
+		return err
 	}
 	err := eachHalf(filterFiles(batch, func(f *localFile) bool { return f.err == nil }), func(some []*localFile) error {
 		return u.api.AttachMany(ctx, []client.Attachment{{Scope: u.dataset.Scope, Name: u.dataset.Name, Children: didsOf(some)}}, true)
@@ -92,9 +107,21 @@ func (u *upload) uploadBatch(ctx context.Context) error {
 			u.report.countFile(f.copied, f.Bytes)
 		}
 	}
-	u.withdrawReplicas(ctx, batch)
+	u.withdrawReplicas(ctx, added)
 	if err := u.storages.checkResponsive(u.to.RSE.RSE); err != nil {
 		return fmt.Errorf("%s is %w", u.to.RSE.RSE, err)
+	}
+	return nil
+}
+
+// runSteps calls each step with the files that still need an upload.
+func runSteps(ctx context.Context, batch []*localFile, steps ...func(context.Context, []*localFile) error) error {
+	for _, step := range steps {
+		if pending := filterFiles(batch, func(f *localFile) bool { return f.err == nil && !f.available }); len(pending) > 0 {
+			if err := step(ctx, pending); err != nil {
+				return err
+			}
+		}
 	}
 	return nil
 }
@@ -152,7 +179,7 @@ func (u *upload) lookUpFiles(ctx context.Context, batch []*localFile) error {
 	if len(names) == 0 {
 		return nil
 	}
-	known, err := replicasOf(ctx, u.api, client.ReplicaQuery{DIDs: names, AllStates: true, IgnoreAvailability: true, Verdicts: true})
+	known, err := u.listFiles(ctx, names)
 	if err != nil {
 		return err
 	}
@@ -172,9 +199,21 @@ func (u *upload) lookUpFiles(ctx context.Context, batch []*localFile) error {
 	return u.confirmStored(ctx, batch)
 }
 
+func (u *upload) listFiles(ctx context.Context, names []client.DIDName) (map[client.DIDName]*client.Replicas, error) {
+	return replicasOf(ctx, u.api, client.ReplicaQuery{
+		DIDs: names, AllStates: true, IgnoreAvailability: true, Verdicts: true, Versions: u.Replace, Parents: u.Replace,
+	})
+}
+
+func isUnfinished(state string) bool { return state == "COPYING" || state == "UNAVAILABLE" }
+
 func (u *upload) adoptKnownFile(f *localFile, known *client.Replicas) error {
-	if compareSums(f.Sums, locations.SumsOf(known)) != nil {
-		return conflictError("the catalogue has this name with other content: choose other names with --prefix, " +
+	differs := !hasContent(known, f.Sums)
+	if u.Replace && (differs || known.MD5 == "" && known.SHA256 == "") { // an Adler-32 alone misses small edits
+		return u.planReplacement(f, known)
+	}
+	if differs {
+		return conflictError("the catalogue has this name with other content: choose other names with --prefix, add --replace, " +
 			"or free the name of an interrupted upload with dapple replica delete")
 	}
 	if !hasChecksum(known) {
@@ -183,7 +222,7 @@ func (u *upload) adoptKnownFile(f *localFile, known *client.Replicas) error {
 	for rse, state := range known.States {
 		here := rse == u.to.RSE.RSE
 		f.available = f.available || state == "AVAILABLE" && (here || u.RSE == "")
-		f.resumed = f.resumed || here && (state == "COPYING" || state == "UNAVAILABLE")
+		f.resumed = f.resumed || here && isUnfinished(state)
 	}
 	return nil
 }
@@ -194,8 +233,13 @@ func (u *upload) registerReplicas(ctx context.Context, batch []*localFile) error
 	news := make([]client.NewFile, len(batch))
 	for i, f := range batch {
 		news[i] = client.NewFile{Scope: f.did.Scope, Name: f.did.Name, Bytes: f.Bytes, Adler32: f.Adler32, MD5: f.MD5, State: "C"}
-		if u.storesSHA256 && (f.known == nil || f.known.SHA256 != "") {
+		if u.level >= client.SHA256Level && (f.known == nil || f.known.SHA256 != "") {
 			news[i].SHA256 = f.SHA256
+		}
+		if f.known == nil {
+			news[i].Meta = u.meta
+		} else {
+			news[i].SetMeta = u.metaToSet()
 		}
 		if !u.to.Deterministic {
 			news[i].PFN = f.pfn
@@ -212,7 +256,10 @@ func (u *upload) registerReplicas(ctx context.Context, batch []*localFile) error
 		return fmt.Errorf("the catalogue has answered for %d of %d files", len(results), len(batch))
 	}
 	for i, result := range results {
+		batch[i].hasMeta = news[i].SetMeta != nil || news[i].Meta != nil && !result.MetaKept
 		switch {
+		case u.Replace && (result.Class == "FileConsistencyMismatch" || result.PathKept && batch[i].known == nil):
+			batch[i].err = errOtherWriter
 		case result.Status == http.StatusConflict:
 			batch[i].err = conflictError(result.Message)
 		case result.Status != http.StatusCreated:
@@ -246,14 +293,28 @@ func (u *upload) removeParts(ctx context.Context, batch []*localFile) error {
 	return ctx.Err()
 }
 
+// makeAvailable completes the uploads. It names their content and fresh path, because another writer may have
+// replaced an unfinished file.
 func (u *upload) makeAvailable(ctx context.Context, batch []*localFile) error {
-	return eachHalf(batch, func(some []*localFile) error {
+	err := eachHalf(batch, func(some []*localFile) error {
 		states := make([]client.NewState, len(some))
 		for i, f := range some {
 			states[i] = client.NewState{Scope: f.did.Scope, Name: f.did.Name, State: "A"}
+			if sums := f.registeredSums(); u.level >= replaceLevel {
+				states[i].Adler32, states[i].MD5, states[i].SHA256 = sums.Adler32, sums.MD5, sums.SHA256
+			}
+			if isFresh(f.pfn) {
+				states[i].PFN = f.pfn
+			}
 		}
 		return u.api.UpdateStates(ctx, u.to.RSE.RSE, states)
 	})
+	for _, f := range batch {
+		if hasClass(f.err, "FileConsistencyMismatch") {
+			f.err = fmt.Errorf("%w; the upload may stay unregistered at %s", errOtherWriter, f.pfn)
+		}
+	}
+	return err
 }
 
 // withdrawReplicas deletes the replicas that this upload has registered in the catalogue but certainly not written

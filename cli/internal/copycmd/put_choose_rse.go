@@ -5,9 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
-	"net/url"
-	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,14 +14,9 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-const (
-	// maxReasons limits the error message of an upload that finds no usable RSE. It is the maximum number of RSEs
-	// for which the message says why they were rejected.
-	maxReasons = 5
-	// maxQuery is the maximum total size of the names in one URL, in bytes. Proxies refuse URLs of about 8 kB or
-	// more.
-	maxQuery = 5000
-)
+// maxReasons limits the error message of an upload that finds no usable RSE. It is the maximum number of RSEs
+// for which the message says why they were rejected.
+const maxReasons = 5
 
 // destination is the RSE of an upload, with the protocol that this host can write by.
 type destination struct {
@@ -44,6 +36,7 @@ func (d *destination) keepsCutUploads() bool {
 type candidate struct {
 	name                                      string
 	hasQuota, hasRoom, inRule, inPlace, short bool
+	replaces                                  bool   // set if the upload has --replace, and the RSE suits it
 	files                                     uint64 // number of the dataset's files that are available at the RSE
 }
 
@@ -96,7 +89,7 @@ func (u *upload) listCandidates(ctx context.Context) ([]*candidate, error) {
 		if err != nil {
 			return nil, err
 		}
-		byName[r.RSE] = &candidate{name: r.RSE, short: r.MissingSpace != nil && *r.MissingSpace > 0}
+		byName[r.RSE] = &candidate{name: r.RSE, short: r.MissingSpace != nil && *r.MissingSpace > 0, replaces: u.Replace && !r.Deterministic && r.Deletable}
 		if r.Writable && r.Readable && !r.Volatile && !r.StagingArea && r.Type != "TAPE" {
 			all = append(all, byName[r.RSE])
 		}
@@ -106,8 +99,8 @@ func (u *upload) listCandidates(ctx context.Context) ([]*candidate, error) {
 	}
 	first := func(a, b bool) int { return strings.Compare(strconv.FormatBool(b), strconv.FormatBool(a)) }
 	slices.SortFunc(all, func(a, b *candidate) int {
-		return cmp.Or(first(a.hasQuota, b.hasQuota), first(a.inRule, b.inRule), first(a.hasRoom, b.hasRoom), first(!a.short, !b.short),
-			first(!a.inPlace, !b.inPlace), cmp.Compare(b.files, a.files), cmp.Compare(a.name, b.name))
+		return cmp.Or(first(a.hasQuota, b.hasQuota), first(a.inRule, b.inRule), first(a.replaces, b.replaces), first(a.hasRoom, b.hasRoom),
+			first(!a.short, !b.short), first(!a.inPlace, !b.inPlace), cmp.Compare(b.files, a.files), cmp.Compare(a.name, b.name))
 	})
 	return all, nil
 }
@@ -125,7 +118,7 @@ func (u *upload) rateCandidates(ctx context.Context, of func(rse string) *candid
 		return err
 	}
 	for _, rse := range inPlace {
-		of(rse).inPlace = true
+		of(rse).inPlace, of(rse).replaces = true, false
 	}
 	ruled, err := u.ruledRSEs(ctx)
 	if err != nil {
@@ -229,41 +222,4 @@ func (u *upload) whyUnusable(ctx context.Context, rse string, p *client.Protocol
 		}
 	}
 	return ""
-}
-
-// pfnAt returns the PFN of a path below the prefix of a protocol.
-func pfnAt(p *client.Protocol, name string) string {
-	address := p.Hostname
-	if p.Port != 0 && p.Scheme != "file" {
-		address = net.JoinHostPort(strings.Trim(p.Hostname, "[]"), strconv.Itoa(p.Port))
-	}
-	return p.Scheme + "://" + address + path.Join("/", p.Prefix, name)
-}
-
-// assignPFNs sets the destination PFN of each file. It asks the catalogue, except for a new file at a
-// non-deterministic RSE without a path algorithm. Such a file gets the path SCOPE/NAME.
-func (u *upload) assignPFNs(ctx context.Context, batch []*localFile) error {
-	var asked []*localFile
-	for _, f := range batch {
-		if u.to.Deterministic || u.to.attributes["lfn2pfn_algorithm"] == client.PathsByName || f.resumed {
-			asked = append(asked, f)
-		} else {
-			f.pfn = pfnAt(&u.to.protocol, f.did.Scope+"/"+f.did.Name)
-		}
-	}
-	for len(asked) > 0 {
-		n := 0
-		for size := 0; n < len(asked) && size < maxQuery; n++ {
-			size += len("&lfn=") + len(url.QueryEscape(didText(asked[n].did)))
-		}
-		pfns, err := u.api.WritePFNs(ctx, u.to.RSE.RSE, u.to.protocol.Scheme, didsOf(asked[:n]))
-		if err != nil {
-			return err
-		}
-		for _, f := range asked[:n] {
-			f.pfn = pfns[didText(f.did)]
-		}
-		asked = asked[n:]
-	}
-	return nil
 }

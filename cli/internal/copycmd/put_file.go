@@ -100,6 +100,9 @@ func (u *upload) writeFile(ctx context.Context, f *localFile) error {
 	if f.unwritten = err != nil; f.unwritten {
 		return err
 	}
+	if f.replaces != 0 {
+		original = withoutTime{original}
+	}
 	err = u.storages.runTransfer(ctx, u.to.RSE.RSE, f.at, func(ctx context.Context, w *watchdog.Watchdog) error {
 		err := f.at.Write(ctx, storage.Content{
 			Size: int64(f.Bytes), Adler32: f.Adler32, Resumable: true, Writer: u.writer, Original: original,

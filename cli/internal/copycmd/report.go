@@ -25,6 +25,11 @@ type conflictError string
 
 func (e conflictError) Error() string { return string(e) }
 
+// deniedError is the error for a file whose content or metadata the account may not change.
+type deniedError string
+
+func (e deniedError) Error() string { return string(e) }
+
 // summary is the result of a command, as --json prints it.
 type summary struct {
 	// RSE is the RSE at which dapple put has stored the files.
@@ -33,6 +38,10 @@ type summary struct {
 	Copied  int64  `json:"copied"`
 	Bytes   uint64 `json:"bytes"`
 	Present int64  `json:"present"`
+	// Replaced counts those of the copied files that had other content before.
+	Replaced int64 `json:"replaced,omitempty"`
+	// Complete is set if dapple put exits with 0.
+	Complete bool `json:"complete,omitempty"`
 	// Skipped counts the directory entries that dapple put has left out because they are not regular files.
 	Skipped int64 `json:"skipped"`
 	// Excluded counts the files and folders that dapple put has left out because they match --exclude, or are
@@ -61,6 +70,7 @@ type report struct {
 	mu        sync.Mutex
 	sum       summary
 	conflicts int64
+	denials   int64
 	notes     int
 }
 
@@ -122,6 +132,8 @@ func (r *report) addFailure(file string, err error) {
 	r.sum.Failed++
 	if errors.As(err, new(conflictError)) {
 		r.conflicts++
+	} else if errors.As(err, new(deniedError)) {
+		r.denials++
 	}
 	shown := r.sum.Failed <= maxNamed
 	if shown {
@@ -137,7 +149,7 @@ func (r *report) addFailure(file string, err error) {
 func (r *report) printSummary(asJSON bool, where string, err error) error {
 	r.line.Stop()
 	r.mu.Lock() // a goroutine that was abandoned on a hung disk may still update the report
-	s, conflicts := r.sum, r.conflicts
+	s, conflicts, denials := r.sum, r.conflicts, r.denials
 	r.mu.Unlock()
 	if err != nil && s.Copied+s.Present+s.Failed == 0 {
 		return err
@@ -165,7 +177,10 @@ func (r *report) printSummary(asJSON bool, where string, err error) error {
 	if s.Failed > maxNamed {
 		text += fmt.Sprintf("; the first %d are named", maxNamed)
 	}
-	if conflicts == s.Failed {
+	switch s.Failed {
+	case denials:
+		return cli.WithCode(cli.ExitDenied, errors.New(text))
+	case conflicts:
 		return cli.WithCode(cli.ExitConflict, errors.New(text))
 	}
 	return errors.New(text)

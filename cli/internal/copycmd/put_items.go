@@ -1,0 +1,52 @@
+package copycmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+
+	"github.com/dapple-catalogue/dapple/client"
+)
+
+// sendItems sends a registration with an item for each file, and stores in each file the error that judge returns for its result.
+func (u *upload) sendItems(ctx context.Context, rse string, batch []*localFile,
+	item func(*localFile) client.NewFile, judge func(*localFile, client.Added) error,
+) error {
+	return eachHalf(batch, func(some []*localFile) error {
+		items := make([]client.NewFile, len(some))
+		for i, f := range some {
+			items[i] = item(f)
+		}
+		results, err := u.api.AddReplicasReporting(ctx, rse, items)
+		switch {
+		case errors.Is(err, client.ErrDenied) || errors.Is(err, client.ErrBlocked):
+			for _, f := range some {
+				f.err = deniedError(err.Error())
+			}
+		case err != nil:
+			return err
+		case len(results) != len(some):
+			return fmt.Errorf("the catalogue has answered for %d of %d files", len(results), len(some))
+		}
+		for i, result := range results {
+			some[i].err = judge(some[i], result)
+		}
+		return nil
+	})
+}
+
+// refusalOf returns the error for an item that names a version, or nil if the catalogue has accepted it.
+func refusalOf(result client.Added) error {
+	switch result.Status {
+	case http.StatusCreated:
+		return nil
+	case http.StatusPreconditionFailed, http.StatusLocked: // only other content is refused for a lease
+		return errOtherWriter
+	case http.StatusConflict:
+		return conflictError(result.Message)
+	case http.StatusUnauthorized:
+		return deniedError(result.Message)
+	}
+	return errors.New(result.Message)
+}

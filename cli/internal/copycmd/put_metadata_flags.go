@@ -1,0 +1,86 @@
+package copycmd
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/names"
+	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/files/textfile"
+	"github.com/dapple-catalogue/dapple/internal/text/where"
+)
+
+// parseMetadata reads --meta-file, and then --meta.
+func (u *upload) parseMetadata(warnings io.Writer) error {
+	u.meta = map[string]any{}
+	if u.MetaFile != nil {
+		if err := u.readMetaFile(*u.MetaFile); err != nil {
+			return fmt.Errorf("--meta-file: %w", err)
+		}
+	}
+	for _, pair := range u.Meta {
+		key, text, found := strings.Cut(pair, "=")
+		if !found {
+			return fmt.Errorf("--meta %q is not KEY=VALUE", pair)
+		}
+		var warning string
+		if u.meta[key], warning = where.MetadataValue(key, text, "--meta-file"); warning != "" {
+			fmt.Fprintln(warnings, "warning:", warning)
+		}
+	}
+	return u.checkMetadata()
+}
+
+func (u *upload) readMetaFile(name string) error {
+	text, err := textfile.Read(name)
+	if err != nil {
+		return err
+	}
+	if !utf8.Valid(text) {
+		return fmt.Errorf("%s has an unknown encoding: save it as UTF-8", name)
+	}
+	if !strings.HasPrefix(strings.TrimSpace(string(text)), "{") {
+		return fmt.Errorf(`%s must have one JSON object, such as {"app_run": 7}`, name)
+	}
+	var values map[string]json.RawMessage
+	if err := json.Unmarshal(text, &values); err != nil {
+		return fmt.Errorf("%s is not valid JSON: %w", name, err)
+	}
+	for key, value := range values {
+		u.meta[key] = value
+	}
+	return nil
+}
+
+// checkMetadata refuses metadata that no file can get, before the command changes anything. It sets u.metaBytes.
+func (u *upload) checkMetadata() error {
+	values := map[string]string{}
+	for key, value := range u.meta {
+		if did.IsReserved(key) || key == "lifetime" || key == "purge_replicas" || key == did.MetaClosed {
+			return fmt.Errorf("the metadata key %s would change the file itself: choose another name, such as app_%[1]s", key)
+		}
+		if !names.ValidName(key, names.MaxMetadataKey) {
+			return fmt.Errorf("the metadata key %.40q must have 1 to %d bytes, and no control characters", key, names.MaxMetadataKey)
+		}
+		text, err := json.Marshal(value)
+		if err != nil {
+			return err
+		}
+		values[key] = string(text)
+	}
+	empty := kv.NewMemStore()
+	kv.PutFeatureLevel(empty, kv.NewestFeatureLevel)
+	entries, err := did.ValidateMetadata(empty, kv.Stamp{}, command.TypeFile, values)
+	if err != nil {
+		return err
+	}
+	if u.metaBytes = did.MetadataBytes(entries); u.metaBytes > did.MaxMetadataBytes {
+		return fmt.Errorf("the metadata has %d bytes, and a file may have %d", u.metaBytes, did.MaxMetadataBytes)
+	}
+	return nil
+}

@@ -27,6 +27,9 @@ type purgeCandidate struct {
 	others *remaining
 	// sums are the file's size and all its checksums, once the mover has read it.
 	sums *checksum.Sums
+	// outdated is the record of an outdated copy at its path, or nil. matchesEntry is set once a read has confirmed it.
+	outdated     *client.DeletionJob
+	matchesEntry bool
 }
 
 // keptError says why checkPurge keeps a file. It wraps no cause, so that callers do not blame the file's own storage.
@@ -39,7 +42,8 @@ type keptError struct {
 func (e *keptError) Error() string { return "not purged: " + e.reason }
 
 var (
-	errTape = errors.New("it is on a tape")
+	errTape     = errors.New("it is on a tape")
+	errArchived = &keptError{reason: "its store has archived it, so the mover cannot compare it with the other copy; to destroy it, run dapple trash empty"}
 	// errUnique is the error for a file whose bytes differ from those of a right copy.
 	errUnique = errors.New("its content differs from the other copies")
 )
@@ -145,9 +149,12 @@ func (del *deleter) isKnownApart(c *purgeCandidate, other remainingCopy) bool {
 }
 
 // checkOwnContent reads the candidate once, and keeps it unless it has the checksums that the other copies must have.
-// A superseded candidate may have any content. But if it has the file's only checksum, an Adler-32, then that checksum
-// does not say which copy is right, and the other copy must have the same bytes.
+// A superseded candidate need only pass checkOutdated. But if it has the file's only checksum, an Adler-32, then that
+// checksum does not say which copy is right, and the other copy must have the same bytes.
 func (del *deleter) checkOwnContent(ctx context.Context, c *purgeCandidate) error {
+	if err := del.checkOutdated(ctx, c); err != nil {
+		return err
+	}
 	file := &c.others.DeletionJob
 	if c.sums != nil || c.others.OnTape || c.others.Superseded && (hasStrongChecksum(file) || uint64(c.info.Size) != file.Bytes) {
 		return nil
@@ -161,7 +168,7 @@ func (del *deleter) checkOwnContent(ctx context.Context, c *purgeCandidate) erro
 	case errors.Is(err, storage.ErrDamaged):
 		return keepUnique()
 	case storage.IsArchived(err):
-		return &keptError{reason: "its store has archived it, so the mover cannot compare it with the other copy; to destroy it, run dapple trash empty"}
+		return errArchived
 	}
 	return err
 }

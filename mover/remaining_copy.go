@@ -60,7 +60,11 @@ func (del *deleter) checkRemaining(ctx context.Context, c *purgeCandidate) error
 	var faults []string
 	for _, other := range c.others.Copies {
 		file, err := del.lookAtCopy(ctx, c, other)
-		if err == nil && c.others.Replaced {
+		switch {
+		case err != nil:
+		case c.isReplacedByPut(other) && !areInFolders(file, c.file):
+			err = del.readBothVersions(ctx, c, other, file)
+		case c.others.Replaced:
 			err = del.readRemaining(ctx, c, other, file)
 			if err == nil || errors.Is(err, errTape) || errors.Is(err, fs.ErrPermission) || storage.IsRefused(err) {
 				return del.checkNotModified(ctx, c.file, c.info)
@@ -94,7 +98,7 @@ func (del *deleter) lookAtCopy(ctx context.Context, c *purgeCandidate, other rem
 		}
 		if err == nil {
 			del.silentLooks.Delete(other.RSE)
-			return file, del.checkDistinct(ctx, c, other.RSE, file)
+			return file, del.checkDistinct(ctx, c, other, file)
 		}
 		if !del.lacksLogin(other.RSE, err) && !errors.Is(err, storage.ErrNoSize) {
 			fault = cmp.Or(fault, err)
@@ -169,20 +173,26 @@ func (del *deleter) reportWrongCopy(ctx context.Context, job client.Job, rse str
 	}
 }
 
+func areInFolders(a, b storage.Stored) bool { return storage.InFolder(a) && storage.InFolder(b) }
+
 // checkDistinct returns storage.ErrShared if a server makes the copy at an RSE the candidate under another address. A
 // bucket or a full disk takes no probe, so it also compares the markers that lie on the two storages.
-func (del *deleter) checkDistinct(ctx context.Context, candidate *purgeCandidate, rse string, file storage.Stored) error {
-	// A file that has moved to the trash has left its other addresses too.
+func (del *deleter) checkDistinct(ctx context.Context, candidate *purgeCandidate, other remainingCopy, file storage.Stored) error {
+	rse := other.RSE
+	// A file that has moved to the trash has left its other addresses too, except in a cache: see dropCachedCopies.
 	if inTrash(candidate.pfn) {
 		return nil
 	}
 	// At one RSE, the copy has a new name, which a storage that ignores case may take for the old one.
-	if storage.InFolder(file) && storage.InFolder(candidate.file) {
+	if areInFolders(file, candidate.file) {
 		if rse != candidate.RSE {
 			return nil
 		}
 		_, err := del.describeOwnFile(ctx, file)
 		return err
+	}
+	if candidate.isReplacedByPut(other) {
+		return nil
 	}
 	if rse == candidate.RSE {
 		return storage.ErrShared

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -88,4 +89,51 @@ func TestHiddenFileKeepsItsTrashFolder(t *testing.T) {
 	s.cfg.KeepTrash = false
 	s.run()
 	requireText(t, "content", folder, entry.TrashPath)
+}
+
+func TestCachedFileIsNoCopyOfItself(t *testing.T) {
+	for _, keeps := range []string{"true", "false"} {
+		t.Run("keeps="+keeps, func(t *testing.T) {
+			s, folder, serve := newNginxSite(t)
+			serve(fileCache)
+			s.cfg.KeepTrash = true
+			require.EqualValues(t, 1, s.run().Deleted)
+			require.NoError(t, s.SetRSEAttribute(t.Context(), "WEB", client.AttributeKeepLastCopies, keeps))
+			s.put("WEB", t.TempDir(), "f", "content") // an upload finds the file in the cache, and writes nothing
+			s.cfg.KeepTrash = false
+			require.Zero(t, s.run().Failed)
+			require.Equal(t, []string{"content"}, storedContents(t, folder))
+			require.Contains(t, s.trash()[0].Error, "may come from a cache")
+		})
+	}
+}
+
+func TestFormerPathCountsIfItIsNewerOrHasOtherContent(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	web := s.guardedFolder("WEB", func(http.ResponseWriter, *http.Request) bool { return false })
+	s.keepLastCopies("WEB")
+	two, then := s.keepingFolder("TWO"), time.Now().Add(-time.Hour)
+	laterBy := map[string]time.Duration{"newer": time.Second, "older": -time.Second, "same": 0, "copied": 0, "repaired": 0}
+	for name := range laterBy {
+		s.put("WEB", web, name, "content")
+		store(t, web, name, "content", then)
+	}
+	s.put("TWO", two, "copied", "content")
+	s.put("PLAIN", s.folder("PLAIN"), "repaired", "content")
+	rot(t, web, "repaired", "damaged")
+	s.declareBad("WEB", clientName("repaired"))
+	for name := range laterBy {
+		s.giveUp("WEB", clientName(name))
+	}
+	s.cfg.KeepTrash = true
+	require.EqualValues(t, len(laterBy), s.run().Deleted)
+
+	for name, later := range laterBy {
+		s.put("WEB", web, name, "content")
+		store(t, web, name, "content", then.Add(later))
+	}
+	s.cfg.KeepTrash = false
+	require.Zero(t, s.run().Failed)
+	require.Equal(t, map[string]string{"older": errMayBeCached.Error(), "same": errMayBeCached.Error()}, s.reasons())
 }

@@ -281,7 +281,11 @@ func (w *trashWork) purgeEntry(ctx context.Context, f *trashedFile) error {
 	if !f.isUnmoved() && !inTrash(f.pfn) {
 		return fmt.Errorf("not purged: %s is not in a trash", f.pfn)
 	}
-	if registered, err := w.isRegisteredSince(ctx, f); err != nil {
+	placeUsers, err := w.findPathUsers(ctx, f.RSE, f.placePFN)
+	if err != nil {
+		return err
+	}
+	if registered, err := w.isRegisteredSince(ctx, f, placeUsers); err != nil {
 		return err
 	} else if registered {
 		return w.moveBack(ctx, f)
@@ -301,9 +305,12 @@ func (w *trashWork) purgeEntry(ctx context.Context, f *trashedFile) error {
 		w.cfg.Logger.Warn("a file is not purged, because it has been registered or written since its deletion", "pfn", f.pfn)
 		return nil
 	}
+	if err := w.dropCachedCopies(ctx, f, placeUsers); err != nil {
+		return err
+	}
 	candidate := &purgeCandidate{
 		Job: client.Job{Scope: f.Scope, Name: f.Name, RSE: f.RSE}, file: f.file, pfn: f.pfn, info: f.info,
-		exact: f.Remaining.keepsLastCopies() && !f.Remaining.Superseded, others: f.Remaining,
+		exact: f.Remaining.keepsLastCopies() && !f.Remaining.Superseded, others: f.Remaining, outdated: f.describeOutdated(),
 	}
 	if err := w.purgeFile(ctx, candidate); err != nil {
 		return err
@@ -322,11 +329,10 @@ func isUnchangedSinceDeletion(e *client.TrashEntry, info storage.Info) bool {
 
 // isRegisteredSince reports whether a file was registered as a replica after it went to the trash,
 // and its original path is still empty. The trashed file may then be the only copy of that replica.
-func (w *trashWork) isRegisteredSince(ctx context.Context, f *trashedFile) (bool, error) {
-	users, err := w.findPathUsers(ctx, f.RSE, f.placePFN)
-	users = slices.DeleteFunc(users, func(u pathUser) bool { return u.State != "AVAILABLE" })
-	if err != nil || len(users) == 0 {
-		return false, err
+func (w *trashWork) isRegisteredSince(ctx context.Context, f *trashedFile, placeUsers []pathUser) (bool, error) {
+	users := slices.DeleteFunc(slices.Clone(placeUsers), func(u pathUser) bool { return u.State != "AVAILABLE" })
+	if len(users) == 0 {
+		return false, nil
 	}
 	if _, err := w.describeOwnFile(ctx, f.place); !errors.Is(err, storage.ErrMissing) {
 		return false, err

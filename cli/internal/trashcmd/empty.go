@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"slices"
 	"strings"
@@ -53,26 +54,65 @@ func (c *emptyCmd) Run(ctx context.Context, s *cli.Streams) error {
 		// The server refuses to destroy a file that is being restored from the trash. Skip such files, unless the
 		// user has named one by its id and so should see the refusal.
 		found = slices.DeleteFunc(found, func(e client.TrashEntry) bool { return e.State == client.TrashRestoring && !c.Selection.namesID(&e) })
+		var skipped skippedEntries
+		if c.All {
+			if found, err = skipped.dropProtected(ctx, api, s.Err, found); err != nil {
+				return err
+			}
+		}
 		c.IfEmpty("the trash has no such files")
-		if err := printEntries(s, &c.Format, cli.Each(found)); err != nil || len(found) == 0 {
+		if skipped.files > 0 {
+			c.IfEmpty("the trash has no other files")
+		}
+		if err := printEntries(s, &c.Format, cli.Each(found)); err != nil {
 			return err
+		}
+		if len(found) == 0 {
+			return skipped.asError()
 		}
 		warnOfLastCopies(ctx, api, s.Err, found)
 		if err := c.askConfirmation(ctx, s, describeEntries(found)); err != nil {
 			return err
 		}
-		done := 0
-		for some := range slices.Chunk(found, client.MaxTrashIDs) {
-			if err := api.EmptyTrash(ctx, idsOf(some)); err != nil && done > 0 {
-				return fmt.Errorf("movers will destroy only the first %s: %w", formatFiles(done), err)
-			} else if err != nil {
-				return err
-			}
-			done += len(some)
-		}
-		_, err = fmt.Fprintf(s.Err, "movers will destroy %s\n", describeEntries(found))
-		return err
+		return c.emptyEntries(ctx, api, s.Err, found, &skipped)
 	})
+}
+
+// emptyEntries lets movers destroy the entries. With --all, it skips the RSEs at which the account may not do that.
+func (c *emptyCmd) emptyEntries(ctx context.Context, api *client.Client, w io.Writer, entries []client.TrashEntry, skipped *skippedEntries) error {
+	groups := [][]client.TrashEntry{entries}
+	if c.All {
+		groups = groupByRSE(entries)
+	}
+	var done []client.TrashEntry
+	for _, group := range groups {
+		n, err := emptyInBatches(ctx, api, group)
+		done = append(done, group[:n]...)
+		switch {
+		case err == nil:
+		case c.All && errors.Is(err, client.ErrDenied):
+			skipped.add(w, group[n:], cli.ExitDenied, "you lack the permission delete_replicas for its trash")
+		case len(done) > 0:
+			return fmt.Errorf("movers will destroy only the first %s: %w", describeEntries(done), err)
+		default:
+			return err
+		}
+	}
+	if len(done) > 0 {
+		fmt.Fprintf(w, "movers will destroy %s\n", describeEntries(done))
+	}
+	return skipped.asError()
+}
+
+// emptyInBatches returns the number of entries that the server has accepted before an error.
+func emptyInBatches(ctx context.Context, api *client.Client, entries []client.TrashEntry) (done int, _ error) {
+	for some := range slices.Chunk(entries, client.MaxTrashIDs) {
+		if err := api.EmptyTrash(ctx, idsOf(some)); err != nil {
+			return done, err
+		}
+		done += len(some)
+	}
+	return done, nil
 }
 
 func (c *emptyCmd) askConfirmation(ctx context.Context, s *cli.Streams, what string) error {

@@ -194,11 +194,14 @@ var imports = map[string][]string{
 	},
 
 	// Clients of the API. The Go client is a library for others: nothing of the server comes with it.
-	"client":       {},
-	"bench":        {"client", "internal/httpload", "internal/process/timing"},
-	"importer":     {"internal/catalogue/rangetime", "internal/catalogue/signedurl", "internal/text/shell", "catalogue/names", "catalogue/rse", "importer/internal/mirror", "importer/internal/workbook", "internal/files/checksum", "internal/files/listing", "client", "command", "dump", "internal/text/units"},
-	"migration":    {"internal/catalogue/rseattr", "client", "internal/process/timing"},
-	"mover":        {"internal/files/marker", "client", "command", "dump", "storage", "internal/files/checksum", "internal/files/watchdog", "internal/process/timing"},
+	"client":    {},
+	"bench":     {"client", "internal/httpload", "internal/process/timing"},
+	"importer":  {"internal/catalogue/rangetime", "internal/catalogue/signedurl", "internal/text/shell", "catalogue/names", "catalogue/rse", "importer/internal/mirror", "importer/internal/workbook", "internal/files/checksum", "internal/files/listing", "client", "command", "dump", "internal/text/units"},
+	"migration": {"internal/catalogue/rseattr", "client", "internal/process/timing"},
+	"mover":     {"internal/files/marker", "client", "command", "dump", "storage", "internal/files/checksum", "internal/files/watchdog", "internal/freshpath", "internal/process/timing"},
+
+	"internal/freshpath": {},
+
 	"notify":       {"client", "internal/files/durable", "internal/process/timing"},
 	"ruciodb":      {"client", "catalogue/rse"},
 	"storagecheck": {"internal/files/marker", "internal/files/listing", "client", "command", "dump", "storage"},

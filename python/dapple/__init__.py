@@ -11,15 +11,15 @@ from ._version import __version__
 from .client import Client
 from .errors import (
     AccessDenied, ChangesGone, Conflict, DappleError, IgnoredParameters, InvalidRequest, LikelyMistake, LoginFailed,
-    NotFound, OutcomeUnknown, PreconditionFailed, StaleRead, Unavailable, Unreadable, UnreadableFile,
+    NotFound, OutcomeUnknown, PreconditionFailed, StaleRead, Unavailable, Unreadable, UnreadableFile, UploadFailed,
 )
-from .model import Change, Count, File, FileStatus, Folder, Group, NewFile, Response
+from .model import Change, Count, File, FileStatus, Folder, Group, NewFile, Page, Response
 
 __all__ = [
     "AccessDenied", "Change", "ChangesGone", "Client", "Conflict", "Count", "DappleError", "File", "FileStatus",
     "Folder", "Group", "IgnoredParameters", "InvalidRequest", "LikelyMistake", "LoginFailed", "NewFile", "NotFound",
-    "OutcomeUnknown", "PreconditionFailed", "Response", "StaleRead", "Unavailable", "Unreadable", "UnreadableFile",
-    "__version__",
+    "OutcomeUnknown", "Page", "PreconditionFailed", "Response", "StaleRead", "Unavailable", "Unreadable",
+    "UnreadableFile", "UploadFailed", "__version__",
 ]
 
 logging.getLogger(__name__).addHandler(logging.NullHandler())

@@ -12,6 +12,7 @@ from typing import IO, Any, Union
 from urllib.parse import urlsplit
 
 from . import _doubts
+from ._command import Command
 from ._download import Storages
 from ._encoding import api_path, from_json, without_none
 from ._feed import read_changes
@@ -21,13 +22,15 @@ from ._nodes import Nodes
 from ._publication import Publication
 from ._response import list_of
 from ._session import FRESH, Session
+from ._upload import Source, upload
 from .errors import Conflict, DappleError, LoginFailed, NotFound
-from .model import Change, Count, File, FileStatus, Folder, Group, NewFile, Response
+from .model import Change, Count, File, FileStatus, Folder, Group, NewFile, Page, Response
 
 # One or more names in the method's scope, or files, which have their own scope.
 Names = Union[str, File, Iterable[Union[str, File]]]
 
 _PAGE_SIZE = 1000
+_FIELDS = {"with": "pfns,meta,times"}
 
 
 class Client:
@@ -60,6 +63,7 @@ class Client:
         self._session = Session(Nodes(urls, ca, timeout), login, headers, retry_for)
         folders = _split(os.getenv("DAPPLE_FOLDER", "") if folder is None else folder)
         self._storages = Storages(folders, ca, timeout, retry_for)
+        self._command = Command(urls, {**headers, **login}, ca, folders)
 
     def __enter__(self) -> Client:
         return self
@@ -84,6 +88,20 @@ class Client:
         _doubts.warn(_doubts.of_filters({"where": where, **filters}))
         return (from_json(File, item) for item in self._list(scope, where=where, sort=sort, limit=limit, **filters))
 
+    def page(self, scope: str, *, where: Mapping[str, Any] | None = None, sort: str | None = None,
+             limit: int = 100, after: str | None = None, **filters: Any) -> Page:
+        """Return up to `limit` of the files that `files` would yield, and a cursor, with one request.
+
+        For the next page, any client repeats the query with the cursor as `after`. The last page has the cursor None.
+        """
+        if "delimiter" in filters:
+            raise TypeError("page() lists no folders: use ls()")
+        _doubts.warn(_doubts.of_filters({"where": where, **filters}))
+        params = {**_FIELDS, "where": where, "sort": sort, "page_size": limit, "after": after or None, **filters}
+        response = self._session.request("GET", api_path("files", scope), params=params)
+        _doubts.pass_on(response, depth=1)
+        return Page([from_json(File, item) for item in list_of(response)], response.headers.get("X-Dapple-Next"))
+
     def ls(self, scope: str, folder: str = "", **options: Any) -> Iterator[File | Folder]:
         """Yield the files and the subfolders of a folder. It takes the options of `files`, and `totals=True`."""
         if "prefix" in options:
@@ -100,7 +118,7 @@ class Client:
 
     def _list(self, scope: str, limit: int | None = None, **params: Any) -> Iterator[Any]:
         pages = {"page_size": min(limit or _PAGE_SIZE, _PAGE_SIZE), "page_time": None if params.get("sort") else "1s"}
-        items = self._session.items(api_path("files", scope), {"with": "pfns,meta,times", **pages, **params})
+        items = self._session.items(api_path("files", scope), {**_FIELDS, **pages, **params})
         return islice(items, limit)
 
     def count(self, scope: str, **filters: Any) -> Count:
@@ -136,6 +154,19 @@ class Client:
     def stat_many(self, scope: str, names: Names) -> Iterator[FileStatus]:
         """Yield the files with these names, in their order. Unknown names are omitted."""
         return look_up(self._session, _dids(scope, names))
+
+    def put(self, scope: str, name: str, source: Source, *, dataset: str, rse: str | None = None,
+            meta: Mapping[str, Any] | None = None, replace: bool = False) -> None:
+        """Upload bytes or a local file as `name`, or a local folder below `name`. This runs `dapple put` from PATH.
+
+        The files join `dataset`, which is created if necessary. Each gets the keys of `meta`, and keeps its others.
+        A known name with other content raises Conflict. With `replace`, a file of the dataset gets the new content
+        instead, if the RSE is non-deterministic. The earlier content expires with the trash.
+        After any error, the dataset and some files of a folder may exist. Repeating the call completes the upload.
+        """
+        _doubts.warn(_doubts.of_numpy({"scope": scope, "name": name, "meta": meta}))
+        doubts = upload(self._command, scope, name, source, dataset=dataset, rse=rse, meta=meta or {}, replace=replace)
+        _doubts.warn(doubts)
 
     def register(self, scope: str, files: Iterable[NewFile], *, rse: str) -> None:
         """Register up to 10,000 replicas: all or none. A known replica keeps its URL and metadata, with a warning."""

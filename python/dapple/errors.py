@@ -46,6 +46,10 @@ class OutcomeUnknown(DappleError):
     """The write may have taken effect, or may still do so. Do not clean up as after a refusal."""
 
 
+class UploadFailed(OutcomeUnknown):
+    """Some steps of an upload may have taken effect. Keep the source, remove the cause, and repeat the call."""
+
+
 class Unreadable(DappleError):
     """No replica has delivered the registered content."""
 

@@ -260,5 +260,5 @@ class DappleFileSystem(AbstractFileSystem):  # type: ignore
     def _open(self, path: str, mode: str = "rb", **options: Any) -> Any:
         if mode != "rb":
             # After a PermissionError, pandas would try again with an option for S3, and report that failure.
-            raise OSError(errno.EROFS, "dapple:// is read-only")
+            raise OSError(errno.EROFS, "dapple:// is read-only: upload the finished content with dapple.Client.put")
         return self.client.open(*self._split(path))

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from datetime import datetime
-from typing import Any
+from typing import Any, NamedTuple
 
 from ._encoding import HTTP_SCHEMES, escape_pfn
 
@@ -60,6 +60,13 @@ class FileStatus(File):
 
     states: dict[str, str] = field(hash=False)
     versions: dict[str, int] = field(hash=False)
+
+
+class Page(NamedTuple):
+    """A part of a list of files. `cursor` is the argument `after` for the next page, and None on the last."""
+
+    files: list[File]
+    cursor: str | None
 
 
 @dataclass(frozen=True)

@@ -108,7 +108,7 @@ def serve(respond, tls=None):
             self.body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
             self.wfile.write(respond(self))
 
-        do_POST = do_PUT = do_DELETE = do_GET
+        do_HEAD = do_POST = do_PUT = do_DELETE = do_GET
 
     with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
         if tls:

@@ -17,7 +17,7 @@ def test_missing_url_is_an_invalid_request(app, scope, add_rse):
 def test_mistakes_with_pandas(cluster, scope):
     register_implementation("dapple", DappleFileSystem, clobber=True)
     login = {"url": cluster.urls, "user": scope, "password": PASSWORD}
-    with pytest.raises(OSError, match="read-only"):
+    with pytest.raises(OSError, match=r"read-only.*Client\.put"):
         pandas.DataFrame().to_csv(f"dapple://{scope}/a.csv", storage_options=login)
     with pytest.raises(ValueError, match="dapple://SCOPE/NAME"):
         pandas.read_csv(f"dapple://{scope}:a.csv", storage_options=login)

@@ -1,4 +1,4 @@
-"""The pages of the manual that use the package. test/readme runs the first guide with faults too."""
+"""The pages of the manual that use the package. test/readme runs the first guide on a later day too."""
 
 import doctest
 import os
@@ -46,9 +46,10 @@ def set_up(cluster, tmp_path, monkeypatch):
 def test_first_guide_and_tasks(set_up, flags, zone):
     guide, tasks = "start/first-application.md", "use/application-tasks.md"
     set_up(guide, flags)
-    ran = subprocess.run([sys.executable, "-c", blocks(guide, "python")[0]], text=True, capture_output=True)
-    assert (ran.returncode, ran.stdout) == (0, blocks(guide, "text")[0]), ran.stderr
-    assert "LikelyMistake" not in ran.stderr
+    for content in ("the result", "another result"):
+        program, printed = (blocks(guide, kind)[0].replace("the result", content) for kind in ("python", "text"))
+        ran = subprocess.run([sys.executable, "-c", program], text=True, capture_output=True)
+        assert (ran.returncode, ran.stdout, ran.stderr) == (0, printed, "")
     set_up(tasks, flags)
     session = doctest.DocTestParser().get_doctest("\n".join(blocks(tasks, "pycon")), {}, tasks, None, 0)
     assert doctest.DocTestRunner(verbose=False, optionflags=doctest.ELLIPSIS).run(session).failed == 0

@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -44,9 +45,9 @@ func guideBlock(t *testing.T, language string) string {
 	return code
 }
 
-// Both programs of the guide finish although their token expires, and the leader dies before it has responded to a
-// write. Two days later they work as before, and their file has got no rule. The guide's last command takes their
-// rights away.
+// The guide's Go program, and the same steps in Python, finish although their token expires, and the leader dies before
+// it has responded to a write. Two days later they and the guide's upload work as before, and their file has got no
+// rule. The guide's last command takes their rights away.
 func TestFirstApplication(t *testing.T) {
 	if testing.Short() {
 		t.Skip("it starts real processes")
@@ -56,12 +57,16 @@ func TestFirstApplication(t *testing.T) {
 	require.NoError(t, os.CopyFS(dir+"/dapple", os.DirFS("../../python/dapple")))
 	require.NoError(t, os.WriteFile(dir+"/app.py", []byte(guideBlock(t, "python")), 0o600))
 	require.NoError(t, os.WriteFile(dir+"/app.go", []byte(guideBlock(t, "go")), 0o600))
+	register, err := os.ReadFile("testdata/register.py")
+	require.NoError(t, err)
+	require.NoError(t, os.WriteFile(dir+"/register.py", register, 0o600))
 	out, err := exec.Command("go", "build", "-o", dir+"/app", dir+"/app.go").CombinedOutput()
 	require.NoError(t, err, string(out))
 
 	c := startProcesses(t)
 	// The upload of an ordinary account does get a rule, which shows when the leader has looked at the first day's files.
-	lines := append(sessions(t, applicationGuide), line{command: "cp pipeline.password " + dir}, line{
+	lines := slices.Insert(sessions(t, applicationGuide), 1, line{command: "cd " + dir})
+	lines = append(lines, line{
 		command: "dapple rse add DISK --keep-last-copies && dapple account add joe && dapple account identity joe joe --new-password-file pipeline.password && " +
 			"dapple scope add joe --owner joe && dapple account quota joe DISK=1GB",
 	})
@@ -71,14 +76,16 @@ func TestFirstApplication(t *testing.T) {
 	password, err := os.ReadFile(dir + "/pipeline.password")
 	require.NoError(t, err)
 	joe, app := c.clientOf("joe", string(password)), c.clientOf("pipeline", string(password))
-	runBoth := func() {
-		for _, program := range [][]string{{python, "app.py"}, {"./app"}} {
-			require.Equal(t, guideBlock(t, "text"), c.runWithFaults(dir, program))
-			_, err := app.GetDID(t.Context(), client.DIDName{Scope: "pipeline", Name: "year=2026/part-1.parquet"})
+	runAll := func() {
+		upload := []line{lines[0], lines[1], {command: python + " app.py"}}
+		require.Equal(t, guideBlock(t, "text"), play(t, c.program, c.urls, upload)[2])
+		for _, program := range [][]string{{python, "register.py"}, {"./app"}} {
+			require.Equal(t, "part1.txt the text of part 1\n", c.runWithFaults(dir, program))
+			_, err := app.GetDID(t.Context(), client.DIDName{Scope: "pipeline", Name: "part1.txt"})
 			require.ErrorIs(t, err, client.ErrNotFound)
 		}
 	}
-	runBoth()
+	runAll()
 	require.NoError(t, joe.AddReplicas(t.Context(), "DISK", []client.NewFile{{Scope: "joe", Name: "f", Bytes: 1}}))
 
 	c.Kill()
@@ -90,13 +97,13 @@ func TestFirstApplication(t *testing.T) {
 		}
 		return false
 	}, clusterPatience, 500*time.Millisecond)
-	kept := client.DIDName{Scope: "pipeline", Name: "year=2026/part-0.parquet"}
-	require.NoError(t, app.DeleteReplicas(t.Context(), "STORE", []client.DIDName{kept}), "the replica is there, and no rule locks it")
-	runBoth()
+	kept := client.DIDName{Scope: "pipeline", Name: "part0.txt"}
+	require.NoError(t, app.DeleteReplicas(t.Context(), "LOCAL", []client.DIDName{kept}), "the replica is there, and no rule locks it")
+	runAll()
 
-	removal := []line{lines[0], {command: "dapple account remove-application pipeline STORE"}}
+	removal := []line{lines[0], {command: "dapple account remove-application pipeline LOCAL"}}
 	require.Empty(t, play(t, c.program, c.urls, removal)[1])
-	require.ErrorIs(t, app.DeleteReplicas(t.Context(), "STORE", []client.DIDName{kept}), client.ErrDenied)
+	require.ErrorIs(t, app.DeleteReplicas(t.Context(), "LOCAL", []client.DIDName{kept}), client.ErrDenied)
 }
 
 // processCluster is three real nodes with short-lived tokens.

@@ -122,7 +122,7 @@ func (c *Put) Run(ctx context.Context, s *cli.Streams) error {
 		u.report.updateSummary(func(s *summary) { s.RSE = u.to.RSE.RSE })
 		err = c.Options.guardDisks(ctx, u.uploadInputs)
 		u.report.line.Stop()
-		u.printExpiry()
+		u.printReplacements()
 		if err == nil {
 			err = u.finishRules(ctx, s, web)
 		}

@@ -258,7 +258,7 @@ func (u *upload) registerReplicas(ctx context.Context, batch []*localFile) error
 	for i, result := range results {
 		batch[i].hasMeta = news[i].SetMeta != nil || news[i].Meta != nil && !result.MetaKept
 		switch {
-		case u.Replace && (result.Class == "FileConsistencyMismatch" || result.PathKept && batch[i].known == nil):
+		case result.PathKept && batch[i].known == nil:
 			batch[i].err = errOtherWriter
 		case result.Status == http.StatusConflict:
 			batch[i].err = conflictError(result.Message)
@@ -310,7 +310,7 @@ func (u *upload) makeAvailable(ctx context.Context, batch []*localFile) error {
 		return u.api.UpdateStates(ctx, u.to.RSE.RSE, states)
 	})
 	for _, f := range batch {
-		if hasClass(f.err, "FileConsistencyMismatch") {
+		if hasClass(f.err, "DataIdentifierAlreadyExists") { // the class for other content or another path
 			f.err = fmt.Errorf("%w; the upload may stay unregistered at %s", errOtherWriter, f.pfn)
 		}
 	}

@@ -49,7 +49,7 @@ func (d *destination) whyNoReplacement() string {
 		return "is a catalogued folder: change the file there, and run dapple add --accept"
 	case d.Deterministic:
 		return "is deterministic, so new content would overwrite the stored file: choose another name, " +
-			"or keep files that change at an RSE from dapple rse add --non-deterministic"
+			"or keep files that change at another RSE: dapple rse add NAME --non-deterministic --protocol URL"
 	case !d.Deletable:
 		return "allows no deletions: choose another name"
 	case d.trashDays() == 0:
@@ -174,10 +174,13 @@ func (u *upload) planAgain(ctx context.Context, batch []*localFile) error {
 	return nil
 }
 
-// printExpiry says how long the earlier content of the replaced files stays.
-func (u *upload) printExpiry() {
-	var replaced int64
-	u.report.updateSummary(func(s *summary) { replaced = s.Replaced })
+// printReplacements says how long the earlier content of the replaced files stays, or that the next run will be refused.
+func (u *upload) printReplacements() {
+	var copied, replaced int64
+	u.report.updateSummary(func(s *summary) { copied, replaced = s.Copied, s.Replaced })
+	if why := u.to.whyNoReplacement(); u.Replace && copied > 0 && why != "" {
+		u.report.printMessage("warning: --replace will refuse changes to these files, because " + u.to.RSE.RSE + " " + why)
+	}
 	if replaced == 0 {
 		return
 	}

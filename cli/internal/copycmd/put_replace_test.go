@@ -124,7 +124,7 @@ func TestPutRefusesAReplacementBeforeTheUpload(t *testing.T) {
 	o.requireOutput("old", "[1,null]")
 
 	one, two := tree{"twice": "1"}.write(t, t.TempDir()), tree{"twice": "2"}.write(t, t.TempDir())
-	require.Contains(t, o.dapple(cli.ExitConflict, "put", "--replace", one, two, "lab:all"), "another file of this upload")
+	require.Regexp(t, "(?s)another file of this upload.*will refuse changes", o.dapple(cli.ExitConflict, "put", "--replace", one, two, "lab:all"))
 }
 
 func TestPutRefusesBadNamesAndMetadata(t *testing.T) {
@@ -148,6 +148,26 @@ func TestPutResumesOnlyAtThePathThatItsLookupSaw(t *testing.T) {
 	require.NoError(t, o.UpdateStates(t.Context(), "FREE", []client.NewState{{Scope: "lab", Name: "out.csv", State: "C"}}))
 	o.before(1, "/lfns2pfns", func() { o.put(0, "long", "lab:all", "--replace") }).put(cli.ExitConflict, "long content", "lab:all")
 	o.requireOutput("long", "[null,null]")
+}
+
+func TestPutDoesNotCompleteAnotherWritersFile(t *testing.T) {
+	o := newOutputs(t)
+	o.before(2, "/replicas", func() { o.put(0, "bab", "lab:all", "--replace") }).put(cli.ExitConflict, "aca", "lab:all", "--replace")
+	o.requireOutput("bab", "[null,null]")
+}
+
+func TestPutWaitsForAMoversLease(t *testing.T) {
+	o := newOutputs(t)
+	o.put(0, "old", "lab:all", "--replace")
+	_, err := o.AddRules(t.Context(), []client.DIDName{named("out.csv")}, client.NewRule{Copies: 1, RSEExpression: "FIXED"})
+	require.NoError(t, err)
+	jobs, err := o.LeaseCopies(t.Context(), client.Lease{Limit: 1, Seconds: 3600})
+	require.NoError(t, err)
+	require.Len(t, jobs, 1)
+	o.before(3, "/replicas", func() {
+		require.NoError(t, o.ReportCopies(t.Context(), []client.JobReport{{Job: jobs[0].Job, Outcome: client.JobDone}}))
+	}).put(0, "new", "lab:all", "--replace", "--stall", "10m")
+	o.requireOutput("new", "[null,null]")
 }
 
 func TestALosersMetadataStaysOffTheWinnersContent(t *testing.T) {

@@ -26,6 +26,9 @@ func (h *hands) enter() {
 	h.do(chromedp.KeyEvent("\r"))
 	h.entered++
 	h.await("!window.before && document.readyState === 'complete' && !!document.querySelector('main')", "no next page")
+	// A browser honours autofocus when it draws the page, which can be after the page has loaded.
+	ask[int](h.tab, "requestAnimationFrame(() => window.drawn = true)")
+	h.await("!!window.drawn", "the next page is not drawn")
 }
 
 // reach moves the focus forward to a link, a button or a field with a text or name.

@@ -1,10 +1,12 @@
 package replication
 
 import (
+	"runtime"
 	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
+	"weak"
 
 	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
@@ -67,6 +69,25 @@ func TestServerWhoseLogFailsLetsOthersLead(t *testing.T) {
 	require.Error(t, r.own.Notifying(cache, func(error) {}).StoreLogs([]*raft.Log{{Index: 1}}))
 	require.Eventually(t, granted, time.Minute, 50*time.Millisecond, "it may be the only one with the whole log")
 	require.GreaterOrEqual(t, time.Since(began), standBack)
+}
+
+// A leader's entry is a field of the future that later holds its results, which can have megabytes.
+func TestCachedEntriesKeepNoResults(t *testing.T) {
+	type future struct {
+		entry   raft.Log
+		results []byte
+	}
+	cache, err := raft.NewLogCache(1, raft.NewInmemStore())
+	require.NoError(t, err)
+	log := startLone(t, nil).own.Notifying(cache, func(error) {})
+	f := &future{raft.Log{Index: 1, Data: []byte("command")}, make([]byte, 1<<20)}
+	results := weak.Make(&f.results[0])
+	require.NoError(t, log.StoreLogs([]*raft.Log{&f.entry}))
+	runtime.GC()
+	require.Nil(t, results.Value())
+	var cached raft.Log
+	require.NoError(t, log.GetLog(1, &cached))
+	require.Equal(t, "command", string(cached.Data))
 }
 
 type refusingLog struct{ raft.LogStore }

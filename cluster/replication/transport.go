@@ -97,7 +97,12 @@ type notifyingLog struct {
 }
 
 func (l notifyingLog) StoreLogs(entries []*raft.Log) error {
-	err := l.LogCache.StoreLogs(entries)
+	// A leader's entry is a field of its future. The cache gets a copy, or it would keep the entry's results in memory.
+	copies := make([]*raft.Log, len(entries))
+	for i, entry := range entries {
+		copies[i] = new(*entry)
+	}
+	err := l.LogCache.StoreLogs(copies)
 	l.stored(err)
 	switch {
 	case err != nil:

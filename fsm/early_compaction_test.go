@@ -97,6 +97,19 @@ func TestCloseAbandonsACompaction(t *testing.T) {
 	})
 }
 
+// Pebble repeats a failed compaction of its own before it starts one that the machine has asked for.
+func TestAbandoningLetsPebblesOwnCompactionEnd(t *testing.T) {
+	m := withRuns(t, "a", vfs.NewMem())
+	s := m.stores.live
+	s.throttle.Abandon(true)
+	for i := range uint64(l0CompactAt / 2) {
+		apply(t, m, entry(t, i+14, script(t, fmt.Sprint("put k ", i))))
+		require.NoError(t, s.db.Flush())
+	}
+	require.Eventually(t, func() bool { return s.backlog().Runs < l0CompactAt/2 }, time.Minute, 10*time.Millisecond)
+	require.NoError(t, m.Close())
+}
+
 func TestScansOfCommandsPayForACompaction(t *testing.T) {
 	m := withRuns(t, "a", vfs.NewMem())
 	defer func() { require.NoError(t, m.Close()) }()

@@ -60,11 +60,11 @@ func (t *Throttle) Watch(backlog func() Backlog) { t.backlog.Store(&backlog) }
 // Stop disables the throttle permanently and wakes all sleepers. Call it before closing the store.
 func (t *Throttle) Stop() { t.stopOnce.Do(func() { close(t.stopped) }) }
 
-// ErrAbandoned is the error with which a compaction's writes fail while Throttle.Abandon is on. Failing them is the
-// only way to stop a running Pebble compaction.
+// ErrAbandoned is the error with which a compaction's write fails after Throttle.Abandon.
 var ErrAbandoned = errors.New("the compaction was abandoned")
 
-// Abandon makes the writes of compactions fail while it is on. Pebble has no other way to end a running compaction.
+// Abandon makes the next write of a compaction fail, unless it is turned off before. Pebble has no other way to end a
+// running compaction. Only one write fails, because Pebble repeats its own compactions until they succeed.
 func (t *Throttle) Abandon(on bool) { t.abandon.Store(on) }
 
 // isBehind reports whether compactions, or flushes, fall behind the writes.
@@ -127,7 +127,7 @@ type throttledFile struct {
 }
 
 func (f *throttledFile) Write(b []byte) (int, error) {
-	if f.category == compactionWrites && f.throttle.abandon.Load() {
+	if f.category == compactionWrites && f.throttle.abandon.CompareAndSwap(true, false) {
 		return 0, ErrAbandoned
 	}
 	n, err := f.File.Write(b)

@@ -75,9 +75,12 @@ func (l *Log) Note(at kv.Stamp, c *Change) (revision uint64) {
 	if l.splits && len(l.events) >= recordBytes {
 		l.closeRecord()
 	}
+	// An event that adds no name, such as each key of a file's metadata, has the same length in any record.
+	addsNoName := c.Ref == l.names.ref && c.RSE == "" && c.Path == "" && c.child == kv.Ref{}
+	before := len(l.events)
 	l.events = l.names.appendChange(l.events, c)
-	if len(l.closed) == 0 {
-		l.size = len(l.events)
+	if len(l.closed) == 0 || addsNoName {
+		l.size += len(l.events) - before
 	} else {
 		l.record = l.unsplit.appendChange(l.record[:0], c)
 		l.size += len(l.record)

@@ -16,6 +16,9 @@ type dbReader struct {
 	stop       *atomic.Bool // if true, a Scan ends with ErrClosed; may be nil
 	closer     interface{ Close() error }
 	sequential sequentialReader
+	// reuses makes Get and Scan keep their iterators, in seekers and idle. Only a view sets it.
+	reuses  bool
+	seekers tableSeekers
 	// again makes Scan save its iterator in the field idle, so that the next Scan can reuse it.
 	// releaseIterators closes that iterator.
 	again bool
@@ -46,6 +49,11 @@ func (r *dbReader) Get(key []byte) ([]byte, bool, error) {
 		return r.unflushed.getFlushed(key)
 	}
 	r.gets++
+	if r.reuses {
+		if value, found, served, err := r.seekers.seekValue(r.db, key); served {
+			return value, found, err
+		}
+	}
 	value, closer, err := r.db.Get(key)
 	if errors.Is(err, pebble.ErrNotFound) {
 		return nil, false, nil
@@ -62,7 +70,7 @@ func (r *dbReader) Get(key []byte) ([]byte, bool, error) {
 func (r *dbReader) releaseIterators() error {
 	idle := r.idle
 	r.idle = nil
-	err := errors.Join(r.releaseValue(), r.sequential.endRun(), r.unflushed.closeIterator())
+	err := errors.Join(r.releaseValue(), r.sequential.endRun(), r.seekers.closeAll(), r.unflushed.closeIterator())
 	if idle != nil {
 		err = errors.Join(err, idle.Close())
 	}
@@ -170,7 +178,7 @@ func (r *dbReader) scanRange(low, high []byte, visit func(key, value []byte) (bo
 	}
 	r.scans++
 	err = r.visitAll(iter, visit, empty)
-	if r.again && r.idle == nil && iter.Error() == nil {
+	if (r.again || r.reuses) && r.idle == nil && iter.Error() == nil {
 		r.idle = iter
 		return err
 	}

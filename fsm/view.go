@@ -14,6 +14,11 @@ type View struct {
 	index     uint64
 	reference *referenceGeneration // cached accounts, scopes and RSEs that match the snapshot, or nil
 	stats     *metrics
+	// indexed is set once the view has scanned the metadata index. Its next lookups are ascending but far apart,
+	// so they reuse iterators.
+	indexed bool
+	// value is a copy of the last such lookup's result, which must outlive ReleaseIterators.
+	value []byte
 }
 
 var _ kv.View = (*View)(nil)
@@ -53,7 +58,13 @@ func (v *View) Get(key []byte) (value []byte, found bool, err error) {
 	if v.snapshot == nil {
 		return nil, false, ErrClosed
 	}
-	return readThrough(v.reference, &v.reader, key)
+	v.reader.reuses = v.indexed
+	value, found, err = readThrough(v.reference, &v.reader, key)
+	if v.reader.reuses && found {
+		v.value = append(v.value[:0], value...)
+		value = v.value
+	}
+	return value, found, err
 }
 
 // Scan implements kv.View. On a closed view or machine it returns ErrClosed.
@@ -61,7 +72,19 @@ func (v *View) Scan(low, high []byte, visit func(key, value []byte) (more bool, 
 	if v.snapshot == nil {
 		return ErrClosed
 	}
+	if len(low) > 0 && low[0] == kv.TableMetadataIndex {
+		v.indexed = true
+	}
 	return v.reader.Scan(low, high, visit)
+}
+
+// ReleaseIterators closes the iterators that an indexed query keeps between its reads. Call it before a long wait,
+// because they keep flushed memtables in memory. The view, its running scans and its last value stay valid.
+func (v *View) ReleaseIterators() error {
+	if !v.reader.reuses {
+		return nil
+	}
+	return v.reader.releaseIterators()
 }
 
 // Close releases the view. Further calls do nothing. Do not call it from a visit of Scan.

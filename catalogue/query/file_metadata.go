@@ -14,10 +14,14 @@ const (
 	readAheadFactor = 8
 	// readAheadBytes is the size at which a batch ends.
 	readAheadBytes = 64 << 10
+	// minBatchRows is enough records to show how far apart the files are.
+	minBatchRows = 32
+	// After a batch with more than sparseRows records per file served, the next sparseLookups files are read one by one.
+	sparseRows, sparseLookups = 7, 1024
 )
 
 // metadataReader reads the metadata of files, which it must get in ascending order. It scans the table in batches,
-// because one lookup per file is several times slower.
+// because one lookup per file is several times slower, unless the files are far apart.
 type metadataReader struct {
 	v kv.View
 	// rows are the records of the batch, and next is the first that is not before the current file.
@@ -25,6 +29,8 @@ type metadataReader struct {
 	next int
 	// served counts the rows of the batch that were asked for.
 	served int
+	// lookups is the number of files that are still to be read one by one.
+	lookups int
 	// finished is the number of a scope that has no record after the batch, or 0.
 	finished uint32
 	buffer   []byte
@@ -60,6 +66,13 @@ func (r *metadataReader) valueOf(ref []byte, key string) (string, error) {
 		if r.finished == binary.BigEndian.Uint32(ref) {
 			return "", nil
 		}
+		if len(r.rows) > sparseRows*r.served {
+			r.lookups = sparseLookups
+		}
+		if r.lookups > 0 {
+			r.lookups--
+			return r.lookUp(ref, key)
+		}
 		if err := r.readBatch(ref); err != nil {
 			return "", err
 		}
@@ -76,8 +89,24 @@ func (r *metadataReader) valueIn(record []byte, key string) (string, error) {
 	return r.texts.Copy(value), nil
 }
 
+// lookUp is valueOf with a new batch, which has only this file's record.
+func (r *metadataReader) lookUp(ref []byte, key string) (string, error) {
+	r.reset()
+	r.buffer = append(append(r.buffer, kv.TableMetadata), ref...)
+	record, found, err := r.v.Get(r.buffer)
+	if err != nil {
+		return "", err
+	}
+	if !found {
+		return "", nil
+	}
+	r.add(r.buffer, record)
+	r.served++
+	return r.valueIn(record, key)
+}
+
 func (r *metadataReader) readBatch(from []byte) error {
-	limit := readAheadFactor * max(r.served, 1)
+	limit := max(readAheadFactor*r.served, minBatchRows)
 	r.reset()
 	low, full := inTable(kv.TableMetadata, from), false
 	err := r.v.Scan(low, endOfScope(low), func(key, record []byte) (bool, error) {

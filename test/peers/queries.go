@@ -27,8 +27,9 @@ const (
 	queryKinds = 10
 	// queryRound is the time for which a round repeats a question, because the CPU time has steps of 10 ms.
 	queryRound = 300 * time.Millisecond
-	// queryIdle is the time for which the servers must have been idle before the first question.
-	queryIdle = 3 * time.Second
+	// queryIdle is the time for which the servers must have been idle before the first question. A node
+	// compacts its store after 10 s without writes.
+	queryIdle = 15 * time.Second
 )
 
 // queryFile returns a file with five keys, whose values are independent of each other and of the name.
@@ -86,6 +87,8 @@ func metadataQuestions(files int) []metadataQuestion {
 type queryTimer struct {
 	files, rounds int
 	questions     []metadataQuestion
+	// build names the rows of Dapple. It is empty for PostgreSQL.
+	build string
 }
 
 // measureQueries prints a row for each size, system and question.
@@ -96,7 +99,9 @@ func (c *options) measureQueries(ctx context.Context) error {
 	const heading = "| files | system | question | lines | median CPU time, ms |"
 	return c.compareSizes(ctx, queries, heading, func(files int) measurements {
 		t := queryTimer{files: files, rounds: c.Rounds, questions: metadataQuestions(files)}
-		return measurements{"dapple": t.measureDapple, "postgres": t.measurePostgres}
+		current, other := t, t
+		current.build, other.build = own, "baseline"
+		return measurements{"dapple": current.measureDapple, "baseline": other.measureDapple, "postgres": t.measurePostgres}
 	})
 }
 
@@ -111,13 +116,13 @@ func (t queryTimer) measureDapple(ctx context.Context, n *nodes) error {
 	}
 	forms := func(q metadataQuestion) []string { return []string{q.query} }
 	ask := func(query string) (int, error) { return countFileLines(ctx, n, c, query) }
-	if err := t.timeQuestions(ctx, n, own, forms, ask); err != nil {
+	if err := t.timeQuestions(ctx, n, t.build, forms, ask); err != nil {
 		return err
 	}
 	if err := indexMetadata(ctx, n, c, "sample", "kind"); err != nil {
 		return err
 	}
-	return t.timeQuestions(ctx, n, own+", indexed", forms, ask)
+	return t.timeQuestions(ctx, n, t.build+", indexed", forms, ask)
 }
 
 // indexMetadata returns when queries use the index of each key. Only then can a page without time rule out all files.
@@ -197,7 +202,7 @@ func (t queryTimer) timeQuestions(ctx context.Context, n *nodes, system string, 
 	for _, q := range t.questions {
 		var medians []float64
 		for _, form := range forms(q) {
-			took, err := t.medianCPUTime(n, func() error {
+			took, err := t.medianCPUTime(ctx, n, func() error {
 				lines, err := ask(form)
 				if err == nil && lines != q.lines {
 					return fmt.Errorf("%d lines instead of %d", lines, q.lines)
@@ -214,13 +219,18 @@ func (t queryTimer) timeQuestions(ctx context.Context, n *nodes, system string, 
 	return nil
 }
 
-// medianCPUTime returns the servers' milliseconds per request, after one request has warmed their caches.
-func (t queryTimer) medianCPUTime(n *nodes, ask func() error) (float64, error) {
+// medianCPUTime returns the servers' milliseconds per request, after one request has warmed their caches. Reads
+// cause compactions too, so it repeats each round that overlaps one.
+func (t queryTimer) medianCPUTime(ctx context.Context, n *nodes, ask func() error) (float64, error) {
 	if err := ask(); err != nil {
 		return 0, err
 	}
 	var times []float64
-	for range t.rounds {
+	for len(times) < t.rounds {
+		before, _, err := t.readCompactions(ctx, n)
+		if err != nil {
+			return 0, err
+		}
 		cpu, requests := meter{used: n.processorTime}, 0
 		for cpu.start(); requests == 0 || time.Since(cpu.first.at) < queryRound; requests++ {
 			if err := ask(); err != nil {
@@ -230,8 +240,31 @@ func (t queryTimer) medianCPUTime(n *nodes, ask func() error) (float64, error) {
 		if cpu.stop(); cpu.err != nil {
 			return 0, cpu.err
 		}
-		times = append(times, (cpu.last.used-cpu.first.used).Seconds()*1000/float64(requests))
+		after, running, err := t.readCompactions(ctx, n)
+		if err != nil {
+			return 0, err
+		}
+		if !running && slices.Equal(before, after) {
+			times = append(times, (cpu.last.used-cpu.first.used).Seconds()*1000/float64(requests))
+		}
 	}
 	slices.Sort(times)
 	return times[len(times)/2], nil
+}
+
+// readCompactions returns the number of finished compactions of each Dapple node, and whether one is running.
+func (t queryTimer) readCompactions(ctx context.Context, n *nodes) (finished []string, running bool, err error) {
+	if t.build == "" {
+		return nil, false, nil
+	}
+	metrics := map[string]string{"finished": "dapple_pebble_compactions_total", "running": "dapple_pebble_compactions_running"}
+	for _, address := range n.urls {
+		marks, err := metricMarks(&nodes{urls: []string{address}}, metrics)(ctx)
+		if err != nil {
+			return nil, false, err
+		}
+		finished = append(finished, marks["finished"])
+		running = running || marks["running"] != "0"
+	}
+	return finished, running, nil
 }

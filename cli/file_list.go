@@ -14,6 +14,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/text/units"
+	"github.com/dapple-catalogue/dapple/internal/text/where"
 )
 
 // lsCmd has pointers as filters, so that an empty or zero value is refused instead of selecting all files.
@@ -83,8 +84,8 @@ func (l *lsCmd) Run(ctx context.Context, s *Streams) error {
 	if err != nil {
 		return err
 	}
-	if q.Where, err = fileConditions(l.Where, s.Err); err != nil {
-		return err
+	if q.Where, err = where.ForFiles(l.Where, s.Err); err != nil {
+		return usageError("--where %w", err)
 	}
 	if doubt := cmp.Or(l.CreatedAfter.doubt, l.CreatedBefore.doubt, l.UpdatedAfter.doubt); doubt != nil {
 		fmt.Fprintf(s.Err, "warning: %v. It is taken as UTC\n", doubt)

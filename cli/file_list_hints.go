@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"maps"
 	"slices"
 	"strings"
 
@@ -27,7 +26,7 @@ func (l *lsCmd) explainEmpty(ctx context.Context, api *client.Client, q client.F
 		}
 		return nil, key == "name" || key == "bytes", nil
 	}
-	explainEmpty(ctx, slices.DeleteFunc(slices.Clone(l.Where), isObject), sample, fileMismatch, warnings)
+	explainEmpty(ctx, slices.DeleteFunc(slices.Clone(l.Where), where.IsObject), sample, fileMismatch, warnings)
 }
 
 // fileMismatch returns a warning if a condition of ls cannot match values like a stored one, and otherwise "".
@@ -39,15 +38,4 @@ func fileMismatch(c where.Condition, stored string) string {
 		return fmt.Sprintf("%s compares text, and skips times that are spelt like %q: use >= and <", c, stored)
 	}
 	return c.Mismatch(stored)
-}
-
-// warnOfBounds warns of the bounds in a JSON object of conditions that only look like times.
-func warnOfBounds(conditions map[string]any, warnings io.Writer) {
-	for _, key := range slices.Sorted(maps.Keys(conditions)) {
-		text, _ := conditions[key].(string)
-		c := where.Condition{Key: key, Operator: "=", Value: text}
-		if doubt := c.Doubt(); doubt != "" && rangetime.IsUnreadable(text) {
-			fmt.Fprintln(warnings, "warning:", doubt)
-		}
-	}
 }

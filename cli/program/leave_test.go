@@ -98,4 +98,7 @@ func TestListForMD5SumFailsIfAFileIsLost(t *testing.T) {
 	require.Eventually(t, func() bool { return len(l.names("lab:all")) == 1 }, time.Minute, 50*time.Millisecond)
 	l.fails(exitFailure, "lab:lost is lost", "did files lab:all --md5sum")
 	require.Equal(t, l.prints("did files lab:good --md5sum"), l.prints("did files lab:all --md5sum --ignore-lost"))
+	l.fails(exitFailure, "lab:lost", "get lab copy --where bytes=1")
+	l.prints("get lab rest --where bytes=1 --ignore-lost")
+	require.Equal(t, map[string]string{"good": "1"}, l.disk("rest"))
 }

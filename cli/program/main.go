@@ -110,8 +110,13 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) (code int
 	if err != nil {
 		// Remove "" from the allowed values that kong lists: it only stands for an unset flag.
 		message := strings.Replace(err.Error(), `,"" but got`, " but got", 1)
-		if commandOf(err) == "dapple rule add" && strings.HasPrefix(message, "unexpected argument") {
-			message += "; if the shell has replaced a * by names of files, put it in quotes: '*'"
+		if strings.HasPrefix(message, "unexpected argument") {
+			switch commandOf(err) {
+			case "dapple rule add":
+				message += "; if the shell has replaced a * by names of files, put it in quotes: '*'"
+			case "dapple get":
+				message += "; write the flags after the folder, and repeat --where for each condition"
+			}
 		}
 		fmt.Fprintf(stderr, "dapple: %s\nRun \"%s --help\" for examples and flags.\n", message, commandOf(err))
 		return exitUsage

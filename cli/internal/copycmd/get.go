@@ -2,6 +2,7 @@ package copycmd
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -13,6 +14,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
 	"github.com/dapple-catalogue/dapple/internal/files/watchdog"
+	"github.com/dapple-catalogue/dapple/internal/text/where"
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
@@ -20,6 +22,7 @@ import (
 type Get struct {
 	cli.Session `embed:""`
 	Arguments   []string `arg:"" name:"did-then-folder" sep:"none" help:"Files, datasets or containers as SCOPE:NAME, and then the folder to write to. A * in a name selects files, and stands for any text."`
+	Where       []string `env:"-" sep:"none" help:"Only files that meet this condition, as in dapple ls -r. Each DID is then a dataset, a container, a pattern, or else SCOPE[:PREFIX]." placeholder:"KEY=VALUE"`
 	RSEs        string   `name:"rses" env:"-" help:"Download only from the RSEs of this expression; by default from any RSE." placeholder:"EXPRESSION"`
 	Overwrite   bool     `env:"-" help:"Replace files in the folder that have other content."`
 	MD5         bool     `name:"md5" env:"-" help:"Check the MD5 and SHA-256 of files over 64 MiB too. That is slower, but finds edits that keep the Adler-32."`
@@ -34,6 +37,8 @@ type download struct {
 	report   *report
 	storages *storages
 	target   *os.Root
+	// conditions is the JSON object of --where, or nil.
+	conditions json.RawMessage
 	// busy is called before each file operation in the download folder, and done after it, so that a watchdog
 	// notices if the disk hangs.
 	busy func() (done func())
@@ -56,6 +61,10 @@ func (c *Get) Run(ctx context.Context, s *cli.Streams) error {
 	if err != nil {
 		return cli.WithCode(cli.ExitUsage, fmt.Errorf("%w: write dapple get SCOPE:NAME... FOLDER", err))
 	}
+	conditions, err := where.ForFiles(c.Where, s.Err)
+	if err != nil {
+		return cli.WithCode(cli.ExitUsage, fmt.Errorf("--where %w", err))
+	}
 	web, err := c.Options.checkFlags()
 	if err != nil {
 		return err
@@ -64,7 +73,7 @@ func (c *Get) Run(ctx context.Context, s *cli.Streams) error {
 		if c.Overwrite { // stale checksums could replace a file with its earlier content
 			api = cli.Fresh(api)
 		}
-		d := &download{Get: c, api: api, storages: newStorages(c.Options.Stall)}
+		d := &download{Get: c, api: api, conditions: conditions, storages: newStorages(c.Options.Stall)}
 		if d.named, err = c.Options.openReplicas(api, web); err != nil {
 			return err
 		}
@@ -94,8 +103,12 @@ func (c *Get) parseArguments() (dids []client.DIDName, folder string, err error)
 	if last < 1 || c.Arguments[last] == "" {
 		return nil, "", errors.New("a DID and a folder are needed")
 	}
+	parse := parseDID
+	if len(c.Where) > 0 {
+		parse = parsePrefix
+	}
 	for _, text := range c.Arguments[:last] {
-		did, err := parseDID(text)
+		did, err := parse(text)
 		if err != nil {
 			return nil, "", err
 		}

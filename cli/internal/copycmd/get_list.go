@@ -36,10 +36,15 @@ type fileList struct {
 func (d *download) listFiles(ctx context.Context, dids []client.DIDName) (*fileList, error) {
 	list := &fileList{}
 	for _, did := range dids {
+		if did.Name == "" { // a whole scope
+			continue
+		}
 		found, err := d.api.GetDID(ctx, did)
+		unknown := errors.Is(err, client.ErrNotFound) || errors.Is(err, client.ErrInvalid)
 		switch {
-		case strings.Contains(did.Name, "*") && (errors.Is(err, client.ErrNotFound) || errors.Is(err, client.ErrInvalid)):
+		case unknown && strings.Contains(did.Name, "*"):
 			list.patterns = append(list.patterns, did)
+		case unknown && d.conditions != nil: // a prefix
 		case err != nil:
 			return nil, err
 		case found.Type != "FILE":
@@ -65,7 +70,9 @@ func (d *download) writeList(ctx context.Context, dids []client.DIDName, list *f
 	encoder, paths := gob.NewEncoder(buffer), pathOwners{maphash.MakeSeed(), map[uint64]uint64{}}
 	for _, did := range dids {
 		files := d.api.ListFiles(ctx, did)
-		if slices.Contains(list.patterns, did) {
+		if d.conditions != nil {
+			files = d.queryFiles(ctx, did, list)
+		} else if slices.Contains(list.patterns, did) {
 			files = d.matchFiles(ctx, did)
 		}
 		for f, err := range files {

@@ -1,19 +1,21 @@
-package cli
+package where
 
 import (
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/catalogue/did"
-	"github.com/dapple-catalogue/dapple/internal/text/where"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/rangetime"
 )
 
-// fileConditions joins the arguments of ls --where into one JSON object. It keeps a repeated condition, which the
-// node refuses.
-func fileConditions(arguments []string, warnings io.Writer) (json.RawMessage, error) {
+// ForFiles joins arguments of ls --where into one JSON object for GET /files. It keeps a repeated condition, which
+// the node refuses.
+func ForFiles(arguments []string, warnings io.Writer) (json.RawMessage, error) {
 	if len(arguments) == 0 {
 		return nil, nil
 	}
@@ -21,7 +23,7 @@ func fileConditions(arguments []string, warnings io.Writer) (json.RawMessage, er
 	for _, argument := range arguments {
 		object, err := conditionObject(argument, warnings)
 		if err != nil {
-			return nil, usageError("--where %w", err)
+			return nil, err
 		}
 		if inner := strings.TrimSpace(object[1 : len(object)-1]); inner != "" {
 			members = append(members, inner)
@@ -32,7 +34,7 @@ func fileConditions(arguments []string, warnings io.Writer) (json.RawMessage, er
 
 // conditionObject returns one argument of --where as a JSON object.
 func conditionObject(argument string, warnings io.Writer) (string, error) {
-	if object := strings.TrimSpace(argument); isObject(object) {
+	if object := strings.TrimSpace(argument); IsObject(object) {
 		if !json.Valid([]byte(object)) {
 			return "", fmt.Errorf("%s is not valid JSON", object)
 		}
@@ -41,7 +43,7 @@ func conditionObject(argument string, warnings io.Writer) (string, error) {
 		warnOfBounds(conditions, warnings)
 		return object, nil
 	}
-	c, err := where.Parse(argument)
+	c, err := Parse(argument)
 	if err != nil {
 		return "", err
 	}
@@ -57,15 +59,16 @@ func conditionObject(argument string, warnings io.Writer) (string, error) {
 }
 
 // typedCondition converts a condition such as k=1.1, whose value has no type, to a member of the JSON object.
-func typedCondition(c where.Condition) (key string, operand any, err error) {
+func typedCondition(c Condition) (key string, operand any, err error) {
 	field, builtIn := did.FindMetadataField(c.Key)
 	_, isNumber := did.ParseDecimal(c.Value)
 	literal := literalOf(c.Value)
 	switch {
+	case strings.HasSuffix(c.Key, ".in"), strings.HasSuffix(c.Key, ".has"):
+		operand, err = listOperand(c)
+		return c.Filter(), operand, err
 	case isQuoted(c.Value):
 		return c.Filter(), c.Value[1 : len(c.Value)-1], nil
-	case strings.HasSuffix(c.Key, ".in"), strings.HasSuffix(c.Key, ".has"):
-		return "", nil, fmt.Errorf(`give a list as JSON, such as '{%q: ["a", "b"]}'`, c.Key)
 	case strings.Contains(c.Key, "."):
 		return c.Filter(), c.Value, nil
 	case strings.Contains(c.Value, "*"):
@@ -89,6 +92,18 @@ func typedCondition(c where.Condition) (key string, operand any, err error) {
 	return c.Filter(), literal, nil
 }
 
+// listOperand returns the list of a condition such as k.in=[1, 2]. The operator .has also takes one text, unless
+// that could mean a number, a boolean, a pattern or a list.
+func listOperand(c Condition) (any, error) {
+	switch {
+	case strings.HasPrefix(c.Value, "[") && json.Valid([]byte(c.Value)):
+		return json.RawMessage(c.Value), nil
+	case strings.HasSuffix(c.Key, ".has") && c.Value != "" && literalOf(c.Value) == nil && !strings.ContainsAny(c.Value, `[,*"'`):
+		return []string{c.Value}, nil
+	}
+	return nil, fmt.Errorf(`give a list as JSON, such as %s=["a", 7]`, c.Key)
+}
+
 // literalOf returns the number or boolean that a text can also mean, or nil.
 func literalOf(text string) any {
 	if lower := strings.ToLower(text); lower == "true" || lower == "false" {
@@ -100,8 +115,20 @@ func literalOf(text string) any {
 	return nil
 }
 
-func isObject(argument string) bool { return strings.HasPrefix(strings.TrimSpace(argument), "{") }
+// IsObject reports whether an argument of ForFiles is meant as a JSON object.
+func IsObject(argument string) bool { return strings.HasPrefix(strings.TrimSpace(argument), "{") }
 
 func isQuoted(text string) bool {
 	return len(text) >= 2 && (text[0] == '"' || text[0] == '\'') && text[len(text)-1] == text[0]
+}
+
+// warnOfBounds warns of the bounds in a JSON object of conditions that only look like times.
+func warnOfBounds(conditions map[string]any, warnings io.Writer) {
+	for _, key := range slices.Sorted(maps.Keys(conditions)) {
+		text, _ := conditions[key].(string)
+		c := Condition{Key: key, Operator: "=", Value: text}
+		if doubt := c.Doubt(); doubt != "" && rangetime.IsUnreadable(text) {
+			fmt.Fprintln(warnings, "warning:", doubt)
+		}
+	}
 }

@@ -73,6 +73,7 @@ func showDIDs(p *page) (err error) {
 
 // searchesFor returns the searches for a text, in the order in which to try them. In a folder, the text matches
 // anywhere below it. Elsewhere, text without wildcards matches as a prefix or, failing that, as a substring.
+// A part of a file's name matches in any case.
 func (l *didList) searchesFor(text string) []url.Values {
 	var searches []url.Values
 	switch {
@@ -88,18 +89,30 @@ func (l *didList) searchesFor(text string) []url.Values {
 	if l.Type != "file" && l.Type != "all" {
 		return searches
 	}
+	last := len(searches) - 1
+	switch anyCase := inAnyCase(l.Prefix, strings.TrimPrefix(text, l.Prefix)); {
+	case anyCase == nil, l.Unknown():
+	case strings.Contains(text, "%"): // it may be a wildcard
+		searches = append(searches, anyCase)
+	case l.Type == "file":
+		searches[last] = anyCase
+	default:
+		searches[last].Set("type", "collection")
+		searches = append(searches, anyCase)
+	}
 	return withChecksum(searches, text, l.Prefix)
 }
 
-// searchNames lists the results of the first search for a text that finds something.
+// searchNames lists the results of the first search for a text that finds something. If that search covers only
+// the collections, the files of the next search follow them.
 func (l *didList) searchNames(p *page, text string) (err error) {
 	const step = "step" // query parameter that says to which search a later page belongs
 	searches := l.searchesFor(text)
 	first, _ := strconv.Atoi(p.Query(step))
 	for i := min(max(first, 0), len(searches)-1); i < len(searches); i++ {
-		wanted := searches[i]
+		wanted, collections := searches[i], l.Items
 		l.ByChecksum = isChecksumSearch(wanted)
-		l.Within = !l.InFolder && wanted.Get("name") == "*"+text+"*"
+		l.Within = !l.InFolder && (wanted.Get("name") == "*"+text+"*" || wanted.Has("where"))
 		p.Command = searchCommand(l.Scope, wanted)
 		path, query := searchRequest(l.Scope, l.Type, wanted)
 		query.Set("page_time", searchTime.String())
@@ -108,7 +121,8 @@ func (l *didList) searchNames(p *page, text string) (err error) {
 		}
 		// A wildcard in the folder's own name also matches other folders.
 		l.Items = slices.DeleteFunc(l.Items, func(d didLine) bool { return !strings.HasPrefix(d.Name, l.Prefix) })
-		if len(l.Items) > 0 || l.Next != "" {
+		l.Items = slices.Concat(collections, l.Items)
+		if len(l.Items) > 0 && !wanted.Has("type") || l.Next != "" {
 			return nil
 		}
 		here := p.r.URL.Query()

@@ -22,7 +22,7 @@ func showSearch(p *page) error {
 	if err := checkSearched(text); err != nil {
 		return err
 	}
-	conditions, err := where.ParseLine(text)
+	conditions, err := parseConditions(text)
 	if err != nil {
 		return &apiError{Status: http.StatusBadRequest, Message: err.Error()}
 	}
@@ -60,9 +60,12 @@ func (p *page) listHits(text string, conditions []where.Condition) error {
 		}
 	}
 	found := &searchPage{Text: text, Conditions: conditions, Show: query.Get("show"), Scope: query.Get("scope"), Sort: query.Get("sort"), AllScopes: scopes, query: query}
-	if conditions != nil {
+	switch {
+	case found.OnlyFiles():
+		err = found.queryFiles(p)
+	case conditions != nil:
 		err = found.searchMetadata(p)
-	} else {
+	default:
 		found.listOthers(p)
 		err = found.searchNames(p)
 	}

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"maps"
 	"net/url"
 	"slices"
@@ -25,25 +26,29 @@ func withChecksum(byName []url.Values, text, folder string) []url.Values {
 	return byName
 }
 
-// usesFileList reports whether a search from withChecksum is a request to GET /files, instead of to the search for DIDs.
+// usesFileList reports whether a search is a request to GET /files, instead of to the search for DIDs.
 func usesFileList(wanted url.Values) bool { return wanted.Has("prefix") }
 
-func isChecksumSearch(wanted url.Values) bool { return usesFileList(wanted) || wanted.Has("adler32") }
+func isChecksumSearch(wanted url.Values) bool {
+	return wanted.Has("md5") || wanted.Has("sha256") || wanted.Has("adler32")
+}
 
-// searchRequest returns the request that searches a scope for DIDs of a kind.
+// searchRequest returns the request that searches a scope for DIDs of a kind, unless the search has its own type.
 func searchRequest(scope, kind string, wanted url.Values) (path string, query url.Values) {
 	query = maps.Clone(wanted)
 	if usesFileList(wanted) {
 		return apiPath("files", scope), query
 	}
-	query.Set("type", kind)
+	query.Set("type", cmp.Or(wanted.Get("type"), kind))
 	query.Set("long", "current")
 	return apiPath("dids", scope, "dids", "search"), query
 }
 
-// searchCommand returns the shell command for a search from withChecksum.
+// searchCommand returns the shell command for a search.
 func searchCommand(scope string, wanted url.Values) string {
 	switch {
+	case wanted.Has("where"):
+		return dappleCommand("ls", scope+":"+wanted.Get("prefix"), "--recursive", "--where", wanted.Get("where"))
 	case wanted.Has("md5"):
 		return dappleCommand("ls", scope+":"+wanted.Get("prefix"), "--recursive", "--md5", wanted.Get("md5"))
 	case wanted.Has("sha256"):

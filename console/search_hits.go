@@ -5,6 +5,7 @@ import (
 	"maps"
 	"net/http"
 	"net/url"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -163,22 +164,6 @@ func (s *searchPage) searchNames(p *page) error {
 	return err
 }
 
-// searchFiles finds files by their names, or by the checksum that the text may be.
-func (s *searchPage) searchFiles(p *page, scopes []string, named url.Values, until time.Time) error {
-	for _, wanted := range withChecksum([]url.Values{named}, s.Text, "") {
-		if err := s.Files.searchScopes(p, scopes, wanted, "file", until); err != nil {
-			return err
-		}
-		if len(s.Files.Found) > 0 && isChecksumSearch(wanted) {
-			p.Command = searchCommand(s.Files.Found[0].Scope, wanted)
-		}
-		if len(s.Files.Found) > 0 || s.Files.isPartial() {
-			break
-		}
-	}
-	return nil
-}
-
 // searchCollections finds matching datasets and containers. If it finds too many, it searches again for only the
 // selected tab's kind, so that the other kind does not crowd it out. first and second are the deadlines of the two
 // searches.
@@ -263,7 +248,6 @@ func (s *searchPage) selectPage() {
 		all = ofKind(all, s.Show)
 	}
 	for i := range all {
-		all[i].Searched = s.Text
 		all[i].created, _ = time.Parse(time.RFC1123, all[i].CreatedAt) // an unknown time is the oldest
 	}
 	slices.SortFunc(all, func(a, b didLine) int {
@@ -281,4 +265,8 @@ func (s *searchPage) selectPage() {
 	all = all[min(s.firstHit(), len(all)):]
 	s.DIDs = all[:min(len(all), shownHits)]
 	s.Rest = len(all) - len(s.DIDs)
+	spelling := regexp.MustCompile("(?i)" + regexp.QuoteMeta(strings.ToValidUTF8(s.Text, "")))
+	for i := range s.DIDs {
+		s.DIDs[i].Searched = spelling.FindString(s.DIDs[i].Name)
+	}
 }

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -39,7 +40,7 @@ func (s *searchPage) searchMetadata(p *page) error {
 func (s *searchPage) addMatchedValues(p *page) error {
 	var keys []string
 	for _, c := range s.Conditions {
-		if key := c.Plain().Key; key != "name" && key != "scope" && !slices.Contains(keys, key) {
+		if key, _, _ := strings.Cut(c.Key, "."); key != "name" && key != "scope" && !slices.Contains(keys, key) {
 			keys = append(keys, key)
 		}
 	}

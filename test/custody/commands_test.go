@@ -30,11 +30,7 @@ func (r *run) dapple(args ...string) (string, bool) {
 	r.finishMovers()
 	r.scan()
 	r.endAlibis()
-	named := filepath.Join(r.bridge.home, "dapple", "folders") // as dapple rse add would have written it
-	r.must(os.MkdirAll(filepath.Dir(named), 0o700))
-	r.must(os.WriteFile(named, []byte(r.bridge.server.URL+"\t"+filepath.Dir(r.base)+"\n"), 0o600))
-	cmd := exec.Command(r.bridge.program, append(args, "--url", r.bridge.server.URL, "--user", root)...)
-	cmd.Dir = r.bridge.home
+	cmd := r.newCommand(root, args...)
 	output := r.serveProgram(cmd)
 	code := cmd.ProcessState.ExitCode()
 	r.note("root: dapple %s -> %d %.1500s", strings.Join(args, " "), code, output)
@@ -43,6 +39,16 @@ func (r *run) dapple(args ...string) (string, bool) {
 		r.fail("harness", "dapple %s has not worked: %s", args[0], output)
 	}
 	return output, code == 0
+}
+
+// newCommand returns a command of an account that may use all disks.
+func (r *run) newCommand(account string, args ...string) *exec.Cmd {
+	named := filepath.Join(r.bridge.home, "dapple", "folders") // as dapple rse add would have written it
+	r.must(os.MkdirAll(filepath.Dir(named), 0o700))
+	r.must(os.WriteFile(named, []byte(r.bridge.server.URL+"\t"+filepath.Dir(r.base)+"\n"), 0o600))
+	cmd := exec.Command(r.bridge.program, append(args, "--url", r.bridge.server.URL, "--user", account)...)
+	cmd.Dir = r.bridge.home
+	return cmd
 }
 
 // checkOwnMover checks the work of a command that has a mover of its own, which gets only the folders of the command's files.

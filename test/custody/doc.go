@@ -9,6 +9,8 @@
 // old catalogues. At these RSEs, a second oracle (guarantee_test.go) uses only the disks and the test's record of its own acts.
 // Each history has a last phase (last_phase_test.go): all lifetimes pass, all storage evicts what it may, and all trash falls due.
 //
+// TestPutReplace runs dapple put --replace, and movers work between its requests. With -runs or DAPPLE_LONG, a mover of 0.8.0 takes part.
+//
 // TestTeams has two confined teams, and an admin who puts the files of each into the collections of the other (teams_test.go).
 //
 // The oracle (ledger_test.go, purge_test.go, damage_test.go) reads the disks and keeps its own record of who wants which content.
@@ -24,7 +26,7 @@
 //	drain      rse drain has given its all-clear, and has silently relied on a disk that is dead or not mounted
 //	copies     a rule lacks copies although all storages work again
 //	deletion   a file that everybody has given up stays on a disk, or in the trash after its time
-//	content    an available replica lacks the present content of a file that an application replaces (TestReplacements)
+//	content    an available replica lacks the present content of a file that an application replaces (TestReplacements, TestPutReplace)
 //	teams      a team has changed or received a file of the other, or has removed a copy that was registered for it (TestTeams)
 //	harness    a request that must succeed has failed, or a mover does not end
 //

@@ -43,6 +43,7 @@ type bridge struct {
 	starts   chan *exec.Cmd
 	ends     chan string // the output of the program
 	calls    chan call
+	closed   chan struct{}
 }
 
 // call is a request of an old mover, to the node or to a WebDAV server.
@@ -56,6 +57,7 @@ type call struct {
 func newBridge(t *testing.T, program string) *bridge {
 	t.Helper()
 	b := &bridge{home: t.TempDir(), program: program, programs: map[string]string{}, starts: make(chan *exec.Cmd), ends: make(chan string), calls: make(chan call)}
+	b.closed = make(chan struct{})
 	b.server = httptest.NewServer(b)
 	go func() {
 		for cmd := range b.starts {
@@ -77,6 +79,7 @@ func (b *bridge) addReleases(t *testing.T) {
 
 func (b *bridge) close() {
 	close(b.starts)
+	close(b.closed)
 	b.server.Close()
 }
 
@@ -88,6 +91,9 @@ func (b *bridge) ServeHTTP(w http.ResponseWriter, request *http.Request) {
 	c := call{request, body, httptest.NewRecorder(), make(chan struct{})}
 	select {
 	case b.calls <- c:
+	case <-b.closed:
+		http.Error(w, "the run has ended", http.StatusGone)
+		return
 	case <-request.Context().Done():
 		return
 	}
@@ -158,7 +164,10 @@ func (r *run) acceptOldDeletions(before stock, knowsTrash bool) {
 }
 
 // serveProgram starts a program, answers its requests until it ends, and returns its output.
-func (r *run) serveProgram(cmd *exec.Cmd) string {
+func (r *run) serveProgram(cmd *exec.Cmd) string { return r.serveProgramWith(cmd, func(call) {}) }
+
+// serveProgramWith is serveProgram, and calls meanwhile before it delivers each response.
+func (r *run) serveProgramWith(cmd *exec.Cmd, meanwhile func(call)) string {
 	cmd.Env = environ.Dapple("DAPPLE_PASSWORD="+password, "XDG_CONFIG_HOME="+r.bridge.home, "XDG_CACHE_HOME="+r.bridge.home,
 		"HTTP_PROXY="+r.bridge.server.URL, "NO_PROXY=", "no_proxy=", "GOMAXPROCS=1")
 	r.bridge.starts <- cmd
@@ -173,7 +182,10 @@ func (r *run) serveProgram(cmd *exec.Cmd) string {
 			if cmd.Args[1] != "free" { // FUSE would give its original a new inode number, which free takes for a new file
 				r.dropCache()
 			}
-			close(c.done)
+			func() {
+				defer close(c.done) // also if a check ends the run
+				meanwhile(c)
+			}()
 		}
 	}
 }
@@ -198,6 +210,7 @@ func (r *run) answer(c call) error {
 		return err
 	}
 	request.Header = c.request.Header.Clone()
+	request.Header.Del("Accept-Encoding") // the run reads the responses
 	response, err := send(request)
 	if err != nil {
 		return err

@@ -88,10 +88,7 @@ func playPipeline(t *testing.T, start *template, seed uint64) (r *run) {
 
 func (p *pipeline) play() {
 	for i, name := range []string{"a", "b", "c"} {
-		d := &disk{name: name, web: p.oneIn(2), trashDays: 7, keeps: p.keepsLastCopies(i)}
-		e := p.addRSE(strings.ToUpper(name)+"_DISK", d, name, pick(p.run, "hash", "identity"), "")
-		p.disks, p.homes = append(p.disks, d), append(p.homes, e)
-		p.must(p.clients[root].SetRSEAttribute(p.t.Context(), e.name, "application_accounts", ann))
+		p.addHome(&disk{name: name, web: p.oneIn(2), trashDays: 7, keeps: p.keepsLastCopies(i)}, pick(p.run, "hash", "identity"))
 	}
 	p.scan()
 	for i := range 2 {
@@ -107,6 +104,13 @@ func (p *pipeline) play() {
 		p.checkContent()
 	}
 	p.finish()
+}
+
+// addHome adds a disk with an RSE at which ann is an application.
+func (p *pipeline) addHome(d *disk, algorithm string) {
+	e := p.addRSE(strings.ToUpper(d.name)+"_DISK", d, d.name, algorithm, "")
+	p.disks, p.homes = append(p.disks, d), append(p.homes, e)
+	p.must(p.clients[root].SetRSEAttribute(p.t.Context(), e.name, "application_accounts", ann))
 }
 
 func (p *pipeline) act(o *output) {
@@ -129,7 +133,7 @@ func (p *pipeline) act(o *output) {
 	case n < 17:
 		p.toggleRule(o)
 	case n < 18 && p.bridge != nil:
-		p.runReleasedMover()
+		p.runReleasedMover("0.5.0", p.bridge.program, func(call) {})
 	default:
 		p.offerOldContent(o)
 	}
@@ -143,14 +147,14 @@ func (p *pipeline) duties() mover.Config {
 	return cfg
 }
 
-func (p *pipeline) runReleasedMover() {
-	p.note("a mover of 0.5.0 starts")
+func (p *pipeline) runReleasedMover(version, program string, meanwhile func(call)) {
+	p.note("a mover of %s starts", version)
 	p.observe()
-	output := p.serveProgram(exec.Command(p.bridge.program,
-		"mover", "--once", "--parallel", "1", "--no-third-party", "--greedy", "--url", p.bridge.server.URL, "--user", root, "--folder", p.base))
+	output := p.serveProgramWith(exec.Command(program,
+		"mover", "--once", "--parallel", "1", "--no-third-party", "--greedy", "--url", p.bridge.server.URL, "--user", root, "--folder", p.base), meanwhile)
 	p.note("it ends: %.2000s", output)
 	if !oldSummary.MatchString(output) {
-		p.fail("harness", "the mover of 0.5.0 has not worked: %s", output)
+		p.fail("harness", "the mover of %s has not worked: %s", version, output)
 	}
 	p.scan()
 }

@@ -29,6 +29,14 @@ type Server struct {
 	nameOf func(t *testing.T, disk, file string) string
 }
 
+// Folder returns a local folder in the place of a server.
+func Folder(t *testing.T) *Server {
+	t.Helper()
+	disk := t.TempDir()
+	require.NoError(t, os.Mkdir(disk+"/data", 0o755))
+	return &Server{URL: "file://localhost" + disk + "/data", Disks: []string{disk}, nameOf: plainName}
+}
+
 func plainName(_ *testing.T, disk, file string) string {
 	name, below := strings.CutPrefix(file, disk+"/data/")
 	if !below {

@@ -13,6 +13,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/attrname"
 	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
 )
 
@@ -81,7 +82,7 @@ func IsReplaceable(v kv.View, d *did.DID) (bool, error) {
 		if err != nil {
 			return false, err
 		}
-		if inPlace, _ := element.Attribute("in_place"); inPlace != "true" || len(r.Locks) > 0 || r.Leased {
+		if inPlace, _ := element.Attribute(attrname.InPlace); inPlace != "true" || len(r.Locks) > 0 || r.Leased {
 			return false, nil
 		}
 	}

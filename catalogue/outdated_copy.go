@@ -12,6 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/catalogue/transfer"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/attrname"
 	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
 )
 
@@ -68,7 +69,7 @@ func (c *planCheck) planOutdatedCopies(p *plannedFile, f *command.NewFile, path 
 
 // trashObstacle says why an outdated copy at an RSE cannot go to the trash, or returns "".
 func trashObstacle(element *rse.RSE) string {
-	switch inPlace, _ := element.Attribute("in_place"); {
+	switch inPlace, _ := element.Attribute(attrname.InPlace); {
 	case inPlace == "true":
 		return "is a catalogued folder"
 	case !element.AvailableDelete:

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/dapple-catalogue/dapple/internal/catalogue/attrname"
 )
 
 const (
@@ -28,7 +30,7 @@ func (a *application) checkLimits(ctx context.Context, rse string) error {
 	delete(attributes, rse) // this one is not stored
 	attributes[attributeApplications] = list
 	if folder != "" {
-		attributes[attributeFolder+a.name] = folder
+		attributes[attrname.ApplicationFolder+a.name] = folder
 	}
 	switch {
 	case len(folder) > maxAttributeBytes:

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/attrname"
 )
 
 type removeApplicationCmd struct {
@@ -47,8 +48,8 @@ func (c *removeApplicationCmd) removeAt(ctx context.Context, api *client.Client,
 	if err := api.DeleteAccountLimit(ctx, c.Name, rse); err != nil && !errors.Is(err, client.ErrNotFound) {
 		return err
 	}
-	if attributes[attributeFolder+c.Name] != nil {
-		if err := api.DeleteRSEAttribute(ctx, rse, attributeFolder+c.Name); err != nil {
+	if attributes[attrname.ApplicationFolder+c.Name] != nil {
+		if err := api.DeleteRSEAttribute(ctx, rse, attrname.ApplicationFolder+c.Name); err != nil {
 			return err
 		}
 	}

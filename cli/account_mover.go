@@ -7,12 +7,13 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/attrname"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
 )
 
 const (
 	// attributeMovers is the attribute of an RSE that lists the accounts of its movers.
-	attributeMovers = "mover_accounts"
+	attributeMovers = attrname.MoverAccounts
 	// moverLevel is the cluster feature level from which the accounts listed in an RSE's attribute mover_accounts
 	// may act as movers at that RSE.
 	moverLevel = 10

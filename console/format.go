@@ -13,6 +13,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/console/internal/nametext"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/attrname"
 	"github.com/dapple-catalogue/dapple/internal/text/shell"
 )
 
@@ -24,8 +25,8 @@ func templateFuncs(a *assets) template.FuncMap {
 		"clock": formatTimeOfDay,
 		"bar":   newBar, "tone": stateTone, "label": stateLabel, "name": nametext.Shown, "named": namedLink, "near": nearLink, "cut": nametext.Cut, "mark": nametext.Mark, "wbr": nametext.Breakable, "tail": nametext.Tail,
 		"did": didPath, "folder": folderPath, "rse": rsePath, "rule": rulePath, "account": accountPath, "action": actionPath,
-		"short": shortID,
-		"curl":  curlCommand, "entry": newMenuEntry, "timeline": timelinePath, "locations": locationsPath, "text": formatAny, "limit": formatLimit,
+		"short": shortID, "inPlaceAttribute": func() string { return attrname.InPlace },
+		"curl": curlCommand, "entry": newMenuEntry, "timeline": timelinePath, "locations": locationsPath, "text": formatAny, "limit": formatLimit,
 		"copies": copiesPath, "causes": formatCauses, "command": dappleCommand,
 	}
 }

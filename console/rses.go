@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/attrname"
 	"github.com/dapple-catalogue/dapple/internal/catalogue/rseattr"
 )
 
@@ -162,7 +163,7 @@ func (l *rseLine) readDetails(p *page, m metrics) error {
 	}
 	attributes := map[string]any{}
 	err = decodeResponse(got, &attributes)
-	l.Site, l.InPlace = formatAny(attributes["site"]), attributes["in_place"] == true
+	l.Site, l.InPlace = formatAny(attributes["site"]), attributes[attrname.InPlace] == true
 	var place []string
 	if tier := formatAny(attributes["tier"]); tier != "" {
 		place = append(place, "Tier "+tier)

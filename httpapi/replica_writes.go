@@ -14,6 +14,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/attrname"
 )
 
 // maxKeepCopies is the highest value of the query parameter keep_copies.
@@ -247,6 +248,6 @@ func isCataloguedFolder(req *edge.Request, name string) bool {
 	if err != nil {
 		return false
 	}
-	value, _ := element.Attribute("in_place")
+	value, _ := element.Attribute(attrname.InPlace)
 	return value == "true"
 }

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"strings"
+
+	"github.com/dapple-catalogue/dapple/internal/catalogue/attrname"
 )
 
 // warnOfOriginals adds a hint for each RSE with applications, in a copy between two Dapple clusters. The account of
@@ -17,7 +19,7 @@ func (r *run) warnOfOriginals(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		list, _ := attributes["application_accounts"].(string)
+		list, _ := attributes[attrname.ApplicationAccounts].(string)
 		for application := range strings.FieldsFuncSeq(list, func(c rune) bool { return c == ',' }) {
 			r.report.Hints = append(r.report.Hints, fmt.Sprintf("the originals of the application %s at %s lose their protection: at the target, movers may delete them "+
 				"once their rules end. To protect them, attach them to a dataset that you keep, and after the last run add a rule without a lifetime: "+

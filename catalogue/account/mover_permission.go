@@ -2,10 +2,11 @@ package account
 
 import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/attrname"
 )
 
 // AttributeMoverAccounts is the attribute of an RSE that lists the accounts of its movers, separated by commas.
-const AttributeMoverAccounts = "mover_accounts"
+const AttributeMoverAccounts = attrname.MoverAccounts
 
 // MayMove reports whether an account may act as a mover, which copies and deletes files, at all RSEs that the
 // parameter at names. It may if it can operate the cluster or, since feature level 10, has the permission

@@ -12,6 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/attrname"
 )
 
 // A replica that no rule locks any more is kept as a cache until its RSE needs space. The index of deletable
@@ -20,7 +21,7 @@ import (
 
 // attributeGreedy is the RSE attribute that makes movers delete unlocked replicas at once instead of
 // caching them, as in Rucio.
-const attributeGreedy = "greedyDeletion"
+const attributeGreedy = attrname.GreedyDeletion
 
 func isGreedy(element *rse.RSE) bool {
 	value, _ := element.Attribute(attributeGreedy)

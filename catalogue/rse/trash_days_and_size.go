@@ -6,11 +6,12 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/attrname"
 )
 
 const (
 	// AttributeTrashDays is the attribute that says how many days deleted files stay in the trash. 0 turns it off.
-	AttributeTrashDays = "trash_days"
+	AttributeTrashDays = attrname.TrashDays
 
 	defaultTrashDays = 7
 	maxTrashDays     = 3650

@@ -22,6 +22,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/dump"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/attrname"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
 	"github.com/dapple-catalogue/dapple/internal/text/units"
 	"github.com/dapple-catalogue/dapple/storage"
@@ -359,7 +360,7 @@ func (k *checkCmd) declareLost(ctx context.Context, s *cli.Streams, c *client.Cl
 	// the reason for declaring a replica bad with command.ReasonMissing. If the file reappears, that tells movers
 	// that it had only gone missing, and that no user has discarded it.
 	reason := k.Reason
-	if attributes["in_place"] == true && !strings.HasPrefix(reason, command.ReasonMissing) {
+	if attributes[attrname.InPlace] == true && !strings.HasPrefix(reason, command.ReasonMissing) {
 		reason = command.ReasonMissing + ": " + reason
 	}
 	return readDumpFile(result.LostFile, func(from io.Reader) (err error) {

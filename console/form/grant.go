@@ -3,10 +3,12 @@ package form
 import (
 	"net/http"
 	"net/url"
+
+	"github.com/dapple-catalogue/dapple/internal/catalogue/attrname"
 )
 
 // GrantAttribute and a scope form the attribute whose value true lets a confined account read that scope.
-const GrantAttribute = "read."
+const GrantAttribute = attrname.Read
 
 var grantFields = []Field{
 	{Name: "account", Label: "Account", Required: true, Suggest: "accounts"},

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/dapple-catalogue/dapple/internal/catalogue/attrname"
 	"github.com/dapple-catalogue/dapple/internal/text/units"
 )
 
@@ -52,7 +53,7 @@ var setupActions = map[string]Action{
 			if !KeepsLastCopies(v) {
 				return nil
 			}
-			return []Request{{http.MethodPost, Path("rses", v.Get("name"), "attr", "keep_last_copies"), map[string]any{"value": true}}}
+			return []Request{{http.MethodPost, Path("rses", v.Get("name"), "attr", attrname.KeepLastCopies), map[string]any{"value": true}}}
 		},
 	},
 	"add-protocol": {

@@ -19,16 +19,16 @@ var imports = map[string][]string{
 	"catalogue/kv":       {"command"},
 	"catalogue/names":    {"catalogue/kv", "command"},
 	"catalogue/changes":  {"catalogue/kv", "command"},
-	"catalogue/account":  {"internal/catalogue/apikey", "internal/catalogue/longvalue", "catalogue/kv", "catalogue/names", "catalogue/changes", "command"},
-	"catalogue/rse":      {"internal/catalogue/rseindex", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "command"},
+	"catalogue/account":  {"internal/catalogue/apikey", "internal/catalogue/longvalue", "catalogue/kv", "catalogue/names", "catalogue/changes", "command", "internal/catalogue/attrname"},
+	"catalogue/rse":      {"internal/catalogue/rseindex", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "command", "internal/catalogue/attrname"},
 	"catalogue/exchange": {"catalogue/kv", "catalogue/changes", "catalogue/account", "catalogue/rse", "command"},
 	"catalogue/did":      {"internal/catalogue/signedurl", "catalogue/internal/metaindex", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "command"},
-	"catalogue":          {"internal/catalogue/signedurl", "internal/catalogue/storedpath", "catalogue/internal/metaindex", "catalogue/internal/graph", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/limit", "catalogue/transfer", "catalogue/internal/custody", "command", "internal/catalogue/share", "internal/catalogue/trash"},
+	"catalogue":          {"internal/catalogue/signedurl", "internal/catalogue/storedpath", "catalogue/internal/metaindex", "catalogue/internal/graph", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/limit", "catalogue/transfer", "catalogue/internal/custody", "command", "internal/catalogue/share", "internal/catalogue/trash", "internal/catalogue/attrname"},
 	"catalogue/query":    {"internal/catalogue/rangetime", "catalogue/rule", "catalogue/internal/ruleends", "catalogue/internal/custody", "internal/catalogue/rseindex", "catalogue/internal/metaindex", "catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
 
 	"catalogue/internal/custody": {
 		"catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/limit", "command",
-		"internal/catalogue/share", "internal/catalogue/trash",
+		"internal/catalogue/share", "internal/catalogue/trash", "internal/catalogue/attrname",
 	},
 
 	"catalogue/internal/metaindex": {"catalogue/kv"},
@@ -52,11 +52,11 @@ var imports = map[string][]string{
 	},
 	"catalogue/rule": {
 		"internal/catalogue/idset", "catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did",
-		"catalogue/limit", "catalogue/transfer", "catalogue/internal/custody", "command", "internal/catalogue/share",
+		"catalogue/limit", "catalogue/transfer", "catalogue/internal/custody", "command", "internal/catalogue/share", "internal/catalogue/attrname",
 	},
 	"catalogue/job": {
 		"internal/catalogue/trash", "internal/catalogue/storedpath", "catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/transfer",
-		"catalogue/rule", "catalogue/internal/custody", "catalogue/internal/metaindex", "command", "catalogue/limit",
+		"catalogue/rule", "catalogue/internal/custody", "catalogue/internal/metaindex", "command", "catalogue/limit", "internal/catalogue/attrname",
 	},
 	"catalogue/damage": {"internal/catalogue/trash", "catalogue", "catalogue/internal/custody", "catalogue/names", "catalogue/kv", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
 	"catalogue/report": {
@@ -64,7 +64,7 @@ var imports = map[string][]string{
 	},
 	"internal/catalogue/confine": {
 		"catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/rule",
-		"catalogue/transfer", "command", "internal/catalogue/trash",
+		"catalogue/transfer", "command", "internal/catalogue/trash", "internal/catalogue/attrname",
 	},
 	"catalogue/registry": {
 		"internal/catalogue/confine",
@@ -93,7 +93,7 @@ var imports = map[string][]string{
 
 	"internal/catalogue/indexes": {"internal/catalogue/trash", "internal/catalogue/rseindex", "catalogue", "catalogue/changes", "catalogue/kv", "catalogue/did", "catalogue/rse", "catalogue/rule", "command"},
 	"internal/catalogue/upgrade": {
-		"catalogue", "catalogue/kv", "catalogue/did", "catalogue/rse", "catalogue/rule", "catalogue/subscription", "command",
+		"catalogue", "catalogue/kv", "catalogue/did", "catalogue/rse", "catalogue/rule", "catalogue/subscription", "command", "internal/catalogue/attrname",
 	},
 	"cli/internal/upgradecmd": {"cli", "client", "catalogue/kv", "cluster/raftlog", "fsm", "internal/catalogue/upgrade"},
 
@@ -179,11 +179,11 @@ var imports = map[string][]string{
 		"internal/catalogue/trash", "internal/catalogue/storedpath", "httpapi/accounts", "httpapi/auth", "httpapi/dumps", "httpapi/edge", "httpapi/geo", "httpapi/movers", "httpapi/operate", "httpapi/reports",
 		"httpapi/rses", "httpapi/rucio", "httpapi/rules", "internal/catalogue/rseattr",
 		"httpapi/server", "httpapi/signing", "httpapi/state", "httpapi/traces", "catalogue", "catalogue/query", "catalogue/kv", "catalogue/changes",
-		"catalogue/account", "catalogue/rse", "catalogue/did", "command", "internal/process/settings", "internal/limits/slots", "internal/process/timing",
+		"catalogue/account", "catalogue/rse", "catalogue/did", "command", "internal/process/settings", "internal/limits/slots", "internal/process/timing", "internal/catalogue/attrname",
 	},
 
-	"console":      {"internal/catalogue/apikey", "internal/text/shell", "internal/text/where", "internal/catalogue/rseattr", "client", "console/form", "console/internal/nametext", "console/load", "internal/text/severity", "internal/text/typo", "internal/limits/slots"},
-	"console/form": {"internal/catalogue/apikey", "internal/text/units"},
+	"console":      {"internal/catalogue/apikey", "internal/text/shell", "internal/text/where", "internal/catalogue/rseattr", "client", "console/form", "console/internal/nametext", "console/load", "internal/text/severity", "internal/text/typo", "internal/limits/slots", "internal/catalogue/attrname"},
+	"console/form": {"internal/catalogue/apikey", "internal/text/units", "internal/catalogue/attrname"},
 	"console/load": {},
 
 	"node": {
@@ -197,7 +197,7 @@ var imports = map[string][]string{
 	"client":    {},
 	"bench":     {"client", "internal/httpload", "internal/process/timing"},
 	"importer":  {"internal/catalogue/rangetime", "internal/catalogue/signedurl", "internal/text/shell", "catalogue/names", "catalogue/rse", "importer/internal/mirror", "importer/internal/workbook", "internal/files/checksum", "internal/files/listing", "client", "command", "dump", "internal/text/units"},
-	"migration": {"internal/catalogue/rseattr", "client", "internal/process/timing"},
+	"migration": {"internal/catalogue/rseattr", "client", "internal/process/timing", "internal/catalogue/attrname"},
 	"mover":     {"internal/files/marker", "client", "command", "dump", "storage", "internal/files/checksum", "internal/files/watchdog", "internal/freshpath", "internal/process/timing"},
 
 	"internal/freshpath": {},
@@ -207,7 +207,7 @@ var imports = map[string][]string{
 	"storagecheck": {"internal/files/marker", "internal/files/listing", "client", "command", "dump", "storage"},
 	"shadow":       {"internal/text/jsondiff", "internal/process/timing"},
 
-	"cli":         {"internal/catalogue/apikey", "internal/catalogue/rangetime", "catalogue/did", "internal/files/textfile", "internal/text/where", "client", "cli/internal/keeping", "internal/catalogue/rseattr", "cli/internal/columns", "cli/internal/renaming", "cli/internal/undo", "internal/files/filetree", "internal/files/durable", "internal/text/severity", "internal/text/typo", "internal/security/password", "internal/text/units", "cli/internal/localcopies", "internal/cmdline/locations", "cli/internal/removal", "cli/internal/storageflags", "cli/internal/version", "internal/process/timing"},
+	"cli":         {"internal/catalogue/apikey", "internal/catalogue/rangetime", "catalogue/did", "internal/files/textfile", "internal/text/where", "client", "cli/internal/keeping", "internal/catalogue/rseattr", "cli/internal/columns", "cli/internal/renaming", "cli/internal/undo", "internal/files/filetree", "internal/files/durable", "internal/text/severity", "internal/text/typo", "internal/security/password", "internal/text/units", "cli/internal/localcopies", "internal/cmdline/locations", "cli/internal/removal", "cli/internal/storageflags", "cli/internal/version", "internal/process/timing", "internal/catalogue/attrname"},
 	"cli/operate": {"internal/text/shell", "internal/files/textfile", "cli", "client", "internal/text/units", "internal/process/timing"},
 
 	"cli/internal/flagvalue":     {"internal/text/units"},
@@ -236,7 +236,7 @@ var imports = map[string][]string{
 		"cli/internal/flagvalue", "cli/internal/spool", "internal/text/units",
 		"cli/internal/storageflags", "cli/internal/copycmd",
 		"cli/internal/storageflags",
-		"cli/internal/addcmd", "cli/internal/freecmd", "cli/internal/keeping", "cli/internal/verifycmd", "internal/files/filetree", "internal/process/timing",
+		"cli/internal/addcmd", "cli/internal/freecmd", "cli/internal/keeping", "cli/internal/verifycmd", "internal/files/filetree", "internal/process/timing", "internal/catalogue/attrname",
 	},
 
 	"cli/internal/storageflags": {"storage"},
@@ -250,7 +250,7 @@ var imports = map[string][]string{
 	"internal/files/watchdog":    {},
 	"internal/files/filetree":    {"internal/files/checksum", "internal/files/watchdog"},
 	"cli/internal/localcopies":   {"client", "mover", "storage", "internal/files/filetree", "internal/cmdline/locations", "cli/internal/progress", "internal/process/timing"},
-	"internal/cmdline/locations": {"internal/text/shell", "storage", "command", "dump", "internal/files/marker", "client", "internal/files/filetree"},
+	"internal/cmdline/locations": {"internal/text/shell", "storage", "command", "dump", "internal/files/marker", "client", "internal/files/filetree", "internal/catalogue/attrname"},
 	"cli/internal/progress":      {},
 	"cli/internal/spool":         {},
 
@@ -270,7 +270,7 @@ var imports = map[string][]string{
 	},
 
 	"cluster/internal/boltcheck":  {},
-	"internal/files/marker":       {"storage", "internal/files/checksum"},
+	"internal/files/marker":       {"storage", "internal/files/checksum", "internal/catalogue/attrname"},
 	"internal/files/diskspace":    {},
 	"internal/security/authority": {"internal/files/durable"},
 	"internal/limits/connlimit":   {},
@@ -293,6 +293,7 @@ var imports = map[string][]string{
 	"internal/text/shell":         {},
 	"internal/text/typo":          {},
 	"internal/catalogue/rseattr":  {},
+	"internal/catalogue/attrname": {},
 	"internal/text/units":         {},
 	"node/internal/tracing":       {},
 	"cli/internal/version":        {},

@@ -8,6 +8,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/attrname"
 )
 
 // LocalFolders returns the folders of confined accounts and of their scopes, for each RSE that has the protocol file.
@@ -49,7 +50,7 @@ func LocalFolders(v kv.View) (map[string][]string, error) {
 }
 
 func listFolders(element *rse.RSE, owner string, scopes, former []string) (folders []string) {
-	if own, _ := element.Attribute(attributeFolder + owner); own != "" {
+	if own, _ := element.Attribute(attrname.ApplicationFolder + owner); own != "" {
 		folders = append(folders, own)
 	}
 	for _, scope := range scopes {

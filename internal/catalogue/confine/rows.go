@@ -12,6 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rule"
 	"github.com/dapple-catalogue/dapple/catalogue/transfer"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/attrname"
 	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
 )
 
@@ -146,14 +147,14 @@ func (v *View) showRSE(value []byte) ([]byte, bool, error) {
 	own := account.Place{Attributes: r}
 	isApplication := own.Lists(account.AttributeApplicationAccounts, v.account)
 	r.Attributes = slices.DeleteFunc(r.Attributes, func(a rse.Attribute) bool {
-		other, isFolder := strings.CutPrefix(a.Key, attributeFolder)
+		other, isFolder := strings.CutPrefix(a.Key, attrname.ApplicationFolder)
 		return isFolder && other != v.account || a.Key == account.AttributeApplicationAccounts && !isApplication
 	})
 	for i, a := range r.Attributes {
 		switch a.Key {
 		case account.AttributeApplicationAccounts:
 			r.Attributes[i].Value = v.account
-		case "in_place_for":
+		case attrname.InPlaceFor:
 			isHidden := func(item string) bool { return !v.names[strings.TrimSuffix(item, ":*")] }
 			r.Attributes[i].Value = strings.Join(slices.DeleteFunc(strings.Split(a.Value, ","), isHidden), ",")
 		}
@@ -164,7 +165,7 @@ func (v *View) showRSE(value []byte) ([]byte, bool, error) {
 // CheckExpression refuses an RSE expression that tests the attributes which a View hides. Call it for an expression
 // that is evaluated without a View.
 func CheckExpression(expression string) error {
-	if strings.Contains(expression, attributeFolder) || strings.Contains(expression, account.AttributeApplicationAccounts) {
+	if strings.Contains(expression, attrname.ApplicationFolder) || strings.Contains(expression, account.AttributeApplicationAccounts) {
 		return command.Errorf(command.CodeAccessDenied, "The account is confined, and can not select RSEs by their applications. ")
 	}
 	return nil

@@ -9,10 +9,11 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/attrname"
 )
 
 const (
-	attributeGreedy   = "greedyDeletion"
+	attributeGreedy   = attrname.GreedyDeletion
 	attributeRecovery = "enable_suspicious_file_recovery"
 )
 

@@ -15,12 +15,13 @@ import (
 	"unicode/utf8"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/attrname"
 	"github.com/dapple-catalogue/dapple/internal/files/filetree"
 )
 
 // InPlace is the attribute of an RSE whose folder belongs to a person, and was catalogued without
 // moving its files.
-const InPlace = "in_place"
+const InPlace = attrname.InPlace
 
 // The Python classes with which Rucio's clients access local folders and WebDAV servers. They need no gfal, the grid
 // file access library.

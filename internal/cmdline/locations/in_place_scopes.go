@@ -7,12 +7,13 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/attrname"
 )
 
 // inPlaceFor is an attribute of an RSE that is an existing folder, whose files were registered where they lie. It
 // lists the scopes of those files, such as lab:*,photos:*. A rule on data of another scope copies to this RSE only
 // if the rule names the RSE explicitly.
-const inPlaceFor = "in_place_for"
+const inPlaceFor = attrname.InPlaceFor
 
 // IsForOthers reports whether an RSE's attributes say that it is an existing folder whose files were registered
 // where they lie, and only in scopes other than the given one.

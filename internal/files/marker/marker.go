@@ -18,6 +18,7 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/dapple-catalogue/dapple/internal/catalogue/attrname"
 	"github.com/dapple-catalogue/dapple/internal/files/checksum"
 	"github.com/dapple-catalogue/dapple/storage"
 )
@@ -27,10 +28,10 @@ const (
 	// in the trash folder, because no release of Dapple treats the files there as data.
 	Path = storage.TrashFolder + "/marker"
 	// Attribute names the RSE attribute that holds the id in the RSE's marker, the file that identifies its storage.
-	Attribute = "storage_marker"
+	Attribute = attrname.StorageMarker
 	// AwayAttribute is the RSE attribute that is set while the RSE's storage is known to lack its marker file, as
 	// when its disk is not mounted.
-	AwayAttribute = "storage_away"
+	AwayAttribute = attrname.StorageAway
 	// SyncAdvice ends the messages about a marker that is missing or belongs to another RSE.
 	SyncAdvice = "tools that sync the folder must exclude " + storage.TrashFolder
 

@@ -33,7 +33,7 @@ const (
 	// read the file twice and found it damaged.
 	ReasonReadTwice = "read twice by a mover: "
 	// ReasonReported is the prefix of the reason that the leader gives when it declares a replica bad, because
-	// clients have reported that replica as suspicious often enough.
+	// clients have reported that replica as suspicious often enough. It counts only with "N times as suspicious".
 	ReasonReported = "reported "
 	// ReasonMissing is the prefix of the reason that a storage check gives when it reports a replica whose file is
 	// not on the storage.
@@ -64,9 +64,10 @@ func IsFindingReason(reason string) bool {
 }
 
 // IsAutomaticReason reports whether the reason given for declaring a replica bad comes from one of Dapple's tools
-// instead of a person.
+// instead of a person. Apply must not call it, because releases differ in their results.
 func IsAutomaticReason(reason string) bool {
-	return strings.HasPrefix(reason, ReasonReadTwice) || strings.HasPrefix(reason, ReasonReported) || strings.HasPrefix(reason, ReasonMissing)
+	byLeader := strings.HasPrefix(reason, ReasonReported) && strings.Contains(reason, " times as suspicious")
+	return byLeader || strings.HasPrefix(reason, ReasonReadTwice) || strings.HasPrefix(reason, ReasonMissing)
 }
 
 var badStateNames = [len(BadStates)]string{"BAD", "DELETED", "LOST", "RECOVERED", "SUSPICIOUS", "TEMPORARY_UNAVAILABLE"}

@@ -78,7 +78,7 @@ func (m *didMetaCmd) deleteKey(ctx context.Context, api *client.Client, key stri
 	}
 	err := api.DeleteMetadata(ctx, client.DIDName(m.DID), key)
 	// Like Rucio, the API reports an unknown key with a message that consists only of the key.
-	if answered, ok := errors.AsType[*client.Error](err); !ok || answered.Message != key {
+	if answered, ok := errors.AsType[*client.Error](err); !ok || answered.Class != "KeyNotFound" {
 		return err
 	}
 	switch key {

@@ -39,6 +39,16 @@ func accountNames(ctx context.Context, api *client.Client) (names []string, err 
 
 var quotedName = regexp.MustCompile(`'([^']+)'`)
 
+// missingName returns the name in the message of a "not found" error, or "" if the message is about another kind of
+// object. Rucio's classes are too wide for that: a missing attribute of an account is AccountNotFound too.
+func missingName(message, kind string) string {
+	name := quotedName.FindStringSubmatch(message)
+	if name == nil || !strings.Contains(strings.ToLower(message), strings.ToLower(kind)+" ") {
+		return ""
+	}
+	return name[1]
+}
+
 // withNearest rewrites a "not found" error for an RSE, account, scope or DID to suggest the most similar
 // existing name.
 func withNearest(api *client.Client, err error) error {
@@ -47,18 +57,18 @@ func withNearest(api *client.Client, err error) error {
 		return err
 	}
 	missing, known := missingKinds[answered.Class]
-	name := quotedName.FindStringSubmatch(answered.Message)
-	if answered.Class == "DataIdentifierNotFound" && name != nil {
-		return withNearestDID(api, err, answered.Message, name[1])
+	name := missingName(answered.Message, missing.kind)
+	if answered.Class == "DataIdentifierNotFound" && name != "" {
+		return withNearestDID(api, err, answered.Message, name)
 	}
-	if !known || name == nil || !strings.Contains(strings.ToLower(answered.Message), strings.ToLower(missing.kind)+" ") {
+	if !known || name == "" {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), hintTimeout)
 	defer cancel()
-	message := fmt.Sprintf("there is no %s %s", missing.kind, name[1])
+	message := fmt.Sprintf("there is no %s %s", missing.kind, name)
 	if names, listErr := missing.names(ctx, api); listErr == nil {
-		if near := nearestName(name[1], names); near != "" {
+		if near := nearestName(name, names); near != "" {
 			message += "; did you mean " + near + "?"
 		}
 	}
@@ -91,9 +101,6 @@ const comparedDIDs = 1000
 func nearestName(name string, names []string) string {
 	return escapeControls(typo.Nearest(name, names))
 }
-
-// invalidName matches a node's error for a name that the cluster's schema does not allow.
-var invalidName = regexp.MustCompile(`^Problem validating (rse|scope|account|name): '(.*)' does not match '(.*)'(?:: (it .*))?$`)
 
 // kindsOfNames maps the kind of name in a server's "invalid name" error to the word that the user sees.
 var kindsOfNames = map[string]string{"rse": "RSE", "scope": "scope", "account": "account", "name": "DID"}

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/storedtext"
 )
 
 // Exit codes of the commands that ask a cluster. Scripts depend on them: never reuse one.
@@ -101,10 +102,10 @@ func explainError(err error, nodes ...string) error {
 		}
 	}
 	message := answered.Message
-	if invalid := invalidName.FindStringSubmatch(message); invalid != nil {
-		message = fmt.Sprintf("no %s can be called %q: %s", kindsOfNames[invalid[1]], invalid[2], syntaxOf(invalid[3]))
-		if cause := invalid[4]; cause != "" {
-			message += "; " + cause + ". A scope that is added with --path-names accepts any relative path"
+	if invalid, _ := storedtext.ParseMismatch(message); kindsOfNames[invalid.Kind] != "" {
+		message = fmt.Sprintf("no %s can be called %q: %s", kindsOfNames[invalid.Kind], invalid.Value, syntaxOf(invalid.Pattern))
+		if invalid.Cause != "" {
+			message += "; " + invalid.Cause + ". A scope that is added with --path-names accepts any relative path"
 		}
 	}
 	if errors.Is(answered, client.ErrNoRSE) {

@@ -17,6 +17,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/catalogue/rseattr"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/storedtext"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
 	"github.com/dapple-catalogue/dapple/internal/files/textfile"
 )
@@ -114,7 +115,10 @@ var plainRSEName = regexp.MustCompile(`^[A-Z0-9]+([_-][A-Z0-9]+)*$`)
 // suggestName adds a "did you mean" command to the error for an invalid RSE name.
 func (a *rseAddCmd) suggestName(err error) error {
 	var answered *client.Error
-	if !errors.As(err, &answered) || !invalidName.MatchString(answered.Message) {
+	if !errors.As(err, &answered) {
+		return err
+	}
+	if _, invalid := storedtext.ParseMismatch(answered.Message); !invalid {
 		return err
 	}
 	name, location := strings.ToUpper(a.RSE), *a.Location
@@ -319,6 +323,12 @@ type rseDeleteCmd struct {
 	RSE     string `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
 }
 
+// hasReplicas reports whether the catalogue is known to count replicas at the RSE.
+func (d *rseDeleteCmd) hasReplicas(ctx context.Context, api *client.Client) bool {
+	usage, _ := client.Collect(api.RSEUsage(ctx, d.RSE))
+	return slices.ContainsFunc(usage, func(u client.Usage) bool { return u.Source == "rucio" && u.Files != nil && *u.Files > 0 })
+}
+
 // Run deletes the RSE.
 func (d *rseDeleteCmd) Run(ctx context.Context, s *Streams) error {
 	return d.DoFresh(s, func(api *client.Client) error {
@@ -328,7 +338,7 @@ func (d *rseDeleteCmd) Run(ctx context.Context, s *Streams) error {
 			return err
 		}
 		err = api.DeleteRSE(ctx, d.RSE)
-		if answer := (*client.Error)(nil); errors.As(err, &answer) && strings.Contains(answer.Message, "is not empty") {
+		if answer := (*client.Error)(nil); errors.As(err, &answer) && answer.Class == "RSEOperationNotSupported" && d.hasReplicas(ctx, api) {
 			fmt.Fprintf(s.Err, "to delete the replicas that no rule needs, run: dapple mover --once --greedy --rses %s\n", d.RSE)
 			fmt.Fprintln(s.Err, "if the RSE is a folder on this host, add --named-folders")
 		}

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/storedtext"
 )
 
 // ruleCmd groups the commands for replication rules.
@@ -90,12 +91,8 @@ func (l *ruleListCmd) Run(ctx context.Context, s *Streams) error {
 	})
 }
 
-const (
-	// noSource is the generic error of a stuck rule that has no failed transfer to explain it.
-	noSource = "MissingSourceReplica"
-	// explainedRules is the maximum number of stuck rules for which a list queries the detailed reason.
-	explainedRules = 100
-)
+// explainedRules is the maximum number of stuck rules for which a list queries the detailed reason.
+const explainedRules = 100
 
 // stuckReasons returns a function that gives the reason why a rule is stuck: the error of its last transfer
 // attempt, or else the explanation that it requests from the server. The function returns "" for a rule that is not
@@ -106,7 +103,7 @@ func stuckReasons(ctx context.Context, api *client.Client) func(*client.Rule) st
 		if r.State != "STUCK" {
 			return ""
 		}
-		if failed := textOrEmpty(r.Error); failed != "" && failed != noSource || left == 0 {
+		if failed := textOrEmpty(r.Error); failed != "" && failed != storedtext.NoSource || left == 0 {
 			return failed
 		}
 		left--
@@ -194,7 +191,7 @@ func (c *ruleShowCmd) Run(ctx context.Context, s *Streams) error {
 				return err
 			}
 		}
-		if len(why) > 0 && textOrEmpty(r.Error) == noSource {
+		if len(why) > 0 && textOrEmpty(r.Error) == storedtext.NoSource {
 			r.Error = &why[0].Reason
 		}
 		var waiting []string

@@ -7,14 +7,18 @@ import (
 	"net/http"
 	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/dapple-catalogue/dapple/cli/internal/version"
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// lacksFeature matches the errors of earlier releases for a route, a setting or a filter that they do not have.
-var lacksFeature = regexp.MustCompile(`^nothing is served|not served here|^unknown setting|^rules cannot be filtered by rse=|^Could not parse '/quarantine'`)
+var unknownFeature = regexp.MustCompile(`^nothing is served|not served here|^(unknown setting)|^rules cannot be filtered by rse=|^Could not parse '/quarantine'`)
+
+// lacksFeature recognises the errors of earlier releases for a route, a setting or a filter that they do not have.
+func lacksFeature(message string) (lacks, isSetting bool) {
+	found := unknownFeature.FindStringSubmatch(message)
+	return found != nil, found != nil && found[1] != ""
+}
 
 // settingsLevel is the latest feature level that has added a cluster setting.
 const settingsLevel = 11
@@ -27,7 +31,8 @@ func withUpgradeHint(api *client.Client, err error) error {
 		return err
 	}
 	noRoute := answered.Class == "" && (answered.Status == http.StatusNotFound || answered.Status == http.StatusMethodNotAllowed)
-	if !noRoute && !lacksFeature.MatchString(answered.Message) {
+	lacks, isSetting := lacksFeature(answered.Message)
+	if !noRoute && !lacks {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), hintTimeout)
@@ -35,7 +40,7 @@ func withUpgradeHint(api *client.Client, err error) error {
 	if theirs, _ := api.Ping(ctx); isOlder(theirs, version.Number) {
 		return fmt.Errorf("%w\nthe node runs version %s, which may lack this: %w", err, escapeControls(theirs), client.ErrNeedsUpgrade)
 	}
-	if level, known, _ := api.FeatureLevel(ctx); known && level < settingsLevel && strings.HasPrefix(answered.Message, "unknown setting") {
+	if level, known, _ := api.FeatureLevel(ctx); known && level < settingsLevel && isSetting {
 		return fmt.Errorf("%w\nthe cluster has feature level %d, which may lack this setting: upgrade all nodes, and run none with --hold-feature-level", err, level)
 	}
 	return err

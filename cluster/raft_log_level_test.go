@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"errors"
-	"fmt"
 	"log/slog"
 	"testing"
 	"time"
@@ -53,7 +52,8 @@ func TestRaftLevels(t *testing.T) {
 	}
 	requireLevels(false, "out of the blue")
 	gone := raft.Server{ID: "b@0", Address: peer.Address}
-	replaced := fmt.Errorf("refused by the peer: this node is %s, not %s", peer.ID, gone.ID)
+	_, _, replaced := leader.core.Transport.CallServer(t.Context(), string(gone.ID), string(peer.Address), 0, nil)
+	require.ErrorContains(t, replaced, "refused by the peer")
 	require.Equal(t, slog.LevelDebug, leader.watch.RaftLevel(slog.LevelError, "failed to appendEntries to", []any{"peer", gone, "error", broken}), "it was removed")
 	require.Equal(t, slog.LevelDebug, leader.watch.RaftLevel(slog.LevelError, "failed to heartbeat to", []any{"peer", peer.Address, "error", replaced}))
 	leader.watch.Announced(follower.core.ServerID(), true)

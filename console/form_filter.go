@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/console/form"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/storedtext"
 )
 
 // setFilterError makes the page show err beside the input field of its filter form that caused it. names are the
@@ -22,7 +23,7 @@ func (p *page) setFilterError(err error, names ...string) {
 		}
 		p.Wrong.Field = name
 		if answered.Class == "InvalidRSEExpression" && !p.pathExists("/rses?page_size=1&expression="+url.QueryEscape(value)) ||
-			strings.Contains(answered.Message, "'"+value+"'") {
+			storedtext.Quotes(answered.Message, value) {
 			break
 		}
 	}

@@ -87,3 +87,15 @@ func TestSeveralRulesAtOnce(t *testing.T) {
 	_, page, _ = v.get("/ui/rules?rse=NONE")
 	requireWrong(t, page, "rse", "No RSE is called")
 }
+
+func TestStuckRuleOffersToOpenOnlyAClosedRSE(t *testing.T) {
+	base, root := newCatalogue(t, "f")
+	path := "/ui/rules/" + stuckRules(t, root, "f")[0]
+	v := newVisitor(t, base)
+	v.logIn("")
+	_, page, _ := v.get(path)
+	require.Contains(t, page, `id="open-CLOSED"`)
+	require.NoError(t, root.UpdateRSE(t.Context(), "CLOSED", client.RSEUpdate{Writable: new(true)}))
+	_, page, _ = v.get(path)
+	require.NotContains(t, page, `id="open-CLOSED"`)
+}

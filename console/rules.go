@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/storedtext"
 )
 
 // rule is a replication rule.
@@ -41,7 +42,7 @@ func (r rule) Problem() string {
 	switch text := formatAny(r.Error); text {
 	case "":
 		return "No reason is known."
-	case noSource:
+	case storedtext.NoSource:
 		return "There is no copy to take files from, or the RSE cannot be written to."
 	default:
 		return text
@@ -142,9 +143,6 @@ func showRules(p *page) error {
 	return p.renderUnless(err, "rules", rules)
 }
 
-// noSource is the error of a rule that wants a copy for which there is no source, or at an RSE that cannot be written to.
-const noSource = "MissingSourceReplica"
-
 // analysisPath returns the API path that explains why a rule's copies are stuck. The request asks for at most
 // the given number of copies, and limits the API's search to half of searchTime.
 func analysisPath(rule string, copies int) string {
@@ -163,7 +161,7 @@ func (p *page) explainCauses(rules []rule, most int) {
 	_, _ = p.withTimeout(searchTime, func() error {
 		for i := range rules {
 			r := &rules[i]
-			if r.State != "STUCK" || formatAny(r.Error) != noSource {
+			if r.State != "STUCK" || formatAny(r.Error) != storedtext.NoSource {
 				continue
 			}
 			if reason := reasons[r.Expression]; reason != nil {
@@ -304,14 +302,17 @@ type analysis struct {
 }
 
 // stuckCopy says why a copy is stuck, since when, and how to fix it.
-type stuckCopy struct{ Scope, Name, RSE, Since, Reason, Help string }
-
-// Closed reports whether writes to the RSE are off.
-func (s stuckCopy) Closed() bool { return s.Reason == s.RSE+" cannot be written to" }
+type stuckCopy struct {
+	Scope, Name, RSE, Since, Reason, Help string
+	// Closed is set if writes to the RSE are off.
+	Closed bool `json:"-"`
+}
 
 // Closed reports whether one of the rule's stuck copies is for an RSE at which writing is disabled. Retrying the
 // rule cannot help then.
-func (r rulePage) Closed() bool { return slices.ContainsFunc(r.Why, stuckCopy.Closed) }
+func (r rulePage) Closed() bool {
+	return slices.ContainsFunc(r.Why, func(s stuckCopy) bool { return s.Closed })
+}
 
 // shownStuck is the maximum number of stuck copies that a page explains.
 const shownStuck = 3
@@ -355,6 +356,13 @@ func (p *page) readRuleProgress(page *rulePage) (err error) {
 		page.Why, page.Obstacles = slices.CompactFunc(found.Transfers, func(a, b stuckCopy) bool {
 			return a.Reason == b.Reason && a.Help == b.Help
 		}), found.Obstacles
+	}
+	for i, stuck := range page.Why {
+		use, err := getJSON[rseUse](p, apiPath("rses", stuck.RSE))
+		if err != nil {
+			return err
+		}
+		page.Why[i].Closed = !use.Write
 	}
 	if page.State == "OK" {
 		if page.Completeness, err = p.readCompleteness(page.Scope, page.Name); err != nil {

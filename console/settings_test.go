@@ -6,6 +6,7 @@ import (
 	"html"
 	"net/url"
 	"regexp"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -56,6 +57,7 @@ func TestSettingUp(t *testing.T) {
 		{"add-subscription", `name=new&account=root&filter={"scope": 1}&` + rules, "filter", ""},
 		{"add-subscription", `name=new&account=root&filter={}&rules=[{"copies": "x"}]`, "rules", ""},
 		{"add-subscription", "name=raw&account=root&filter={}&" + rules, "name", "raw"},
+		{"add-subscription", "name=" + strings.Repeat("n", 100) + "&account=root&filter={}&" + rules, "name", "cannot be called"},
 		{"set-setting", "setting=grace&value=48h", "setting", "unknown setting"},
 		{"set-setting", "setting=lost-grace&value=long", "value", ""},
 		{"set-permission", "action=fly&value=admin", "action", "fly"},

@@ -145,3 +145,16 @@ func TestLockErrors(t *testing.T) {
 	require.ErrorIs(t, lockError(&os.PathError{Op: "open", Path: "LOCK", Err: syscall.ENOSPC}), halt.ErrDiskFull)
 	require.NotErrorIs(t, lockError(syscall.ENOLCK), halt.ErrInUse)
 }
+
+// Pebble tells of a table with the wrong size only in the text of its error.
+func TestShortTableIsDamage(t *testing.T) {
+	fs := vfs.NewMem()
+	m := mustOpen(t, testConfig(fs))
+	apply(t, m, configuration(1, "a"), entry(t, 2, script(t, "put x 1")))
+	require.NoError(t, m.Close())
+	path := "/state/" + firstStore + "/" + storeFiles(t, fs, ".sst")[0]
+	rewrite(t, fs, path, readAll(t, fs, path)[1:])
+	_, err := Open(testConfig(fs))
+	require.ErrorContains(t, err, "size mismatch")
+	require.ErrorIs(t, err, halt.ErrStoreDamaged)
+}

@@ -108,8 +108,16 @@ func (s *Stopped) openAndVerify(check tableCheck) (damage []error, err error) {
 
 // damagedFile returns an error that names a file of the store.
 func damagedFile(path string, err error) error {
-	return fmt.Errorf("%s: %w", path, halt.Damaged(halt.ErrStoreDamaged, err))
+	return &fileError{path, halt.Damaged(halt.ErrStoreDamaged, err)}
 }
+
+type fileError struct {
+	path string
+	err  error
+}
+
+func (e *fileError) Error() string { return e.path + ": " + e.err.Error() }
+func (e *fileError) Unwrap() error { return e.err }
 
 // tableMismatch matches Pebble's message for a table that is missing or has the wrong size.
 var tableMismatch = regexp.MustCompile(`(?m)^(?:.*: )?L\d+: (\d+): (.*)$`)
@@ -141,7 +149,10 @@ func (s *Stopped) verifyTables(ctx context.Context, known []error, progress func
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
-		if slices.ContainsFunc(known, func(err error) bool { return strings.Contains(err.Error(), table) }) {
+		if slices.ContainsFunc(known, func(err error) bool {
+			file, ok := errors.AsType[*fileError](err)
+			return ok && file.path == table
+		}) {
 			continue
 		}
 		if err := s.verifyTable(ctx, table); err != nil {

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 
 	"github.com/dapple-catalogue/dapple/client"
@@ -123,13 +122,19 @@ func (r *importRun) attachFiles(ctx context.Context, pairs []membership) error {
 		}
 		return r.attachFiles(ctx, pairs[half:])
 	}
-	if strings.HasSuffix(err.Error(), " is closed") {
+	if errors.Is(err, client.ErrConflict) && r.isClosed(ctx, pairs[0].dataset) {
 		return r.refuseUnattached(ctx, pairs, fmt.Errorf("%w: %s", err, adviceClosed))
 	}
 	for _, p := range pairs {
 		r.refuseItem(p.item, p.describeTarget(), err)
 	}
 	return nil
+}
+
+// isClosed reports whether a DID is known to be a closed collection.
+func (r *importRun) isClosed(ctx context.Context, name client.DIDName) bool {
+	found, err := r.nextClient().GetDID(ctx, name)
+	return err == nil && found.Type != "FILE" && !found.Open
 }
 
 const adviceClosed = "to add files, open it with dapple did reopen, import again, and close it"

@@ -224,10 +224,13 @@ func decodeStrictly(text []byte, into any) error {
 	return nil
 }
 
+// isUnknownField reports whether the JSON decoder has refused a key. It has no type for this error.
+func isUnknownField(err error) bool { return strings.HasPrefix(err.Error(), "json: unknown field") }
+
 // retryDecode handles the error from decoding a JSON line. If the error is that the key "dataset" holds a string
 // instead of an object, it decodes the line again and accepts the string, as in a column of tabular input.
 func (l *line) retryDecode(text []byte, err error) error {
-	if strings.HasPrefix(err.Error(), "json: unknown field") { // the decoder has no type for this error
+	if isUnknownField(err) {
 		return fmt.Errorf("%w: store a key with --meta KEY, explain it with --column 'KEY=MEANING', or ignore it with --column 'KEY='", err)
 	}
 	// Replace the message of a type error, because it names Go types that the user does not know.

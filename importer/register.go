@@ -106,12 +106,21 @@ func (r *importRun) recordResults(b batch, added []client.Added, registered *acc
 // adviceLocation is for a replica without a path at an RSE that is not deterministic.
 const adviceLocation = "choose its column with --column 'TITLE=path', or for whole URLs with --column 'TITLE=url'"
 
+// isInvalidName reports whether the schema has refused a DID's name. Rucio's class covers all malformed requests.
+func isInvalidName(err error) bool { return strings.Contains(err.Error(), "validating name") }
+
+// needsPFN reports whether a replica was refused for lack of a PFN. Rucio's class also covers a volatile RSE.
+func needsPFN(err error) bool {
+	answer, ok := errors.AsType[*client.Error](err)
+	return ok && strings.HasPrefix(answer.Message, "PFN needed")
+}
+
 // refuseItem reports an item as refused. where names the part that failed, such as "at RSE".
 func (r *importRun) refuseItem(i *item, where string, err error) {
-	if strings.Contains(err.Error(), "validating name") && strings.HasPrefix(where, "at ") && !i.pathNames && names.CheckPathName(i.file.Name) == nil {
+	if isInvalidName(err) && strings.HasPrefix(where, "at ") && !i.pathNames && names.CheckPathName(i.file.Name) == nil {
 		r.addWarning(i, "names were refused that a scope for paths accepts: add one with dapple scope add --path-names, or import with --create --path-names", "")
 	}
-	if answer, ok := errors.AsType[*client.Error](err); ok && strings.HasPrefix(answer.Message, "PFN needed") {
+	if needsPFN(err) {
 		err = fmt.Errorf("%w: %s", err, adviceLocation)
 	}
 	if i.advice != "" && strings.HasPrefix(where, "at ") {

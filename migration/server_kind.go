@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
 )
@@ -64,8 +63,9 @@ func (r *run) readOrigin(ctx context.Context) error {
 	if !r.system.rucio {
 		r.report.Hints = []string{hintUnknownDIDs}
 	}
-	version, err := r.source.Ping(ctx)
-	if r.origin.database = strings.Contains(version, " in PostgreSQL "); !r.origin.database {
+	var ping struct{ Database bool } // only package ruciodb sets it
+	err := r.source.Call(ctx, http.MethodGet, []string{"ping"}, nil, &ping)
+	if r.origin.database = ping.Database; !r.origin.database {
 		for _, what := range []string{
 			"tombstones of replicas: movers never delete Rucio's cache, unless unlocked replicas are made a cache",
 			"suspended accounts that own nothing, and the attributes and identities of all suspended accounts",

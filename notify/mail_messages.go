@@ -11,6 +11,7 @@ import (
 	lru "github.com/hashicorp/golang-lru/v2"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/storedtext"
 )
 
 const (
@@ -107,7 +108,7 @@ func (w *mailWriter) writeMessages(ctx context.Context, e *client.Change, emit e
 		err = w.writeVerdict(ctx, e, "denied", emit)
 	case e.Kind == "attachment.removed" && e.Type == "FILE" && e.Account == "":
 		err = w.keepLost(ctx, e)
-	case e.Kind == "bad.added" && strings.HasPrefix(e.Reason, onlyCopy):
+	case e.Kind == "bad.added" && storedtext.IsOnlyCopy(e.Reason):
 		err = w.keepDamaged(ctx, e)
 	}
 	if err == nil {
@@ -136,9 +137,6 @@ func (w *mailWriter) flushMails(ctx context.Context, emit emit) error {
 func (w *mailWriter) heldCount() int {
 	return len(w.done.order) + len(w.lost.order) + len(w.damaged.order)
 }
-
-// onlyCopy begins the reason of a bad-replica event if the damaged replica is the file's only copy.
-const onlyCopy = "the only copy is damaged: "
 
 // keepDamaged adds the event's damaged file to the pending mail of each account that has a rule on the file and
 // wants notifications.

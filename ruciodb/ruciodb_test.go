@@ -129,6 +129,9 @@ func testReads(t *testing.T, c *client.Client) {
 	version, err := c.Ping(t.Context())
 	require.NoError(t, err)
 	require.Contains(t, version, "39.0.0 in PostgreSQL")
+	var ping struct{ Database bool }
+	require.NoError(t, c.Call(t.Context(), http.MethodGet, []string{"ping"}, nil, &ping))
+	require.True(t, ping.Database)
 	for path, want := range map[string]string{
 		"accounts/alice/attr":          `[{"key":"admin","value":true},{"key":"country","value":"ch"}]`,
 		"accounts/root/attr":           `[]`,

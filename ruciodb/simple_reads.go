@@ -63,7 +63,8 @@ var reads = [...]simpleRead{
 	// priority of 0 means, and the schema shows that. So report 38.6.0 if priority 0 disables a protocol, and
 	// 39.0.0 if it marks the preferred one.
 	{"GET /ping", nil, lines, `
-		SELECT CASE WHEN atthasdef THEN '38.6.0' ELSE '39.0.0' END || ' in PostgreSQL ' || current_setting('server_version') AS version ` + priorityColumn},
+		SELECT CASE WHEN atthasdef THEN '38.6.0' ELSE '39.0.0' END || ' in PostgreSQL ' || current_setting('server_version') AS version,
+			true AS database ` + priorityColumn},
 	{"GET /accounts/{account}", anAccount, lines, `SELECT account, account_type, status, email FROM accounts WHERE account = $1`},
 	{"GET /accounts/{account}/attr", anAccount, list, `
 		SELECT json_build_object('key', key, 'value', ` + attributeValue + `) AS value FROM account_attr_map WHERE account = $1`},

@@ -25,6 +25,9 @@ func TestCallForAnotherServerIsNotSent(t *testing.T) {
 		require.ErrorAs(t, err, &lost)
 		require.False(t, lost.Sent)
 		require.ErrorContains(t, err, says)
+		var refused *Refusal
+		require.ErrorAs(t, err, &refused)
+		require.True(t, refused.fromOtherServer())
 	}
 
 	a := open(t, Config{}, clusterA)

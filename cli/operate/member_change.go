@@ -2,6 +2,7 @@ package operate
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -19,6 +20,12 @@ type memberArgs struct {
 	Name        string `arg:"" help:"Name of the node, as dapple cluster status lists it."`
 }
 
+// needsForce reports whether the leader would accept a refused change with force. The leaders of all releases give
+// every unsafe change the same class.
+func needsForce(err error) bool {
+	return errors.Is(err, client.ErrConflict) && strings.Contains(err.Error(), "or use force")
+}
+
 // changeMember calls change, and prints the message done and the cluster's new state. The change is
 // conditional on the current membership, so that concurrent changes by two operators cannot both
 // succeed.
@@ -32,7 +39,7 @@ func (a *memberArgs) changeMember(ctx context.Context, s *cli.Streams, done stri
 		if err == nil {
 			err = change(api, client.MemberChange{Membership: status.Membership, Force: a.Force})
 		}
-		if err != nil && strings.Contains(err.Error(), "or use force") {
+		if needsForce(err) {
 			return fmt.Errorf("%w\nto do it anyway, add --force", err)
 		}
 		if err != nil {

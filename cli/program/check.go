@@ -360,7 +360,7 @@ func (k *checkCmd) declareLost(ctx context.Context, s *cli.Streams, c *client.Cl
 	// the reason for declaring a replica bad with command.ReasonMissing. If the file reappears, that tells movers
 	// that it had only gone missing, and that no user has discarded it.
 	reason := k.Reason
-	if attributes[attrname.InPlace] == true && !strings.HasPrefix(reason, command.ReasonMissing) {
+	if attributes[attrname.InPlace] == true && !command.IsAutomaticReason(reason) {
 		reason = command.ReasonMissing + ": " + reason
 	}
 	return readDumpFile(result.LostFile, func(from io.Reader) (err error) {

@@ -47,7 +47,7 @@ func TestClusterCommands(t *testing.T) {
 		{[]string{"setting", "lost-grace"}, cli.ExitUsage, []string{"write NAME=VALUE"}},
 		{[]string{"remove", "node9"}, cli.ExitNotFound, []string{"no member node9: the members are node1, node2, node3"}},
 		{[]string{"remove", "node3"}, cli.ExitConflict, []string{
-			"3 voters, 3 reachable: removing node3 leaves 2 voters of which 2 are reachable, 2 are needed", "use force",
+			"3 voters, 3 reachable: removing node3 leaves 2 voters of which 2 are reachable, 2 are needed", "use force", "add --force",
 		}},
 		{[]string{"demote", "node3", "--force"}, 0, []string{"node3 is a learner until you promote it", "2 voters, 2 reachable"}},
 		{[]string{"status"}, 0, []string{"node3 has no vote: it was demoted", "an even number of voters"}},

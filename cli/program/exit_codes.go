@@ -5,6 +5,7 @@ package program
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/cli"
@@ -126,11 +127,11 @@ var exitRows = [...]exitRow{
 Do not empty the folder: it may have the only copy of the data.`},
 	{halt.ErrInUse, exitInUse, `Nothing is damaged. Stop the process that uses DATA_DIR, or give this node a folder of its own.`},
 	{halt.ErrPermission, exitPermission, `Nothing is damaged. Give DATA_DIR and all files in it to the user that runs dapple, on a writable file system.`},
-	{halt.ErrLogDamaged, exitLogDamaged, adviceRejoin},
-	{halt.ErrStoreDamaged, exitStoreDamaged, adviceRejoin},
-	{halt.ErrFolderIncomplete, exitIncomplete, adviceRejoin},
+	{halt.ErrLogDamaged, exitLogDamaged, ""},
+	{halt.ErrStoreDamaged, exitStoreDamaged, ""},
+	{halt.ErrFolderIncomplete, exitIncomplete, ""},
 	{halt.ErrDiverged, exitDiverged, adviceDiverged},
-	{halt.ErrRolledBack, exitRolledBack, `If you have the latest folder of this node, start it from that. ` + adviceRejoin},
+	{halt.ErrRolledBack, exitRolledBack, `If you have the latest folder of this node, start it from that. `},
 	{halt.ErrDuplicate, exitDuplicate, `Nothing is damaged, and DATA_DIR was not changed. The process that was first goes on.
 To move the node here, stop it there, and start it from its own folder: a copy is out of date.`},
 	{halt.ErrReplaced, exitReplaced, `Nothing was changed in DATA_DIR: it may have writes that the recovered cluster has lost. Keep it.
@@ -138,26 +139,28 @@ To join the recovered cluster, move DATA_DIR aside and start this node again; wi
 If the recovery was a mistake, stop the node that was recovered, and start this one as it is.`},
 	{halt.ErrRemoved, exitRemoved, `The other nodes go on without it.
 To let it join again as a new member, move DATA_DIR aside, run dapple cluster join, and start the node as it says.`},
-	{node.ErrMachineFailed, exitMachine, `Do not simply start it again. ` + adviceRejoin},
+	{node.ErrMachineFailed, exitMachine, `Do not simply start it again. `},
 }
+
+// unusableFolderCodes are the exit codes whose advice ends with a way to replace the data folder.
+var unusableFolderCodes = []int{exitLogDamaged, exitStoreDamaged, exitIncomplete, exitRolledBack, exitMachine}
 
 // adviceFor returns the operator's advice for the row's exit code. It advises emptying the data folder and
 // rejoining only if the folder shows that other voters exist, because it may otherwise hold the only copy of the
 // catalogue.
 func (row exitRow) adviceFor(dataDir string) string {
-	first, rejoins := strings.CutSuffix(row.advice, adviceRejoin)
-	if !rejoins {
+	if !slices.Contains(unusableFolderCodes, row.code) {
 		return row.advice
 	}
 	switch remedy := recovery.RemedyFor(dataDir); {
 	case remedy == recovery.RemedyUnknown:
-		return first + adviceUnknown
+		return row.advice + adviceUnknown
 	case remedy == recovery.RemedyRejoin:
-		return row.advice
+		return row.advice + adviceRejoin
 	case remedy == recovery.RemedyRestore || row.code == exitStoreDamaged || row.code == exitMachine:
-		return first + adviceRestore
+		return row.advice + adviceRestore
 	}
-	return first + adviceRecover
+	return row.advice + adviceRecover
 }
 
 // withExitCode adds to a node's error the exit code and the advice that exitRows has for its cause, if any.

@@ -64,7 +64,7 @@ func hideRare(command *kong.Node) (footer string) {
 	}
 	for _, flag := range command.Flags {
 		switch {
-		case slices.Contains(rareFlags, flag.Name) || strings.HasPrefix(flag.Help, "Same as --"):
+		case slices.Contains(rareFlags, flag.Name) || flag.Tag.Has("rare"):
 			flag.Hidden, hidden = true, true
 		case flag.Tag.Prefix == storagePrefix && command.Name != "mover":
 			flag.Hidden, storage = true, true

@@ -20,7 +20,7 @@ import (
 // importCmd fills a catalogue from lists of files.
 type importCmd struct {
 	cli.Session `embed:""`
-	Target      []string `help:"Same as --url. Requests are spread over the nodes." placeholder:"URL"`
+	Target      []string `help:"Same as --url. Requests are spread over the nodes." placeholder:"URL" rare:""`
 	Clients     int      `default:"8" help:"Number of concurrent requests."`
 	Batch       int      `default:"1000" help:"Maximum number of items per request."`
 	Create      bool     `help:"Add missing scopes and RSEs. The RSEs are deterministic and have no protocol."`

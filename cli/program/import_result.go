@@ -63,11 +63,12 @@ func (r *importResult) addRefusal(one importer.Refusal) {
 	if len(r.Refusals) == shownRefusals {
 		return
 	}
+	reason := one.Err.Error()
 	// A missing column refuses all rows alike, so print it once.
-	if !errors.Is(one.Err, importer.ErrNoSizeColumn) || len(r.Refusals) == 0 || r.Refusals[len(r.Refusals)-1].Reason != one.Err.Error() {
+	if !errors.Is(one.Err, importer.ErrNoSizeColumn) || len(r.Refusals) == 0 || r.Refusals[len(r.Refusals)-1].Reason != reason {
 		fmt.Fprintln(r.stderr, filetree.Printable(maskControls(one.String())))
 	}
-	r.Refusals = append(r.Refusals, refusal{one.Source, one.Line, one.Item, one.Err.Error()})
+	r.Refusals = append(r.Refusals, refusal{one.Source, one.Line, one.Item, reason})
 }
 
 // runDry does a dry run, which compares the input with the catalogue. It only parses the input if the cluster is

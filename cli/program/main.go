@@ -64,6 +64,9 @@ func Main() int {
 	return run(ctx, os.Args[1:], os.Stdout, os.Stderr)
 }
 
+// isExtraArgument reports whether kong has refused a surplus argument. It has no type for this error.
+func isExtraArgument(err error) bool { return strings.HasPrefix(err.Error(), "unexpected argument") }
+
 // run parses the arguments, runs the command and returns the exit code. It ends soon after ctx
 // does.
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) (code int) {
@@ -110,7 +113,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) (code int
 	if err != nil {
 		// Remove "" from the allowed values that kong lists: it only stands for an unset flag.
 		message := strings.Replace(err.Error(), `,"" but got`, " but got", 1)
-		if strings.HasPrefix(message, "unexpected argument") {
+		if isExtraArgument(err) {
 			switch commandOf(err) {
 			case "dapple rule add":
 				message += "; if the shell has replaced a * by names of files, put it in quotes: '*'"

@@ -11,7 +11,7 @@ import (
 // releases, it accepts --target, and a login by user name defaults to the account root.
 type workSession struct {
 	cli.Session `embed:""`
-	Target      []string `help:"Same as --url." placeholder:"URL"`
+	Target      []string `help:"Same as --url." placeholder:"URL" rare:""`
 }
 
 // buildConfig returns the client configuration for the session.

@@ -28,9 +28,9 @@ type Repeats struct {
 func (r *Repeats) Forget(end string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for message := range r.last {
-		if strings.HasSuffix(message, end) {
-			delete(r.last, message)
+	for key := range r.last {
+		if strings.HasSuffix(key, end) {
+			delete(r.last, key)
 		}
 	}
 }

@@ -73,3 +73,18 @@ func TestPipelineEndsWithARefusal(t *testing.T) {
 	require.NotZero(t, seen.Get("b").Answered)
 	require.Zero(t, seen.Get("b").Match)
 }
+
+func TestTimeoutIsRecognisedBehindRaftsCodec(t *testing.T) {
+	from, err := raft.NewTCPTransportWithLogger("127.0.0.1:0", nil, 1, 50*time.Millisecond, hclog.NewNullLogger())
+	require.NoError(t, err)
+	defer from.Close()
+	send := func(to, by *raft.NetworkTransport) string {
+		err := by.AppendEntries("b", to.LocalAddr(), &raft.AppendEntriesRequest{Term: 1, PrevLogEntry: 1}, &raft.AppendEntriesResponse{})
+		require.Error(t, err)
+		return err.Error()
+	}
+	silent, refusing := tcpTransport(t), tcpTransport(t)
+	answerAll(t, refusing, func(rpc raft.RPC) { rpc.Respond(&raft.AppendEntriesResponse{}, raft.ErrRaftShutdown) })
+	require.True(t, isTimeout(send(silent, from)))
+	require.False(t, isTimeout(send(refusing, silent)))
+}

@@ -3,6 +3,7 @@ package watch
 import (
 	"fmt"
 	"log/slog"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -88,8 +89,13 @@ func noLeaderYet(w *Watcher, _ logging.Args) bool {
 // if a new member now has its address.
 func concernsLeavingMember(w *Watcher, a logging.Args) bool {
 	id := w.serverOf(a)
-	return w.Stopping.Load() || w.AddressOf(id) == "" || w.isLeaving(id) || w.notHereYet(id) ||
-		strings.Contains(fmt.Sprint(a.Get("error")), "this node is "+id+",")
+	return w.Stopping.Load() || w.AddressOf(id) == "" || w.isLeaving(id) || w.notHereYet(id) || isRefusedBy(id, a.Get("error"))
+}
+
+// isRefusedBy reports whether the server with an id has refused a connection that was meant for another one. Nodes
+// name themselves only in the text of that refusal.
+func isRefusedBy(id string, err any) bool {
+	return strings.Contains(fmt.Sprint(err), "this node is "+id+",")
 }
 
 // lateContact reports whether Raft's warning that the leader has not heard from a member is expected: the member is
@@ -167,6 +173,12 @@ var campaignMessages = []string{
 	"failed to make requestVote RPC",
 }
 
+// appendRefusals are the messages that Raft logs if a follower does not take entries.
+var appendRefusals = []string{"failed to append to logs", "appendEntries rejected, sending older logs"}
+
+// voteRejection matches the messages that Raft logs if this node refuses its vote.
+var voteRejection = regexp.MustCompile(`^rejecting .*vote request`)
+
 // RaftLevelOnce returns the log level of a Raft message, and rate-limits repetitions. A message about an election,
 // or a warning or error about failed or refused appends, keeps its level only once per interval. If this node knows
 // why it cannot win an election, it logs that cause elsewhere, and its election messages get the debug level.
@@ -179,13 +191,13 @@ func (w *Watcher) RaftLevelOnce(level slog.Level, message string, args []any) sl
 		return slog.LevelDebug
 	case campaign: // log the first election round after each lost leader, and rate-limit the later rounds
 		return w.Repeats.Level(at, fmt.Sprint(at, message, w.Leadership.Get().LastLeader, " ", w.serverOf(args)))
-	case strings.HasPrefix(message, "rejecting ") && strings.Contains(message, "vote request"):
+	case voteRejection.MatchString(message):
 		return w.Repeats.Level(at, fmt.Sprint(at, message, logging.Args(args).Get("from"), logging.Args(args).Get("candidate")))
 	case at < slog.LevelWarn:
 		return at
 	}
 	id := w.serverOf(args)
-	refused := message == "failed to append to logs" || message == "appendEntries rejected, sending older logs"
+	refused := slices.Contains(appendRefusals, message)
 	if !refused && (id == "" || w.Peer(id).Failures == 0 && !w.failsHeartbeat(raft.ServerID(id)) && !w.IsStuck()) {
 		return at
 	}

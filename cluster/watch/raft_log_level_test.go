@@ -5,6 +5,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -26,8 +27,13 @@ func TestExpectedMessagesExist(t *testing.T) {
 	for message := range expectations {
 		require.Regexp(t, `logger\.(Warn|Error)\(`+regexp.QuoteMeta(`"`+message+`"`), source.String())
 	}
-	for _, message := range campaignMessages {
+	for _, message := range slices.Concat(campaignMessages, appendRefusals) {
 		require.Regexp(t, `logger\.(Info|Warn|Error)\(`+regexp.QuoteMeta(`"`+message+`"`), source.String())
+	}
+	rejections := regexp.MustCompile(`logger\.Warn\("(.*vote request since[^"]*)"`).FindAllStringSubmatch(source.String(), -1)
+	require.NotEmpty(t, rejections)
+	for _, message := range rejections {
+		require.Regexp(t, voteRejection, message[1])
 	}
 }
 

@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/storedtext"
 )
 
 // Problem is an error in the value of one field. The page shows Text beside the field.
@@ -79,7 +81,7 @@ var fieldsByErrorClass = map[string][]string{
 func (a *Action) Blame(class, message string, values url.Values) *Problem {
 	if class == "InvalidObject" || class == "ValueError" {
 		for _, f := range a.Fields {
-			if slices.ContainsFunc(f.Refusals, func(part string) bool { return strings.Contains(message, part) }) {
+			if f.isRefusedIn(message) {
 				return &Problem{Field: f.Name, Text: message}
 			}
 		}
@@ -91,7 +93,7 @@ func (a *Action) Blame(class, message string, values url.Values) *Problem {
 		}
 	}
 	named := func(f Field) bool {
-		return slices.ContainsFunc(nonEmptyLines(values.Get(f.Name)), func(value string) bool { return strings.Contains(message, "'"+value+"'") })
+		return slices.ContainsFunc(nonEmptyLines(values.Get(f.Name)), func(value string) bool { return storedtext.Quotes(message, value) })
 	}
 	if at := slices.IndexFunc(suspects, named); at >= 0 {
 		suspects = suspects[at:]
@@ -106,34 +108,42 @@ func (a *Action) Blame(class, message string, values url.Values) *Problem {
 	return problem
 }
 
-// invalidName matches a node's error message for a name that the schema of the cluster does not allow.
-var invalidName = regexp.MustCompile(`does not match '(.*)'(?:: (it .*))?$`)
+// isRefusedIn reports whether an error's message is about the field. Rucio's classes do not tell that.
+func (f Field) isRefusedIn(message string) bool {
+	return slices.ContainsFunc(f.Refusals, func(part string) bool { return strings.Contains(message, part) })
+}
+
+// quotaDetails returns the sentences that a node adds to Rucio's message for a lack of quota.
+func quotaDetails(message string) string {
+	_, details, _ := strings.Cut(message, "to fulfill the operation.")
+	return details
+}
 
 // Reword returns a clearer text for an error of the API about a value. unknown is true if the value
 // names something that does not exist.
 func Reword(class, message, value string, values url.Values) (text string, unknown bool) {
-	switch pattern := invalidName.FindStringSubmatch(message); {
+	switch name, invalid := storedtext.ParseMismatch(message); {
 	case class == "RSENotFound":
 		return fmt.Sprintf("No RSE is called “%s”.", value), true
 	case class == "AccountNotFound":
 		return fmt.Sprintf("No account is called “%s”.", value), true
-	case strings.HasPrefix(message, "RSE Expression resulted in an empty set"):
+	case errors.Is(&client.Error{Class: class, Message: message}, client.ErrNoRSE):
 		return fmt.Sprintf("No RSE matches “%s”.", value), true
 	case class == "InvalidRSEExpression":
 		return "Name an RSE, or write an expression such as tier=2&country=DE or CERN_DISK|DESY_DISK.", false
 	case class == "InsufficientAccountLimit":
-		_, quotas, _ := strings.Cut(message, "to fulfill the operation.")
+		quotas := quotaDetails(message)
 		return fmt.Sprintf("%s has too little quota at %s. Choose another RSE, or ask an admin to set a quota.%s", values.Get("account"), value, quotas), false
 	case class == "InsufficientTargetRSEs":
 		return fmt.Sprintf("“%s” has too few RSEs for %s copies.", values.Get("expression"), value), false
 	case class == "DuplicateRule":
 		return fmt.Sprintf("%s already has this rule.", values.Get("account")), false
-	case pattern != nil && pattern[1] == `\A[A-Z0-9]+([_-][A-Z0-9]+)*\z`:
+	case name.Pattern == `\A[A-Z0-9]+([_-][A-Z0-9]+)*\z`:
 		return "Use capitals and digits, with single _ or - between them.", false
-	case pattern != nil && pattern[2] != "":
-		return "This name is not allowed: " + pattern[2], false
-	case pattern != nil:
-		return "The name must match " + pattern[1], false
+	case name.Cause != "":
+		return "This name is not allowed: " + name.Cause, false
+	case invalid:
+		return "The name must match " + name.Pattern, false
 	}
 	return message, false
 }

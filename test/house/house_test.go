@@ -22,7 +22,7 @@ var imports = map[string][]string{
 	"catalogue/account":  {"internal/catalogue/apikey", "internal/catalogue/longvalue", "catalogue/kv", "catalogue/names", "catalogue/changes", "command", "internal/catalogue/attrname"},
 	"catalogue/rse":      {"internal/catalogue/rseindex", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "command", "internal/catalogue/attrname"},
 	"catalogue/exchange": {"catalogue/kv", "catalogue/changes", "catalogue/account", "catalogue/rse", "command"},
-	"catalogue/did":      {"internal/catalogue/signedurl", "catalogue/internal/metaindex", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "command"},
+	"catalogue/did":      {"internal/catalogue/signedurl", "catalogue/internal/metaindex", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "command", "internal/catalogue/storedtext"},
 	"catalogue":          {"internal/catalogue/signedurl", "internal/catalogue/storedpath", "catalogue/internal/metaindex", "catalogue/internal/graph", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/limit", "catalogue/transfer", "catalogue/internal/custody", "command", "internal/catalogue/share", "internal/catalogue/trash", "internal/catalogue/attrname"},
 	"catalogue/query":    {"internal/catalogue/rangetime", "catalogue/rule", "catalogue/internal/ruleends", "catalogue/internal/custody", "internal/catalogue/rseindex", "catalogue/internal/metaindex", "catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
 
@@ -52,19 +52,19 @@ var imports = map[string][]string{
 	},
 	"catalogue/rule": {
 		"internal/catalogue/idset", "catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did",
-		"catalogue/limit", "catalogue/transfer", "catalogue/internal/custody", "command", "internal/catalogue/share", "internal/catalogue/attrname",
+		"catalogue/limit", "catalogue/transfer", "catalogue/internal/custody", "command", "internal/catalogue/share", "internal/catalogue/attrname", "internal/catalogue/storedtext",
 	},
 	"catalogue/job": {
 		"internal/catalogue/trash", "internal/catalogue/storedpath", "catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/transfer",
 		"catalogue/rule", "catalogue/internal/custody", "catalogue/internal/metaindex", "command", "catalogue/limit", "internal/catalogue/attrname",
 	},
-	"catalogue/damage": {"internal/catalogue/trash", "catalogue", "catalogue/internal/custody", "catalogue/names", "catalogue/kv", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
+	"catalogue/damage": {"internal/catalogue/trash", "catalogue", "catalogue/internal/custody", "catalogue/names", "catalogue/kv", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "command", "internal/catalogue/storedtext"},
 	"catalogue/report": {
 		"catalogue/kv", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/limit", "command",
 	},
 	"internal/catalogue/confine": {
 		"catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/rule",
-		"catalogue/transfer", "command", "internal/catalogue/trash", "internal/catalogue/attrname",
+		"catalogue/transfer", "command", "internal/catalogue/trash", "internal/catalogue/attrname", "internal/catalogue/storedtext",
 	},
 	"catalogue/registry": {
 		"internal/catalogue/confine",
@@ -87,6 +87,7 @@ var imports = map[string][]string{
 	"cluster/internal/addressbook":  {},
 	"internal/catalogue/storedpath": {"catalogue/kv", "catalogue/names", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
 	"internal/catalogue/rangetime":  {"catalogue/did", "internal/text/units"},
+	"internal/catalogue/storedtext": {"command"},
 	"internal/catalogue/signedurl":  {"catalogue/kv", "catalogue/rse"},
 	"internal/catalogue/trash":      {"internal/catalogue/idset", "catalogue/kv", "catalogue/names", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
 	"internal/catalogue/rewind":     {"internal/catalogue/trash", "catalogue/kv", "catalogue/account", "catalogue/did", "catalogue/rse", "catalogue/rule", "catalogue/transfer", "command"},
@@ -182,8 +183,8 @@ var imports = map[string][]string{
 		"catalogue/account", "catalogue/rse", "catalogue/did", "command", "internal/process/settings", "internal/limits/slots", "internal/process/timing", "internal/catalogue/attrname",
 	},
 
-	"console":      {"internal/catalogue/apikey", "internal/text/shell", "internal/text/where", "internal/catalogue/rseattr", "client", "console/form", "console/internal/nametext", "console/load", "internal/text/severity", "internal/text/typo", "internal/limits/slots", "internal/catalogue/attrname"},
-	"console/form": {"internal/catalogue/apikey", "internal/text/units", "internal/catalogue/attrname"},
+	"console":      {"internal/catalogue/apikey", "internal/text/shell", "internal/text/where", "internal/catalogue/rseattr", "client", "console/form", "console/internal/nametext", "console/load", "internal/text/severity", "internal/text/typo", "internal/limits/slots", "internal/catalogue/attrname", "internal/catalogue/storedtext"},
+	"console/form": {"internal/catalogue/apikey", "internal/text/units", "internal/catalogue/attrname", "client", "internal/catalogue/storedtext"},
 	"console/load": {},
 
 	"node": {
@@ -202,12 +203,12 @@ var imports = map[string][]string{
 
 	"internal/freshpath": {},
 
-	"notify":       {"client", "internal/files/durable", "internal/process/timing"},
+	"notify":       {"client", "internal/files/durable", "internal/process/timing", "internal/catalogue/storedtext"},
 	"ruciodb":      {"client", "catalogue/rse"},
 	"storagecheck": {"internal/files/marker", "internal/files/listing", "client", "command", "dump", "storage"},
 	"shadow":       {"internal/text/jsondiff", "internal/process/timing"},
 
-	"cli":         {"internal/catalogue/apikey", "internal/catalogue/rangetime", "catalogue/did", "internal/files/textfile", "internal/text/where", "client", "cli/internal/keeping", "internal/catalogue/rseattr", "cli/internal/columns", "cli/internal/renaming", "cli/internal/undo", "internal/files/filetree", "internal/files/durable", "internal/text/severity", "internal/text/typo", "internal/security/password", "internal/text/units", "cli/internal/localcopies", "internal/cmdline/locations", "cli/internal/removal", "cli/internal/storageflags", "cli/internal/version", "internal/process/timing", "internal/catalogue/attrname"},
+	"cli":         {"internal/catalogue/apikey", "internal/catalogue/rangetime", "catalogue/did", "internal/files/textfile", "internal/text/where", "client", "cli/internal/keeping", "internal/catalogue/rseattr", "cli/internal/columns", "cli/internal/renaming", "cli/internal/undo", "internal/files/filetree", "internal/files/durable", "internal/text/severity", "internal/text/typo", "internal/security/password", "internal/text/units", "cli/internal/localcopies", "internal/cmdline/locations", "cli/internal/removal", "cli/internal/storageflags", "cli/internal/version", "internal/process/timing", "internal/catalogue/attrname", "internal/catalogue/storedtext"},
 	"cli/operate": {"internal/text/shell", "internal/files/textfile", "cli", "client", "internal/text/units", "internal/process/timing"},
 
 	"cli/internal/flagvalue":     {"internal/text/units"},

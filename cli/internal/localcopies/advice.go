@@ -55,11 +55,14 @@ func (w *waiter) explainHalt(ctx context.Context, r *client.Rule) error {
 		why = fmt.Sprintf("%s:%s is missing at %s: %s. %s", stuck[0].Scope, stuck[0].Name, stuck[0].RSE, stuck[0].Reason, stuck[0].Help)
 	}
 	reason := w.describeMissing() + ", and the rule is stuck: " + filetree.PrintableLine(strings.TrimRight(why, ". "))
-	if full := w.fullestQuota(ctx, r); full != "" && strings.Contains(why, "quota") {
+	if full := w.fullestQuota(ctx, r); full != "" && lacksQuota(why) {
 		return &Unfinished{reason + ". An administrator can run:", fmt.Sprintf("dapple account quota %s %s=unlimited", r.Account, full)}
 	}
 	return &Unfinished{reason + ". Correct that, and then run:", w.formatWaitCommand()}
 }
+
+// lacksQuota reports whether a rule is stuck at its account's quota. Rules store no code with their error.
+func lacksQuota(why string) bool { return strings.HasPrefix(why, "There is insufficient quota") }
 
 // fullestQuota returns the name of the RSE, among those that a rule selects, at which the rule's account has the
 // least quota left. It returns "" if it finds no RSE with a limited quota.

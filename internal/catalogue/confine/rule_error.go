@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"regexp"
 	"strings"
+
+	"github.com/dapple-catalogue/dapple/internal/catalogue/storedtext"
 )
 
 // fixedCause matches the beginning of a rule's stored error, as far as it names nothing but RSEs and numbers. Rules
@@ -17,7 +19,7 @@ var fixedCause = regexp.MustCompile(`^(?:` + strings.Join([]string{
 	`RSE Expression resulted in an empty set\.`,
 	`RSE excluded; not available for writing\.`,
 	`The RSE '[\w-]+' has a non-number specified for the weight`,
-	`MissingSourceReplica`,
+	storedtext.NoSource,
 	`the upload of a file has not arrived: upload it again`,
 	`the replica of a file at [\w-]+ is being deleted`,
 	`a file would get the path of another one at [\w-]+`,

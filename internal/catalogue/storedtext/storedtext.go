@@ -1,0 +1,41 @@
+// Package storedtext recognises the texts of the catalogue on which several packages depend. They are replicated state,
+// so they never change, and their records have no field that says the same.
+package storedtext
+
+import (
+	"regexp"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/command"
+)
+
+// NoSource is the error of a stuck rule that has no failed transfer to explain it: a copy has no source, or its RSE
+// cannot be written to.
+const NoSource = "MissingSourceReplica"
+
+// IsOnlyCopy reports whether a declaration's reason says that the damaged replica is kept for lack of another copy.
+func IsOnlyCopy(reason string) bool { return strings.HasPrefix(reason, command.ReasonOnlyCopy) }
+
+// IsUnreadable reports whether a declaration's reason says that a read has failed, as with an I/O error.
+func IsUnreadable(reason string) bool { return strings.HasSuffix(reason, command.ReasonUnreadable) }
+
+// Mismatch describes a value that the cluster's schema does not allow.
+type Mismatch struct {
+	// Kind is a word such as "rse" or "scope". Cause may be empty.
+	Kind, Value, Pattern, Cause string
+}
+
+var mismatch = regexp.MustCompile(`^Problem validating (\w+): (?:\w+ )?'(.*)' does not match '(.*)'(?:: (it .*))?$`)
+
+// ParseMismatch reads the refusal of a value that does not match its pattern. Rucio's class for it, InvalidObject,
+// covers all malformed requests.
+func ParseMismatch(message string) (Mismatch, bool) {
+	parts := mismatch.FindStringSubmatch(message)
+	if parts == nil {
+		return Mismatch{}, false
+	}
+	return Mismatch{Kind: parts[1], Value: parts[2], Pattern: parts[3], Cause: parts[4]}, true
+}
+
+// Quotes reports whether a refusal names a value. Rucio's errors have no field for the value at fault.
+func Quotes(message, value string) bool { return strings.Contains(message, "'"+value+"'") }

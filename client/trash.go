@@ -54,6 +54,9 @@ type TrashEntry struct {
 	// EarlierContent is set if the DID has got new content since, by a replacement or an accepted edit. The trashed
 	// content then expires, even if it has no other copy. Nodes before 0.8.0 never set it.
 	EarlierContent bool `json:"earlier_content,omitempty"`
+	// Held is set if a restore has found equal content at Path. The file then stays until EmptyTrash names it. Nodes
+	// before 0.9.0 never set it.
+	Held bool `json:"held,omitempty"`
 }
 
 // AttributeKeepLastCopies is the RSE attribute that, if it is true, lets movers destroy a stored file only after

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -302,4 +303,25 @@ func TestTrashOfAReplacedDiskCanBeEmptied(t *testing.T) {
 	l.prints("trash empty --all --yes")
 	l.prints(moveAll)
 	require.Empty(t, l.prints("trash list -o {{.id}}"))
+}
+
+// The entry of a quarantined file keeps its id, so only its fields tell the outcome of a restore.
+func TestRestoreOntoEqualContentHoldsTheEntry(t *testing.T) {
+	l := newTwoCopies(t)
+	l.write("a", map[string]string{"lab/dark": "unknown"})
+	l.prints("check --rse A --quarantine-dark --max-dark 9 --min-age 0s")
+	require.Eventually(t, func() bool {
+		l.prints(moveAll + " --delete-quarantined 1ns")
+		return l.prints("trash list -o {{.id}}") != ""
+	}, time.Minute, 100*time.Millisecond)
+	require.NotContains(t, l.prints("trash list --json"), `"held"`)
+	restore := "trash restore --wait " + strings.TrimSpace(l.prints("trash list -o {{.id}}"))
+	l.write("a", map[string]string{"lab/dark": "unknown"})
+	for range 2 {
+		l.prints(restore)
+		require.Contains(t, l.prints("trash list --json"), `"held":true`)
+	}
+	l.write("a", map[string]string{"lab/dark": "other content"})
+	code, _, said := l.run(restore)
+	require.NotZero(t, code, "a held entry's restore can fail: %s", said)
 }

@@ -63,6 +63,7 @@ type trashAnswer struct {
 	Error     any      `json:"error"`
 	LastCopy  bool     `json:"last_copy,omitempty"`
 	Earlier   bool     `json:"earlier_content,omitempty"`
+	Held      bool     `json:"held,omitempty"`
 }
 
 func newTrashAnswer(v kv.View, e *trash.Entry, element *rse.RSE) (a trashAnswer, err error) {
@@ -80,6 +81,7 @@ func newTrashAnswer(v kv.View, e *trash.Entry, element *rse.RSE) (a trashAnswer,
 		DeletedAt: rucio.FormatTime(e.Deleted), ExpiresAt: rucio.FormatTime(e.Expires()), DeletedBy: rucio.TextOrNil(by),
 		Cause: e.Release.Cause.String(), Reason: e.Reason(by), RuleID: rucio.TextOrNil(e.RuleID()),
 		Replica: e.IsReplica(), State: e.State(), Error: rucio.TextOrNil(e.Error), Earlier: e.IsEarlierContent(),
+		Held: e.IsHeld(),
 	}
 	for _, p := range element.ProtocolsFor(rse.OperationRead, rse.DomainAll) {
 		a.TrashPFNs = append(a.TrashPFNs, p.PFN(e.TrashPath))

@@ -261,6 +261,7 @@ components:
         error: {type: [string, 'null'], description: 'Why the last restore or purge failed, or why a file that is due stays.'}
         last_copy: {type: boolean, description: 'Only in a list: the file may be the last copy of its content. A mover has kept it, or no good replica replaces it at an RSE with `keep_last_copies` or in a catalogued folder without deletions. If its own RSE lacks that attribute, any good replica without a tombstone counts too.'}
         earlier_content: {type: boolean, description: 'The file has got new content since. This content expires, even if it has no other copy.'}
+        held: {type: boolean, description: 'A restore has found equal content at `path`. The file stays until an account empties it from the trash.'}
         extra_seconds: {type: integer, description: 'Only in a lease: the time by which this entry''s lease is longer, so that the mover can read two copies.'}
         lease: {type: integer, format: int64, description: Only in a lease.}
         pfns: {type: array, items: {type: string}, description: 'Only in a lease: the URLs of `path`, in the order of `trash_pfns`.'}

@@ -162,8 +162,13 @@ func (r *Restore) requestBatch(ctx context.Context, entries []client.TrashEntry)
 // stateRestored is the state shown for a trash entry that has left the trash after its restore was requested.
 const stateRestored = "RESTORED"
 
-// foundInPlace is in the error of an entry that stays after a successful restore.
-const foundInPlace = "a restore found equal content at its path"
+// foundEqualContent reports whether an entry has stayed in the trash although its restore has succeeded. That restore
+// holds the entry, which moves its expiry. Only the stored error tells the outcome if the entry was held already, or if
+// the node is older than 0.9.0.
+func foundEqualContent(before, now *client.TrashEntry) bool {
+	newlyHeld := now.Held && now.ExpiresAt != before.ExpiresAt
+	return newlyHeld || strings.Contains(now.Error, "a restore found equal content at its path")
+}
 
 // Wait waits until each accepted restore has finished or failed, and updates the states in Accepted. It restores
 // the files in the user's named folders itself, and prints which other RSEs need a mover.
@@ -222,7 +227,7 @@ func (r *Restore) updateStates(ctx context.Context) error {
 		e := &r.Accepted[i]
 		switch now, found := left[e.ID]; {
 		case e.State != client.TrashRestoring:
-		case !found, now.State == client.TrashKept && strings.Contains(now.Error, foundInPlace):
+		case !found, now.State == client.TrashKept && foundEqualContent(e, &now):
 			e.State = stateRestored
 		case now.State != client.TrashRestoring:
 			*e = now

@@ -12,6 +12,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/storedtext"
 	"github.com/dapple-catalogue/dapple/internal/files/marker"
 	"github.com/dapple-catalogue/dapple/storage"
 )
@@ -190,7 +191,7 @@ func (scr *scrubber) declareSuspiciousOnce(ctx context.Context, f *storedFile, r
 
 // isSameFinding reports whether two reasons are equal, or both say that the file cannot be read.
 func isSameFinding(a, b string) bool {
-	return a == b || strings.HasSuffix(a, command.ReasonUnreadable) && strings.HasSuffix(b, command.ReasonUnreadable)
+	return a == b || storedtext.IsUnreadable(a) && storedtext.IsUnreadable(b)
 }
 
 // describeDifference says how a file differs from the catalogue.

@@ -128,3 +128,16 @@ func (marking) RoundTrip(r *http.Request) (*http.Response, error) {
 	r.Header.Set("X-Mark", "yes")
 	return http.DefaultTransport.RoundTrip(r)
 }
+
+func TestRouteOfALaterLevelCountsAsMissing(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, func(c *node.Config) { c.FeatureLevel = new(uint64(kv.Level9)) })
+	s.put("ONE", s.folder("ONE"), "f", "content")
+	_, err := s.ReportChanged(t.Context(), client.ModifiedReplica{
+		DamagedReplica: client.DamagedReplica{RSE: "ONE", Scope: "data", Name: "f", Reason: "edited"}, Modified: time.Now(), Clock: time.Now(),
+	})
+	var answer *client.Error
+	require.ErrorAs(t, err, &answer)
+	require.Equal(t, http.StatusServiceUnavailable, answer.Status)
+	require.True(t, isMissingRoute(answer))
+}

@@ -277,7 +277,7 @@ func TestFolderInPlaceIsRepairedOnlyOnRequest(t *testing.T) {
 	require.NoError(t, s.SetRSEAttribute(t.Context(), "ONE", "in_place", true))
 	reasons := map[string]string{
 		"older": "", "reported": "reported 5 times as suspicious", "read": "read twice by a mover: it differs", "back": "missing from the storage",
-		"edited-again": "rot", "given-up": "rot",
+		"edited-again": "rot", "given-up": "rot", "told": "reported by a user",
 	}
 	for name, reason := range reasons {
 		s.put("TWO", two, name, "content")
@@ -291,8 +291,10 @@ func TestFolderInPlaceIsRepairedOnlyOnRequest(t *testing.T) {
 	s.put("ONE", one, "good", "content")
 	store(t, one, "edited-again", "an older version", time.Now().Add(time.Minute))
 	_, found := s.survey()
-	require.Equal(t, "content", contentOf(t, one, "given-up"))
-	delete(reasons, "given-up")
+	for _, name := range []string{"given-up", "told"} {
+		require.Equal(t, "content", contentOf(t, one, name), name)
+		delete(reasons, name)
+	}
 	for name := range reasons {
 		require.Equal(t, "an older version", contentOf(t, one, name), name)
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/attrname"
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
@@ -17,7 +18,7 @@ import (
 // files were registered where they lie, and which that person may still edit.
 func (w *worker) isInPlace(ctx context.Context, rse string) (bool, error) {
 	attributes, err := w.cfg.Client.RSEAttributes(ctx, rse)
-	return attributes["in_place"] == true, err
+	return attributes[attrname.InPlace] == true, err
 }
 
 // checkDeclarable returns an error if a mover must not declare replicas bad at an RSE, because the RSE is a

@@ -311,7 +311,7 @@ func (q *queue) runTask(ctx context.Context, t task) (report client.JobReport, e
 			err = q.cfg.explainFull(ctx, t.job.RSE, err)
 			report.Outcome, report.Reason, report.Cause = client.JobFailed, err.Error(), causeOf(err)
 			q.failed()
-			log.Warn("failed", "error", err)
+			log.Warn("failed", "error", err, "outcome", report.Outcome)
 		default:
 			log.Info("given up", "reason", context.Cause(ctx))
 		}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/storedtext"
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
@@ -44,7 +45,7 @@ func (scr *scrubber) listOpenReports(ctx context.Context) (open []client.Declara
 // isSuspicion reports whether a declaration is only a suspicion, such as a failed download, and not the result of
 // checking the stored file.
 func isSuspicion(d client.Declaration) bool {
-	isFinding := d.Reason != nil && (command.IsFindingReason(*d.Reason) || strings.HasPrefix(*d.Reason, command.ReasonOnlyCopy))
+	isFinding := d.Reason != nil && (command.IsFindingReason(*d.Reason) || storedtext.IsOnlyCopy(*d.Reason))
 	return !isFinding && d.Verdict != client.VerdictChanged
 }
 
@@ -61,6 +62,11 @@ func (scr *scrubber) watchFindings(ctx context.Context) {
 	}
 }
 
+// isFromVerify reports whether dapple verify has made a declaration.
+func isFromVerify(d client.Declaration) bool {
+	return d.Reason != nil && strings.HasPrefix(*d.Reason, command.ReasonVerify)
+}
+
 // declareFindings rechecks the copies that Verify has found damaged or missing, and declares the confirmed ones
 // bad. It skips RSEs that are a user's existing folder, whose files were registered where they are instead of being
 // copied.
@@ -68,7 +74,7 @@ func (scr *scrubber) declareFindings(ctx context.Context) error {
 	open, err := scr.listOpenReports(ctx)
 	found := map[string][]client.DIDName{}
 	for _, d := range open {
-		if d.Reason != nil && strings.HasPrefix(*d.Reason, command.ReasonVerify) {
+		if isFromVerify(d) {
 			found[d.RSE] = append(found[d.RSE], client.DIDName{Scope: d.Scope, Name: d.Name})
 		}
 	}

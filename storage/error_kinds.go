@@ -88,7 +88,7 @@ type missingError struct{ cause error }
 
 func (e missingError) Error() string {
 	text := e.cause.Error()
-	if strings.Contains(text, ErrMissing.Error()) {
+	if errors.Is(e.cause, ErrMissing) || errors.Is(e.cause, syscall.ENOENT) { // the text says so already
 		return text
 	}
 	return text + ": " + ErrMissing.Error()

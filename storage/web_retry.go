@@ -42,9 +42,9 @@ func (t *webTransport) sendRetrying(by http.RoundTripper, request *http.Request)
 			return response, err
 		}
 		harmless := connecting.Load() || !isChangingMethod(request.Method) || request.Method == "MKCOL"
-		switch text := err.Error(); { // net/http does not export these two errors
-		case strings.HasSuffix(text, "server closed idle connection"): // before the request went out
-		case strings.HasSuffix(text, "TLS handshake timeout") && attempt == 1: // only once, because it takes long
+		switch {
+		case isIdleClose(err): // before the request went out
+		case isHandshakeTimeout(err) && attempt == 1: // only once, because it takes long
 		case !harmless || !isDropped(err):
 			return nil, err
 		}
@@ -85,4 +85,13 @@ func rewindRequest(request *http.Request) *http.Request {
 		return nil
 	}
 	return again
+}
+
+// isIdleClose and isHandshakeTimeout recognise two errors that net/http does not export.
+func isIdleClose(err error) bool {
+	return strings.HasSuffix(err.Error(), "server closed idle connection")
+}
+
+func isHandshakeTimeout(err error) bool {
+	return strings.HasSuffix(err.Error(), "TLS handshake timeout")
 }

@@ -3,20 +3,24 @@ package storage
 import (
 	"context"
 	"crypto/tls"
+	"errors"
 	"io"
 	"log"
 	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"os/exec"
 	"path"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"syscall"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/require"
 	"golang.org/x/net/webdav"
@@ -187,4 +191,25 @@ func TestRetriesEnd(t *testing.T) {
 			require.Equal(t, server.connections, connections.Load(), name)
 		})
 	}
+}
+
+func TestHandshakeTimeoutIsRecognised(t *testing.T) {
+	silent := httptest.NewUnstartedServer(nil)
+	defer silent.Close()
+	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "https://"+silent.Listener.Addr().String(), nil)
+	require.NoError(t, err)
+	_, err = (&http.Transport{TLSHandshakeTimeout: time.Millisecond}).RoundTrip(request) //nolint:bodyclose // there is no response
+	require.Error(t, err)
+	require.True(t, isHandshakeTimeout(err), err)
+}
+
+// Only a race causes this error, so the test reads it from the library's source.
+func TestIdleCloseHasTheWordsOfNetHTTP(t *testing.T) {
+	root, err := exec.CommandContext(t.Context(), "go", "env", "GOROOT").Output()
+	require.NoError(t, err)
+	source, err := os.ReadFile(filepath.Join(strings.TrimSpace(string(root)), "src/net/http/transport.go"))
+	require.NoError(t, err)
+	text := regexp.MustCompile(`errServerClosedIdle += errors.New\("(.*)"\)`).FindSubmatch(source)
+	require.NotNil(t, text)
+	require.True(t, isIdleClose(errors.New(string(text[1]))))
 }

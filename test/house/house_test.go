@@ -199,7 +199,7 @@ var imports = map[string][]string{
 	"bench":     {"client", "internal/httpload", "internal/process/timing"},
 	"importer":  {"internal/catalogue/rangetime", "internal/catalogue/signedurl", "internal/text/shell", "catalogue/names", "catalogue/rse", "importer/internal/mirror", "importer/internal/workbook", "internal/files/checksum", "internal/files/listing", "client", "command", "dump", "internal/text/units"},
 	"migration": {"internal/catalogue/rseattr", "client", "internal/process/timing", "internal/catalogue/attrname"},
-	"mover":     {"internal/files/marker", "client", "command", "dump", "storage", "internal/files/checksum", "internal/files/watchdog", "internal/freshpath", "internal/process/timing"},
+	"mover":     {"internal/files/marker", "client", "command", "dump", "storage", "internal/files/checksum", "internal/files/watchdog", "internal/freshpath", "internal/process/timing", "internal/catalogue/storedtext", "internal/catalogue/attrname"},
 
 	"internal/freshpath": {},
 

@@ -185,7 +185,7 @@ func (f *failureLog) Handle(_ context.Context, r slog.Record) error {
 		text += ": " + values["file"] + " at " + values["rse"]
 	}
 	top.print(text + ": " + values["error"])
-	if scope, name, _ := strings.Cut(values["file"], ":"); r.Message == "failed" {
+	if scope, name, _ := strings.Cut(values["file"], ":"); values["outcome"] == client.JobFailed {
 		if top.files = append(top.files, client.DIDName{Scope: scope, Name: name}); top.first == "" {
 			top.first = "the copy of " + values["file"] + " to " + values["rse"] + " has failed: " + values["error"]
 		}

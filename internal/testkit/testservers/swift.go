@@ -61,7 +61,7 @@ func (s *Site) Swift(t *testing.T) *Server {
 cert_file = %[2]s/host.pem
 key_file = %[2]s/host.key
 [pipeline:main]
-pipeline = catch_errors cache s3api tempauth bulk slo proxy-server
+pipeline = catch_errors cache s3api tempauth bulk container_quotas slo proxy-server
 [app:proxy-server]
 use = egg:swift#proxy
 account_autocreate = true
@@ -75,7 +75,7 @@ memcache_servers = 127.0.0.1:%[3]d
 use = egg:swift#tempauth
 user_test_mover = %[4]s .admin
 `, port, h.dir, cache, SecretKey)
-	for _, filter := range []string{"catch_errors", "s3api", "bulk", "slo"} {
+	for _, filter := range []string{"catch_errors", "s3api", "bulk", "container_quotas", "slo"} {
 		proxy += fmt.Sprintf("[filter:%[1]s]\nuse = egg:swift#%[1]s\n", filter)
 	}
 	h.write("proxy.conf", proxy)

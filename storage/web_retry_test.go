@@ -198,7 +198,7 @@ func TestHandshakeTimeoutIsRecognised(t *testing.T) {
 	defer silent.Close()
 	request, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "https://"+silent.Listener.Addr().String(), nil)
 	require.NoError(t, err)
-	_, err = (&http.Transport{TLSHandshakeTimeout: time.Millisecond}).RoundTrip(request) //nolint:bodyclose // there is no response
+	_, err = (&http.Transport{TLSHandshakeTimeout: time.Millisecond}).RoundTrip(request)
 	require.Error(t, err)
 	require.True(t, isHandshakeTimeout(err), err)
 }

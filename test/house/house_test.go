@@ -243,7 +243,7 @@ var imports = map[string][]string{
 	"cli/internal/storageflags": {"storage"},
 	"cli/internal/copycmd": {
 		"catalogue/did", "catalogue/kv", "catalogue/names", "catalogue/rse", "internal/catalogue/signedurl", "internal/files/textfile", "internal/freshpath", "internal/text/units", "internal/text/where",
-		"cli/internal/keeping", "cli", "client", "command", "mover", "storage", "internal/files/marker", "internal/files/checksum", "internal/files/watchdog", "internal/files/filetree", "cli/internal/localcopies", "internal/cmdline/locations", "cli/internal/progress", "cli/internal/storageflags", "internal/process/timing",
+		"cli/internal/keeping", "cli", "client", "command", "mover", "storage", "internal/files/marker", "internal/files/checksum", "internal/files/watchdog", "internal/files/filetree", "cli/internal/localcopies", "internal/cmdline/locations", "cli/internal/progress", "cli/internal/storageflags", "internal/process/timing", "internal/catalogue/attrname",
 	},
 
 	"internal/files/adler":       {},

@@ -23,7 +23,6 @@ func TestSwiftAtItsQuotaIsFull(t *testing.T) {
 	require.NoError(t, err)
 	user := http.Header{"X-Auth-User": {testservers.AccessKey}, "X-Auth-Key": {testservers.SecretKey}}
 	login := send(t, "GET", "https://"+swift.Host+"/auth/v1.0", "", user)
-	defer login.Body.Close()
 	quota := http.Header{"X-Auth-Token": login.Header["X-Auth-Token"], "X-Container-Meta-Quota-Bytes": {"1"}}
 	status, text := fetch(t, "POST", "https://"+swift.Host+"/v1/AUTH_test/data", "", quota)
 	require.Equal(t, http.StatusNoContent, status, text)

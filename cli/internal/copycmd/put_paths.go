@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/attrname"
 	"github.com/dapple-catalogue/dapple/internal/catalogue/signedurl"
 	"github.com/dapple-catalogue/dapple/internal/freshpath"
 )
@@ -29,7 +30,7 @@ func pfnAt(p *client.Protocol, name string) string {
 // plainPath returns /SCOPE/NAME, or /FOLDER/SCOPE/NAME if the former lies outside the application's folder.
 func (u *upload) plainPath(f *localFile) string {
 	plain := path.Join("/", f.did.Scope, f.did.Name)
-	folder, _ := u.to.attributes["application_folder."+u.account].(string)
+	folder, _ := u.to.attributes[attrname.ApplicationFolder+u.account].(string)
 	if folder = path.Join("/", folder); strings.HasPrefix(plain, folder+"/") {
 		return plain
 	}

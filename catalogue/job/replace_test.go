@@ -345,6 +345,14 @@ func TestApplicationWritesItsOtherCopyItself(t *testing.T) {
 	require.Empty(t, s.allEntries())
 }
 
+func TestSettingMetadataKeepsTheEntryOfAnOutdatedCopy(t *testing.T) {
+	s := newCopiedStore(t)
+	s.mustRegister("HERE", s.newContent(10, newMD5))
+	require.Len(t, s.allEntries(), 1)
+	s.mustRegister("THERE", &command.NewFile{Scope: "s", Name: "f", Bytes: 10, Md5: newMD5, SetMeta: map[string]string{"run": "7"}})
+	require.Len(t, s.allEntries(), 1)
+}
+
 // The contents "121" and "202" have one size and one Adler-32.
 func TestEqualAdler32ProvesNoEqualContent(t *testing.T) {
 	const adler32 = "012b0095"

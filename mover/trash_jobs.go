@@ -281,6 +281,8 @@ func (w *trashWork) purgeEntry(ctx context.Context, f *trashedFile) error {
 	if !f.isUnmoved() && !inTrash(f.pfn) {
 		return fmt.Errorf("not purged: %s is not in a trash", f.pfn)
 	}
+	// This comes before any request, whose duration would count as a lag of the storage's clock.
+	isWritten := f.isUnmoved() && !isUnchangedSinceDeletion(&f.TrashEntry, f.info)
 	placeUsers, err := w.findPathUsers(ctx, f.RSE, f.placePFN)
 	if err != nil {
 		return err
@@ -294,7 +296,6 @@ func (w *trashWork) purgeEntry(ctx context.Context, f *trashedFile) error {
 	if err != nil {
 		return err
 	}
-	isWritten := f.isUnmoved() && !isUnchangedSinceDeletion(&f.TrashEntry, f.info)
 	// An outdated copy shares its path with the replica that waits for the new content. If that replica is deleted
 	// instead, only the entry knows the file.
 	isPresent := func(u pathUser) bool { return u.State == "AVAILABLE" }

@@ -15,7 +15,7 @@ import (
 // bodiesCmd checks that a node with default settings survives many large bodies at once, by default with 256 MiB.
 type bodiesCmd struct {
 	common
-	Cluster bool     `help:"Send every kind of write and of long read to three nodes, by default with 1 GiB, beside a slow follower and backups."`
+	Cluster bool     `help:"Send every kind of write and of long read to three nodes, by default with 768 MiB, beside a slow follower and backups."`
 	Clients int      `help:"Bodies of each shape that are sent at once. The default is 100, or 32 with --cluster."`
 	Alone   int      `default:"1" help:"Bodies of each shape that are then sent one by one."`
 	Files   int      `default:"500000" help:"Files to load and search first, so that the node's caches are full."`

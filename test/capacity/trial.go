@@ -17,7 +17,7 @@ import (
 )
 
 // guaranteedMemory is the limit in MiB from which no request may stop a node.
-const guaranteedMemory = 1024
+const guaranteedMemory = 768
 
 // trial sends the largest request of each kind to a cluster under a memory limit.
 type trial struct {

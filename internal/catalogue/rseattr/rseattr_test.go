@@ -31,6 +31,9 @@ func sources(t *testing.T, folder, extension string) string {
 // An attribute has an effect if and only if the server or the mover names it.
 func TestTheCodeReadsWhatHasAnEffect(t *testing.T) {
 	code := sources(t, "../../../catalogue", ".go") + sources(t, "../../../httpapi", ".go") + sources(t, "../../../mover", ".go")
+	for _, constant := range regexp.MustCompile(`(\w+) += (".+")`).FindAllStringSubmatch(sources(t, "../attrname", ".go"), -1) {
+		code = regexp.MustCompile(`attrname\.`+constant[1]+`\b`).ReplaceAllString(code, constant[2])
+	}
 	for key, why := range attributes {
 		if key == "skip_upload_stat" { // only Rucio's client reads it
 			continue

@@ -13,13 +13,16 @@ import (
 const maxStem, maxExtension = 200, 20
 
 // The greedy start selects the last part, because the name of an uploaded file may contain an earlier one.
-var lastPart = regexp.MustCompile(`(?s)^.*\.dapple-([a-z2-7]{16})(?:\.[^./]*)?$`)
+var lastPart = regexp.MustCompile(`(?s)^.*\.dapple-([a-z2-7]{16})(?:\.tar)?(?:\.[^./]*)?$`)
 
 // New returns a path beside plain, with the same extension. It is random: a path that depends on the content could be
 // that of an outdated copy, which a mover is purging.
 func New(plain string) string {
 	folder, base := path.Split(plain)
 	extension := path.Ext(base)
+	if archive := ".tar" + extension; strings.HasSuffix(base, archive) && base != archive { // readers need both parts
+		extension = archive
+	}
 	if len(extension) > maxExtension || extension == base { // .dapple-RANDOM.part would be a temporary file
 		extension = ""
 	}

@@ -54,7 +54,8 @@ type upload struct {
 	inputs   []input
 	to       *destination
 	// passedOver has an error for each RSE that was not chosen as the destination because its storage could not be
-	// verified as that RSE's, for example because its folder is not mounted on this host.
+	// verified as that RSE's, for example because its folder is not mounted on this host. Otherwise it says why the
+	// destination is an RSE without a quota.
 	passedOver []error
 	// kept is set if a rule of the dataset protects the files at the destination from deletion.
 	kept bool

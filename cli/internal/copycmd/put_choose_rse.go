@@ -69,6 +69,9 @@ func (u *upload) chooseRSE(ctx context.Context) (*destination, error) {
 			unusable = "it is a catalogued folder of other scopes; to write there all the same, add --rse " + c.name
 		}
 		if unusable == "" {
+			if candidates[0].hasQuota && !c.hasQuota && len(u.passedOver) == 0 { // a refusal here would hide the cause
+				u.passedOver = append(u.passedOver, errors.New("cannot upload to "+reasons[0]))
+			}
 			return to, err
 		}
 		if !c.hasQuota {

@@ -129,6 +129,9 @@ func (u *upload) switchContent(ctx context.Context, batch []*localFile) error {
 			return err
 		}
 		for _, f := range batch {
+			if hasClass(f.err, "InsufficientAccountLimit") { // a repeat would only leave another upload
+				f.err = conflictError(f.err.Error())
+			}
 			if f.err != nil {
 				f.err = fmt.Errorf("%w; the upload stays unregistered at %s", f.err, f.pfn)
 			}

@@ -202,3 +202,30 @@ func TestMetadataOfAnUnchangedFileLeavesItsReplicaAlone(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, before, after)
 }
+
+// asApplication returns outputs whose commands run as an application of FREE, with a quota of 10 bytes.
+func (o outputs) asApplication() outputs {
+	o.t.Helper()
+	ctx := o.t.Context()
+	require.NoError(o.t, o.AddAccount(ctx, "app", "SERVICE", "app@example.org"))
+	require.NoError(o.t, o.AddIdentity(ctx, "app", client.Identity{Identity: "app", Type: "USERPASS", Email: "app@example.org"}, testcluster.Password))
+	require.NoError(o.t, o.AddPathScope(ctx, "app", "app"))
+	require.NoError(o.t, o.SetAccountLimit(ctx, "app", "FREE", 10))
+	require.NoError(o.t, o.SetRSEAttribute(ctx, "FREE", "application_accounts", "app"))
+	require.NoError(o.t, o.SetRSEAttribute(ctx, "FREE", "application_folder.app", "app"))
+	return outputs{&lab{o.Client, o.t, o.url, "app"}, o.server}
+}
+
+func TestReplacementOverTheQuotaIsAConflict(t *testing.T) {
+	o := newOutputs(t).asApplication()
+	o.put(0, "small", "app:all", "--replace")
+	require.Contains(t, o.put(cli.ExitConflict, "more than the quota", "app:all", "--replace"), "stays unregistered")
+}
+
+func TestPutSaysWhyItPassesOverTheRSEWithAQuota(t *testing.T) {
+	o := newOutputs(t).asApplication()
+	o.addRSEWith("LOCAL", "file://"+t.TempDir(), client.RSESettings{})
+	require.NoError(t, o.SetAccountLimit(t.Context(), "app", "LOCAL", 10))
+	require.NoError(t, o.SetAccountLimit(t.Context(), "app", "FREE", 0))
+	require.Contains(t, o.put(cli.ExitDenied, "small", "app:all"), "add --folder")
+}

@@ -260,13 +260,18 @@ func (p *Plan) checkAllowed(ctx context.Context) error {
 // returns an error if the catalogue would refuse a step, or if the old copies could not be moved to the trash now.
 func (h Host) PrepareReplacement(ctx context.Context, files []client.DIDName) (*Plan, error) {
 	p, err := h.prepareChange(ctx, files)
-	if err != nil {
+	if err != nil && !errors.Is(err, client.ErrDenied) { // a denial's advice is for deletions
 		return nil, err
 	}
 	// Only an administrator may replace a file's content. Test for that by reading the cluster status, which also
 	// needs an administrator.
 	if _, err := h.API.ClusterStatus(ctx); errors.Is(err, client.ErrDenied) && len(files) > 0 {
-		return nil, newRefusal(&client.Error{Status: http.StatusUnauthorized, Class: "AccessDenied"}, "only an administrator may replace the content of a file")
+		return nil, newRefusal(&client.Error{Status: http.StatusUnauthorized, Class: "AccessDenied"},
+			"only an administrator may replace the content of a file in this way. "+
+			"An application can upload the content with dapple put --replace; dapple trash list --json shows where earlier content lies")
+	}
+	if err != nil {
+		return nil, err
 	}
 	for rse, err := range p.Unreached {
 		if p.copies[rse] != nil {

@@ -268,7 +268,7 @@ func (h Host) PrepareReplacement(ctx context.Context, files []client.DIDName) (*
 	if _, err := h.API.ClusterStatus(ctx); errors.Is(err, client.ErrDenied) && len(files) > 0 {
 		return nil, newRefusal(&client.Error{Status: http.StatusUnauthorized, Class: "AccessDenied"},
 			"only an administrator may replace the content of a file in this way. "+
-			"An application can upload the content with dapple put --replace; dapple trash list --json shows where earlier content lies")
+				"An application can upload the content with dapple put --replace; dapple trash list --json shows where earlier content lies")
 	}
 	if err != nil {
 		return nil, err

@@ -78,7 +78,7 @@ func (m *Machine) executeCommand(index uint64, run *commandHandler, c *command.C
 		result.Payload = bytes.Clone(payload) // it may alias memory that is valid only during the command
 		m.stats.countCommand(c.Type, outcomeDone)
 	case errors.As(err, &refusal):
-		if m.overlay.hasWritten() && m.cfg.Strict && !run.undoable && m.overlay.cost.exceeded == nil {
+		if m.overlay.hasWritten() && m.cfg.Strict && !run.mayRefuseLate(c.Payload) && m.overlay.cost.exceeded == nil {
 			return command.Result{}, fmt.Errorf("%w: %w", errDirty, err)
 		}
 		m.overlay.rollback()

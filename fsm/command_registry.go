@@ -68,6 +68,23 @@ func (r *commandHandler) decodeAndRun(m *Machine, at kv.Stamp, payload []byte) (
 	return r.run(m, at, message)
 }
 
+// mayRefuseLate reports whether the command with this payload may be refused after it has written. A registration
+// plans all its writes first, except for those of set_meta.
+func (r *commandHandler) mayRefuseLate(payload []byte) bool {
+	message := r.newMessage()
+	if err := unmarshalPayload(payload, message); err != nil {
+		return false
+	}
+	setsMeta := func(f *command.NewFile) bool { return len(f.SetMeta) > 0 }
+	switch c := message.(type) {
+	case *command.AddReplicas:
+		return slices.ContainsFunc(c.Files, setsMeta)
+	case *command.AddReplicasReporting:
+		return slices.ContainsFunc(c.Files, setsMeta)
+	}
+	return r.undoable
+}
+
 // ownCommand returns the registry entry for a command that this package implements, so that its handler gets the Machine.
 func ownCommand[M any, P interface {
 	*M

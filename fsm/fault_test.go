@@ -96,6 +96,15 @@ func TestRefusedWritesAreDroppedInOperation(t *testing.T) {
 	require.Empty(t, get(t, m, "z"))
 }
 
+func TestOnlyRegistrationsWithSetMetaMayBeRefusedLate(t *testing.T) {
+	rows, meta := buildRegistry(nil), map[string]string{"run": "7"}
+	for want, file := range map[bool]*command.NewFile{false: {Meta: meta}, true: {SetMeta: meta}} {
+		files := []*command.NewFile{{Name: "first"}, file}
+		require.Equal(t, want, rows[command.TypeAddReplicas].mayRefuseLate(payload(t, &command.AddReplicas{Files: files})))
+		require.Equal(t, want, rows[command.TypeAddReplicasReporting].mayRefuseLate(payload(t, &command.AddReplicasReporting{Files: files})))
+	}
+}
+
 func TestFailedMayCloseTheMachine(t *testing.T) {
 	closed := make(chan error, 1)
 	var m *Machine

@@ -226,7 +226,9 @@ func TestHostileNames(t *testing.T) {
 			what := fmt.Sprintf("%s with %s %.20q", c.Type, mutant.field, mutant.text)
 			o, err := b.try(t, row, c.Issuer, mutant.message)
 			if err != nil {
-				require.False(t, o.hasWritten() && !row.undoable, what)
+				payload, encodeErr := proto.Marshal(mutant.message)
+				require.NoError(t, encodeErr)
+				require.False(t, o.hasWritten() && !row.mayRefuseLate(payload), what)
 				requireClientsFault(t, err, what)
 				continue
 			}

@@ -51,7 +51,7 @@ func Open(ctx context.Context, cfg Config) (*Node, error) {
 	n.MayDate = n.time.mayDate
 	n.Members = members.New(c, n.join, n.watch, n.Reader, n.Writer)
 	n.join.TakeIn = n.TakeIn
-	c.Foreign, c.MayHold = n.join.NoteForeign, n.watch.MayHold
+	c.Foreign = n.join.NoteForeign
 	if err := n.open(ctx); err != nil {
 		n.core.End()
 		return nil, fmt.Errorf("cluster: %w", errors.Join(err, n.core.CloseParts(false)))

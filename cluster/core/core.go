@@ -37,8 +37,6 @@ type Core struct {
 
 	// Foreign is called with each peer of another cluster that dials this node. Set it before Listen.
 	Foreign func(p transport.Peer, source string)
-	// MayHold reports whether the disk has space for the log to keep old entries. Set it before OpenFolder.
-	MayHold func() bool
 
 	RaftSince  atomic.Pointer[time.Time] // when Raft was started
 	HandedOver atomic.Pointer[time.Time] // when this node last began to hand the leadership over

@@ -63,7 +63,6 @@ func (c *Core) openStore() (err error) {
 		return err
 	}
 	c.Store.DiskFull, c.Store.WriteFailed = c.Config.Reserve.Free, c.noteFailedWrite
-	c.Store.MayHold = c.MayHold
 	if flaw := c.Store.Damage.Harmless; flaw != nil {
 		c.Log.Warn("the journal is damaged beyond its last record, so no write is lost: check the disk", "file", raftlog.JournalName, "error", flaw)
 	}

@@ -59,15 +59,16 @@ func (t *Transport) respondingVoters() (responding []raft.Server, majority int) 
 	return responding, len(voters)/2 + 1
 }
 
-// Abdicate tells a voter to start an election without waiting for it to catch up, and returns its id. It chooses
-// the shortest log that can win without this leader's vote, because a voter with a longer one may share this leader's
-// faulty link.
+// Abdicate is AbdicateTo with the first voter that can win.
+//
+// Deprecated: Use AbdicateTo.
 func (t *Transport) Abdicate() (raft.ServerID, error) {
 	return t.AbdicateTo(func(able []raft.Server) (raft.Server, error) { return able[0], nil })
 }
 
-// AbdicateTo is like Abdicate, but lets choose select the voter. choose gets those that can win, which is at least
-// one, with the shortest log first.
+// AbdicateTo tells a voter to start an election without waiting for it to catch up, and returns its id. choose selects
+// it among those that can win without this leader's vote, which is at least one. The shortest log comes first, because
+// a voter with a longer one may share this leader's faulty link.
 func (t *Transport) AbdicateTo(choose func(able []raft.Server) (raft.Server, error)) (raft.ServerID, error) {
 	responding, majority := t.respondingVoters()
 	if len(responding) < majority {

@@ -4,9 +4,9 @@ package watch
 // in which the log's file grows. A higher value ends holds earlier.
 const holdMargin = 64 << 20
 
-// MayHold reports whether the log may keep entries for the archive or a member at this truncation. If it may not,
+// mayHold reports whether the log may keep entries for the archive or a member at this truncation. If it may not,
 // the node has the alarm disk_low until there is enough space again.
-func (w *Watcher) MayHold() bool {
+func (w *Watcher) mayHold() bool {
 	wanted := w.spaceWantedForHold()
 	w.Own.SetHoldWanted(wanted)
 	return wanted == 0

@@ -123,7 +123,7 @@ func (t *Term) End() {
 
 // Hooks returns the callbacks through which Raft gets information about the other members.
 func (w *Watcher) Hooks() core.Hooks {
-	return core.Hooks{Find: w.Locate, Level: w.RaftLevelOnce, Lost: w.lostConnection, Appended: w.Own.Appended}
+	return core.Hooks{Find: w.Locate, Level: w.RaftLevelOnce, Lost: w.lostConnection, Appended: w.Own.Appended, MayHold: w.mayHold}
 }
 
 // Start starts the background monitoring that runs on leaders and followers alike.

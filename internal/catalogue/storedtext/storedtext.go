@@ -10,7 +10,7 @@ import (
 )
 
 // NoSource is the error of a stuck rule that has no failed transfer to explain it: a copy has no source, or its RSE
-// cannot be written to.
+// cannot be written to. Rucio uses the same text, so clients recognise it.
 const NoSource = "MissingSourceReplica"
 
 // IsOnlyCopy reports whether a declaration's reason says that the damaged replica is kept for lack of another copy.

@@ -68,6 +68,7 @@ type logArchive struct {
 	pending []segment.Entry
 	bytes   int
 	header  segment.Header // header of the segment that will hold the pending entries
+	newest  string         // name of the last segment that this node has found or written; "" if there is none
 	retry   time.Time      // after a failure, no attempt is made before this time
 	held    uint64         // the archive's last index as far as this node knows, or wholeLog
 	patient time.Time      // a new leader does not start the archive over before this time
@@ -186,7 +187,7 @@ func (a *logArchive) writeDueSegments(ctx context.Context, now time.Time) error 
 		if a.bytes < segmentBytes && a.lag()+a.checkInterval() < a.interval {
 			return nil
 		}
-		if err := a.writeSegment(ctx); err != nil {
+		if err := a.continueArchive(ctx, now); err != nil {
 			return err
 		}
 	}
@@ -210,10 +211,12 @@ func (a *logArchive) resume(ctx context.Context) (names []string, last uint64, e
 	}
 	all := segment.Of(a.header.Cluster, names)
 	if len(all) == 0 {
+		a.newest = ""
 		a.continueAfterBackup(names)
 		return names, 0, nil
 	}
-	_, entries, err := readSegment(ctx, a.place, all[len(all)-1].Name)
+	a.newest = all[len(all)-1].Name
+	_, entries, err := readSegment(ctx, a.place, a.newest)
 	if err != nil && !errors.Is(err, segment.ErrDamaged) {
 		return nil, 0, err
 	}
@@ -307,11 +310,12 @@ func (a *logArchive) readEntries(end uint64) error {
 func (a *logArchive) writeSegment(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, segmentTimeout)
 	defer cancel()
-	err := a.place.Put(ctx, segment.Name(&a.header), func(w io.Writer) error { return segment.Write(w, a.header, a.pending) })
+	name := segment.Name(&a.header)
+	err := a.place.Put(ctx, name, func(w io.Writer) error { return segment.Write(w, a.header, a.pending) })
 	if err != nil {
 		return err
 	}
-	a.header.Before = a.pending[len(a.pending)-1].Term
+	a.newest, a.header.Before = name, a.pending[len(a.pending)-1].Term
 	a.pending, a.bytes = nil, 0
 	a.waiting.Store(nil)
 	a.hold(a.header.Last)

@@ -1,0 +1,53 @@
+package node
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/backup"
+	"github.com/dapple-catalogue/dapple/backup/segment"
+	"github.com/dapple-catalogue/dapple/storage"
+)
+
+// continueArchive stores the pending entries if the location still holds the archive that they continue. Otherwise it
+// finds the archive's end again. A successful write is no proof, because an unmounted share leaves a writable folder.
+func (a *logArchive) continueArchive(ctx context.Context, now time.Time) error {
+	same, err := a.endsAsKnown(ctx)
+	if err != nil {
+		return err
+	}
+	if same {
+		return a.writeSegment(ctx)
+	}
+	a.log.Warn("the archive's files have changed, so its end is looked up again", "location", a.place.Locate(""), "expected", a.newest)
+	a.reset()
+	return a.findArchiveEnd(ctx, now)
+}
+
+// endsAsKnown reports whether the location still has the newest known segment. A location without segments is
+// as known if it had none before, or if they have expired because a backup covers them.
+func (a *logArchive) endsAsKnown(ctx context.Context) (bool, error) {
+	ctx, cancel := context.WithTimeout(ctx, segmentTimeout)
+	defer cancel()
+	if err := storage.CheckFolder(a.place.Locate("")); err != nil {
+		return false, err
+	}
+	if a.newest != "" {
+		file, err := a.place.Open(ctx, a.newest)
+		if err == nil {
+			return true, file.Close()
+		}
+		if !errors.Is(err, fs.ErrNotExist) {
+			return false, err
+		}
+	}
+	names, err := a.place.List(ctx)
+	if err != nil {
+		return false, err
+	}
+	kept := backup.Of(a.header.Cluster, names)
+	expired := len(kept) > 0 && kept[len(kept)-1].Index+1 >= a.header.First
+	return len(segment.Of(a.header.Cluster, names)) == 0 && (a.newest == "" || expired), nil
+}

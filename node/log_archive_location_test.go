@@ -1,0 +1,72 @@
+package node
+
+import (
+	"fmt"
+	"os"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/raft"
+	"github.com/prometheus/client_golang/prometheus/testutil"
+	"github.com/stretchr/testify/require"
+)
+
+// An unmounted share leaves an empty folder, and what is written there is hidden when the share is mounted again.
+func TestArchiveContinuesOnARemountedShare(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ writes, gaps int }{{1, 0}, {3, 0}, {1, 1}, {3, 1}} {
+		t.Run(fmt.Sprintf("%+v", c), func(t *testing.T) {
+			s, place, _ := newSchedule(t)
+			l := &keptLog{t: t, machine: s.source.machine, entries: map[uint64]*raft.Log{}}
+			l.write(2, 1)
+			s.backUpIfDue(t.Context(), time.Now())
+			a := newArchive(s, l)
+			write := func(times int) {
+				for range times {
+					l.write(2, 1)
+					a.archiveAsLeader(t.Context(), time.Now())
+					s.backUpIfDue(t.Context(), time.Now())
+				}
+			}
+			write(1)
+			folder, share := place.Locate(""), t.TempDir()+"/share"
+			require.NoError(t, os.Rename(folder, share))
+			require.NoError(t, os.Mkdir(folder, 0o700))
+			write(c.writes)
+			if c.gaps > 0 {
+				l.cut(l.held)
+			}
+			require.NoError(t, os.RemoveAll(folder))
+			require.NoError(t, os.Rename(share, folder))
+			write(2)
+
+			got, err := restoreIndex(t, place, l.machine.AppliedIndex())
+			require.NoError(t, err)
+			require.Equal(t, digestNow(t, l.machine), got)
+			require.EqualValues(t, c.gaps, testutil.ToFloat64(a.gaps))
+		})
+	}
+}
+
+func TestExpiredSegmentsAreNoGap(t *testing.T) {
+	t.Parallel()
+	s, place, _ := newSchedule(t)
+	l := &keptLog{t: t, machine: s.source.machine, entries: map[uint64]*raft.Log{}}
+	l.write(2, 1)
+	s.backUpIfDue(t.Context(), time.Now())
+	a := newArchive(s, l)
+	l.write(3, 1)
+	a.archiveAsLeader(t.Context(), time.Now())
+	s.Keep = 1
+	s.backUpIfDue(t.Context(), time.Now().Add(s.Interval))
+	require.Equal(t, [2]uint64{}, archived(t, place))
+
+	l.cut(l.held)
+	l.write(1, 1)
+	s.Keep = 2
+	s.backUpIfDue(t.Context(), time.Now().Add(3*s.Interval)) // the entry between the two backups is still needed
+	a.archiveAsLeader(t.Context(), time.Now())
+	require.Equal(t, [2]uint64{11, 11}, archived(t, place))
+	require.Zero(t, testutil.ToFloat64(a.gaps))
+	require.Empty(t, l.alarm)
+}

@@ -53,6 +53,9 @@ func bodyShapes(maxBody int) []bodyShape {
 		{"small bodies with many keys", listRequest, 200, list(func() string { return shortKeys(1800) })},
 		{"objects with many keys", "POST /dids", 400, fixed(func() string { return `[` + strings.Repeat(`{`+shortKeys(18)+`},`, files-1) + `{}]` })},
 		{"files with 30 keys", registerRequest, 201, register(shortKeys(30))},
+		{"files that set 20 keys", registerRequest, 201, func(prefix string) string {
+			return strings.ReplaceAll(registration("root", prefix, files, shortKeys(20)), `"meta":`, `"adler32":"00000001","set_meta":`)
+		}},
 		{"files with long metadata", registerRequest, 201, register(longNote(800))},
 		{"longest registration", registerRequest, 413, register(longNote(longest/files - 100))},
 		{"longest text", listRequest, 200, list(func() string { return longNote(longest) })},

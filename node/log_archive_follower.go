@@ -61,6 +61,15 @@ func (a *logArchive) finish(ctx context.Context) error {
 		return nil
 	}
 	end := a.machine.AppliedIndex()
+	if a.next > 0 {
+		same, err := a.endsAsKnown(ctx)
+		if err != nil {
+			return err
+		}
+		if !same {
+			a.reset()
+		}
+	}
 	if a.next == 0 {
 		if _, _, err := a.resume(ctx); err != nil {
 			return err

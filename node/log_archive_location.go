@@ -11,6 +11,8 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
+var errArchiveGone = errors.New("its backups and archive are gone: mount its share again, or make a backup there to start a new archive")
+
 // continueArchive stores the pending entries if the location still holds the archive that they continue. Otherwise it
 // finds the archive's end again. A successful write is no proof, because an unmounted share leaves a writable folder.
 func (a *logArchive) continueArchive(ctx context.Context, now time.Time) error {
@@ -27,7 +29,8 @@ func (a *logArchive) continueArchive(ctx context.Context, now time.Time) error {
 }
 
 // endsAsKnown reports whether the location still has the newest known segment. A location without segments is
-// as known if it had none before, or if they have expired because a backup covers them.
+// as known if it had none before, or if they have expired because a backup covers them. One that has lost its
+// backups too has an outage, so the Raft log keeps the entries.
 func (a *logArchive) endsAsKnown(ctx context.Context) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, segmentTimeout)
 	defer cancel()
@@ -47,7 +50,14 @@ func (a *logArchive) endsAsKnown(ctx context.Context) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	kept := backup.Of(a.header.Cluster, names)
-	expired := len(kept) > 0 && kept[len(kept)-1].Index+1 >= a.header.First
-	return len(segment.Of(a.header.Cluster, names)) == 0 && (a.newest == "" || expired), nil
+	switch kept := backup.Of(a.header.Cluster, names); {
+	case len(segment.Of(a.header.Cluster, names)) > 0:
+		return false, nil
+	case a.newest == "":
+		return true, nil
+	case len(kept) == 0:
+		return false, errArchiveGone
+	default:
+		return kept[len(kept)-1].Index+1 >= a.header.First, nil
+	}
 }

@@ -11,7 +11,51 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// An unmounted share leaves an empty folder, and what is written there is hidden when the share is mounted again.
+// unmount leaves an empty folder, as an unmounted share does. What is written there is gone after remount.
+func unmount(t *testing.T, folder string) (remount func()) {
+	share := t.TempDir() + "/share"
+	require.NoError(t, os.Rename(folder, share))
+	require.NoError(t, os.Mkdir(folder, 0o700))
+	return func() {
+		require.NoError(t, os.RemoveAll(folder))
+		require.NoError(t, os.Rename(share, folder))
+	}
+}
+
+func TestEmptyMountPointIsAnOutage(t *testing.T) {
+	t.Parallel()
+	s, place, _ := newSchedule(t)
+	l := &keptLog{t: t, machine: s.source.machine, entries: map[uint64]*raft.Log{}}
+	l.write(2, 1)
+	s.backUpIfDue(t.Context(), time.Now())
+	a := newArchive(s, l)
+	l.write(2, 1)
+	a.archiveAsLeader(t.Context(), time.Now())
+	s.backUpIfDue(t.Context(), time.Now())
+
+	remount := unmount(t, place.Locate(""))
+	l.write(2, 1)
+	during := l.machine.AppliedIndex()
+	want := digestNow(t, l.machine)
+	a.archiveAsLeader(t.Context(), time.Now())
+	s.backUpIfDue(t.Context(), time.Now())
+	require.Contains(t, l.alarm, "mount")
+	a.handOver(t.Context())
+	written, err := os.ReadDir(place.Locate(""))
+	require.NoError(t, err)
+	require.Empty(t, written)
+
+	l.cut(l.held)
+	remount()
+	a.archiveAsLeader(t.Context(), time.Now())
+	got, err := restoreIndex(t, place, during)
+	require.NoError(t, err)
+	require.Equal(t, want, got)
+	require.Empty(t, l.alarm)
+	require.Zero(t, testutil.ToFloat64(a.gaps))
+}
+
+// A backup in the empty folder starts a new archive there.
 func TestArchiveContinuesOnARemountedShare(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ writes, gaps int }{{1, 0}, {3, 0}, {1, 1}, {3, 1}} {
@@ -29,15 +73,14 @@ func TestArchiveContinuesOnARemountedShare(t *testing.T) {
 				}
 			}
 			write(1)
-			folder, share := place.Locate(""), t.TempDir()+"/share"
-			require.NoError(t, os.Rename(folder, share))
-			require.NoError(t, os.Mkdir(folder, 0o700))
-			write(c.writes)
+			remount := unmount(t, place.Locate(""))
+			s.next = time.Time{}
+			write(1 + c.writes)
+			require.Empty(t, l.alarm)
 			if c.gaps > 0 {
 				l.cut(l.held)
 			}
-			require.NoError(t, os.RemoveAll(folder))
-			require.NoError(t, os.Rename(share, folder))
+			remount()
 			write(2)
 
 			got, err := restoreIndex(t, place, l.machine.AppliedIndex())

@@ -127,7 +127,7 @@ func (n *Node) backUp(ctx context.Context, s *scheduledBackups) {
 // backUpIfDue makes a backup if one is due.
 func (s *scheduledBackups) backUpIfDue(ctx context.Context, now time.Time) {
 	id, formed := s.source.machine.ClusterID()
-	if least := s.archive.minBackupIndex(); least > s.least {
+	if least := s.archive.minBackupIndex(); least != s.least {
 		s.least, s.next = least, time.Time{}
 	}
 	if !formed || now.Before(s.next) {

@@ -68,7 +68,7 @@ type logArchive struct {
 	pending []segment.Entry
 	bytes   int
 	header  segment.Header // header of the segment that will hold the pending entries
-	newest  string         // name of the last segment that this node has found or written; "" if there is none
+	newest  string         // name of the last segment that this node has found or written, else of the last backup, else ""
 	retry   time.Time      // after a failure, no attempt is made before this time
 	held    uint64         // the archive's last index as far as this node knows, or wholeLog
 	patient time.Time      // a new leader does not start the archive over before this time
@@ -212,6 +212,9 @@ func (a *logArchive) resume(ctx context.Context) (names []string, last uint64, e
 	all := segment.Of(a.header.Cluster, names)
 	if len(all) == 0 {
 		a.newest = ""
+		if kept := backup.Of(a.header.Cluster, names); len(kept) > 0 {
+			a.newest = kept[len(kept)-1].Name
+		}
 		a.continueAfterBackup(names)
 		return names, 0, nil
 	}

@@ -67,13 +67,10 @@ func (a *logArchive) finish(ctx context.Context) error {
 			return err
 		}
 		if !same {
-			a.reset()
+			return errors.New("the archive's files have changed")
 		}
-	}
-	if a.next == 0 {
-		if _, _, err := a.resume(ctx); err != nil {
-			return err
-		}
+	} else if _, _, err := a.resume(ctx); err != nil {
+		return err
 	}
 	for a.next > 0 {
 		unread := a.readEntries(end)

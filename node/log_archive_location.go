@@ -28,9 +28,8 @@ func (a *logArchive) continueArchive(ctx context.Context, now time.Time) error {
 	return a.findArchiveEnd(ctx, now)
 }
 
-// endsAsKnown reports whether the location still has the newest known segment. A location without segments is
-// as known if it had none before, or if they have expired because a backup covers them. One that has lost its
-// backups too has an outage, so the Raft log keeps the entries.
+// endsAsKnown reports whether the location still has the newest known file, or a backup that has made it expire.
+// A location that has lost all its files has an outage, so the Raft log keeps the entries.
 func (a *logArchive) endsAsKnown(ctx context.Context) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, segmentTimeout)
 	defer cancel()
@@ -53,11 +52,11 @@ func (a *logArchive) endsAsKnown(ctx context.Context) (bool, error) {
 	switch kept := backup.Of(a.header.Cluster, names); {
 	case len(segment.Of(a.header.Cluster, names)) > 0:
 		return false, nil
-	case a.newest == "":
-		return true, nil
-	case len(kept) == 0:
+	case len(kept) > 0:
+		return kept[len(kept)-1].Index >= a.held, nil
+	case a.newest != "":
 		return false, errArchiveGone
 	default:
-		return kept[len(kept)-1].Index+1 >= a.header.First, nil
+		return true, nil
 	}
 }

@@ -3,6 +3,7 @@ package node
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
@@ -112,4 +113,31 @@ func TestExpiredSegmentsAreNoGap(t *testing.T) {
 	require.Equal(t, [2]uint64{11, 11}, archived(t, place))
 	require.Zero(t, testutil.ToFloat64(a.gaps))
 	require.Empty(t, l.alarm)
+}
+
+func TestShareReturnsBeforeTheFirstSegment(t *testing.T) {
+	t.Parallel()
+	s, place, _ := newSchedule(t)
+	l := &keptLog{t: t, machine: s.source.machine, entries: map[uint64]*raft.Log{}}
+	l.write(2, 1)
+	s.backUpIfDue(t.Context(), time.Now())
+
+	remount := unmount(t, place.Locate(""))
+	l.write(2, 1)
+	a := newArchive(s, l)
+	a.archiveAsLeader(t.Context(), time.Now())
+	s.backUpIfDue(t.Context(), time.Now().Add(s.Interval/2))
+	remount()
+	l.write(2, 1)
+	require.ErrorContains(t, a.finish(t.Context()), "changed", "a stopping node must warn")
+
+	a.archiveAsLeader(t.Context(), time.Now())
+	got, err := restoreIndex(t, place, l.machine.AppliedIndex())
+	require.NoError(t, err)
+	require.Equal(t, digestNow(t, l.machine), got)
+
+	s.backUpIfDue(t.Context(), time.Now().Add(s.Interval))
+	backups, err := filepath.Glob(filepath.Join(place.Locate(""), "*.backup"))
+	require.NoError(t, err)
+	require.Len(t, backups, 2, "the hidden backup must not delay the next")
 }

@@ -160,7 +160,7 @@ func TestHeartbeatsArePacedWhileLeading(t *testing.T) {
 	r := startLone(t, nil).Raft
 	s, usual := NewSettings(r), r.ReloadableConfig()
 	for lease, longest := range map[time.Duration]time.Duration{
-		45 * time.Minute: 15 * time.Minute,
+		80 * time.Minute: 20 * time.Minute,
 		10 * time.Minute: 12 * time.Minute, // Raft's own pause
 	} {
 		stop := s.PaceHeartbeats(usual.HeartbeatTimeout, usual.ElectionTimeout, lease, slog.New(slog.DiscardHandler))

@@ -50,11 +50,12 @@ func (s *Settings) Change(change func(*raft.ReloadableConfig)) error {
 	return s.raft.ReloadConfig(c)
 }
 
-// beatsPerLease is the minimum number of heartbeats that a leader sends before its lease expires.
-const beatsPerLease = 3
+// beatsPerLease is the minimum number of heartbeats that a leader sends before its lease expires. A leader
+// survives a stall for its lease less one pause, so a lower value deposes busy leaders more often.
+const beatsPerLease = 4
 
-// PaceHeartbeats makes a leader pause for a sixth to a third of its lease between heartbeats, until stop is called.
-// Raft's default pause, a tenth of the heartbeat timeout, costs an idle leader a quarter of its processor time.
+// PaceHeartbeats makes a leader pause for an eighth to a quarter of its lease between heartbeats, until stop is called.
+// Raft's default pause, a tenth of the heartbeat timeout, costs an idle leader more processor time.
 //
 // Raft has no setting for the pause, so PaceHeartbeats raises the heartbeat timeout, from which Raft derives it.
 // That is safe while this node leads: the timeout is meant for followers, and a leader uses it otherwise only in a

@@ -35,6 +35,7 @@ func TestUpgradeListsWhatStartsToAct(t *testing.T) {
 		"d5a42ebd": "",
 		"3c958973": "",
 		"e597a4f4": "",
+		"79abfedb": "",
 	} {
 		t.Run(release, func(t *testing.T) {
 			t.Parallel()

@@ -98,7 +98,7 @@ func (c *didChanges) checkCollection(n *command.NewCollection) (*changedDID, err
 		}
 		owner = account.ID
 	}
-	meta, err := did.ValidateMetadata(c.v, c.at, t, n.Meta)
+	meta, err := c.metadata.Validate(c.v, c.at, t, n.Meta)
 	if err != nil {
 		return nil, err
 	}

@@ -185,7 +185,7 @@ func (c *didChanges) setMetadata(d *changedDID, m *command.DIDMetadata, recursiv
 	if err != nil {
 		return err
 	}
-	set, err := did.ValidateMetadata(c.v, c.at, d.did.Type, values)
+	set, err := c.metadata.Validate(c.v, c.at, d.did.Type, values)
 	if err != nil {
 		return err
 	}

@@ -296,3 +296,18 @@ func entriesOf(values map[string]string) []did.MetadataEntry {
 	}
 	return entries
 }
+
+func TestValidatorForgetsThePreviousKeys(t *testing.T) {
+	v := levelOneView(t)
+	keys := rapid.SampledFrom([]string{"a", "b", "f", "z", "lifetime", "run_number", "bytes", "a.b"})
+	rapid.Check(t, func(t *rapid.T) {
+		var reused did.MetadataValidator
+		for _, values := range rapid.SliceOf(rapid.MapOf(keys, rapid.SampledFrom([]string{"1", "2"}))).Draw(t, "metadata") {
+			want, wantErr := did.ValidateMetadata(v, kv.Stamp{}, command.TypeFile, values)
+			got, err := reused.Validate(v, kv.Stamp{}, command.TypeFile, values)
+			require.Equal(t, wantErr, err)
+			require.Equal(t, want, got)
+			require.True(t, err != nil || len(got) == len(values))
+		}
+	})
+}

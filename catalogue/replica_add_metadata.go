@@ -27,7 +27,7 @@ func (c *planCheck) checkSetMeta(p *plannedFile, f *command.NewFile) error {
 	if err := c.schema.CheckMetadata(f.SetMeta); err != nil {
 		return err
 	}
-	set, err := did.ValidateMetadata(c.v, c.at, command.TypeFile, f.SetMeta)
+	set, err := c.metadata.Validate(c.v, c.at, command.TypeFile, f.SetMeta)
 	if err != nil {
 		return err
 	}

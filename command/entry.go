@@ -8,6 +8,8 @@ import (
 	"sync"
 
 	"github.com/klauspost/compress/zstd"
+
+	"github.com/dapple-catalogue/dapple/internal/catalogue/buffers"
 )
 
 // SessionID names a session: 16 random bytes that a node chooses at each start. The zero value is no session, so the command is
@@ -58,18 +60,13 @@ func EncodeEntry(e Entry) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	b := make([]byte, 2, size+2)
-	b[0] = entryVersion
-	b = binary.AppendVarint(b, e.Time)
-	b = binary.AppendUvarint(b, uint64(len(e.Commands)))
-	for i := range e.Commands {
-		b = AppendCommand(b, &e.Commands[i])
-	}
-	if len(b) > CompressAbove {
-		packed := encoder().EncodeAll(b[2:], append(make([]byte, 0, len(b)/2), entryVersion, flagZstd))
-		if len(packed) < len(b) {
-			b = bytes.Clone(packed) // without the spare capacity, because Raft keeps its latest entries in memory
-		}
+	var b []byte
+	if size <= CompressAbove {
+		b = appendEntry(make([]byte, 0, size+2), e)
+	} else {
+		b = appendEntry(plainEntries.Get(size+2), e)
+		defer plainEntries.Put(b)
+		b = compressEntry(b)
 	}
 	if err := checkStoredSize(b); err != nil {
 		return nil, err
@@ -77,19 +74,62 @@ func EncodeEntry(e Entry) ([]byte, error) {
 	return b, nil
 }
 
+// These pools have the buffers of large entries, without and with compression.
+var plainEntries, packedEntries buffers.Pool
+
+func appendEntry(b []byte, e Entry) []byte {
+	b = binary.AppendVarint(append(b, entryVersion, 0), e.Time)
+	b = binary.AppendUvarint(b, uint64(len(e.Commands)))
+	for i := range e.Commands {
+		b = AppendCommand(b, &e.Commands[i])
+	}
+	return b
+}
+
+// compressEntry returns a copy of an entry, compressed if that helps. It has no spare capacity, because Raft keeps its
+// latest entries in memory.
+func compressEntry(b []byte) []byte {
+	packed := encoder().EncodeAll(b[2:], append(packedEntries.Get(len(b)), entryVersion, flagZstd))
+	defer packedEntries.Put(packed)
+	if len(b) > CompressAbove && len(packed) < len(b) {
+		return bytes.Clone(packed)
+	}
+	return bytes.Clone(b)
+}
+
 // DecodeEntry reads a framed entry. Payloads alias b where b is not compressed.
 func DecodeEntry(b []byte) (Entry, error) {
+	e, _, err := decodeEntry(b, func() []byte { return nil })
+	return e, err
+}
+
+// UseEntry calls use with the entry that DecodeEntry reads. Its payloads are valid only during the call.
+func UseEntry(b []byte, use func(Entry) error) error {
+	e, buffer, err := decodeEntry(b, func() []byte { return plainEntries.Get(0) })
+	if err != nil {
+		return err
+	}
+	defer plainEntries.Put(buffer)
+	return use(e)
+}
+
+// decodeEntry also returns the buffer into which it has decompressed the entry, or nil.
+func decodeEntry(b []byte, newBuffer func() []byte) (e Entry, buffer []byte, err error) {
 	if len(b) < 2 || b[0] != entryVersion || b[1]&^flagZstd != 0 {
-		return Entry{}, fmt.Errorf("%w: unknown version or flags", ErrEntry)
+		return Entry{}, nil, fmt.Errorf("%w: unknown version or flags", ErrEntry)
 	}
 	body := b[2:]
 	if b[1]&flagZstd != 0 {
-		raw, err := decoder().DecodeAll(body, nil)
-		if err != nil {
-			return Entry{}, fmt.Errorf("%w: %w", ErrEntry, err)
+		if buffer, err = decoder().DecodeAll(body, newBuffer()); err != nil {
+			return Entry{}, nil, fmt.Errorf("%w: %w", ErrEntry, err)
 		}
-		body = raw
+		body = buffer
 	}
+	e, err = parseEntry(body)
+	return e, buffer, err
+}
+
+func parseEntry(body []byte) (Entry, error) {
 	d := FieldReader{Rest: body}
 	e := Entry{Time: d.Varint()}
 	count := d.Uvarint()

@@ -1,10 +1,10 @@
 package changes
 
 import (
-	"bytes"
 	"iter"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/buffers"
 )
 
 // Log collects and encodes the events of the running command. Every implementation of Tx has one. It is not
@@ -39,6 +39,11 @@ type closedRecord struct {
 // holds one block of each sorted run, so a scan near the feed needs dozens of times this size. It must never change.
 const recordBytes = 32 << 10
 
+var recordBuffers buffers.Pool
+
+// maxReusedRecords bounds the buffers that one command returns to the pool.
+const maxReusedRecords = 128
+
 // SplitRecords spreads the events of the running command over small records, as feature level 16 does. Call it after
 // Begin.
 func (l *Log) SplitRecords() { l.splits = true }
@@ -50,6 +55,9 @@ const maxReusedBytes = 1 << 20
 func (l *Log) Begin() {
 	if cap(l.events) > maxReusedBytes {
 		l.events, l.record = nil, nil
+	}
+	for _, r := range l.closed[:min(len(l.closed), maxReusedRecords)] {
+		recordBuffers.Put(r.events)
 	}
 	l.count, l.events, l.followed, l.made, l.edits = 0, l.events[:0], nil, nil, nil
 	l.splits, l.closed, l.size = false, nil, 0
@@ -93,8 +101,8 @@ func (l *Log) closeRecord() {
 	if len(l.closed) == 0 {
 		l.unsplit, l.names = l.names, l.unsplit
 	}
-	l.closed = append(l.closed, closedRecord{bytes.Clone(l.events), l.count})
-	l.events = l.events[:0]
+	l.closed = append(l.closed, closedRecord{l.events, l.count})
+	l.events = recordBuffers.Get(recordBytes + recordBytes/8)
 	l.names.reset()
 }
 

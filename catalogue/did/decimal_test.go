@@ -2,6 +2,7 @@ package did
 
 import (
 	"math/big"
+	"strconv"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -66,4 +67,15 @@ func FuzzDecimal(f *testing.F) {
 			t.Fatalf("%s and %s: %d, want %d", a, b, x.Compare(y), p.Cmp(q))
 		}
 	})
+}
+
+// The metadata index stores digests of parsed numbers, so the shortcut for plain digits must give the same fields.
+func TestPlainDigitsParseLikeSignedOnes(t *testing.T) {
+	for n := range 2000 {
+		plain, _ := ParseDecimal(strconv.Itoa(n))
+		signed, _ := ParseDecimal("+" + strconv.Itoa(n))
+		if plain != signed {
+			t.Fatalf("%d: %+v, want %+v", n, plain, signed)
+		}
+	}
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/internal/metaindex"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
-	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/buffers"
 )
 
 // MetadataEntry is one key of a DID's metadata with its value as JSON. Keys that the API defines have
@@ -102,55 +102,12 @@ func searchMetadata(entries []MetadataEntry, key string) (int, bool) {
 	return slices.BinarySearchFunc(entries, key, func(e MetadataEntry, key string) int { return strings.Compare(e.Key, key) })
 }
 
-// ValidateMetadata checks the metadata that a client sets on a DID of a type and returns the entries to
-// store, in ascending order of key. An entry with an empty value removes its key.
-func ValidateMetadata(v kv.View, at kv.Stamp, t command.DIDType, values map[string]string) ([]MetadataEntry, error) {
-	entries := make([]MetadataEntry, 0, len(values))
-	for key, value := range values {
-		entries = append(entries, MetadataEntry{key, value})
-	}
-	byKey := func(a, b MetadataEntry) int { return strings.Compare(a.Key, b.Key) }
-	slices.SortFunc(entries, byKey)
-	for i := range entries {
-		if err := checkMetadata(v, at, t, &entries[i]); err != nil {
-			return nil, err
-		}
-	}
-	slices.SortFunc(entries, byKey) // sort again: checkMetadata may have renamed the key lifetime to expired_at
-	return entries, nil
-}
-
-// checkMetadata checks one entry and converts it to the stored form.
-func checkMetadata(v kv.View, at kv.Stamp, t command.DIDType, e *MetadataEntry) error {
-	if e.Key == "" || len(e.Key) > names.MaxMetadataKey {
-		return command.Errorf(command.CodeInvalidMetadata, "metadata key %.40q is empty or longer than %d bytes", e.Key, names.MaxMetadataKey)
-	}
-	if strings.Contains(e.Key, ".") {
-		return command.Errorf(command.CodeInvalidMetadata, "Restricted character \".\" found in metadata key '%s'", e.Key)
-	}
-	if imported, err := convertOwnTime(v, at, t, e); err != nil || imported {
-		return err
-	}
-	if IsReserved(e.Key) {
-		return command.Errorf(command.CodeAccessDenied, "the metadata key '%s' cannot be set", e.Key)
-	}
-	f, fixed := FindMetadataField(e.Key)
-	if !fixed {
-		if e.Value == "" {
-			return command.Errorf(command.CodeInvalidMetadata, "metadata key '%s' has no value", e.Key)
-		}
-		return nil
-	}
-	if f.filesOnly && t != command.TypeFile {
-		return command.Errorf(command.CodeUnsupportedOperation, "%s can be set on files only", e.Key)
-	}
-	return f.convertValue(v, at, e)
-}
-
 // MergeMetadata returns old with the changes applied. Both must be in order of key. An empty value removes its key.
 func MergeMetadata(old, changes []MetadataEntry) []MetadataEntry {
-	return slices.DeleteFunc(LayMetadata(old, changes), func(e MetadataEntry) bool { return e.Value == "" })
+	return slices.DeleteFunc(LayMetadata(old, changes), removesKey)
 }
+
+func removesKey(e MetadataEntry) bool { return e.Value == "" }
 
 // LayMetadata merges two lists of metadata changes, both sorted by key. If both contain a key, the entry
 // in later wins.
@@ -215,6 +172,9 @@ func PutMetadataOver(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID, old, delta 
 	return putMetadata(tx, at, ref, d, old, delta, nil)
 }
 
+// recordBuffers has buffers for metadata records, which a transaction copies.
+var recordBuffers buffers.Pool
+
 func putMetadata(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID, old, delta []MetadataEntry, batch *metaindex.Batch) error {
 	if err := chargeKeys(tx, len(old)+len(delta)); err != nil {
 		return err
@@ -233,14 +193,20 @@ func putMetadata(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID, old, delta []Me
 	if err := updateMetadataIndex(tx, ref, d, old, delta, batch); err != nil {
 		return err
 	}
-	had := len(old) > 0
-	merged, err := d.takeEvents(tx, EditMetadata(old, delta))
+	had, merged := len(old) > 0, delta
+	// takeEvents modifies the entries of a dataset, and delta belongs to the caller.
+	if had || d.Type == command.TypeDataset || slices.ContainsFunc(delta, removesKey) {
+		merged = EditMetadata(old, delta)
+	}
+	merged, err := d.takeEvents(tx, merged)
 	if err != nil {
 		return err
 	}
 	d.HasMetadata = len(merged) > 0
 	if d.HasMetadata {
-		tx.Put(MetadataKey(ref), AppendMetadata(nil, merged))
+		record := AppendMetadata(recordBuffers.Get(0), merged)
+		tx.Put(MetadataKey(ref), record)
+		recordBuffers.Put(record)
 	} else if had {
 		tx.Delete(MetadataKey(ref))
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 	"unicode/utf8"
 
@@ -104,6 +105,18 @@ const (
 	// collections, then evaluate it even if they have done so before.
 	MetaIsNew = "is_new"
 )
+
+// definedKeys returns the set of all reserved keys and all fields. Any other key is the user's own.
+var definedKeys = sync.OnceValue(func() map[string]bool {
+	keys := map[string]bool{}
+	for _, key := range reservedMetadata {
+		keys[key] = true
+	}
+	for _, f := range metadataFields {
+		keys[f.key] = true
+	}
+	return keys
+})
 
 // FindMetadataField returns the field with a key, or false if the API does not define the key.
 func FindMetadataField(key string) (MetadataField, bool) {

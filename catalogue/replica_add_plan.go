@@ -63,6 +63,8 @@ type plannedFile struct {
 	// registered first. The replica must then be kept even when that account's rule is removed
 	// (did.Replica.Borrowed).
 	lends bool
+	// supplies is set if the existing replica, a rule's copy, becomes the original of the account.
+	supplies bool
 	// filled holds the missing checksums that the registration adds to an existing file.
 	filled custody.Checksums
 	// former is the file's record from before this command, if the registration gives an existing file a new size
@@ -186,6 +188,7 @@ type planCheck struct {
 	v         kv.View
 	at        kv.Stamp
 	schema    *names.Schema
+	metadata  did.MetadataValidator
 	plan      *replicaPlan
 	paths     pathCheck
 	attached  *attachedFiles
@@ -326,7 +329,7 @@ func (c *planCheck) planNewFile(p *plannedFile, f *command.NewFile, i int) (err 
 			f.Scope, f.Name, c.plan.rse.Name)
 	}
 	if len(f.Meta) > 0 {
-		if p.meta, err = did.ValidateMetadata(c.v, c.at, command.TypeFile, f.Meta); err != nil {
+		if p.meta, err = c.metadata.Validate(c.v, c.at, command.TypeFile, f.Meta); err != nil {
 			return err
 		}
 		if size := did.MetadataBytes(p.meta); size > did.MaxMetadataBytes {
@@ -447,7 +450,7 @@ func (p *replicaPlan) write(tx changes.Tx, at kv.Stamp) error {
 			return err
 		}
 		if f.isKept {
-			f.writeKept(tx, p.rse.ID)
+			f.writeKept(tx, p.rse.ID, p.account)
 			continue
 		}
 		if f.isNew {

@@ -45,7 +45,9 @@ func (c *planCheck) planTrustedReplica(p *plannedFile, f *command.NewFile) error
 	if r.Claimant == 0 {
 		p.adopts = r.Adopted && (f.State == 0 || command.ReplicaState(f.State) == command.StateAvailable)
 		p.lends = custody.IsStrangers(r) && f.Tombstone == 0
-		return nil
+		supplies, err := c.plan.witness.Supplies(p.ref, p.d, r)
+		p.supplies = supplies && f.Tombstone == 0
+		return err
 	}
 	bad, err := did.IsDeclaredBad(c.v, r.RSE, p.ref)
 	// An untrusted account has registered the existing replica r. If rules lock r, the new replica may replace it
@@ -76,12 +78,13 @@ func (c *planCheck) fillChecksums(p *plannedFile, f *command.NewFile) error {
 	return nil
 }
 
-// writeKept stores the effects of registering a replica that already exists. There are up to three:
+// writeKept stores the effects of registering a replica that already exists. There are up to four:
 //   - p.adopts: the replica is now confirmed by a trusted account.
 //   - p.lends: it becomes Borrowed. Deleting the rules of the account that first registered it then no longer
 //     makes it deletable.
+//   - p.supplies: a rule's copy becomes the original of the application.
 //   - p.filled: the file gains checksums that it lacked.
-func (p *plannedFile) writeKept(tx changes.Tx, element uint32) {
+func (p *plannedFile) writeKept(tx changes.Tx, element, issuer uint32) {
 	i, _ := p.d.Replica(element)
 	r := &p.d.Replicas[i]
 	if p.adopts {
@@ -90,7 +93,10 @@ func (p *plannedFile) writeKept(tx changes.Tx, element uint32) {
 	if p.lends {
 		r.Borrowed, r.Returns, r.Registrant = true, 0, 0
 	}
-	if p.adopts || p.lends || p.filled != (custody.Checksums{}) {
+	if p.supplies {
+		custody.MakeOriginal(r, issuer)
+	}
+	if p.adopts || p.lends || p.supplies || p.filled != (custody.Checksums{}) {
 		did.Put(tx, p.ref, p.d)
 	}
 }

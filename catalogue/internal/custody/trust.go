@@ -134,7 +134,7 @@ func MayVouch(v kv.View, id uint32, element *rse.RSE, file kv.Ref, d *did.DID) (
 // Says updates whether the replica r counts as confirmed, after the account has set its state or path. was is the
 // replica before that change. An account that is trusted at the RSE, or owns the file or its scope, confirms the
 // replica by making it available. If any other account changes the path or declares an absent replica present, the
-// replica becomes unconfirmed, with that account as its Claimant.
+// replica becomes unconfirmed, with that account as its Claimant. A rule's copy can also become an original (Supplies).
 func (w *Witness) Says(file kv.Ref, d *did.DID, was, r *did.Replica) error {
 	vouches, err := w.Vouches(file, d)
 	switch {
@@ -142,6 +142,11 @@ func (w *Witness) Says(file kv.Ref, d *did.DID, was, r *did.Replica) error {
 		return err
 	case vouches && r.State == available:
 		r.Vouch()
+		supplies, err := w.Supplies(file, d, r)
+		if supplies && !was.IsPresent() {
+			MakeOriginal(r, w.ID)
+		}
+		return err
 	case !vouches && r.Claimant == 0 && (r.IsPresent() && !was.IsPresent() || r.Path != was.Path):
 		r.Claimant, r.Adopted = w.ID, false
 	}

@@ -89,6 +89,22 @@ func From(v kv.View, element uint32, path string) iter.Seq2[*Entry, error] {
 	return entriesInRange(v, prefix, kv.PrefixEnd(prefix))
 }
 
+// MayLieAtPath reports whether the entry's file may lie at its original path: it has not moved, or is being restored.
+func (e *Entry) MayLieAtPath() bool { return e.TrashPath == e.Path || e.Task == TaskRestore }
+
+// LiesAt reports whether the file of some entry may lie at a path of an RSE.
+func LiesAt(v kv.View, element uint32, path string) (bool, error) {
+	for e, err := range From(v, element, path) {
+		if err != nil {
+			return false, err
+		}
+		if e.MayLieAtPath() {
+			return true, nil
+		}
+	}
+	return false, nil
+}
+
 // OutdatedAt returns the entries of outdated copies that no mover has moved away from a path of an RSE, the oldest first.
 // There are several only if it is unknown which of them lies there.
 func OutdatedAt(v kv.View, element uint32, path string) ([]*Entry, error) {

@@ -71,7 +71,8 @@ func parseCondition(c Condition, onlyOwn bool) (condition, error) {
 	}
 	at := slices.Index(operators[:], suffix)
 	if at < 0 || strings.HasSuffix(c.Key, ".") {
-		return condition{}, command.Errorf(command.CodeInvalidFilter, "the filter '%.64s' has an unknown operator: there are .gt, .gte, .lt, .lte and .ne", c.Key)
+		return condition{}, command.Errorf(command.CodeInvalidFilter, "the filter '%.64s' has an unknown operator: there are .gt, .gte, .lt, .lte and .ne. "+
+			"Lists of files also have .in, .has, .like and .ilike", c.Key)
 	}
 	parsed := condition{key: key, operator: operator(at), text: c.Value, none: c.None}
 	if err := parsed.resolveKey(onlyOwn); err != nil {

@@ -3,8 +3,10 @@
 package rangetime
 
 import (
+	"cmp"
 	"regexp"
 	"strings"
+	"time"
 
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/internal/text/units"
@@ -34,6 +36,8 @@ var (
 		// other languages
 		`\d\d?-\pL{3}-\d\d$|\d\d?\.? \pL{3,}\.? (?:19|20)\d\d\b|\d{4}[年년] ?\d`,
 	}, "|") + `)`)
+	// stamp matches the date at the start of a text, and the time of day if one follows.
+	stamp = regexp.MustCompile(`^(\d{4}(?:[-/]\d\d[-/]\d\d|\d{4}))(?:[-T_ ]?([01]\d|2[0-3])[-:._]?([0-5]\d)(?:[-:._]?([0-5]\d))?|$|\D)`)
 )
 
 // Parse returns the microseconds since 1970 of a bound or a stored value. A time without a zone is in UTC.
@@ -57,6 +61,44 @@ func Parse(text string) (micros int64, ok bool) {
 func IsUnreadable(text string) bool {
 	_, ok := Parse(text)
 	return !ok && (timeLike.MatchString(strings.TrimSpace(text)) || units.IsLocalDate(text))
+}
+
+// MeantDate returns the date that a bound of eight digits may mean, such as 2026-01-03 for 20260103. Parse does not read
+// such a bound, because it may be a number. MeantDate returns "" for other bounds, and for keys that hold no times.
+func MeantDate(key, bound string) string {
+	field, builtIn := did.FindMetadataField(key)
+	if builtIn && field.Kind == did.MetaInteger || key == "name" || key == "bytes" || key == "length" {
+		return ""
+	}
+	return dateOfDigits(strings.Trim(bound, `"'`))
+}
+
+func dateOfDigits(text string) string {
+	day, err := time.Parse("20060102", text)
+	if err == nil && day.Year() >= 1900 && day.Year() < 2100 {
+		return day.Format(time.DateOnly)
+	}
+	return ""
+}
+
+// CutStamp splits a text that begins with a date, such as 2026-03-05T18-00-00. It returns the date as it is written,
+// or "" if there is none, and the time in a form that Parse reads. The time is "" for a label such as 2026-03-05_run2.
+func CutStamp(text string) (date, at string) {
+	part := stamp.FindStringSubmatch(text)
+	if part == nil {
+		return "", ""
+	}
+	day := strings.ReplaceAll(cmp.Or(dateOfDigits(part[1]), part[1]), "/", "-")
+	if _, err := time.Parse(time.DateOnly, day); err != nil {
+		return "", ""
+	}
+	switch {
+	case part[2] != "":
+		return part[1], day + " " + part[2] + ":" + part[3] + ":" + cmp.Or(part[4], "00")
+	case part[1] == text:
+		return part[1], day
+	}
+	return part[1], ""
 }
 
 // BeginsLike reports whether a text begins with a model, apart from the values of its digits.

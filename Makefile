@@ -33,7 +33,7 @@ test-rest: ## run the tests of the whole program, also the slow ones: clusters u
 	$(GO_TEST) $(TEST) $(OTHER_PACKAGES)
 
 test-all: ## run every Go test at full size, also those against real storage servers (make ci runs other checks too)
-	DAPPLE_LONG=1 $(MAKE) test
+	export RAPID_SEED=$${RAPID_SEED:-$$(date +%s)000} && echo "RAPID_SEED=$$RAPID_SEED" && DAPPLE_LONG=1 $(MAKE) test
 	. scripts/go-env && DAPPLE_SERVERS=1 go test -count=1 -timeout 15m ./test/servers
 	. scripts/go-env && go test -C deploy/kubernetes/check ./...
 

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	"pgregory.net/rapid"
 
 	"github.com/dapple-catalogue/dapple/catalogue"
 	"github.com/dapple-catalogue/dapple/catalogue/account"
@@ -21,14 +22,14 @@ import (
 // scopes a and s, and the deterministic RSEs ONE and TWO. Revisions and times increase with every
 // command.
 type didStore struct {
-	t        *testing.T
+	t        rapid.TB
 	tx       *txtest.Tx
 	revision uint64
 	// unchecked disables the check of the whole catalogue after each command.
 	unchecked bool
 }
 
-func newDIDStore(t *testing.T) *didStore {
+func newDIDStore(t rapid.TB) *didStore {
 	t.Helper()
 	s := &didStore{t: t, tx: txtest.New()}
 	_, err := catalogue.Genesis(s.tx, s.at(""), genesisCommand())

@@ -22,7 +22,7 @@ import (
 func TestRandomCommandsWhileDIDsEnd(t *testing.T) {
 	files, datasets, containers := []string{"f0", "f1", "f2", "f3"}, []string{"d0", "d1"}, []string{"c0", "c1", "c2"}
 	collections := slices.Concat(datasets, containers)
-	rapid.Check(t, func(rt *rapid.T) {
+	rapid.Check(t, func(t *rapid.T) {
 		s := newDIDStore(t)
 		s.revision += 1_000_000
 		s.index(1)
@@ -36,12 +36,12 @@ func TestRandomCommandsWhileDIDsEnd(t *testing.T) {
 		}
 		s.attach("c2", "c0")
 		s.unchecked = true
-		one := func(from []string) string { return rapid.SampledFrom(from).Draw(rt, "name") }
-		step := func() uint32 { return rapid.Uint32Range(1, 3).Draw(rt, "limit") }
+		one := func(from []string) string { return rapid.SampledFrom(from).Draw(t, "name") }
+		step := func() uint32 { return rapid.Uint32Range(1, 3).Draw(t, "limit") }
 		try := func(err error) { _ = err } // refusals are allowed, but one that has written fails the test
 		actions := map[string]func(*rapid.T){
-			"": func(rt *rapid.T) {
-				require.NoError(rt, invariants.Check(s.tx))
+			"": func(t *rapid.T) {
+				require.NoError(t, invariants.Check(s.tx))
 			},
 			"lifetime": func(*rapid.T) {
 				try(didTry(s, "root", catalogue.SetMetadata, lifetimeOf(one(slices.Concat(collections, files)), one([]string{"-1", "-1", "3", "null"}))))
@@ -66,7 +66,7 @@ func TestRandomCommandsWhileDIDsEnd(t *testing.T) {
 			},
 			"make": func(*rapid.T) {
 				try(didTry(s, "root", catalogue.AddDIDs, &command.AddDIDs{Dids: []*command.NewCollection{
-					{Scope: "s", Name: one(collections), Type: uint32(rapid.SampledFrom([]command.DIDType{command.TypeDataset, command.TypeContainer}).Draw(rt, "type"))},
+					{Scope: "s", Name: one(collections), Type: uint32(rapid.SampledFrom([]command.DIDType{command.TypeDataset, command.TypeContainer}).Draw(t, "type"))},
 				}}))
 			},
 			"events": func(*rapid.T) {
@@ -75,7 +75,7 @@ func TestRandomCommandsWhileDIDsEnd(t *testing.T) {
 				}}))
 			},
 			"close": func(*rapid.T) {
-				try(didTry(s, "root", catalogue.SetDIDStatus, &command.SetDIDStatus{Scope: "s", Name: one(collections), Open: rapid.Bool().Draw(rt, "open")}))
+				try(didTry(s, "root", catalogue.SetDIDStatus, &command.SetDIDStatus{Scope: "s", Name: one(collections), Open: rapid.Bool().Draw(t, "open")}))
 			},
 			"delete": func(*rapid.T) {
 				try(didTry(s, "root", catalogue.DeleteReplicas, &command.DeleteReplicas{Rse: "ONE", Files: []*command.ReplicaName{{Scope: "s", Name: one(files)}}}))
@@ -83,22 +83,22 @@ func TestRandomCommandsWhileDIDsEnd(t *testing.T) {
 			"register": func(*rapid.T) {
 				name := one(slices.Concat(files, collections))
 				try(didTry(s, "root", catalogue.AddReplicas, &command.AddReplicas{Rse: "ONE", Files: []*command.NewFile{
-					{Scope: "s", Name: name, Bytes: rapid.Uint64Range(10, 11).Draw(rt, "bytes"), Meta: map[string]string{"lifetime": "2"}},
+					{Scope: "s", Name: name, Bytes: rapid.Uint64Range(10, 11).Draw(t, "bytes"), Meta: map[string]string{"lifetime": "2"}},
 				}}))
 			},
 			"forget": func(*rapid.T) {
-				s.revision += rapid.SampledFrom([]uint64{1, 1_000_000}).Draw(rt, "later")
+				s.revision += rapid.SampledFrom([]uint64{1, 1_000_000}).Draw(t, "later")
 				try(didTry(s, "", catalogue.ForgetExpired, &command.ForgetExpired{Limit: step()}))
 			},
 		}
-		rt.Repeat(actions)
+		t.Repeat(actions)
 		left := 1000
 		for ; s.work().Expire && left > 0; left-- {
 			s.expire(2)
 		}
-		require.NotZero(rt, left, "the work ends")
-		require.NoError(rt, invariants.Check(s.tx))
-		replaytest.Require(rt, s.tx)
+		require.NotZero(t, left, "the work ends")
+		require.NoError(t, invariants.Check(s.tx))
+		replaytest.Require(t, s.tx)
 	})
 }
 

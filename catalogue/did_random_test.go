@@ -26,9 +26,9 @@ func TestRandomCommandsAgainstModel(t *testing.T) {
 	datasets, containers := []string{"d0", "d1", "d2"}, []string{"c0", "c1", "c2"}
 	late := []string{"d3", "c3"} // created during the test
 	all := slices.Concat(files, datasets, containers, late)
-	rapid.Check(t, func(rt *rapid.T) {
+	rapid.Check(t, func(t *rapid.T) {
 		s := newDIDStore(t)
-		level := rapid.SampledFrom(txtest.Levels).Draw(rt, "level")
+		level := rapid.SampledFrom(txtest.Levels).Draw(t, "level")
 		kv.PutFeatureLevel(s.tx, level)
 		m := &didModel{
 			kinds:    map[string]command.DIDType{},
@@ -54,7 +54,7 @@ func TestRandomCommandsAgainstModel(t *testing.T) {
 		}
 		s.unchecked = true
 		some := func(from []string) []string {
-			return rapid.SliceOfN(rapid.SampledFrom(from), 1, 3).Draw(rt, "names")
+			return rapid.SliceOfN(rapid.SampledFrom(from), 1, 3).Draw(t, "names")
 		}
 		withSizes := func(names []string) []*command.Child {
 			children := make([]*command.Child, len(names))
@@ -75,16 +75,16 @@ func TestRandomCommandsAgainstModel(t *testing.T) {
 		run := func(expect func(m *didModel) bool, command func() error) {
 			next := m.clone()
 			want, err := expect(next), command()
-			require.Equal(rt, want, err == nil, "%v", err)
+			require.Equal(t, want, err == nil, "%v", err)
 			if err == nil {
 				m = next
 			}
-			modelCheck(rt, s.tx, m, all)
+			modelCheck(t, s.tx, m, all)
 		}
-		rt.Repeat(map[string]func(*rapid.T){
+		t.Repeat(map[string]func(*rapid.T){
 			"make": func(*rapid.T) {
-				name := rapid.SampledFrom(late).Draw(rt, "name")
-				kind, mono := command.TypeContainer, rapid.Bool().Draw(rt, "mono")
+				name := rapid.SampledFrom(late).Draw(t, "name")
+				kind, mono := command.TypeContainer, rapid.Bool().Draw(t, "mono")
 				if strings.HasPrefix(name, "d") {
 					kind = command.TypeDataset
 				}
@@ -99,7 +99,7 @@ func TestRandomCommandsAgainstModel(t *testing.T) {
 				})
 			},
 			"register": func(*rapid.T) {
-				rse, names := rapid.SampledFrom([]string{"ONE", "TWO"}).Draw(rt, "rse"), rapid.SliceOfNDistinct(rapid.SampledFrom(files), 1, 3, rapid.ID).Draw(rt, "files")
+				rse, names := rapid.SampledFrom([]string{"ONE", "TWO"}).Draw(t, "rse"), rapid.SliceOfNDistinct(rapid.SampledFrom(files), 1, 3, rapid.ID).Draw(t, "files")
 				run(func(m *didModel) bool { return m.register(rse, names, false) }, func() error {
 					add := &command.AddReplicas{Rse: rse}
 					for _, c := range withSizes(names) {
@@ -109,11 +109,11 @@ func TestRandomCommandsAgainstModel(t *testing.T) {
 				})
 			},
 			"attach": func(*rapid.T) {
-				ignore := rapid.Bool().Draw(rt, "ignore")
-				c := &command.AttachDIDs{Bulk: true, IgnoreDuplicate: ignore, IntoClosed: rapid.Bool().Draw(rt, "into closed")}
-				for range rapid.IntRange(1, 2).Draw(rt, "attachments") {
-					parent := rapid.SampledFrom(slices.Concat(archives, containers, datasets, late)).Draw(rt, "parent")
-					from := rapid.SampledFrom(fitting(m.kinds[parent], files, archives, datasets, containers, all)).Draw(rt, "from")
+				ignore := rapid.Bool().Draw(t, "ignore")
+				c := &command.AttachDIDs{Bulk: true, IgnoreDuplicate: ignore, IntoClosed: rapid.Bool().Draw(t, "into closed")}
+				for range rapid.IntRange(1, 2).Draw(t, "attachments") {
+					parent := rapid.SampledFrom(slices.Concat(archives, containers, datasets, late)).Draw(t, "parent")
+					from := rapid.SampledFrom(fitting(m.kinds[parent], files, archives, datasets, containers, all)).Draw(t, "from")
 					c.Attachments = append(c.Attachments, &command.Attachment{Scope: "s", Name: parent, Children: withSizes(some(from))})
 				}
 				for _, a := range c.Attachments { // only files have a size to check
@@ -138,7 +138,7 @@ func TestRandomCommandsAgainstModel(t *testing.T) {
 				}, func() error { return didTry(s, "root", catalogue.AttachDIDs, c) })
 			},
 			"attach at RSE": func(*rapid.T) {
-				dataset, names := rapid.SampledFrom(datasets).Draw(rt, "dataset"), some(files)
+				dataset, names := rapid.SampledFrom(datasets).Draw(t, "dataset"), some(files)
 				run(func(m *didModel) bool {
 					return m.kinds[dataset] != 0 && m.register("ONE", names, true) && m.attach(dataset, names, true, false)
 				}, func() error {
@@ -148,19 +148,19 @@ func TestRandomCommandsAgainstModel(t *testing.T) {
 				})
 			},
 			"detach": func(*rapid.T) {
-				parent := rapid.SampledFrom(slices.Concat(datasets, containers, late)).Draw(rt, "parent")
+				parent := rapid.SampledFrom(slices.Concat(datasets, containers, late)).Draw(t, "parent")
 				names := some(all)
 				if at := m.children(parent); len(at) > 0 { // usually a DID that is attached
-					names = append(names[:rapid.IntRange(0, 1).Draw(rt, "others")], some(at)...)
+					names = append(names[:rapid.IntRange(0, 1).Draw(t, "others")], some(at)...)
 				}
 				run(func(m *didModel) bool { return m.detach(parent, names) }, func() error { return didTry(s, "root", catalogue.DetachDIDs, detachFrom(parent, names...)) })
 			},
 			"delete": func(*rapid.T) {
-				rse, from := rapid.SampledFrom([]string{"ONE", "ONE", "TWO"}).Draw(rt, "rse"), files
-				if at := m.at(rse); len(at) > 0 && rapid.IntRange(0, 3).Draw(rt, "miss") > 0 {
+				rse, from := rapid.SampledFrom([]string{"ONE", "ONE", "TWO"}).Draw(t, "rse"), files
+				if at := m.at(rse); len(at) > 0 && rapid.IntRange(0, 3).Draw(t, "miss") > 0 {
 					from = at
 				}
-				names := rapid.SliceOfNDistinct(rapid.SampledFrom(from), 1, min(3, len(from)), rapid.ID).Draw(rt, "files")
+				names := rapid.SliceOfNDistinct(rapid.SampledFrom(from), 1, min(3, len(from)), rapid.ID).Draw(t, "files")
 				if m.shrinksClosed(rse, names) {
 					return
 				}
@@ -173,13 +173,13 @@ func TestRandomCommandsAgainstModel(t *testing.T) {
 				})
 			},
 			"declare": func(*rapid.T) {
-				rse, name := rapid.SampledFrom([]string{"ONE", "TWO"}).Draw(rt, "rse"), rapid.SampledFrom(files).Draw(rt, "file")
+				rse, name := rapid.SampledFrom([]string{"ONE", "TWO"}).Draw(t, "rse"), rapid.SampledFrom(files).Draw(t, "file")
 				run(func(m *didModel) bool { m.declare(rse, name); return true }, func() error {
 					return didTry(s, "root", catalogue.DeclareBad, badAt(rse, name))
 				})
 			},
 			"status": func(*rapid.T) {
-				name, open := rapid.SampledFrom(all).Draw(rt, "name"), rapid.Bool().Draw(rt, "open")
+				name, open := rapid.SampledFrom(all).Draw(t, "name"), rapid.Bool().Draw(t, "open")
 				run(func(m *didModel) bool {
 					kind, known := m.kinds[name]
 					ok := known && kind != command.TypeFile && m.closed[name] == open
@@ -190,13 +190,13 @@ func TestRandomCommandsAgainstModel(t *testing.T) {
 				})
 			},
 			"end": func(*rapid.T) {
-				name, limit := rapid.SampledFrom(slices.Concat(datasets, containers, late)).Draw(rt, "name"), rapid.Uint32Range(1, 4).Draw(rt, "limit")
+				name, limit := rapid.SampledFrom(slices.Concat(datasets, containers, late)).Draw(t, "name"), rapid.Uint32Range(1, 4).Draw(t, "limit")
 				run(func(m *didModel) bool { return m.end(name) }, func() error { return s.endModelled(name, limit) })
 			},
 			"resurrect": func(*rapid.T) {
-				name, limit := rapid.SampledFrom(slices.Concat(datasets, containers, late)).Draw(rt, "name"), rapid.Uint32Range(1, 4).Draw(rt, "limit")
+				name, limit := rapid.SampledFrom(slices.Concat(datasets, containers, late)).Draw(t, "name"), rapid.Uint32Range(1, 4).Draw(t, "limit")
 				if ended := slices.Sorted(maps.Keys(m.ended)); len(ended) > 0 {
-					name = rapid.SampledFrom(ended).Draw(rt, "ended")
+					name = rapid.SampledFrom(ended).Draw(t, "ended")
 				}
 				run(func(m *didModel) bool { return m.resurrect(name) }, func() error {
 					err := didTry(s, "root", catalogue.ResurrectDIDs, &command.ResurrectDIDs{Limit: limit, Dids: namesOf(name)})
@@ -209,10 +209,10 @@ func TestRandomCommandsAgainstModel(t *testing.T) {
 						m.forget(name)
 					}
 					return true
-				}, func() error { return s.forgetAll(rapid.Uint32Range(1, 4).Draw(rt, "limit")) })
+				}, func() error { return s.forgetAll(rapid.Uint32Range(1, 4).Draw(t, "limit")) })
 			},
 			"times": func(*rapid.T) {
-				name, seconds := rapid.SampledFrom(all).Draw(rt, "name"), rapid.Int64Range(1, 3).Draw(rt, "seconds")
+				name, seconds := rapid.SampledFrom(all).Draw(t, "name"), rapid.Int64Range(1, 3).Draw(t, "seconds")
 				run(func(m *didModel) bool {
 					_, known := m.kinds[name]
 					m.created[name] = seconds * second
@@ -220,8 +220,8 @@ func TestRandomCommandsAgainstModel(t *testing.T) {
 				}, func() error { return setTimes(s, "root", name, map[string]string{did.MetaCreated: clockText(seconds)}) })
 			},
 			"metadata": func(*rapid.T) {
-				name, recursive := rapid.SampledFrom(all).Draw(rt, "name"), rapid.Bool().Draw(rt, "recursive")
-				key, value := did.MetaEvents, rapid.SampledFrom([]string{`5`, `7`, `null`}).Draw(rt, "value") // invariants.Check recounts the sums
+				name, recursive := rapid.SampledFrom(all).Draw(t, "name"), rapid.Bool().Draw(t, "recursive")
+				key, value := did.MetaEvents, rapid.SampledFrom([]string{`5`, `7`, `null`}).Draw(t, "value") // invariants.Check recounts the sums
 				run(func(m *didModel) bool { return m.kinds[name] == command.TypeFile }, func() error {
 					return didTry(s, "root", catalogue.SetMetadata, &command.SetMetadata{Recursive: recursive, Dids: []*command.DIDMetadata{
 						{Scope: "s", Name: name, Set: map[string]string{key: value}},
@@ -229,8 +229,8 @@ func TestRandomCommandsAgainstModel(t *testing.T) {
 				})
 			},
 		})
-		require.NoError(rt, invariants.Check(s.tx))
-		replaytest.Require(rt, s.tx)
+		require.NoError(t, invariants.Check(s.tx))
+		replaytest.Require(t, s.tx)
 	})
 }
 

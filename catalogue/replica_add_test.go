@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	"pgregory.net/rapid"
 
 	"github.com/dapple-catalogue/dapple/catalogue"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
@@ -16,7 +17,7 @@ import (
 
 // newReplicaStore returns a didStore whose RSEs have protocols, with the additional RSEs ND
 // (non-deterministic), VOL (volatile) and A_SCRATCHDISK (open to everybody).
-func newReplicaStore(t *testing.T) *didStore {
+func newReplicaStore(t rapid.TB) *didStore {
 	t.Helper()
 	s := newDIDStore(t)
 	off := false

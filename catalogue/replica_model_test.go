@@ -226,18 +226,18 @@ func (m *replicaModel) matches(t *rapid.T, s *didStore, rses, names []string) {
 // Random commands have the same effect on the catalogue and the model, and refused ones have none.
 func TestReplicasAgainstModel(t *testing.T) {
 	rses, names := []string{"ONE", "TWO"}, []string{"a", "b", "c", "d/e"}
-	rapid.Check(t, func(rt *rapid.T) {
+	rapid.Check(t, func(t *rapid.T) {
 		s := newReplicaStore(t)
 		m := &replicaModel{sizes: map[string]uint64{}, states: map[[2]string]command.ReplicaState{}, bad: map[[2]string]string{}, lost: map[string]bool{}, upload: map[[2]string]bool{}, doubt: map[[2]string]bool{}}
 		some := rapid.SliceOfN(rapid.SampledFrom(names), 1, 3)
 		letter := rapid.SampledFrom([]byte(rse.CounterStates))
-		for range rapid.IntRange(1, 15).Draw(rt, "commands") {
-			rse, chosen, after := rapid.SampledFrom(rses).Draw(rt, "rse"), some.Draw(rt, "names"), m.clone()
+		for range rapid.IntRange(1, 15).Draw(t, "commands") {
+			rse, chosen, after := rapid.SampledFrom(rses).Draw(t, "rse"), some.Draw(t, "names"), m.clone()
 			var (
 				err  error
 				want bool
 			)
-			switch rapid.IntRange(0, 4).Draw(rt, "command") {
+			switch rapid.IntRange(0, 4).Draw(t, "command") {
 			case 0, 1:
 				add, doomed := addTo(rse), map[string]bool{}
 				for _, name := range chosen {
@@ -245,24 +245,24 @@ func TestReplicasAgainstModel(t *testing.T) {
 						doomed[name] = r.Tombstone == did.Obsolete
 					}
 					add.Files = append(add.Files, newFile(name, func(f *command.NewFile) {
-						f.Bytes = rapid.SampledFrom([]uint64{10, 10, 10, 11}).Draw(rt, "bytes")
-						f.State = uint32(letter.Draw(rt, "state"))
+						f.Bytes = rapid.SampledFrom([]uint64{10, 10, 10, 11}).Draw(t, "bytes")
+						f.State = uint32(letter.Draw(t, "state"))
 					}))
 				}
 				want, err = after.add(rse, add.Files, doomed), didTry(s, "root", catalogue.AddReplicas, add)
 			case 2:
 				update := updateAt(rse)
 				for _, name := range chosen {
-					update.Files = append(update.Files, change(name, command.ReplicaState(letter.Draw(rt, "state"))))
+					update.Files = append(update.Files, change(name, command.ReplicaState(letter.Draw(t, "state"))))
 				}
 				want, err = after.update(rse, update.Files), didTry(s, "root", catalogue.UpdateReplicaStates, update)
 			case 3:
 				want, err = after.remove(rse, chosen), didTry(s, "root", catalogue.DeleteReplicas, deleteAt(rse, chosen...))
 			case 4:
 				declaration := badAt(rse, chosen...)
-				declaration.Force = rapid.Bool().Draw(rt, "force")
+				declaration.Force = rapid.Bool().Draw(t, "force")
 				var not []string
-				if rapid.Bool().Draw(rt, "suspicious") {
+				if rapid.Bool().Draw(t, "suspicious") {
 					not = declaredAs(s, "root", catalogue.DeclareSuspicious, &command.DeclareSuspicious{Replicas: declaration.Replicas})
 					require.Len(t, not, after.declare(rse, chosen, false, true))
 				} else {
@@ -272,13 +272,13 @@ func TestReplicasAgainstModel(t *testing.T) {
 				want = true
 			}
 			if (err == nil) != want {
-				rt.Fatalf("got %v, want %v", err, want)
+				t.Fatalf("got %v, want %v", err, want)
 			}
 			if want {
 				m = after
 			}
-			m.matches(rt, s, rses, names)
+			m.matches(t, s, rses, names)
 		}
-		replaytest.Require(rt, s.tx)
+		replaytest.Require(t, s.tx)
 	})
 }

@@ -23,7 +23,7 @@ import (
 func faultyDo[C any](s *didStore, issuer string, run func(changes.Tx, kv.Stamp, C) ([]byte, error), c C) {
 	s.t.Helper()
 	at := s.at(issuer)
-	require.NoError(s.t, txtest.Faults(s.t, s.tx, func(tx changes.Tx) error {
+	require.NoError(s.t, txtest.Faults(s.t.(*testing.T), s.tx, func(tx changes.Tx) error {
 		_, err := run(tx, at, c)
 		return err
 	}))

@@ -219,20 +219,20 @@ func TestManyReportsDelayNoDeletions(t *testing.T) {
 // TestGoodCopiesSurvive does what may happen to two files at three RSEs in any order. A lease never takes the last good copy
 // of a file of which any replica is kept.
 func TestGoodCopiesSurvive(t *testing.T) {
-	rapid.Check(t, func(rt *rapid.T) {
+	rapid.Check(t, func(t *rapid.T) {
 		s := newStore(t)
 		done(s, rse.Add, &command.AddRSE{Name: "FAR", Uuid: txtest.UUID(3)})
 		elements, files := []string{"HERE", "THERE", "FAR"}, []string{"a", "b"}
 		for _, file := range files {
 			s.cache("HERE", file)
 		}
-		for range rapid.IntRange(5, 40).Draw(rt, "steps") {
-			s.now += int64(rapid.SampledFrom([]int{1, 60, 6 * 86400}).Draw(rt, "seconds")) * second
-			element, file := rapid.SampledFrom(elements).Draw(rt, "RSE"), rapid.SampledFrom(files).Draw(rt, "file")
+		for range rapid.IntRange(5, 40).Draw(t, "steps") {
+			s.now += int64(rapid.SampledFrom([]int{1, 60, 6 * 86400}).Draw(t, "seconds")) * second
+			element, file := rapid.SampledFrom(elements).Draw(t, "RSE"), rapid.SampledFrom(files).Draw(t, "file")
 			at := []*command.ReplicaAt{{Scope: "s", Name: file, Rse: element}}
-			switch rapid.SampledFrom([]string{"add", "want", "end", "copy", "suspicious", "damaged", "bad", "read", "obsolete", "delete", "delete"}).Draw(rt, "step") {
+			switch rapid.SampledFrom([]string{"add", "want", "end", "copy", "suspicious", "damaged", "bad", "read", "obsolete", "delete", "delete"}).Draw(t, "step") {
 			case "add":
-				tombstone := rapid.SampledFrom([]int64{0, 1, s.now}).Draw(rt, "tombstone")
+				tombstone := rapid.SampledFrom([]int64{0, 1, s.now}).Draw(t, "tombstone")
 				_, _ = try(s, catalogue.AddReplicas, &command.AddReplicas{Rse: element, Files: []*command.NewFile{{Scope: "s", Name: file, Bytes: 10, Tombstone: tombstone}}})
 			case "want":
 				s.ids++
@@ -241,7 +241,7 @@ func TestGoodCopiesSurvive(t *testing.T) {
 				})
 			case "end":
 				if s.ids > 0 {
-					_, _ = try(s, rule.Delete, &command.DeleteRule{Id: txtest.UUID(byte(rapid.IntRange(1, int(s.ids)).Draw(rt, "rule")))})
+					_, _ = try(s, rule.Delete, &command.DeleteRule{Id: txtest.UUID(byte(rapid.IntRange(1, int(s.ids)).Draw(t, "rule")))})
 					s.issuer = ""
 					done(s, rule.CarryOut, &command.CarryOutRules{Limit: 100})
 					s.issuer = "root"
@@ -255,11 +255,11 @@ func TestGoodCopiesSurvive(t *testing.T) {
 			case "bad":
 				_, _ = try(s, catalogue.DeclareBad, &command.DeclareBad{Reason: "broken", Replicas: at})
 			case "read":
-				s.setReadable(element, rapid.Bool().Draw(rt, "readable"))
+				s.setReadable(element, rapid.Bool().Draw(t, "readable"))
 			case "obsolete":
 				_, _ = try(s, catalogue.SetTombstones, &command.SetTombstones{Replicas: at})
 			case "delete":
-				s.deleteSome(rt, files)
+				s.deleteSome(t, files)
 			}
 		}
 	})

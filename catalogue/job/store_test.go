@@ -1,10 +1,9 @@
 package job_test
 
 import (
-	"testing"
-
 	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/proto"
+	"pgregory.net/rapid"
 
 	"github.com/dapple-catalogue/dapple/catalogue"
 	"github.com/dapple-catalogue/dapple/catalogue/account"
@@ -23,7 +22,7 @@ const second = 1_000_000
 
 // store runs commands as the state machine does: rules follow each.
 type store struct {
-	t        *testing.T
+	t        rapid.TB
 	tx       *txtest.Tx
 	revision uint64
 	now      int64
@@ -34,7 +33,7 @@ type store struct {
 }
 
 // newStore returns a catalogue with the scope s, the RSEs HERE and THERE, and files at HERE.
-func newStore(t *testing.T, files ...string) *store {
+func newStore(t rapid.TB, files ...string) *store {
 	s := &store{t: t, tx: txtest.New(), now: 1_000 * second, issuer: "root"}
 	done(s, catalogue.Genesis, &command.Genesis{
 		ClusterId: txtest.UUID(1), RootIdentity: "ddmlab", RootPassword: "$argon2id$hash", KeyId: "key-1", KeySeed: make([]byte, 32),

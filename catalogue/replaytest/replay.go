@@ -250,7 +250,15 @@ func (m *State) scanDID(t require.TestingT, v kv.View, ref kv.Ref, name did.Full
 	}
 }
 
-// Require checks that the feed describes the state of the catalogue.
+// Require checks that the feed describes the state of the catalogue. The feed's reader may keep a tombstone that
+// the catalogue has removed, because no event shows that (docs/reference/formats.md).
 func Require(t require.TestingT, v kv.View) {
-	require.Equal(t, Scan(t, v), Replay(t, v))
+	stored, replayed := Scan(t, v), Replay(t, v)
+	for at, r := range replayed.Replicas {
+		if stored.Replicas[at].Tombstone == 0 {
+			r.Tombstone = 0
+			replayed.Replicas[at] = r
+		}
+	}
+	require.Equal(t, stored, replayed)
 }

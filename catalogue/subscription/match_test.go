@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/proto"
+	"pgregory.net/rapid"
 
 	"github.com/dapple-catalogue/dapple/catalogue"
 	"github.com/dapple-catalogue/dapple/catalogue/account"
@@ -23,12 +24,12 @@ import (
 
 // store runs commands as the state machine does: rules and subscriptions follow each.
 type store struct {
-	t  *testing.T
+	t  rapid.TB
 	tx *txtest.Tx
 	at kv.Stamp
 }
 
-func newStore(t *testing.T) *store {
+func newStore(t rapid.TB) *store {
 	s := &store{t: t, tx: txtest.New(), at: kv.Stamp{Revision: 1, Time: 1_000_000, Issuer: "root"}}
 	done(s, catalogue.Genesis, &command.Genesis{
 		Schema: kv.SchemaVersion, Features: kv.NewestFeatureLevel, ClusterId: txtest.UUID(1), RootIdentity: "root", RootPassword: "$hash", KeyId: "k", KeySeed: make([]byte, 32),

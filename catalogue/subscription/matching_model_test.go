@@ -33,7 +33,7 @@ func (d *modelDataset) compare() {
 // Datasets have the rules that a model without queues and feature levels gives them, whatever the order of
 // subscriptions, new datasets, edits and marks.
 func TestSubscriptionsFollowTheModel(t *testing.T) {
-	rapid.Check(t, func(r *rapid.T) {
+	rapid.Check(t, func(t *rapid.T) {
 		s := newStore(t)
 		datasets, names, subscribed := map[string]*modelDataset{}, []string{}, false
 		settle := func() {
@@ -48,8 +48,8 @@ func TestSubscriptionsFollowTheModel(t *testing.T) {
 			}
 			return fmt.Sprintf("%q", text)
 		}
-		for step := range rapid.IntRange(1, 25).Draw(r, "steps") {
-			switch action := rapid.SampledFrom([]string{"add", "edit", "edit", "mark", "wait", "subscribe"}).Draw(r, "action"); {
+		for step := range rapid.IntRange(1, 25).Draw(t, "steps") {
+			switch action := rapid.SampledFrom([]string{"add", "edit", "edit", "mark", "wait", "subscribe"}).Draw(t, "action"); {
 			case action == "subscribe" && !subscribed:
 				settle() // what was edited before does not count
 				s.subscribe("one", `{"project": ["a$"]}`, &command.RuleOptions{RseExpression: "ONE", Copies: 1})
@@ -60,7 +60,7 @@ func TestSubscriptionsFollowTheModel(t *testing.T) {
 				}
 			case action == "add":
 				name := fmt.Sprint("d", step)
-				d := &modelDataset{project: value.Draw(r, "project")}
+				d := &modelDataset{project: value.Draw(t, "project")}
 				s.make("s", name, map[string]string{"project": set(d.project)})
 				if subscribed {
 					d.compare()
@@ -74,14 +74,14 @@ func TestSubscriptionsFollowTheModel(t *testing.T) {
 					}
 				}
 			case len(names) > 0:
-				name := rapid.SampledFrom(names).Draw(r, "name")
+				name := rapid.SampledFrom(names).Draw(t, "name")
 				d := datasets[name]
 				if action == "mark" {
 					d.marked = true
 					s.edit(name, map[string]string{"is_new": "true"})
 					break
 				}
-				d.project, d.campaign = value.Draw(r, "project"), rapid.SampledFrom([]string{"", "x"}).Draw(r, "campaign")
+				d.project, d.campaign = value.Draw(t, "project"), rapid.SampledFrom([]string{"", "x"}).Draw(t, "campaign")
 				s.edit(name, map[string]string{"project": set(d.project), "campaign": set(d.campaign)})
 			}
 		}

@@ -84,6 +84,7 @@ func (m *Machine) applyEntry(entry *raft.Log) (any, error) {
 		m.state.members, m.state.membersChanged = members, true
 	}
 	m.state.advanceTo(position{entry.Index, entry.Term})
+	m.state.terms.noteEntry(entry)
 	return answer, m.Err() // do not commit if Pebble has reported corruption during a read
 }
 
@@ -94,17 +95,21 @@ func (m *Machine) checkUsable() error {
 	return m.Err()
 }
 
-func (m *Machine) applyCommands(entry *raft.Log) ([]command.Result, error) {
+func (m *Machine) applyCommands(entry *raft.Log) (results []command.Result, err error) {
 	deaths := m.suspect.Next(entry.Index, entry.Term)
-	decoded, err := command.DecodeEntry(entry.Data)
-	if err != nil {
-		return nil, err
-	}
-	if deaths > 0 {
-		if err := m.checkSuspectEntry(entry.Index, deaths, decoded.Commands); err != nil {
-			return nil, err
+	err = command.UseEntry(entry.Data, func(decoded command.Entry) (err error) {
+		if deaths > 0 {
+			if err := m.checkSuspectEntry(entry.Index, deaths, decoded.Commands); err != nil {
+				return err
+			}
 		}
-	}
+		results, err = m.applyDecoded(entry.Index, decoded)
+		return err
+	})
+	return results, err
+}
+
+func (m *Machine) applyDecoded(index uint64, decoded command.Entry) (_ []command.Result, err error) {
 	// Record whether the timestamps of log entries have stopped advancing, as they do after the leader's clock was
 	// set back. Such a leader stamps each entry one microsecond after the previous one, so that also counts as
 	// stopped.
@@ -120,7 +125,7 @@ func (m *Machine) applyCommands(entry *raft.Log) ([]command.Result, error) {
 		if err := m.reader.sequential.endRun(); err != nil {
 			return nil, err
 		}
-		if results[i], err = m.applyCommand(entry.Index, c); err != nil {
+		if results[i], err = m.applyCommand(index, c); err != nil {
 			return nil, fmt.Errorf("command %d, %s: %w", i, c.Type, err)
 		}
 	}

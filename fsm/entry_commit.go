@@ -32,11 +32,15 @@ func (m *Machine) commitBatch() error {
 	}
 	if st.termsChanged {
 		tx.Put(kv.LocalKey(localTerms), appendTimeline(nil, st.terms))
+		tx.Put(kv.LocalKey(localChecksums), appendChecksums(nil, st.terms))
 	}
 	if m.cfg.beforeCommit != nil {
 		m.cfg.beforeCommit(tx)
 	}
-	batch := s.db.NewBatchWithSize(tx.size() + batchOverhead*(len(tx.changes)+1))
+	// Pebble keeps the buffer of a batch for the next one, which may be a little larger, until a much smaller one uses it.
+	size := tx.size() + batchOverhead*(len(tx.changes)+1)
+	kept := min(max(1<<20, 4*size), maxReusedBytes)
+	batch := s.db.NewBatchWithSize(size+min(size, kept)/8, pebble.WithMaxRetainedSizeBytes(kept))
 	defer batch.Close()
 	keys, err := tx.writeTo(batch, m.noteWrite)
 	if err == nil {
@@ -103,4 +107,7 @@ const batchOverhead = 12
 
 // commitBytes is the size of the buffered, uncommitted writes at which the state machine commits them before the
 // end of the batch of log entries, so that large entries cannot exhaust memory.
-const commitBytes = 16 << 20
+const commitBytes = 2 << 20
+
+// maxReusedBytes bounds the memory that the overlay's arena and Pebble's batch each keep for the next commit.
+const maxReusedBytes = 8 << 20

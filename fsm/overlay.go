@@ -6,6 +6,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/buffers"
 	"github.com/dapple-catalogue/dapple/internal/catalogue/share"
 
 	"github.com/cockroachdb/pebble/v2"
@@ -61,6 +62,10 @@ type undo struct {
 // maxReusedIndexes is the largest number of keys at which the overlay reuses its key-to-change map for the next batch.
 const maxReusedIndexes = 1 << 14
 
+// maxReusedChanges is the largest number of keys at which the overlay reuses its lists of changes, which take about
+// 100 bytes per key.
+const maxReusedChanges = 1 << 17
+
 func newOverlay(base kv.View) *overlay {
 	return &overlay{base: base, indexes: map[string]int{}}
 }
@@ -89,6 +94,9 @@ func (o *overlay) reset() {
 	if len(o.indexes) > maxReusedIndexes {
 		// Replace a large map instead of clearing it: the cost of clear depends on the map's peak size.
 		o.indexes = map[string]int{}
+	}
+	if cap(o.changes) > maxReusedChanges {
+		o.changes, o.journal, o.order = nil, nil, keyOrders{}
 	}
 	clear(o.indexes)
 	clear(o.changes)
@@ -256,14 +264,18 @@ func (o *overlay) writeTo(batch *pebble.Batch, noted func(*change)) (keys int, e
 // arena allocates copies of byte slices, which stay valid until reset.
 type arena struct {
 	chunk []byte
+	full  [][]byte
 	used  int
 }
 
 const arenaChunk = 1 << 20
 
+var arenaChunks buffers.Pool
+
 func (a *arena) copy(b []byte) []byte {
 	if len(b) > cap(a.chunk)-len(a.chunk) {
-		a.chunk = make([]byte, 0, max(arenaChunk, len(b)))
+		a.full = append(a.full, a.chunk)
+		a.chunk = arenaChunks.Get(max(arenaChunk, len(b)))
 	}
 	start := len(a.chunk)
 	a.chunk = append(a.chunk, b...)
@@ -271,5 +283,10 @@ func (a *arena) copy(b []byte) []byte {
 	return a.chunk[start:len(a.chunk):len(a.chunk)]
 }
 
-// reset allows the memory to be used again; the last chunk is kept.
-func (a *arena) reset() { a.chunk, a.used = a.chunk[:0], 0 }
+// reset allows the memory to be used again. It keeps the last chunk, and returns some others to the pool.
+func (a *arena) reset() {
+	for _, chunk := range a.full[:min(len(a.full), maxReusedBytes/arenaChunk)] {
+		arenaChunks.Put(chunk)
+	}
+	a.chunk, a.full, a.used = a.chunk[:0], nil, 0
+}

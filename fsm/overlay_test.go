@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"testing"
+	"unsafe"
 
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
@@ -161,4 +162,18 @@ func TestOverlayIsUsedAgain(t *testing.T) {
 		require.Zero(t, o.size())
 		require.False(t, o.hasWritten())
 	}
+}
+
+// One very large command must not raise a node's memory for good.
+func TestOverlayReleasesTheMemoryOfALargeCommand(t *testing.T) {
+	o := newOverlay(txtest.New())
+	for i := range 300_000 {
+		o.Put(fmt.Appendf(nil, "k%07d", i), nil)
+	}
+	o.reset()
+	kept := cap(o.changes)*int(unsafe.Sizeof(change{})) + cap(o.journal)*int(unsafe.Sizeof(undo{}))
+	require.Less(t, kept, 16<<20)
+
+	o.Put([]byte("k"), []byte("v"))
+	require.Equal(t, []pair{{"k", "v"}}, scanAll(t, o, nil, nil))
 }

@@ -86,7 +86,7 @@ func FuzzMachineRecords(f *testing.F) {
 	f.Add(appendPosition(nil, position{index: 300, term: 2}))
 	f.Add(appendMembership(nil, membership{index: 5, servers: servers}))
 	f.Add(raft.EncodeConfiguration(raft.Configuration{Servers: servers}))
-	f.Add(appendTimeline(nil, timeline{{1, 1, 9}, {3, 10, 300}}))
+	f.Add(appendTimeline(nil, timeline{{term: 1, first: 1, last: 9}, {term: 3, first: 10, last: 300}}))
 	f.Add(appendSession(nil, &session{
 		member: Member{Node: "n1", Version: "1"}, lowest: 4, closed: []command.SessionID{{1}},
 		kept: []keptResult{{5, command.Result{Index: 9, Message: "no", Repeated: true, Payload: []byte{1}}}},

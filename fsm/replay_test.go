@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
@@ -63,6 +64,9 @@ func TestReplayOfReleases(t *testing.T) {
 			if level >= kv.Level15 {
 				checkLogHasConfinedAccounts(t, logs[level])
 			}
+			if level >= kv.Level16 {
+				checkLogUsesLevel16(t, logs[level])
+			}
 			newApplyProbe(t).replay(t, logs[level])
 		})
 	}
@@ -75,7 +79,7 @@ func (p *applyProbe) replay(t *testing.T, log []loggedEntry) {
 	reported := map[string]bool{}
 	for _, e := range log {
 		_, now := p.apply(t, e.Data)
-		if now.Code != command.CodeTooFewCopies { // level 11 knows no keep_copies
+		if now.Code != command.CodeTooFewCopies && !reportsTooFewCopies(t, e.Data) { // level 11 knows no keep_copies
 			require.LessOrEqual(t, p.spent.objects, p.spent.work+p.spent.extra, "entry %d: level 12 must accept what level 11 accepts", p.index)
 		}
 		if now == e.Outcome {
@@ -89,6 +93,18 @@ func (p *applyProbe) replay(t *testing.T, log []loggedEntry) {
 			t.Errorf("%s: entry %d, issuer %q, %.300v\nrecorded: %+v\nnow:      %+v", what, p.index, c.Issuer, message, e.Outcome, now)
 		}
 	}
+}
+
+// reportsTooFewCopies reports whether an entry is a deletion that succeeds although keep_copies refuses its items.
+func reportsTooFewCopies(t *testing.T, data []byte) bool {
+	t.Helper()
+	c := onlyCommand(t, data)
+	if c.Type != command.TypeDeleteReplicas {
+		return false
+	}
+	var deletion command.DeleteReplicas
+	require.NoError(t, unmarshalPayload(c.Payload, &deletion))
+	return deletion.Report && deletion.KeepCopies > 0
 }
 
 // checkLogIsComplete checks that every type of command succeeds at a level, and that all kinds of account succeed
@@ -170,4 +186,26 @@ func checkLogHasConfinedAccounts(t *testing.T, log []loggedEntry) {
 		assert.True(t, done[wanted], "no %s of a confined account succeeds", wanted)
 	}
 	assert.GreaterOrEqual(t, refused, 10)
+}
+
+// checkLogUsesLevel16 checks that a registration sets metadata, and that an RSE gets a long list of applications.
+// checkLogIsComplete covers the API keys.
+func checkLogUsesLevel16(t *testing.T, log []loggedEntry) {
+	t.Helper()
+	var setsMetadata, listsMany bool
+	for _, e := range log {
+		switch c := onlyCommand(t, e.Data); {
+		case e.Outcome.Code != command.CodeOK:
+		case c.Type == command.TypeAddReplicas:
+			var add command.AddReplicas
+			require.NoError(t, unmarshalPayload(c.Payload, &add))
+			setsMetadata = setsMetadata || len(add.Files[0].SetMeta) > 0
+		case c.Type == command.TypeSetRSEAttribute:
+			var set command.SetRSEAttribute
+			require.NoError(t, unmarshalPayload(c.Payload, &set))
+			listsMany = listsMany || len(set.Value) > names.MaxText
+		}
+	}
+	assert.True(t, setsMetadata, "no registration with set_meta succeeds")
+	assert.True(t, listsMany, "no RSE gets a long list of applications")
 }

@@ -6,6 +6,7 @@ import (
 	"io"
 
 	"github.com/dapple-catalogue/dapple/fsm/archive"
+	"github.com/dapple-catalogue/dapple/internal/process/halt"
 
 	"github.com/hashicorp/raft"
 )
@@ -62,9 +63,8 @@ func (m *Machine) installSnapshot(from *receivedSnapshot) error {
 		}
 		return errors.Join(err, m.folder.remove(name))
 	}
-	if st.terms.contradictsEntry(m.state.applied) {
-		have := m.state.applied
-		m.latchFailure(errDiverged(have.index, have.term, st.terms.termAt(have.index)))
+	if index, found := m.state.terms.forkFrom(st.terms); found {
+		m.latchFailure(fmt.Errorf("%w: the leader's snapshot has other entries from index %d on", halt.ErrDiverged, index))
 		return errors.Join(m.Err(), s.close(), m.folder.remove(name))
 	}
 	if err := m.checkReceived(st, from.at); err != nil {

@@ -122,6 +122,13 @@ type snapshotStreams struct {
 	latest *receivedSnapshot // the last received snapshot, until it is installed; a newer one replaces it
 }
 
+// IsCopying reports whether the machine is writing, sending or receiving a snapshot, or holds a copy for a backup.
+func (m *Machine) IsCopying() bool {
+	m.streams.mu.Lock()
+	defer m.streams.mu.Unlock()
+	return len(m.streams.open) > 0
+}
+
 func (s *snapshotStreams) addStream(stream any) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -18,7 +18,11 @@ const maxSpans = 1024
 
 // span records that the state has applied entries of one term from index first to last. The terms
 // between two spans are unknown, because Raft's own no-ops never reach the state machine.
-type span struct{ term, first, last uint64 }
+type span struct {
+	term, first, last uint64
+	// checksum is that of the first entry, or 0 if it is not known. It tells two leaders of one term apart.
+	checksum uint64
+}
 
 // timeline lists the Raft terms whose entries the state machine has applied, in ascending order. Two states whose
 // timelines contradict each other have applied different entries. Snapshots carry it; digests leave it out.
@@ -31,7 +35,7 @@ func (t timeline) extendTo(p position) (timeline, bool) {
 		t[k-1].last = max(t[k-1].last, p.index)
 		return t, false
 	}
-	t = append(t, span{p.term, p.index, p.index})
+	t = append(t, span{term: p.term, first: p.index, last: p.index})
 	return t[max(0, len(t)-maxSpans):], true
 }
 
@@ -87,11 +91,14 @@ func loadTimeline(v kv.View, at position) (t timeline, changed bool, err error) 
 	if err == nil && found {
 		t, err = parseTimeline(value)
 	}
+	if err == nil {
+		err = t.loadChecksums(v)
+	}
 	if err != nil || at.index == 0 {
 		return nil, false, err
 	}
 	if k := len(t); k == 0 || t[k-1].term != at.term {
-		return timeline{{at.term, at.index, at.index}}, true, nil
+		return timeline{{term: at.term, first: at.index, last: at.index}}, true, nil
 	}
 	t, _ = t.extendTo(at)
 	return t, false, nil

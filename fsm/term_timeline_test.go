@@ -114,14 +114,14 @@ func TestSnapshotOfTheSameTimelineIsInstalled(t *testing.T) {
 // A store that a program without timelines has written on begins a timeline of its own.
 func TestTimelineOfAnEarlierProgram(t *testing.T) {
 	v := txtest.New()
-	for name, stored := range map[string]timeline{"none": nil, "of an earlier term": {{2, 1, 50}}} {
+	for name, stored := range map[string]timeline{"none": nil, "of an earlier term": {{term: 2, first: 1, last: 50}}} {
 		if stored != nil {
 			v.Put(kv.LocalKey(localTerms), appendTimeline(nil, stored))
 		}
 		got, changed, err := loadTimeline(v, position{90, 4})
 		require.NoError(t, err, name)
 		require.True(t, changed, name)
-		require.Equal(t, timeline{{4, 90, 90}}, got, name)
+		require.Equal(t, timeline{{term: 4, first: 90, last: 90}}, got, name)
 		require.False(t, got.contradictsEntry(position{50, 3}), name)
 	}
 	_, err := parseTimeline([]byte{localFormat, 3, 1})

@@ -115,7 +115,7 @@ func (f throttledFS) Create(name string, category vfs.DiskWriteCategory) (vfs.Fi
 	if err != nil || category != compactionWrites && category != flushWrites {
 		return file, err
 	}
-	return &throttledFile{File: file, throttle: f.throttle, category: category, resumed: time.Now()}, nil
+	return &throttledFile{File: newBufferedFile(file), throttle: f.throttle, category: category, resumed: time.Now()}, nil
 }
 
 // throttledFile is a file that one compaction or flush writes.

@@ -58,6 +58,7 @@ func TestRolledBackMemberRejoins(t *testing.T) {
 	testrun.Slow(t)
 	t.Parallel()
 	f := newFleet(t, "a", "b", "c")
+	f.tweak = func(c *Config) { c.RecallTime = patience } // a node that gets no response in time starts without the check
 	f.startAll()
 	f.voters(3)
 	for _, name := range []string{f.followers()[0], f.leader()} {

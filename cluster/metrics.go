@@ -97,7 +97,7 @@ func oneIf(is bool) float64 {
 
 // Collectors returns the metrics of consensus, membership and transport, to be registered once.
 func (n *Node) Collectors() []prometheus.Collector {
-	return slices.Concat([]prometheus.Collector{n.watch.Restarts, membershipCollector{n}}, n.Writer.Collectors(), n.Reader.Collectors(),
+	return slices.Concat([]prometheus.Collector{n.watch.Restarts, n.watch.StallHandovers, membershipCollector{n}}, n.Writer.Collectors(), n.Reader.Collectors(),
 		n.newGauges(), n.core.Collectors())
 }
 

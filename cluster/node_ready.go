@@ -32,6 +32,9 @@ func (n *Node) ReadyWithout(ctx context.Context) ([]Missing, error) {
 	if phase := n.core.Phase(); phase != "" {
 		return nil, command.Errorf(command.CodeNotReady, "%s", phase)
 	}
+	if err := n.CheckStall(); err != nil {
+		return nil, err
+	}
 	v := n.core.Leadership.Get()
 	var c commitMessage
 	switch {
@@ -53,7 +56,7 @@ func (n *Node) ReadyWithout(ctx context.Context) ([]Missing, error) {
 	if c.NotReady != "" {
 		return nil, command.Errorf(command.CodeNotReady, "%s", c.NotReady)
 	}
-	if err := n.core.Config.Machine.WaitApplied(ctx, c.Commit); err != nil {
+	if err := n.AwaitUnlessStalled(ctx, c.Commit); err != nil {
 		return nil, &command.Error{Code: command.CodeNotReady, Err: err, Message: "this node has not caught up with the leader"}
 	}
 	if err := n.time.checkClock(ctx); err != nil {

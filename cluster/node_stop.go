@@ -42,7 +42,7 @@ func (n *Node) HandOver(ctx context.Context) {
 // handOver transfers leadership to the healthiest other voter, so that writes resume at once.
 func (n *Node) handOver(ctx context.Context) {
 	c := n.core.Raft()
-	if c == nil || c.State() != raft.Leader || n.core.Ctx.Err() != nil {
+	if c == nil || c.State() != raft.Leader || n.core.Leadership.Get().Stalled || n.core.Ctx.Err() != nil {
 		return
 	}
 	n.watch.Probe()

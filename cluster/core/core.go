@@ -41,6 +41,7 @@ type Core struct {
 	RaftSince  atomic.Pointer[time.Time] // when Raft was started
 	HandedOver atomic.Pointer[time.Time] // when this node last began to hand the leadership over
 	Takeovers  atomic.Uint64             // elections that this node has won without a leadership transfer
+	Resigned   atomic.Uint64             // the last term that this node has given up because its log stalled
 
 	running  atomic.Pointer[Raft]
 	applying atomic.Pointer[time.Time] // start of the batch being applied, on the monotonic clock; nil between batches

@@ -25,7 +25,7 @@ func (c *Core) replaceDeadLeaders() {
 	for {
 		v := c.Leadership.Get()
 		var again <-chan time.Time
-		if v.LeaderID != "" && v.LeaderID != c.ServerID() && !c.Stopping.Load() {
+		if v.LeaderID != "" && v.LeaderID != c.ServerID() && !v.Stalled && !c.Stopping.Load() {
 			again = time.After(c.replaceIfDead(v))
 		}
 		select {

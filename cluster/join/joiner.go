@@ -79,5 +79,6 @@ func (j *Joiner) Stay() {
 	j.Tasks.Go(j.announceToLeaders)
 	j.Tasks.Go(j.watchOwnMembership)
 	j.Tasks.Go(j.watchRemoval)
+	j.Tasks.Go(j.watchHistory)
 	j.Tasks.Go(j.keepMemory)
 }

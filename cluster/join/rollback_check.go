@@ -3,6 +3,7 @@ package join
 import (
 	"cmp"
 	"context"
+	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -39,8 +40,8 @@ const (
 
 // checkOwnProgress detects a start from an outdated data folder: it asks the other members how much of the log
 // this node had acknowledged. If the node now lacks such entries, it gets a new server id and must rejoin. It
-// returns an error if another process runs as this node. The wait ends when the responding members and this node
-// are a majority, or after Config.RecallTime plus an allowance for network latency.
+// returns an error if another process runs as this node, or if the cluster has another history. The wait ends when
+// the responding members and this node are a majority, or after Config.RecallTime plus an allowance for latency.
 func (j *Joiner) checkOwnProgress() error {
 	q, err := j.RecallQuestion()
 	if err != nil {
@@ -50,8 +51,15 @@ func (j *Joiner) checkOwnProgress() error {
 	if err := j.Displaced(responses); err != nil {
 		return err
 	}
+	if err := j.checkHistory(responses); err != nil {
+		return err
+	}
 	for _, a := range responses {
+		_, forked := j.forkOf(a)
 		switch {
+		case forked:
+			// That member is in a minority so far, and its log and memory belong to another history. If this node
+			// stopped or gave up its vote for that, the majority might never elect a leader.
 		case a.Contradicts, j.logContradicts(a.Last):
 			return errTwoHistories(a.ServerID)
 		case nodefile.IsLost(held, a.Had, a.Voters):
@@ -212,7 +220,7 @@ func (j *Joiner) HandleRecall(ctx context.Context, body []byte) (command.Code, [
 	}
 	a := RecallAnswer{
 		ServerID: j.ServerID(), Run: j.Run, Had: j.Remembered()[q.ServerID], Voters: j.KnownVoters(), Address: j.AddressOf(q.ServerID),
-		Elsewhere: j.Elsewhere(ctx, q.ServerID, q.Run),
+		Elsewhere: j.Elsewhere(ctx, q.ServerID, q.Run), History: hex.EncodeToString(j.History()),
 	}
 	// Compare the logs only if there is a leader: without one, it is not known which log is the right one.
 	if j.Leadership.Get().LeaderID != "" {
@@ -328,6 +336,9 @@ type RecallAnswer struct {
 	Later *LaterMembership `json:"later,omitempty"`
 	// Contradicts is set if the responding member's log conflicts with the last entry of the asking member's log.
 	Contradicts bool `json:"contradicts,omitempty"`
+	// History describes the entries that the responding member has applied (Core.History), in hexadecimal. Earlier
+	// releases send none.
+	History string `json:"history,omitempty"`
 	// Elsewhere is the address at which another process responds with the asking member's server id, or empty.
 	Elsewhere string `json:"elsewhere,omitempty"`
 	// replacedBy is the address of a node that refused the request because it now belongs to a new cluster, which

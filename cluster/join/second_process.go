@@ -1,6 +1,7 @@
 package join
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -40,8 +41,8 @@ func (j *Joiner) Elsewhere(ctx context.Context, id, run string) string {
 }
 
 // watchOwnMembership checks this node's membership whenever it has lacked a leader for a while. The node may
-// have been removed, or replaced by a process with a copy of its folder. If that process is gone, this node
-// announces its address again.
+// have another history than the cluster, have been removed, or have been replaced by a process with a copy of its
+// folder. If that process is gone, this node announces its address again.
 func (j *Joiner) watchOwnMembership() {
 	for j.Ctx.Err() == nil {
 		v := j.Leadership.Get()
@@ -64,7 +65,7 @@ func (j *Joiner) checkOwnMembership() {
 		return // skip the check; if the Raft log is damaged, its store stops the node anyway
 	}
 	responses := j.AskRecall(q)
-	if err := j.Displaced(responses); err != nil {
+	if err := cmp.Or(j.Displaced(responses), j.checkHistory(responses)); err != nil {
 		j.Fail(err)
 		return
 	}

@@ -90,9 +90,14 @@ type Store struct {
 	// the last measurement, or zero if no append runs. stuck is the duration counted until then.
 	looked time.Time
 	stuck  time.Duration
+	bytes  int              // size of the running append
 	mean   float64          // recent mean size of an entry in bytes
 	sizes  logSizes         // sizes of the newest entries
 	writes [2]time.Duration // durations of the last two write transactions, newest first
+	slow   slowWrite
+	// transactions counts those that run or wait. progressed is when the first of them began, or another one ended.
+	transactions int
+	progressed   time.Time
 }
 
 // Open verifies and opens the store of a data folder, or creates it. seconds receives the duration of each
@@ -221,7 +226,7 @@ func (s *Store) storeAndMeasure(logs []*raft.Log) error {
 	}
 	start := time.Now()
 	s.mu.Lock()
-	s.looked, s.stuck = start, 0
+	s.looked, s.stuck, s.bytes = start, 0, recordBytes(logs)
 	s.mu.Unlock()
 	err := s.appendEntries(logs)
 	if err == nil {
@@ -229,6 +234,7 @@ func (s *Store) storeAndMeasure(logs []*raft.Log) error {
 	}
 	s.mu.Lock()
 	s.looked = time.Time{}
+	s.slow.note(start)
 	for _, l := range logs {
 		s.mean += (float64(storedBytes(l)) - s.mean) / 256 // covers the last few hundred entries
 		if err == nil {
@@ -245,15 +251,23 @@ func (s *Store) isOwnChange(logs []*raft.Log) bool {
 	return s.Leads != nil && s.Leads() && slices.ContainsFunc(logs, func(l *raft.Log) bool { return l.Type == raft.LogConfiguration })
 }
 
-// appendEntries appends entries to the Raft log under the write lock. Tests can inject a failure with
-// RefuseAppend.
+// appendEntries appends entries to the Raft log under the write lock.
 func (s *Store) appendEntries(logs []*raft.Log) error {
-	if s.RefuseAppend != nil {
-		if err := s.RefuseAppend(); err != nil {
-			return s.noteFailure(err, false)
-		}
+	if err := s.injectFault(); err != nil {
+		return err
 	}
 	return s.withWriteLock(func() error { return s.appendLocked(logs) })
+}
+
+// injectFault lets tests delay or fail a write with RefuseAppend.
+func (s *Store) injectFault() error {
+	if s.RefuseAppend == nil {
+		return nil
+	}
+	if err := s.RefuseAppend(); err != nil {
+		return s.noteFailure(err, false)
+	}
+	return nil
 }
 
 // FirstIndex returns the index of the first entry, 0 if there is none.

@@ -23,6 +23,9 @@ func (r *Reader) ReadIndex(ctx context.Context) (uint64, error) {
 			}
 			return 0, err
 		}
+		if v.Stalled {
+			return 0, errStalled
+		}
 		if err := r.watch.NoQuorum(); err != nil { // fail at once if no leader can be asked, because clients may retry often
 			return 0, err
 		}
@@ -37,6 +40,38 @@ func (r *Reader) ReadIndex(ctx context.Context) (uint64, error) {
 			return 0, err
 		}
 	}
+}
+
+var errStalled = command.Errorf(command.CodeNotReady,
+	"this node has not caught up with the leader, because its disk has stalled; retry, or ask another node")
+
+// CheckStall returns a *command.Error while this node has heard a later leader, and cannot follow it because a write
+// to its log hangs. Waiting for a log index is then futile.
+func (r *Reader) CheckStall() error {
+	if r.Leadership.Get().Stalled {
+		return errStalled
+	}
+	return nil
+}
+
+// AwaitUnlessStalled waits until the state has applied index. It fails if ctx or the node ends, or as soon as CheckStall
+// would.
+func (r *Reader) AwaitUnlessStalled(ctx context.Context, index uint64) error {
+	for r.Config.Machine.AppliedIndex() < index {
+		v := r.Leadership.Get()
+		if v.Stalled {
+			return errStalled
+		}
+		wait, cancel := context.WithCancel(ctx)
+		stop := context.AfterFunc(v.Epoch, cancel) // a stall begins a new epoch
+		err := r.Config.Machine.WaitApplied(wait, index)
+		stop()
+		cancel()
+		if r.Leadership.Get().Epoch == v.Epoch {
+			return err
+		}
+	}
+	return nil
 }
 
 // IsSingleServer reports whether this node is the only member, and has applied the entries of earlier terms. Its

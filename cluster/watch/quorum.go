@@ -25,7 +25,7 @@ func (w *Watcher) hasQuorum() bool {
 // Raft names a lost leader until its timeout ends, so that leader does not count once the majority is missing too.
 func (w *Watcher) KnowsLeader() bool {
 	v := w.Leadership.Get()
-	return v.Leading || v.LeaderID != "" && (w.hasQuorum() || w.liveLeader(v) != "") || w.ReportedLeader() != ""
+	return v.Leading || v.Stalled || v.LeaderID != "" && (w.hasQuorum() || w.liveLeader(v) != "") || w.ReportedLeader() != ""
 }
 
 // quorumLoss tracks since when a majority of the voters has been unreachable, and whether that was logged.

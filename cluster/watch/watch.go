@@ -27,6 +27,8 @@ type Watcher struct {
 	Repeats   logging.Repeats           // rate-limits log messages about members that do not respond
 	LeadSince atomic.Pointer[time.Time] // when this node last began to lead
 
+	StallHandovers prometheus.Counter
+
 	join    *join.Joiner
 	disk    diskRefusal
 	leaving atomic.Bool // this node has announced its stop to the others
@@ -42,7 +44,10 @@ type Watcher struct {
 
 // New returns a Watcher, which works only after Start.
 func New(c *core.Core, j *join.Joiner) *Watcher {
-	return &Watcher{Core: c, Reach: newReach(), join: j, Restarts: newRestarts(), links: linkChecks{byID: map[string]*linkCheck{}}}
+	return &Watcher{
+		Core: c, Reach: newReach(), join: j, Restarts: newRestarts(), StallHandovers: newStallHandovers(),
+		links: linkChecks{byID: map[string]*linkCheck{}},
+	}
 }
 
 // Term holds the state with which this node supervises the members during one term as leader. It

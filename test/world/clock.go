@@ -58,11 +58,15 @@ func (w *world) clockSteps() []step {
 		return true
 	}}
 	return append(slices.Repeat([]step{jump}, 5), step{"set the clocks right", func() bool {
-		for _, m := range w.machines {
-			m.setClock(0)
-		}
+		w.setClocksRight()
 		return true
 	}})
+}
+
+func (w *world) setClocksRight() {
+	for _, m := range w.machines {
+		m.setClock(0)
+	}
 }
 
 // misleadLeader checks that a leader hands over if only its clock is wrong.

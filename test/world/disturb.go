@@ -40,6 +40,7 @@ func (w *world) disturb() {
 		w.changeFaults()
 	}
 	w.repair()
+	w.setClocksRight() // the steps may not be through yet, and without a majority of right clocks, nodes refuse writes
 	staying := slices.DeleteFunc(slices.Clone(w.members), func(m *member) bool { return m.leaving.Load() })
 	w.acceptWrites(staying, "the last fault has ended")
 	w.finish(a)

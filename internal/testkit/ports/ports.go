@@ -24,6 +24,7 @@ var recorded = []uint16{
 	33267, 36607, 39093, 40797, 43603, 44169, 44417, 46221,
 	33729, 34505, 36925, 38791, 38989, 40125, 45305, 45955,
 	33985, 34229, 36939, 37165, 37829, 41221, 41337, 45323,
+	34381, 36523, 39687, 39839, 41601, 42855, 45555, 46351,
 }
 
 // IsRecorded reports whether Reserve avoids the port of an address, because a recorded data folder names it.

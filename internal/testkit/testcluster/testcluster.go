@@ -207,7 +207,7 @@ func timingFor(n int) cluster.Timing {
 	switch {
 	case n == 1:
 		return cluster.Timing{Heartbeat: 20 * time.Millisecond, Election: 20 * time.Millisecond, Lease: 20 * time.Millisecond}
-	case testrun.Long(), testing.Short(): // CI runs the long tests on a busy machine, and the short ones with the race detector
+	case testrun.Long(), testing.Short(): // CI runs both on a busy machine, or with the race detector
 		return cluster.Timing{Heartbeat: time.Second, Election: time.Second, Lease: time.Second}
 	}
 	return cluster.Timing{Heartbeat: 300 * time.Millisecond, Election: 300 * time.Millisecond, Lease: 200 * time.Millisecond}

@@ -1,0 +1,160 @@
+// Package heapgate keeps reads from exhausting the memory of a node. It measures the live heap of the process, so no
+// read has to know its own size. The state machine must never use it, because the heap differs between nodes.
+//
+// The gate cannot see who holds the memory. So it charges each change of the heap to all accounts that have read since
+// the last collection. The fuller the heap, the fewer reads run:
+//
+//   - While the heap is tight, the accounts with a large charge take turns, and run one read at a time. A collection
+//     separates their turns, so that an account which keeps little falls behind one that hoards.
+//   - While it is full, all reads wait. If it stays full, the gate ends reads of the account with the largest charge.
+package heapgate
+
+import (
+	"cmp"
+	"log/slog"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+)
+
+// Config describes the node whose reads a Gate limits.
+type Config struct {
+	// MemoryLimit is the memory of the process in bytes. If it is 0, or above the machine's memory, the latter applies.
+	MemoryLimit int64
+	// StoreBytes is the most memory that the store's caches and write buffers take.
+	StoreBytes int64
+	// MaxWaiting is the number of waiting reads from which an account may add only its first one.
+	MaxWaiting int
+	// IsCopying reports whether a snapshot or a backup is in progress. It may be nil.
+	IsCopying func() bool
+	Logger    *slog.Logger
+	// Heap replaces the heap of the process in tests.
+	Heap Heap
+}
+
+// Gate decides which reads may continue. It is safe for concurrent use.
+type Gate struct {
+	cfg      Config
+	levels   levels
+	outcomes *prometheus.CounterVec
+	// working counts the calls of Work that are in progress, and worked all so far. Both omit brief ones.
+	working, worked atomic.Int64
+	// growth is the sum of the heap's changes that reads were at the gate for, and that no other work can have caused.
+	growth atomic.Int64
+
+	mu       sync.Mutex
+	reads    []*Read // in the order in which they may run
+	accounts map[string]*account
+	live     int64 // the last measurement
+	// hasLost is set if a heavy account's read has left since then.
+	hasLost      bool
+	workedBefore int64 // the value of worked at that measurement, without the work that was in progress
+	turn         turn
+	isWatched    bool
+	isCopying    bool
+	fullSince    time.Time
+}
+
+// New returns a gate. Register its Collector.
+func New(cfg Config) *Gate {
+	cfg.Heap, cfg.Logger = cmp.Or[Heap](cfg.Heap, processHeap{}), cmp.Or(cfg.Logger, slog.Default())
+	return &Gate{cfg: cfg, levels: newLevels(cfg.MemoryLimit, cfg.StoreBytes), outcomes: newOutcomes(), accounts: map[string]*account{}}
+}
+
+// Work takes little memory if it ends within briefWork. With fewer than smallWork bytes, it is more likely to be waiting
+// for a disk or a processor, so briefSmallWork applies.
+const (
+	briefWork, briefSmallWork = 50 * time.Millisecond, 500 * time.Millisecond
+	smallWork                 = 16 << 10
+)
+
+// Work tells the gate that a write, or other work on so many bytes that it cannot pause, may take much memory until done
+// is called. Neither call ever waits.
+func (g *Gate) Work(bytes int) (done func()) {
+	brief := briefWork
+	if bytes < smallWork {
+		brief = briefSmallWork
+	}
+	lasting := time.AfterFunc(brief, func() {
+		g.working.Add(1)
+		g.worked.Add(1)
+	})
+	return func() {
+		if !lasting.Stop() {
+			g.working.Add(-1)
+		}
+	}
+}
+
+func (g *Gate) isBusy() bool { return g.working.Load() > 0 }
+
+// isFull reports whether all reads must wait. If the heavy accounts have only one read, it may use the reserve too.
+// While other work runs, the heap includes the memory for which the reserve is kept.
+func (g *Gate) isFull() bool {
+	if g.live < g.levels.full {
+		return false
+	}
+	heavyReads := 0
+	for _, a := range g.accounts {
+		if g.isHeavy(a) {
+			heavyReads += a.reads
+		}
+	}
+	return g.live >= g.levels.ceiling || heavyReads > 1 && (!g.isBusy() || g.live >= g.levels.busyFull)
+}
+
+// needsCollection reports whether garbage, or growth that no collection has seen yet, endangers the node.
+func (g *Gate) needsCollection() bool {
+	return g.live >= g.levels.tight && g.cfg.Heap.Allocated() >= g.levels.overflow
+}
+
+// isCrowdedFor reports whether too many reads wait, and one of them is the account's. Waiting reads keep their slots.
+func (g *Gate) isCrowdedFor(a *account) bool {
+	waiting, hasOne := 0, false
+	for _, r := range g.reads {
+		if r.isWaiting {
+			waiting++
+			hasOne = hasOne || r.owner == a
+		}
+	}
+	return hasOne && waiting >= g.cfg.MaxWaiting
+}
+
+// add puts a read at the end of the queue.
+func (g *Gate) add(r *Read) {
+	g.measure()
+	if r.owner = g.accounts[r.account]; r.owner == nil {
+		r.owner = &account{chargedFrom: g.Mark()}
+		g.accounts[r.account] = r.owner
+	}
+	r.owner.reads++
+	g.chargeFirstStep(r)
+	r.worked, r.hadCompany = g.worked.Load(), g.isBusy()
+	if len(g.reads) > 0 {
+		r.hadCompany, g.reads[0].hadCompany = true, true // any other reads have had company already
+	}
+	g.reads = append(g.reads, r)
+	if !g.isWatched {
+		g.isWatched = true
+		time.AfterFunc(watchInterval, g.watch)
+	}
+}
+
+// remove takes a read out of the queue. An account without reads holds no memory, and so loses its charge.
+func (g *Gate) remove(r *Read) {
+	g.measure()
+	if g.isHeavy(r.owner) {
+		g.hasLost, r.owner.hasLost = true, true
+	}
+	if r.owner.reads--; r.owner.reads == 0 {
+		delete(g.accounts, r.account)
+		if g.turn.of == r.owner {
+			g.turn = turn{}
+		}
+	}
+	g.reads = slices.DeleteFunc(g.reads, func(other *Read) bool { return other == r })
+	r.owner = nil
+}

@@ -1,0 +1,91 @@
+package heapgate
+
+import (
+	"slices"
+	"time"
+)
+
+// turnLength is how long a heavy account runs while another waits. With shorter turns, all reads grow at once.
+const turnLength = 3 * time.Second
+
+// turn is the right of one heavy account to run while the heap is tight. Its zero value belongs to none.
+type turn struct {
+	of     *account
+	began  time.Time
+	charge int64 // the account's charge at that time
+}
+
+// isBehind reports whether a read must wait for other reads. It gives a free turn to the first read that wants it.
+func (g *Gate) isBehind(r *Read, now time.Time, waited time.Duration) bool {
+	if g.live < g.levels.tight || !g.isHeavy(r.owner) {
+		return false
+	}
+	if g.turn.of == nil && g.nextInTurn(now) == r && !g.isUnsettledFor(r.owner) {
+		g.turn = turn{of: r.owner, began: now, charge: r.owner.charge}
+	}
+	return g.turn.of != r.owner || g.runner(now) != r && (!r.Begun || waited < trickle)
+}
+
+// runner returns the first read of the turn's account that is not waiting for its client, or nil.
+func (g *Gate) runner(now time.Time) *Read {
+	for _, r := range g.reads {
+		if r.owner == g.turn.of && now.Before(r.activeUntil) {
+			return r
+		}
+	}
+	return nil
+}
+
+// nextInTurn returns the read that may begin the next turn, or nil. An account that has had no turn may be a mere
+// bystander, so it overtakes accounts with a larger charge or more reads.
+func (g *Gate) nextInTurn(now time.Time) (next *Read) {
+	for _, r := range g.reads {
+		if !now.Before(r.activeUntil) || !g.isHeavy(r.owner) {
+			continue
+		}
+		if next == nil || !r.owner.hadTurn && r.owner.charge*int64(r.owner.reads) < next.owner.charge*int64(next.owner.reads) {
+			next = r
+		}
+	}
+	return next
+}
+
+// isUnsettledFor reports whether the next collection would mix an account's growth with that of another heavy one.
+func (g *Gate) isUnsettledFor(next *account) bool {
+	for _, a := range g.accounts {
+		if a != next && a.hasRun && g.isHeavy(a) {
+			return true
+		}
+	}
+	return g.hasLost && !next.hasLost
+}
+
+// advanceTurn ends the turn of an account that no longer uses it, or has had it for long.
+func (g *Gate) advanceTurn(now time.Time) {
+	owner := g.turn.of
+	if owner == nil {
+		return
+	}
+	runner, used := g.runner(now), owner.turnTime+now.Sub(g.turn.began)
+	switch {
+	case used >= turnLength:
+		if owner.charge-g.turn.charge < g.levels.heavy { // the account's other reads gain nothing by waiting for this one
+			g.moveToEnd(func(r *Read) bool { return r == runner })
+		}
+		g.moveToEnd(func(r *Read) bool { return r.owner == owner })
+		g.turn, owner.turnTime, owner.hadTurn = turn{}, 0, true
+	case runner == nil, !g.isHeavy(owner): // it keeps its place in the queue for the rest of its time
+		g.turn, owner.turnTime = turn{}, used
+	}
+}
+
+func (g *Gate) moveToEnd(isMoved func(*Read) bool) {
+	moved := slices.DeleteFunc(slices.Clone(g.reads), func(r *Read) bool { return !isMoved(r) })
+	g.reads = append(slices.DeleteFunc(g.reads, isMoved), moved...)
+}
+
+// awaitsSettlement reports whether only a collection can begin the next turn.
+func (g *Gate) awaitsSettlement(now time.Time) bool {
+	next := g.nextInTurn(now)
+	return g.turn.of == nil && next != nil && next.isWaiting && g.isUnsettledFor(next.owner)
+}

@@ -9,7 +9,7 @@ paths:
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
-        - {name: state, in: query, schema: {type: string}}
+        - {name: state, in: query, schema: {type: string}, description: '`BAD`, `DELETED`, `LOST`, `RECOVERED`, `SUSPICIOUS` or `TEMPORARY_UNAVAILABLE`, or its first letter. These letters differ from those of replicas.'}
         - {name: scope, in: query, schema: {type: string}}
         - {name: name, in: query, schema: {type: string}, description: Lists only declarations about this file. Requires `scope`.}
         - {name: rse, in: query, schema: {type: string}}

@@ -84,6 +84,7 @@ func TestListBad(t *testing.T) {
 	}
 	for query, want := range map[string]int{
 		"": 2, "?state=B": 1, "?state=R": 1, "?state=S": 0, "?rse=ONE": 1, "?scope=s&name=a": 2, "?scope=s&name=dir/b": 0, "?state=B&rse=TWO": 0, "?limit=1": 1, "?limit=0": 2,
+		"?state=BAD": 1, "?state=RECOVERED": 1, "?state=DELETED": 0, "?state=TEMPORARY_UNAVAILABLE": 0,
 		"?younger_than=2100-01-01T00:00:00.000000": 0, "?older_than=2100-01-01T00:00:00.000000": 2, "?younger_than=2001-01-01T00:00:00.0": 2,
 	} {
 		require.Equal(t, want, count(query), query)
@@ -99,7 +100,7 @@ func TestListBad(t *testing.T) {
 	require.ElementsMatch(t, []any{pfnA1, pfnA2}, ts.Do("GET", "/replicas/bad/states?list_pfns=True", "").Want(t, 200, "").Lines(t))
 
 	require.Equal(t, "RSENotFound", ts.Do("GET", "/replicas/bad/states?rse=NO", "").Want(t, 404, "RSENotFound").Class())
-	for _, query := range []string{"?state=X", "?state=BAD", "?state=", "?limit=x", "?younger_than=soon", "?older_than=soon"} {
+	for _, query := range []string{"?state=X", "?state=bad", "?state=", "?limit=x", "?younger_than=soon", "?older_than=soon"} {
 		ts.Do("GET", "/replicas/bad/states"+query, "").Want(t, 400, "ValueError")
 	}
 

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -19,9 +20,16 @@ const headerWarning = "X-Dapple-Warning"
 func warnOfBounds(req *edge.Request, conditions []query.Condition) {
 	for _, c := range conditions {
 		key, operator, _ := strings.Cut(c.Key, ".")
-		if key != "name" && slices.Contains([]string{"lt", "lte", "gt", "gte"}, operator) && rangetime.IsUnreadable(c.Value) {
+		if key == "name" || !slices.Contains([]string{"lt", "lte", "gt", "gte"}, operator) {
+			continue
+		}
+		if rangetime.IsUnreadable(c.Value) {
 			req.Tell(headerWarning, fmt.Sprintf("%+.64q is compared with the text %+.64q, letter by letter: write a time such as %s",
 				key, c.Value, rangetime.Example))
+			return
+		}
+		if date := rangetime.MeantDate(key, c.Value); date != "" {
+			req.Tell(headerWarning, fmt.Sprintf("%+.64q is compared with %s, which is not read as a date: to compare times, write %s", key, c.Value, date))
 			return
 		}
 	}
@@ -35,4 +43,16 @@ func textConditions(where string) (conditions []query.Condition) {
 		conditions = append(conditions, query.Condition{Key: key, Value: texts[key]})
 	}
 	return conditions
+}
+
+// typedDigits matches a value of eight digits that the parameter filters gives as a number, without quotation marks.
+var typedDigits = regexp.MustCompile(`:\s*(\d{8})\s*[,}]`)
+
+// withoutTypedDigits removes the conditions whose eight digits are clearly a number. Parsed conditions have no types.
+func withoutTypedDigits(conditions []query.Condition, filters string) []query.Condition {
+	numbers := map[string]bool{}
+	for _, match := range typedDigits.FindAllStringSubmatch(filters, -1) {
+		numbers[match[1]] = true
+	}
+	return slices.DeleteFunc(conditions, func(c query.Condition) bool { return numbers[c.Value] })
 }

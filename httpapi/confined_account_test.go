@@ -131,7 +131,7 @@ func TestRefusalHelpsUnlessItNamesAnotherScope(t *testing.T) {
 	ts.team("POST", "/rules", teamRule("team:f", "ONE")).Want(t, 201, "")
 	ts.Do("POST", "/dids/hidden/set", teamDIDs("team:g", `, "type": "DATASET"`)).Want(t, 201, "")
 	ts.Do("POST", "/rules", teamRule("hidden:set", "ONE")).Want(t, 201, "")
-	for name, want := range map[string]string{"f": "is locked by rule", "g": withheld} {
+	for name, want := range map[string]string{"f": "is locked by rule", "g": "a rule that this account may not see"} {
 		says(ts.team("DELETE", "/replicas", `{"rse": "ONE", "files": [{"scope": "team", "name": "`+name+`"}]}`), want)
 	}
 }

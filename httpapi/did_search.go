@@ -154,7 +154,7 @@ func newSearch(req *edge.Request) (search *query.Search, form foundForm, err err
 		return nil, form, err
 	}
 	if search, err = query.NewSearch(req.Param("scope"), groups, options); err == nil {
-		warnOfBounds(req, slices.Concat(groups...))
+		warnOfBounds(req, withoutTypedDigits(slices.Concat(groups...), req.Query("filters")))
 	}
 	return search, form, err
 }

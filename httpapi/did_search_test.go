@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
@@ -209,4 +210,23 @@ func TestSearchPagesOutliveTheMetadataIndex(t *testing.T) {
 	}
 	require.Equal(t, want, found)
 	require.Equal(t, "&after=", after)
+}
+
+// The index has digests of values, and these two values share one.
+func TestValuesWithOneDigestStayApart(t *testing.T) {
+	one, other := "K2457041", "K2593099"
+	require.Equal(t, did.SearchTerm("kind", one, command.TypeFile), did.SearchTerm("kind", other, command.TypeFile))
+	s := newReplicaServer(t)
+	s.Command(command.TypeSetSetting, &command.SetSetting{Setting: &command.Setting{Name: "indexed-metadata", Value: "kind"}})
+	c := &command.AddReplicas{Rse: "ONE"}
+	for n, kind := range []string{one, other, other} {
+		c.Files = append(c.Files, &command.NewFile{Scope: "s", Name: fmt.Sprint("k", n), Bytes: uint64(n), Meta: map[string]string{"kind": `"` + kind + `"`}})
+	}
+	s.Command(command.TypeAddReplicas, c)
+	s.CommandAs("", command.TypeIndexLifetimes, &command.IndexLifetimes{Limit: 1000})
+
+	path := "/files/s?where=" + url.QueryEscape(`{"kind": "`+one+`"}`)
+	require.Contains(t, s.Do("GET", path+"&count=true", "").Want(t, 200, "").Body.String(), `"files": 1,`)
+	require.Contains(t, s.Do("GET", path+"&sort=-bytes&page_size=1", "").Want(t, 200, "").Body.String(), `"k0"`)
+	require.Equal(t, []any{"k0"}, s.Do("GET", "/dids/s/dids/search?type=file&kind="+one, "").Want(t, 200, "").Lines(t))
 }

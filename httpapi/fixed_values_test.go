@@ -75,7 +75,7 @@ var fixedValues = [...]struct {
 	{"POST", "/replicas?on_error=skip", `{"rse": "ONE", "files": []}`, 400, "ValueError", "skip", "fail or report"},
 	{"PUT", "/replicas", `{"rse": "ONE", "files": [{"scope": "s", "name": "a", "state": "a"}]}`, 400, "InvalidObject", "'a'", "'A', 'U'"},
 	{"POST", "/replicas/bad/pfns", `{"pfns": [], "state": "BROKEN"}`, 400, "ValueError", "BROKEN", "BAD, SUSPICIOUS or TEMPORARY_UNAVAILABLE"},
-	{"GET", "/replicas/bad/states?state=X", "", 400, "ValueError", "X", "B, D, L, R, S, T"},
+	{"GET", "/replicas/bad/states?state=X", "", 400, "ValueError", "X", "BAD, DELETED, LOST"},
 	{"GET", "/replicas/bad/states?list_pfns=maybe", "", 400, "TypeError", "maybe", "true or false"},
 	{"POST", "/dids", `[{"scope": "s", "name": "ds", "type": "SET"}]`, 400, "InvalidObject", "SET", "DATASET, CONTAINER"},
 	{"POST", "/dids/s/ds", `{"type": "SET"}`, 400, "InvalidObject", "SET", "DATASET, CONTAINER"},

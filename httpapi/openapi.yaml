@@ -21,6 +21,7 @@ info:
     - A response lists the ignored query parameters and keys of the body in the header `X-Dapple-Ignored-Parameters`.
     - If the bound of a range only looks like a time, the header `X-Dapple-Warning` says so.
     - A write that cannot honour `if_version`, `If-Match`, a `keep_copies` above 0 or a true `dry_run` gets 400. So does one that misspells them, as in `dryRun`.
+    - An error's body is always JSON. As in Rucio, its type is `application/octet-stream`, unless `Accept` prefers `application/json`.
     - An unknown path returns 404 `NotFound`. A path of Rucio that Dapple does not serve returns 404 `UnsupportedOperation`.
       A method that the path does not support returns 405 `UnsupportedOperation`.
 tags:

@@ -83,7 +83,9 @@ func completeOperations(document object) error {
 	}
 	for _, operation := range byID {
 		describeArray(objectAt(operation, "responses", "200"))
+		describeErrors(objectAt(operation, "responses"))
 	}
+	describeErrors(objectAt(document, "components", "responses"))
 	return err
 }
 
@@ -128,6 +130,16 @@ func describeArray(response object) {
 	// With only one JSON type, a client from oapi-codegen decodes every type that contains "json" as that type, and
 	// fails on lines. With two, it compares the types exactly.
 	content[edge.TypeJSON+"; charset=utf-8"] = object{}
+}
+
+// describeErrors declares that the errors among responses can also be requested with the type of JSON.
+func describeErrors(responses object) {
+	for _, response := range responses {
+		content := objectAt(response, "content")
+		if body := content[edge.TypeBytes]; body != nil && objectAt(response, "headers", edge.HeaderClass) != nil {
+			content[edge.TypeJSON] = body
+		}
+	}
 }
 
 // addTo adds the example's parameters, request body and response to an operation of the OpenAPI document. It skips

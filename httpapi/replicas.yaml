@@ -254,19 +254,19 @@ components:
             properties: {scope: {type: string}, name: {type: string}, rse: {type: string}}
     NewFile:
       type: object
-      description: A file to register.
+      description: A file to register. For an optional field other than `if_version`, null counts as absent.
       required: [scope, name, bytes]
       properties:
         scope: {type: string}
         name: {type: string}
         bytes: {type: integer, description: A size in bytes., minimum: 0}
         type: {$ref: '#/components/schemas/TypeHint'}
-        adler32: {$ref: '#/components/schemas/Adler32'}
-        md5: {$ref: '#/components/schemas/MD5'}
-        sha256: {$ref: '#/components/schemas/SHA256'}
-        pfn: {type: string, description: 'Needed at an RSE that is not deterministic. It is literal text, but a signature is removed.'}
+        adler32: {type: [string, 'null'], pattern: '^[a-fA-F0-9]{8}$', example: 0cc737eb}
+        md5: {type: [string, 'null'], pattern: '^[a-fA-F0-9]{32}$', example: d41d8cd98f00b204e9800998ecf8427e}
+        sha256: {type: [string, 'null'], pattern: '^[a-fA-F0-9]{64}$', description: 'It needs feature level 13, and is not the metadata key `sha256`.'}
+        pfn: {type: [string, 'null'], description: 'Needed at an RSE that is not deterministic. It is literal text, but a signature is removed.'}
         meta:
-          type: object
+          type: [object, 'null']
           description: The metadata of a new file. Admins can also set `created_at` and `updated_at`, for data that is older than the cluster. `created_at`
             applies to the replica too.
         state: {$ref: '#/components/schemas/StateName'}
@@ -275,7 +275,7 @@ components:
           type: [string, 'null']
           description: When a new replica may be deleted. An existing replica keeps its tombstone.
         replace:
-          type: boolean
+          type: [boolean, 'null']
           description: The RSE now holds new content under this name. The file gets the size and the checksums of the item, and its other replicas become
             trash entries. If the file has this content already, the replica only gets a new version. It needs feature level 13.
         if_version:
@@ -284,7 +284,7 @@ components:
           description: With `replace`, the version that the replica at this RSE had before you overwrote its file. The request gets 412 if the replica no
             longer exists, or if it has another version and other content.
         set_meta:
-          type: object
+          type: [object, 'null']
           description: Instead of `meta`, metadata to set in the same write, also on a known file. Other keys stay. It has the permissions, limits and
             events of any change of metadata. If the file keeps its content, the item needs its MD5 or SHA-256, or its Adler-32 if it has no other
             checksum, and an existing replica needs no `pfn`. It needs feature level 16.

@@ -108,7 +108,7 @@ func TestReplicaBodiesRefused(t *testing.T) {
 		{`{"scope": "s!", "name": "x", "bytes": 1}`, 400, "InvalidObject"},
 		{`{"scope": "` + long[:26] + `", "name": "x", "bytes": 1}`, 400, "InvalidObject"},
 		{`{"scope": "s", "name": "x", "bytes": 1, "adler32": "xyz"}`, 400, "InvalidObject"},
-		{`{"scope": "s", "name": "x", "bytes": 1, "adler32": null}`, 400, "InvalidObject"},
+		{`{"scope": "s", "name": "x", "bytes": 1, "adler32": false}`, 400, "InvalidObject"},
 		{`{"scope": "s", "name": "x", "bytes": 1, "md5": "0cc737eb"}`, 400, "InvalidObject"},
 		{`{"scope": "s", "name": "x", "bytes": 1, "state": "X"}`, 400, "InvalidObject"},
 		{`{"scope": "s", "name": "x", "bytes": 1, "state": "available"}`, 400, "InvalidObject"},

@@ -95,17 +95,54 @@ func TestTextsThatResembleTimesKeepTheirMeaning(t *testing.T) {
 	check("t", "2026-03-01 18:00", "t000")
 	check("t", "2026-03-01T18:00:00", "t001")
 	check("t.gte", "2026-03-01_run2", "t003")
-	check("t.gte", "2026-03-01 12:00", "t000", "t001", "t002")
-	check("t.gte", "2026-03-01, 6:00:01 p.m.")
+	check("t.gte", "2026-03-01 12:00", "t000", "t001", "t002", "t003")
+	check("t.gte", "2026-03-02, 6:00:01 p.m.")
 	check("t.gte", "2026-03-01 12:00:00", "t000", "t001")
 	check("created_after", "2999-03-01 12:00+01")
 	check("created_before", "2999-03-01 12:00", "t000", "t001", "t002", "t003")
 }
 
+func TestRangesKeepStampsThatBeginWithADate(t *testing.T) {
+	check := timeSearches(t, []string{
+		"2026-03-05T18-00-00", "2026-03-05_run2", "20260305_180000", "20260305", "2026-03-05T08-30-00", "2026/03/05_run2",
+		"99999999", "202603051", "2026-13-45_x", "soon",
+	})
+	check("t.gte", "2026-03-01T00:00", "t000", "t001", "t004")
+	check("t.gte", "2026-03-01 12:00", "t000", "t001", "t004")
+	check("t.gte", "20260301T000000", "t002", "t003")
+	check("t.gte", "2026/03/01 12:00", "t005")
+	check("t.lt", "2026-03-06T00:00", "t000", "t001", "t004")
+	check("t.lt", "2026-03-05T00:00")
+
+	// On the bound's own day, the order of the separators must not decide.
+	check("t.gte", "2026-03-05 12:00", "t000", "t001")
+	check("t.lt", "2026-03-05 12:00", "t004")
+	check("t.gte", "2026-03-05T18:00", "t000", "t001")
+	check("t.gt", "20260305T190000")
+	check("t.lte", "20260305T000000", "t003")
+}
+
+func TestBoundOfEightDigitsKeepsItsResult(t *testing.T) {
+	check := timeSearches(t, []string{"20260102", "20260104"})
+	check("t.lt", "20260103", "t000")
+	got := didServer(t).Do("GET", "/files/s?"+whereParameter(`{"t.lt": "20260103"}`), "")
+	require.Contains(t, got.Header().Get(headerWarning), "2026-01-03")
+	const search = "/dids/s/dids/search?"
+	got = didServer(t).Do("GET", search+"filters="+url.QueryEscape(`[{'t.lt': '20260103'}]`), "")
+	require.Contains(t, got.Header().Get(headerWarning), "2026-01-03")
+	for _, path := range []string{
+		"/files/s?" + whereParameter(`{"t.lt": 20260103}`), search + "filters=" + url.QueryEscape(`[{"t.lt": 20260103}]`),
+		search + "run_number.lt=20260103", search + "bytes.lt=20260103",
+	} {
+		require.Empty(t, didServer(t).Do("GET", path, "").Want(t, 200, "").Header().Get(headerWarning), path)
+	}
+}
+
 func TestBoundThatOnlyLooksLikeATimeGetsAWarning(t *testing.T) {
 	ts := didServer(t)
 	for condition, warns := range map[[2]string]bool{
-		{"t.gte", "01/03/2026"}: true, {"t.lt", "2026-03-01 18:00 MÉZ\n"}: true,
+		{"t.gte", "01/03/2026"}: true, {"t.lt", "2026-03-01 18:00 MÉZ\n"}: true, {"t.lt", "20260103"}: true,
+		{"t.lt", "20261303"}: false, {"t.lt", "12340103"}: false, {"t", "20260103"}: false,
 		{"t.gte", "2026-03-01 18:00"}: false, {"t.gte", "2026-03-01_run2"}: false, {"t", "01/03/2026"}: false,
 	} {
 		for _, path := range []string{

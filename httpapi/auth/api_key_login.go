@@ -30,7 +30,8 @@ func (s *Service) loginWithAPIKey(req *edge.Request, username, text string) (*is
 	}
 	owner := apikey.Account(text)
 	if named := req.GetHeader("X-Rucio-Account"); username != owner || named != "" && named != owner {
-		return nil, errCannotAuthenticate("with an API key, both the user name and the account must be the account that the key names")
+		return nil, errCannotAuthenticate("with an API key, both the user name and the account must be the account that the key names; " +
+			"with Dapple's clients, unset DAPPLE_USER and DAPPLE_ACCOUNT, or set them to that account")
 	}
 	held, err := s.tokens.verifyAPIKey(req, text)
 	if err != nil {

@@ -20,7 +20,8 @@ paths:
       summary: Make an API key for your own account.
       description: >-
         Send the key as `Authorization: Bearer KEY`, or as the password of the user name ACCOUNT. A key never administers.
-        This request needs a login with a password. It refuses unknown fields and any query. With an `Idempotency-Key`, it needs `digest`.
+        This request needs a login with a password. It refuses unknown fields and any query.
+        A repeat gets 409, because the cluster keeps no secret. Only a request with `digest` and an `Idempotency-Key` can be repeated.
       parameters:
         - {name: account, in: path, required: true, schema: {type: string}}
         - {name: key, in: path, required: true, schema: {type: string, pattern: '^[A-Za-z0-9][\w.-]{0,63}$'}, description: The name of the key.}

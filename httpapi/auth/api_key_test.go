@@ -56,7 +56,6 @@ func TestAddAPIKey(t *testing.T) {
 		ts.Do("POST", path+bad, body, joe).Want(t, 400, "ValueError")
 	}
 	ts.Do("DELETE", path+joesKey, "", joe).Want(t, 400, "ValueError")
-	ts.Do("POST", path+"ci", body, joe, apitest.Header("Idempotency-Key", "once")).Want(t, 400, "ValueError")
 	ts.Do("POST", path+"ci", `{"password": "wrong"}`, joe).Want(t, 401, "AccessDenied")
 	ts.Do("POST", path+"ci", body, apitest.Bearing(ts.Token("root"))).Want(t, 401, "AccessDenied")
 	require.Equal(t, before, ts.Store.Index)

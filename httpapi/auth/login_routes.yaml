@@ -261,6 +261,7 @@ components:
         audience: {type: [string, number, boolean, object, array, 'null']}
         authz_scope: {type: [string, number, boolean, object, array, 'null']}
         vo: {type: string}
+        api_key: {$ref: '#/components/schemas/APIKey'}
       additionalProperties: false
     Revocation:
       type: object

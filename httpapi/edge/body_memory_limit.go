@@ -64,6 +64,7 @@ type heldBody struct {
 	shares  []string // the account and source address whose memory limits the body counts against
 
 	freeDecoding func() // releases the request's part of Node.decoding, or is nil
+	endWork      func() // tells the heap's gate that a large body is gone, or is nil
 
 	turns    int    // units held of the semaphore that limits the account's concurrent writes
 	freeTurn func() // releases this request's share of the account's limit on concurrent writes
@@ -103,6 +104,7 @@ func (req *Request) chargeBodyBytes(more int64) error {
 			"too many request bodies in flight (limit %d bytes); try again later (--max-bodies-in-flight)", req.Node.bodies.limit)
 	}
 	held.bytes += more
+	req.noteLargeBody()
 	// Add to the node's count of pending body bytes before the per-client check below can fail. endPending later
 	// subtracts all of held.bytes from that count, even after a failure.
 	if held.pending {
@@ -206,6 +208,7 @@ func (req *Request) ReleaseBody() {
 		req.Node.bodyShares.Release(client, held.shared)
 	}
 	held.shared = 0
+	req.endLargeBody()
 	req.endDecoding()
 	req.endTurn()
 }

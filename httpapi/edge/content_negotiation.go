@@ -1,6 +1,7 @@
 package edge
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -25,6 +26,15 @@ func (req *Request) Negotiate(offers ...string) (chosen string, ok bool) {
 	req.Fail(command.Errorf(command.CodeNotAcceptable, "the requested content type %s is not supported; use %s",
 		accept, strings.Join(offers, " or ")))
 	return "", false
+}
+
+// errorType returns the content type for the JSON of an error. As in Rucio, it is TypeBytes, unless the client prefers JSON.
+func (req *Request) errorType() string {
+	if !slices.Contains(req.Writer.Header()["Vary"], varyAccept[0]) {
+		req.addVary(varyAccept)
+	}
+	accept := strings.Join(req.Request.Header.Values("Accept"), ",")
+	return cmp.Or(bestOffer(accept, []string{TypeBytes, TypeJSON}), TypeBytes)
 }
 
 // bestOffer returns the offer with the highest quality in an Accept header, or "" if none is accepted.

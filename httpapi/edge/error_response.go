@@ -75,7 +75,7 @@ func (req *Request) Fail(err error) {
 		req.Header("Retry-After", row.retryAfter())
 	}
 	if row.status == http.StatusUnauthorized {
-		req.Header("WWW-Authenticate", `Bearer realm="dapple"`)
+		req.Header("WWW-Authenticate", req.challenge(row.code))
 	}
 	req.Node.Metrics.countError(req, row)
 	req.Abort()
@@ -90,7 +90,21 @@ func (req *Request) Fail(err error) {
 		body = more.AppendFields(body)
 	}
 	body = append(body, '}')
-	req.Write(row.status, TypeBytes, body)
+	req.Write(row.status, req.errorType(), body)
+}
+
+// challenge returns the header WWW-Authenticate for a 401. As in RFC 6750, it tells a refused token from missing rights,
+// and names no error if the request has no token.
+func (req *Request) challenge(code command.Code) string {
+	const realm = `Bearer realm="dapple"`
+	scheme, _, _ := strings.Cut(req.GetHeader("Authorization"), " ")
+	switch {
+	case !strings.EqualFold(scheme, "Bearer") && req.GetHeader(rucio.HeaderToken) == "":
+		return realm
+	case code == command.CodeCannotAuthenticate:
+		return realm + `, error="invalid_token"`
+	}
+	return realm + `, error="insufficient_scope"`
 }
 
 // delayRefusal delays the error response of an overloaded node, so that the client does not retry at once. It

@@ -49,6 +49,11 @@ func (req *Request) awaitIndex(ctx context.Context, index uint64) error {
 	if req.Route != nil && req.Route.Method != http.MethodGet && !req.Route.Reads() {
 		defer context.AfterFunc(req.Node.KeepingUp.Context(), cancel)()
 	}
+	if !req.committed && req.Node.AwaitUnlessStalled(ctx, index) != nil {
+		if err := req.Node.CheckStall(); err != nil {
+			return err
+		}
+	}
 	err := req.Node.waitUntil(ctx, index)
 	if err == nil {
 		return nil
@@ -60,6 +65,28 @@ func (req *Request) awaitIndex(ctx context.Context, index uint64) error {
 		return command.Errorf(command.CodeUnknownOutcome, "%s", err)
 	}
 	return err
+}
+
+// stallable is an optional extension of state.Freshness, for a node that notices a stall of its disk.
+type stallable interface {
+	CheckStall() error
+	AwaitUnlessStalled(ctx context.Context, index uint64) error
+}
+
+// AwaitUnlessStalled waits until this node has applied index. It fails if ctx ends, or as soon as CheckStall would.
+func (n *Node) AwaitUnlessStalled(ctx context.Context, index uint64) error {
+	if member, ok := n.freshness.(stallable); ok {
+		return member.AwaitUnlessStalled(ctx, index)
+	}
+	return n.reader.WaitApplied(ctx, index)
+}
+
+// CheckStall returns an error while this node applies nothing because its disk has stalled, and another node leads.
+func (n *Node) CheckStall() error {
+	if member, ok := n.freshness.(stallable); ok {
+		return member.CheckStall()
+	}
+	return nil
 }
 
 // identifyWaiter returns the owner of the request's token, so that requests that wait for a Raft log index can be

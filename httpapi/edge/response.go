@@ -77,6 +77,10 @@ func (req *Request) writeEncoded(status int, contentType string, body []byte) {
 	req.Tell("Content-Length", strconv.Itoa(len(body)))
 	req.Status(status)
 	req.Writer.WriteHeaderNow()
+	if req.place.Read != nil && len(body) > serverBufferSize {
+		req.writeAtGate(body)
+		return
+	}
 	// A client that has disconnected is not a server error.
 	_, _ = req.Writer.Write(body)
 }

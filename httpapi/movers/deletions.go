@@ -162,11 +162,11 @@ type pathResponse struct {
 }
 
 // findPaths handles POST /deletions/paths. It responds with the replicas at any RSE whose files have the
-// PFNs.
+// PFNs. It looks for trash entries only on request, because each purge asks, and a path can have many entries.
 func findPaths(req *edge.Request) {
 	body := req.Fields()
 	body.Require("pfns")
-	pfns, name := body.Strings("pfns", maxPaths), body.OptionalString("rse")
+	pfns, name, withTrash := body.Strings("pfns", maxPaths), body.OptionalString("rse"), body.OptionalBool("in_trash", false)
 	if body.Err != nil {
 		req.Fail(rucio.FixedLimit(body.Err))
 		return
@@ -188,7 +188,10 @@ func findPaths(req *edge.Request) {
 				found = append(found, pathResponse{pfns[i], r.Scope, r.Name, r.RSE.Name, r.State.String()})
 			}
 		}
-		folders, err := storedpath.Folders(v)
-		return map[string]any{"replicas": found, "folders": folders}, err
+		answer := map[string]any{"replicas": found}
+		if answer["folders"], err = storedpath.Folders(v); err == nil && withTrash {
+			answer["in_trash"], err = storedpath.InTrash(v, questions)
+		}
+		return answer, err
 	})
 }

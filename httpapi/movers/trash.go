@@ -64,6 +64,8 @@ type trashAnswer struct {
 	LastCopy  bool     `json:"last_copy,omitempty"`
 	Earlier   bool     `json:"earlier_content,omitempty"`
 	Held      bool     `json:"held,omitempty"`
+
+	SupersededBy string `json:"superseded_by,omitempty"`
 }
 
 func newTrashAnswer(v kv.View, e *trash.Entry, element *rse.RSE) (a trashAnswer, err error) {
@@ -112,6 +114,9 @@ func listTrash(req *edge.Request) {
 			answer, err := newTrashAnswer(v, e, filter.rses[e.RSE])
 			if err == nil {
 				answer.LastCopy, err = job.MayBeLastCopy(v, e, filter.rses[e.RSE])
+			}
+			if err == nil {
+				answer.SupersededBy, err = job.SupersededBy(v, e)
 			}
 			if err == nil {
 				err = line(answer)

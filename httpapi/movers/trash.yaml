@@ -3,7 +3,7 @@ paths:
     get:
       tags: [movers]
       summary: List the files in the trash.
-      description: An account sees the files whose DID or scope it owns. It sees all files at the RSEs where it may delete replicas or is the mover.
+      description: An account sees the files whose DID or scope it owns. It sees all files at the RSEs where it may delete replicas or is the mover. A reader sees the files that lie at their original paths, which a check needs.
       parameters:
         - {name: rse_expression, in: query, schema: {type: string}, description: An RSE expression. The default is all RSEs.}
         - {name: scope, in: query, schema: {type: string}}
@@ -83,7 +83,7 @@ paths:
       summary: Create the trash entry for a file, before the mover moves the file to the trash.
       description: Identify the file by its leased deletion or copy job, or by its quarantined path. Then rename the file to `trash_path`, and report the
         entry as done.
-        Without a report, another mover looks for the file when the lease expires.
+        Without a report, another mover looks for the file when the lease expires. A quarantined file that another entry has at its path is refused.
       parameters: [*key]
       requestBody:
         required: true
@@ -215,6 +215,7 @@ paths:
               properties:
                 pfns: {type: array, maxItems: 1000, items: {type: string}}
                 rse: {type: string, description: 'The RSE of the PFNs. If you name it, the search also covers the same paths under its other protocols.'}
+                in_trash: {type: boolean, description: Also look for trash entries.}
       responses:
         '200':
           description: The replicas, and the prefixes of all `file` protocols, among which a mover can look for symbolic links.
@@ -231,6 +232,7 @@ paths:
                       required: [pfn, scope, name, rse, state]
                       properties: {pfn: {type: string}, scope: {type: string}, name: {type: string}, rse: {type: string}, state: {type: string}}
                   folders: {type: array, items: {type: string}}
+                  in_trash: {type: array, items: {type: string}, description: 'On request: the PFNs at which the file of a trash entry still lies, or to which it is being restored.'}
         '413': {$ref: '#/components/responses/TooLarge'}
         <<: *readRefusals
 components:
@@ -261,6 +263,7 @@ components:
         error: {type: [string, 'null'], description: 'Why the last restore or purge failed, or why a file that is due stays.'}
         last_copy: {type: boolean, description: 'Only in a list: the file may be the last copy of its content. A mover has kept it, or no good replica replaces it at an RSE with `keep_last_copies` or in a catalogued folder without deletions. If its own RSE lacks that attribute, any good replica without a tombstone counts too.'}
         earlier_content: {type: boolean, description: 'The file has got new content since. This content expires, even if it has no other copy.'}
+        superseded_by: {type: string, enum: [content, file], description: 'Only in a list: the file later had other content, or another file had its name and is in the trash too. A restore by name skips the entry.'}
         held: {type: boolean, description: 'A restore has found equal content at `path`. The file stays until an account empties it from the trash.'}
         extra_seconds: {type: integer, description: 'Only in a lease: the time by which this entry''s lease is longer, so that the mover can read two copies.'}
         lease: {type: integer, format: int64, description: Only in a lease.}

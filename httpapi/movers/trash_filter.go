@@ -25,6 +25,8 @@ type trashFilter struct {
 	rses   map[uint32]*rse.RSE
 	// whole holds the RSEs at which the account may see all entries, not only its own.
 	whole map[uint32]bool
+	// onlyInUse holds those of them at which it sees the entries of others only if their files lie outside the trash's folder.
+	onlyInUse map[uint32]bool
 	// The remaining fields are the parameters of the request. ids is sorted. since is a log time, or 0 for no limit.
 	expression, scope, name, prefix, rule string
 	ids                                   []uint64
@@ -35,7 +37,7 @@ type trashFilter struct {
 }
 
 func newTrashFilter(v kv.View, req *edge.Request) (f trashFilter, err error) {
-	f = trashFilter{rses: map[uint32]*rse.RSE{}, whole: map[uint32]bool{}}
+	f = trashFilter{rses: map[uint32]*rse.RSE{}, whole: map[uint32]bool{}, onlyInUse: map[uint32]bool{}}
 	if f.issuer, err = account.GetActive(v, req.Issuer()); err != nil {
 		return f, err
 	}
@@ -51,14 +53,19 @@ func newTrashFilter(v kv.View, req *edge.Request) (f trashFilter, err error) {
 	if err != nil {
 		return f, err
 	}
+	// A reader may check a storage, and would take the files of hidden entries for dark ones.
+	reader, err := account.IsReader(v, req.Issuer())
+	if err != nil {
+		return f, err
+	}
 	for _, element := range selected {
 		manages, err := trash.Manages(v, req.Issuer(), element)
 		moves, other := account.MayMove(v, req.Issuer(), element)
 		if err := cmp.Or(err, other); err != nil {
 			return f, err
 		}
-		if f.rses[element.ID] = element; manages || moves {
-			f.whole[element.ID] = true
+		if f.rses[element.ID] = element; manages || moves || reader {
+			f.whole[element.ID], f.onlyInUse[element.ID] = true, !manages && !moves
 		}
 	}
 	return f, nil
@@ -111,8 +118,11 @@ func (f *trashFilter) acceptsEntry(v kv.View, e *trash.Entry) (bool, error) {
 	if f.rule != "" && !strings.HasPrefix(e.RuleID(), f.rule) {
 		return false, nil
 	}
-	if f.rses[e.RSE] == nil || f.whole[e.RSE] {
-		return f.whole[e.RSE], nil
+	if f.rses[e.RSE] == nil {
+		return false, nil
+	}
+	if f.whole[e.RSE] && (!f.onlyInUse[e.RSE] || e.MayLieAtPath()) {
+		return true, nil
 	}
 	return e.IsOwnedBy(v, f.issuer)
 }

@@ -150,7 +150,7 @@ func (s *childScanner) typeField() error {
 // readMetadata reads the next object as metadata, and converts its values with text. It stops at more keys than a
 // DID can have, because a key takes many times its size until apply refuses it.
 func (s *jsonScanner) readMetadata(text func(json.RawMessage) (string, error)) (map[string]string, error) {
-	meta := map[string]string{}
+	meta := make(map[string]string, s.metadataKeys)
 	err := s.readObject(func(key []byte) error {
 		if len(meta) == maxMetadataKeys {
 			return command.Errorf(command.CodeTooManyItems, "the metadata has more than %d keys, and a DID may have %d bytes", maxMetadataKeys, did.MaxMetadataBytes)
@@ -161,13 +161,17 @@ func (s *jsonScanner) readMetadata(text func(json.RawMessage) (string, error)) (
 		}
 		return err
 	})
+	s.metadataKeys = min(len(meta), mostPresizedKeys)
 	return meta, err
 }
 
-// compactText returns a JSON value as text without insignificant white space. It does not parse a value that has no
-// white space at all.
+// mostPresizedKeys bounds the memory that an item wastes if it has fewer keys than the previous one.
+const mostPresizedKeys = 128
+
+// compactText returns a JSON value as text without insignificant white space. It does not parse a string, or a value
+// that has no white space at all.
 func compactText(value json.RawMessage) (string, error) {
-	if bytes.ContainsAny(value, " \t\r\n") {
+	if value[0] != '"' && bytes.ContainsAny(value, " \t\r\n") {
 		return CompactJSON(value)
 	}
 	return string(value), nil

@@ -2,9 +2,11 @@ package rucio
 
 import (
 	"bytes"
+	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"math"
+	"math/bits"
 	"slices"
 	"strconv"
 	"unicode/utf8"
@@ -22,6 +24,8 @@ type jsonScanner struct {
 	bad bool
 	// depth is the number of open objects and arrays.
 	depth int
+	// metadataKeys is the number of keys in the previous item's metadata. The next item usually has as many.
+	metadataKeys int
 }
 
 // errJSON is the scanner's error for malformed JSON.
@@ -205,7 +209,7 @@ func (s *jsonScanner) readString() ([]byte, error) {
 		return nil, s.fail()
 	}
 	start := s.at
-	for i := start + 1; i < len(s.b); i++ {
+	for i := skipPlainWords(s.b, start+1); i < len(s.b); i++ {
 		switch ch := s.b[i]; {
 		case ch == '"':
 			s.at = i + 1
@@ -219,6 +223,20 @@ func (s *jsonScanner) readString() ([]byte, error) {
 		}
 	}
 	return nil, s.fail()
+}
+
+// skipPlainWords returns the position of the first quote, backslash, control character or byte beyond ASCII from i
+// on. It tests eight bytes at once, so it may stop before that within the last seven bytes of b.
+func skipPlainWords(b []byte, i int) int {
+	const ones, highBits = 0x0101010101010101, 0x8080808080808080
+	for ; i+8 <= len(b); i += 8 {
+		w := binary.LittleEndian.Uint64(b[i:])
+		// A subtraction sets the high bit of the first byte that is below its subtrahend.
+		if special := (w | (w - ' '*ones) | ((w ^ '"'*ones) - ones) | ((w ^ '\\'*ones) - ones)) & highBits; special != 0 {
+			return i + bits.TrailingZeros64(special)/8
+		}
+	}
+	return i
 }
 
 // readEscapedString reads the string whose opening quote is at start. Its first escape or non-ASCII byte is at i.

@@ -2,6 +2,7 @@ package rucio
 
 import (
 	"encoding/json"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -66,6 +67,10 @@ type fileItem struct {
 	version uint64 // if_version: the version that the replica must have
 }
 
+// nullableKeys are the optional keys of a registration's item, except if_version: an unset variable must not remove
+// that condition. The other optional keys accept null in every request. It is never modified.
+var nullableKeys = []string{"adler32", "md5", "sha256", "pfn", "path", "state", "meta", "set_meta", "replace"}
+
 // itemScanner reads lists of files and DIDs item by item.
 type itemScanner struct {
 	jsonScanner
@@ -82,6 +87,9 @@ type itemScanner struct {
 	conditional bool
 	// replaces is set if an item may have the keys replace and set_meta, which change a known file.
 	replaces bool
+	// skipsNulls is set if null stands for a missing value under nullableKeys. Changes and deletions refuse it, because
+	// their fields are conditions.
+	skipsNulls bool
 	// scope is the previous item's scope. It is reused, because most items of a list have the same one.
 	scope string
 }
@@ -99,7 +107,7 @@ func (s *itemScanner) scanList(limit int, next func(i int) *fileItem, visit func
 			return s.invalidItemError(i, "an item is not of type 'object'")
 		}
 		item := next(i)
-		if err := s.readObject(func(key []byte) error { return s.readField(i, item, key) }); err != nil {
+		if err := s.readObject(func(key []byte) error { return s.readFieldOrNull(i, item, key) }); err != nil {
 			return err
 		}
 		switch {
@@ -116,6 +124,14 @@ func (s *itemScanner) scanList(limit int, next func(i int) *fileItem, visit func
 
 func (s *itemScanner) invalidItemError(i int, why string) error {
 	return command.Errorf(command.CodeInvalidObject, "Problem validating %s: item %d: %s", s.what, i, why)
+}
+
+// readFieldOrNull is readField, but skips a null that stands for a missing value.
+func (s *itemScanner) readFieldOrNull(i int, item *fileItem, key []byte) error {
+	if s.skipsNulls && s.peekByte() == 'n' && slices.Contains(nullableKeys, string(key)) {
+		return s.skipKeyword("null")
+	}
+	return s.readField(i, item, key)
 }
 
 // readField parses the JSON value of one key of the i-th file or DID in a request's list, and stores it in item.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"unicode/utf8"
 
 	"github.com/stretchr/testify/require"
 
@@ -167,4 +168,16 @@ func TestTooManyItemsNameTheFieldAndTheFlag(t *testing.T) {
 	}
 	_, err := PathScopes(nil).ReadLooseDIDs(body, 1)
 	require.EqualError(t, err, "'dids' has more than 1 items: send them in parts (--max-items)")
+}
+
+// The scanner tests eight bytes at once, so try each byte at each position of a word.
+func TestScannerSeesEachByteOfAString(t *testing.T) {
+	for at := range 17 {
+		for ch := range 256 {
+			raw := []byte(`{"key": "` + strings.Repeat("a", 30) + `"}`)
+			raw[len(`{"key": "`)+at] = byte(ch)
+			_, err := ScanObject(raw)
+			require.Equal(t, json.Valid(raw) && utf8.Valid(raw), err == nil, "%q", raw)
+		}
+	}
 }

@@ -91,7 +91,7 @@ func (w *ReplicaWrite) readNewFiles(raw json.RawMessage, limit int) ([]*command.
 	var (
 		files   []*command.NewFile
 		chunk   []fileItem
-		scanner = itemScanner{jsonScanner: jsonScanner{b: raw}, key: "files", what: "dids", conditional: true, replaces: true}
+		scanner = itemScanner{jsonScanner: jsonScanner{b: raw}, key: "files", what: "dids", conditional: true, replaces: true, skipsNulls: true}
 	)
 	next := func(int) *fileItem {
 		if len(chunk) == 0 {

@@ -123,6 +123,7 @@ paths:
           content: {application/x-json-stream: {schema: {$ref: '#/components/schemas/DatasetLock'}}}
         '400':
           description: The body is not valid, has an unknown type, or names a file without a type.
+          headers: {ExceptionClass: {schema: {type: string}}, ExceptionMessage: {schema: {type: string}}}
           content: {application/octet-stream: {schema: {$ref: '#/components/schemas/Error'}}, text/html: {schema: {type: string}}}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '406': {$ref: '#/components/responses/NotAcceptable'}

@@ -140,6 +140,9 @@ func (f *freshReads) tryCatchUp(ctx context.Context, client string) (readMode, e
 		if err == nil || errors.Is(err, errNoSlot) {
 			return modeWait, err
 		}
+		if f.node.CheckStall() != nil {
+			return modeRefuse, err
+		}
 		// A node that has just found or lost its leader fails at once, so retry before refusing.
 		if mode := f.modeAfterFailure(); mode != modeRefuse || timing.Sleep(ctx, recoveryPause) != nil {
 			return mode, err
@@ -165,7 +168,7 @@ func (f *freshReads) catchUp(ctx context.Context, client string) error {
 		return errNoSlot
 	}
 	defer f.slots.Release(client, 1)
-	return f.node.Reader().WaitApplied(ctx, index)
+	return f.node.AwaitUnlessStalled(ctx, index)
 }
 
 // setMode logs a change of the mode, and shows it in the cluster's status. Only awaitRecovery sets modeWait.

@@ -4,7 +4,8 @@ paths:
       tags: [replicas]
       summary: Get a signed URL with which any client can read, write or delete one file of an object store for a limited time.
       description: The node signs the URL with the RSE's key from `--store-keys`. It does not contact the store, so the file may not exist. Requires root
-        or an account with the attribute `sign-url`. The demo has no object store, so the example fails there.
+        or an account with the attribute `sign-url`. For writing or deleting, the leader must confirm the login, at any consistency level.
+        The demo has no object store, so the example fails there.
       parameters:
         - {name: rse, in: query, required: true, schema: {type: string}}
         - {name: url, in: query, required: true, schema: {type: string}, description: Must be below a protocol of the RSE.}

@@ -222,9 +222,12 @@ func (w *response) FlushError() error {
 // Flush implements http.Flusher.
 func (w *response) Flush() { _ = w.FlushError() }
 
-// SetWriteDeadline sets the connection's write deadline. http.ResponseController calls it.
+// SetWriteDeadline sets the connection's write deadline. http.ResponseController calls it. Once the handler has set a
+// deadline, another goroutine may move it to interrupt a write, as in net/http.
 func (w *response) SetWriteDeadline(at time.Time) error {
-	w.timed = true
+	if !w.timed {
+		w.timed = true
+	}
 	w.conn.writeBy.setTime(at)
 	return nil
 }

@@ -30,6 +30,20 @@ func Account(text string) string {
 	return rest[:end]
 }
 
+// inText matches a key within a longer text, also with escaped underscores. Its group is the part before the secret.
+var inText = regexp.MustCompile(`(dapple(?:_|%5[fF])(?:[\w.-]|%5[fF]){1,25}(?:_|%5[fF]))[A-Za-z0-9-]{26,}`)
+
+// IsIn reports whether a text has the form of a key, or contains such a part.
+func IsIn(text string) bool { return Account(text) != "" || inText.MatchString(text) }
+
+// Hide returns a text for a log, with *** in place of the secret of each key.
+func Hide(text string) string {
+	if !inText.MatchString(text) {
+		return text
+	}
+	return inText.ReplaceAllString(text, "${1}***")
+}
+
 // Digest returns the SHA-256 of a key. Keys are random, so they need neither a salt nor a slow hash.
 func Digest(text string) []byte {
 	sum := sha256.Sum256([]byte(text))

@@ -47,7 +47,11 @@ func conditionObject(argument string, warnings io.Writer) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if doubt := c.Doubt(); doubt != "" && !isQuoted(c.Value) {
+	doubt := c.Doubt()
+	if isQuoted(c.Value) {
+		doubt = c.DoubtOfDigits()
+	}
+	if doubt != "" {
 		fmt.Fprintln(warnings, "warning:", doubt)
 	}
 	key, operand, err := typedCondition(c.Plain())
@@ -127,7 +131,11 @@ func warnOfBounds(conditions map[string]any, warnings io.Writer) {
 	for _, key := range slices.Sorted(maps.Keys(conditions)) {
 		text, _ := conditions[key].(string)
 		c := Condition{Key: key, Operator: "=", Value: text}
-		if doubt := c.Doubt(); doubt != "" && rangetime.IsUnreadable(text) {
+		doubt := c.DoubtOfDigits()
+		if rangetime.IsUnreadable(text) {
+			doubt = c.Doubt()
+		}
+		if doubt != "" {
 			fmt.Fprintln(warnings, "warning:", doubt)
 		}
 	}

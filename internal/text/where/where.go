@@ -57,6 +57,17 @@ func (c Condition) Doubt() string {
 	return ""
 }
 
+// DoubtOfDigits returns a warning if the condition is a range whose bound may be meant as a date, and otherwise "".
+// Doubt lacks that warning, because such a bound is right for stored numbers.
+func (c Condition) DoubtOfDigits() string {
+	c = c.Plain()
+	date := rangetime.MeantDate(c.Key, c.Value)
+	if date == "" || !c.isOrdering() {
+		return ""
+	}
+	return fmt.Sprintf("%s is compared with %s, which is not read as a date; to compare times, write %s", c.Key, c.Value, date)
+}
+
 // holdsTexts reports whether a key is built in, and stores a number as a text.
 func holdsTexts(key string) bool {
 	field, builtIn := did.FindMetadataField(key)
@@ -70,7 +81,11 @@ func (c Condition) Mismatch(stored string) string {
 	if kind == "" || c.Operator == "!=" || kind == kindOf(stored) {
 		return ""
 	}
-	return fmt.Sprintf("%s skips values such as %q, which are not %s", c, stored, kind)
+	warning := fmt.Sprintf("%s skips values such as %q, which are not %s", c, stored, kind)
+	if date := rangetime.MeantDate(c.Key, c.Value); date != "" && isTime(stored) {
+		warning += ": write the date as " + date
+	}
+	return warning
 }
 
 func isTime(text string) bool {

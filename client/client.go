@@ -24,8 +24,12 @@ type Config struct {
 	// Account is the account to act for. If it is empty, the server uses the identity's default or
 	// only account.
 	Account string
-	// User and Password are the credentials for a password login.
+	// User and Password are the credentials for a password login. Line breaks at the end of Password or Token are
+	// ignored.
 	User, Password string
+	// ReloadPassword, if set, is called after a refused login, so that a key can be rotated while a program runs. If
+	// it returns a password other than the current one and "", the client logs in with it, for the same account.
+	ReloadPassword func() string
 	// X509 logs in with the client certificate of TLS.
 	X509 bool
 	// Token is an existing token, used instead of a login.
@@ -106,7 +110,8 @@ func New(cfg Config) (*Client, error) {
 		}
 	}
 	c.cfg, c.http = cfg, &http.Client{Transport: cfg.Transport, CheckRedirect: checkRedirect}
-	c.tokens.token = cfg.Token
+	c.tokens.token, c.tokens.password = strings.TrimRight(cfg.Token, lineBreaks), strings.TrimRight(cfg.Password, lineBreaks)
+	c.tokens.account = cfg.Account
 	return c, nil
 }
 

@@ -76,8 +76,8 @@ var (
 	// ErrChangesGone means that the requested changes have been trimmed from the feed.
 	ErrChangesGone = errors.New("changes are gone")
 	// ErrUnknownOutcome means that the write may or may not have taken effect. Check before sending
-	// it again. A write fails with it if any attempt got 502, 504 or no response, unless a later attempt
-	// got the response that the cluster has stored for the write.
+	// it again. A write fails with it if any attempt got 502, 504, another server's HTML page or no response,
+	// unless a later attempt got the response that the cluster has stored for the write.
 	ErrUnknownOutcome = errors.New("outcome unknown")
 	// ErrNeedsUpgrade means that the node or the cluster is too old for the request.
 	ErrNeedsUpgrade = errors.New("upgrade all nodes of the cluster first")

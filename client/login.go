@@ -1,9 +1,12 @@
 package client
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
+	"strings"
 	"sync"
 	"time"
 )
@@ -12,7 +15,11 @@ const (
 	headerToken    = "X-Rucio-Auth-Token"
 	headerAccount  = "X-Rucio-Account"
 	headerAccounts = "X-Rucio-Auth-Accounts"
+	headerGranted  = "X-Rucio-Auth-Account"
 )
+
+// lineBreaks are the characters that a secret from a file often ends with.
+const lineBreaks = "\r\n"
 
 // timeLayout is the format of times in the API.
 const timeLayout = "Mon, 02 Jan 2006 15:04:05 UTC"
@@ -25,6 +32,8 @@ type tokenKeeper struct {
 	mu    sync.Mutex
 	token string
 	ends  time.Time // the expiry time, or zero if it is unknown
+	// The next login sends password and account. granted is the account of the last successful login.
+	password, account, granted string
 }
 
 // drop forgets a token that was not accepted.
@@ -48,11 +57,38 @@ func (c *Client) currentToken(ctx context.Context, node string) (string, error) 
 	if !c.canLogIn() {
 		return "", &Error{Status: http.StatusUnauthorized, Message: "no token, and nothing to log in with"}
 	}
-	token, ends, err := c.logIn(ctx, node)
+	token, ends, err := c.logIn(ctx, node, k.password, k.account)
+	if err != nil && c.cfg.ReloadPassword != nil {
+		token, ends, err = c.logInWithReloaded(ctx, node, err)
+	}
 	if err == nil {
 		k.token, k.ends = token, ends
 	}
 	return token, err
+}
+
+// logInWithReloaded tries the password of Config.ReloadPassword after a login has failed with first. The client keeps
+// its old password unless the new one works. The caller holds tokens.mu.
+func (c *Client) logInWithReloaded(ctx context.Context, node string, first error) (token string, ends time.Time, err error) {
+	refusal, answered := errors.AsType[*Error](first)
+	// Other jobs with the same revoked key can have used up the allowed failures.
+	throttled := answered && refusal.Status == http.StatusTooManyRequests
+	if !throttled && !errors.Is(first, ErrUnauthenticated) {
+		return "", ends, first
+	}
+	k, password := &c.tokens, strings.TrimRight(c.cfg.ReloadPassword(), lineBreaks)
+	if password == "" || password == k.password {
+		return "", ends, first
+	}
+	account := cmp.Or(k.account, k.granted)
+	token, ends, err = c.logIn(ctx, node, password, account)
+	switch {
+	case err == nil:
+		k.password, k.account = password, account
+	case throttled:
+		err = first // the old password may still be right
+	}
+	return token, ends, err
 }
 
 // Token returns the client's current token, or an empty string before its first login. It does not
@@ -71,12 +107,18 @@ type Login struct {
 	Identity string
 	// Expires is the token's expiry time, or zero if the server does not report it.
 	Expires time.Time
+	// APIKey describes the key behind the token. It is nil for other logins, in the result of Renew, and before
+	// release 0.10.0.
+	APIKey *APIKey
 }
 
 // LogIn returns the client's token after a node has accepted it. If the client has no token, it
 // logs in first. A short-lived program can save the token for its next run.
 func (c *Client) LogIn(ctx context.Context) (Login, error) {
-	var valid struct{ Account, Identity, Lifetime string }
+	var valid struct {
+		Account, Identity, Lifetime string
+		APIKey                      *APIKey `json:"api_key"`
+	}
 	if err := c.callJSON(ctx, request{method: http.MethodGet, path: "/auth/validate"}, &valid); err != nil {
 		return Login{}, err
 	}
@@ -86,7 +128,7 @@ func (c *Client) LogIn(ctx context.Context) (Login, error) {
 	}
 	c.tokens.mu.Lock()
 	defer c.tokens.mu.Unlock()
-	return Login{Token: c.tokens.token, Account: valid.Account, Identity: valid.Identity, Expires: expires}, nil
+	return Login{Token: c.tokens.token, Account: valid.Account, Identity: valid.Identity, Expires: expires, APIKey: valid.APIKey}, nil
 }
 
 // Renew exchanges the client's token for one that expires later, and returns it. If the login
@@ -103,11 +145,11 @@ func (c *Client) Renew(ctx context.Context) (Login, error) {
 	c.tokens.mu.Lock()
 	defer c.tokens.mu.Unlock()
 	c.tokens.token, c.tokens.ends = token, ends
-	return Login{Token: token, Account: response.Header.Get("X-Rucio-Auth-Account"), Expires: ends}, nil
+	return Login{Token: token, Account: response.Header.Get(headerGranted), Expires: ends}, nil
 }
 
-// logIn asks a node for a token.
-func (c *Client) logIn(ctx context.Context, node string) (token string, ends time.Time, err error) {
+// logIn asks a node for a token. The caller holds tokens.mu.
+func (c *Client) logIn(ctx context.Context, node, password, account string) (token string, ends time.Time, err error) {
 	method := "/auth/userpass"
 	if c.cfg.X509 {
 		method = "/auth/x509"
@@ -116,12 +158,12 @@ func (c *Client) logIn(ctx context.Context, node string) (token string, ends tim
 	if err != nil {
 		return "", ends, err
 	}
-	if c.cfg.Account != "" {
-		out.Header.Set(headerAccount, c.cfg.Account)
+	if account != "" {
+		out.Header.Set(headerAccount, account)
 	}
 	if !c.cfg.X509 {
 		out.Header.Set("X-Rucio-Username", c.cfg.User)
-		out.Header.Set("X-Rucio-Password", c.cfg.Password)
+		out.Header.Set("X-Rucio-Password", password)
 	}
 	response, err := c.doHTTP(node, out)
 	if err != nil {
@@ -130,6 +172,7 @@ func (c *Client) logIn(ctx context.Context, node string) (token string, ends tim
 	if response.StatusCode != http.StatusOK {
 		return "", ends, fmt.Errorf("log in: %w", errorOf(response))
 	}
+	c.tokens.granted = cmp.Or(response.Header.Get(headerGranted), c.tokens.granted)
 	return tokenOf(response, node)
 }
 

@@ -25,7 +25,8 @@ type KeepingRule struct {
 	// Trusted is set if the rule belongs to the caller, to an administrator, or to the owner of the file or its scope.
 	Trusted bool `json:"trusted"`
 	// Until is the time from which the rule may stop keeping the file, or "" for never. It takes into account the
-	// lifetimes of the rule, of the file, and of the collections through which the rule covers the file.
+	// lifetimes of the rule, of the file, and of the collections through which the rule covers the file. For a trusted
+	// rule, a collection counts as ending now if the owner of its scope is not trusted.
 	Until string `json:"until"`
 }
 

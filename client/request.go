@@ -140,8 +140,14 @@ func (c *Client) sendToNode(ctx context.Context, node string, r *request, body [
 	out.Header.Set("Idempotency-Key", r.write.key)
 	var sent deliveries
 	response, err := c.exchange(node, out.WithContext(sent.trace(ctx)), r)
+	if err == nil {
+		err = refuseForeignPage(response)
+	}
 	r.write.record(err, &sent)
-	return response, err
+	if err != nil {
+		return nil, err
+	}
+	return response, nil
 }
 
 // exchange sends the HTTP request of r, and converts an unsuccessful response to an error.

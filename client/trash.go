@@ -54,6 +54,10 @@ type TrashEntry struct {
 	// EarlierContent is set if the DID has got new content since, by a replacement or an accepted edit. The trashed
 	// content then expires, even if it has no other copy. Nodes before 0.8.0 never set it.
 	EarlierContent bool `json:"earlier_content,omitempty"`
+	// SupersededBy is "content" if the file has had other content since, or "file" if a later file with this name is in
+	// the trash too. Unlike EarlierContent, it also covers a copy that was deleted before the change. It considers the next 1,000
+	// entries of the name. Nodes before 0.10.0 never set it.
+	SupersededBy string `json:"superseded_by,omitempty"`
 	// Held is set if a restore has found equal content at Path. The file then stays until EmptyTrash names it. Nodes
 	// before 0.9.0 never set it.
 	Held bool `json:"held,omitempty"`

@@ -23,6 +23,8 @@ type Config struct {
 	// User and Password are the credentials for Account. The default account is root, or, if User cannot
 	// act as root, the user's default or only account.
 	User, Password, Account string
+	// ReloadPassword, if set, supplies a rotated password or key, as in client.Config.
+	ReloadPassword func() string
 	// Token authenticates instead of User and Password. The import fails when the token expires.
 	Token string
 	// TLS is the configuration of https connections.
@@ -148,7 +150,7 @@ func (c Config) chooseAccount(ctx context.Context, attempts int) (string, error)
 		if len(accounts) == 0 && errors.Is(err, client.ErrUnauthenticated) {
 			return root, nil // the default account may be suspended or deleted
 		}
-	} else if err == nil && login.Account != root {
+	} else if err == nil && login.Account != root && login.APIKey == nil { // a key has only one account
 		err = clients[0].Call(ctx, http.MethodGet, []string{"identities", c.User, "userpass", "accounts"}, nil, &accounts)
 		if errors.Is(err, client.ErrDenied) { // a confined account may not ask
 			return login.Account, nil
@@ -170,6 +172,7 @@ func (c Config) newClients(attempts int) (all []*client.Client, err error) {
 		urls := slices.Concat(c.Targets[i:], c.Targets[:i])
 		one, err := client.New(client.Config{
 			URLs: urls, User: c.User, Password: c.Password, Token: c.Token, Account: c.Account, TLS: c.TLS, Attempts: attempts,
+			ReloadPassword: c.ReloadPassword,
 		})
 		if err != nil {
 			return nil, fmt.Errorf("%w: %w", ErrConfig, err)

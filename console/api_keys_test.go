@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
 )
 
 func TestAPIKeys(t *testing.T) {
@@ -30,7 +32,7 @@ func TestAPIKeys(t *testing.T) {
 		require.Contains(t, add("ci", "367", password, 400), "from 1 to 366 days")
 		key := regexp.MustCompile(`dapple_\w+`).FindString(add("ci", "14", password, 200))
 		require.Contains(t, add("ci", "14", password, 409), "the API key ci exists")
-		add("later", "15", password, 200)
+		require.NotContains(t, add("later", "15", password, 200), "keeps all rights")
 		_, page, _ := v.get("/ui/accounts/" + name)
 		require.Equal(t, 2, strings.Count(page, "Read-only"))
 		require.Equal(t, 1, strings.Count(page, "Ends soon"))
@@ -51,4 +53,12 @@ func TestAPIKeys(t *testing.T) {
 		require.Equal(t, 401, status)
 		require.Contains(t, page, "the API key is unknown")
 	}
+}
+
+func TestKeyOfRootGetsAWarning(t *testing.T) {
+	base, _ := newCatalogue(t)
+	v := newVisitor(t, base)
+	v.logIn("")
+	_, page, _ := v.post("/ui/actions/add-api-key?account=root", url.Values{"name": {"ci"}, "days": {"1"}, "password": {testcluster.Password}})
+	require.Contains(t, page, "The key keeps all rights of root over data")
 }

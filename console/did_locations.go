@@ -40,8 +40,11 @@ func (d *didPage) addKeepers(p *page) error {
 	return err
 }
 
-// addPlaces sets the Places of each dataset in a list: the RSEs where rules keep it.
+// addPlaces sets the Places of each dataset and file in a list: the RSEs where rules keep it.
 func (p *page) addPlaces(lines []didLine) error {
+	if err := p.addFilePlaces(lines); err != nil {
+		return err
+	}
 	at := map[didName]*didLine{}
 	var datasets []any
 	for i := range lines {
@@ -57,6 +60,36 @@ func (p *page) addPlaces(lines []didLine) error {
 	for _, l := range locks {
 		if d := at[didName{l.Scope, l.Name}]; d != nil && !slices.Contains(d.Places, l.RSE) {
 			d.Places = append(d.Places, l.RSE)
+		}
+	}
+	return err
+}
+
+// addFilePlaces does the work of addPlaces for files.
+func (p *page) addFilePlaces(lines []didLine) error {
+	at := map[didName]*didLine{}
+	var files []didName
+	for i := range lines {
+		if d := &lines[i]; d.Is() == "file" {
+			at[didName{d.Scope, d.Name}] = d
+			files = append(files, didName{d.Scope, d.Name})
+		}
+	}
+	if len(files) == 0 {
+		return nil
+	}
+	found, err := postAll[struct {
+		didName
+		Replicas []struct {
+			RSE    string
+			Locked bool
+		}
+	}](p, "/replicas/exists", map[string]any{"dids": files, "details": true})
+	for _, f := range found {
+		for _, r := range f.Replicas {
+			if d := at[f.didName]; d != nil && r.Locked {
+				d.Places = append(d.Places, r.RSE)
+			}
 		}
 	}
 	return err

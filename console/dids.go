@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/text/where"
 )
 
 // didLine is a DID in a list.
@@ -52,10 +54,11 @@ type didPage struct {
 	Open        bool
 	ExpiredAt   *string `json:"expired_at"`
 
-	Meta     []metaValue
-	Parents  list[didLine]
-	Children list[didLine]
-	Rules    []rule
+	// Meta has the built-in metadata, and Custom the user's own.
+	Meta, Custom []metaValue
+	Parents      list[didLine]
+	Children     list[didLine]
+	Rules        []rule
 	replicaList
 	Datasets []datasetReplica
 	// Counted is the number of the dataset's files that the per-RSE counts cover, or 0 if they cover all files.
@@ -171,7 +174,7 @@ func showDID(p *page) (err error) {
 	if err != nil {
 		return err
 	}
-	if did.Meta, err = p.readMetadata(scope, name); err != nil {
+	if did.Meta, did.Custom, err = p.readMetadata(scope, name); err != nil {
 		return err
 	}
 	if did.Parents.Items, did.Parents.Next, err = readList[didLine](p, apiPath("dids", scope, name, "parents"), url.Values{"page_size": {strconv.Itoa(shownParents)}}); err != nil {
@@ -280,14 +283,17 @@ var shownElsewhere = []string{
 // shownIfTrue lists the built-in metadata keys that the page shows only if they are true, because they rarely are.
 var shownIfTrue = []string{"constituent", "is_archive", "monotonic", "transient"}
 
-// readMetadata returns the DID's metadata that has a value, sorted by key.
-func (p *page) readMetadata(scope, name string) (set []metaValue, err error) {
+// readMetadata returns the DID's built-in and custom metadata that has a value, each sorted by key.
+func (p *page) readMetadata(scope, name string) (builtIn, custom []metaValue, err error) {
 	all, err := getJSON[map[string]any](p, apiPath("dids", scope, name, "meta")+"?plugin=ALL")
-	for key, value := range all {
-		if value != nil && (value != false || !slices.Contains(shownIfTrue, key)) && !slices.Contains(shownElsewhere, key) {
-			set = append(set, metaValue{key, value})
+	for _, key := range slices.Sorted(maps.Keys(all)) {
+		switch value := all[key]; {
+		case value == nil, value == false && slices.Contains(shownIfTrue, key), slices.Contains(shownElsewhere, key):
+		case where.IsCustomKey(key):
+			custom = append(custom, metaValue{key, value})
+		default:
+			builtIn = append(builtIn, metaValue{key, value})
 		}
 	}
-	slices.SortFunc(set, func(a, b metaValue) int { return strings.Compare(a.Key, b.Key) })
-	return set, err
+	return builtIn, custom, err
 }

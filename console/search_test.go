@@ -152,9 +152,33 @@ func TestSearchByMetadata(t *testing.T) {
 	for _, text := range []string{"Nothing has such metadata", "the operators are", "/ui/search?q=%2Aorganism%3D%3Drat%2A"} {
 		require.Contains(t, page, text)
 	}
-	for text, cause := range map[string]string{"temp>9,5": "comma", "bytes>big": "takes a number", "type=file": "tabs", "temp=9 temp=10": "two conditions"} {
+	_, page = search("organism<20260103", "")
+	require.Contains(t, page, "to compare times, write 2026-01-03")
+	_, page = search("temp<20260103", "")
+	require.NotContains(t, page, "to compare times")
+	for text, cause := range map[string]string{"tags.hass=raw": ".has, .like", "temp>9,5": "comma", "bytes>big": "takes a number", "type=file": "tabs", "temp=9 temp=10": "two conditions"} {
 		status, page := search(text, "")
 		require.Equal(t, 400, status, text)
 		require.Contains(t, page, cause, text)
 	}
+}
+
+func TestFoundFileShowsItsKeepersAndItsOwnMetadata(t *testing.T) {
+	base, root := newCatalogue(t, "kept", "loose")
+	kept := client.DIDName{Scope: "s", Name: "kept"}
+	require.NoError(t, root.SetAccountLimit(t.Context(), "root", "DISK", -1))
+	_, err := root.AddRules(t.Context(), []client.DIDName{kept}, client.NewRule{Copies: 1, RSEExpression: "DISK", Account: "root"})
+	require.NoError(t, err)
+	require.NoError(t, root.SetMetadata(t.Context(), kept, map[string]any{"organism": "rat", "project": "X"}))
+	v := newVisitor(t, base)
+	v.logIn("")
+	_, page, _ := v.get("/ui/search?q=bytes%3D1")
+	require.Regexp(t, `(?s)/s/kept".*title="DISK">DISK<`, page)
+	require.Equal(t, 1, strings.Count(page, ">no rule<"))
+
+	_, page, _ = v.get("/ui/dids/s/kept")
+	builtIn, custom, _ := strings.Cut(page, `id="metadata"`)
+	require.Contains(t, builtIn, "<dt>project</dt>")
+	require.Contains(t, custom, "<dt>organism</dt>")
+	require.Contains(t, custom, "dapple did meta s:kept")
 }

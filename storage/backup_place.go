@@ -56,7 +56,7 @@ func CheckFolder(location string) error {
 	folder := filepath.Clean(location)
 	switch info, err := os.Stat(folder); {
 	case errors.Is(err, fs.ErrNotExist):
-		return fmt.Errorf("the folder %s does not exist: create it, or name another one", folder)
+		return fmt.Errorf("the folder %s does not exist: mount its share if it is on one, or name an existing folder", folder)
 	case err == nil && !info.IsDir():
 		return fmt.Errorf("%s is not a folder", folder)
 	}

@@ -98,10 +98,10 @@ func (b *bucket) Put(ctx context.Context, name string, write func(w io.Writer) e
 		}
 		_ = to.CloseWithError(err)
 	}()
-	_, err := b.client.PutObject(ctx, b.name, b.prefix+name, from, -1, minio.PutObjectOptions{
-		PartSize: b.part, ContentType: "application/octet-stream",
-		SendContentMd5: true, // a bucket with Object Lock refuses a part without a checksum
-	})
+	options := objectOptions(false)
+	options.PartSize = b.part
+	options.SendContentMd5 = true // a bucket with Object Lock refuses a part without a checksum
+	_, err := b.client.PutObject(ctx, b.name, b.prefix+name, from, -1, options)
 	_ = from.CloseWithError(errors.Join(err, io.ErrClosedPipe))
 	if failed := <-written; failed != nil && !errors.Is(failed, io.ErrClosedPipe) {
 		return failed

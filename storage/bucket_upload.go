@@ -52,7 +52,7 @@ func (r *bucketReplica) Write(ctx context.Context, c Content) error {
 func (r *bucketReplica) coreClient() minio.Core { return minio.Core{Client: r.client} }
 
 // objectOptions returns the options of an upload. Over plain HTTP, the library would sign the body in chunks, which
-// Ceph refuses for an empty body. The signed header Content-MD5 protects the body instead.
+// Swift refuses, and Ceph refuses for an empty body. The signed header Content-MD5 protects the body instead.
 func objectOptions(exclusive bool) minio.PutObjectOptions {
 	options := minio.PutObjectOptions{ContentType: "application/octet-stream", DisableContentSha256: true}
 	if exclusive {

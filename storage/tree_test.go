@@ -82,7 +82,8 @@ func fakeBucket(t *testing.T, more ...string) S3 {
 		names = append(names, "rse/"+name)
 	}
 	for _, name := range names {
-		require.NoError(t, b.Put(t.Context(), name, text("")))
+		_, err := b.client.PutObject(t.Context(), b.name, name, http.NoBody, 0, objectOptions(false))
+		require.NoError(t, err)
 	}
 	return access
 }

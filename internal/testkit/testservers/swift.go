@@ -38,6 +38,17 @@ for kind, port in zip(sys.argv[1::2], sys.argv[2::2]):
 // Swift starts OpenStack Swift with its S3 interface and the bucket data.
 func (s *Site) Swift(t *testing.T) *Server {
 	t.Helper()
+	return s.startSwift(t, true)
+}
+
+// PlainSwift starts Swift as Swift does, but without TLS.
+func (s *Site) PlainSwift(t *testing.T) *Server {
+	t.Helper()
+	return s.startSwift(t, false)
+}
+
+func (s *Site) startSwift(t *testing.T, secure bool) *Server {
+	t.Helper()
 	need(t, "swift swift-proxy swift-account swift-container swift-object memcached",
 		"swift-proxy-server", "swift-account-server", "swift-container-server", "swift-object-server", "memcached")
 	h, port, cache := s.newHost(t), s.Port(), s.Port()
@@ -57,9 +68,12 @@ func (s *Site) Swift(t *testing.T) *Server {
 	rings.Dir = h.dir
 	out, err := rings.CombinedOutput()
 	require.NoError(t, err, "%s", out)
+	scheme, certificate := "s3", ""
+	if secure {
+		scheme, certificate = "s3s", fmt.Sprintf("cert_file = %[1]s/host.pem\nkey_file = %[1]s/host.key", h.dir)
+	}
 	proxy := common + fmt.Sprintf(`bind_port = %[1]d
-cert_file = %[2]s/host.pem
-key_file = %[2]s/host.key
+%[2]s
 [pipeline:main]
 pipeline = catch_errors cache s3api tempauth bulk container_quotas slo proxy-server
 [app:proxy-server]
@@ -74,7 +88,7 @@ memcache_servers = 127.0.0.1:%[3]d
 [filter:tempauth]
 use = egg:swift#tempauth
 user_test_mover = %[4]s .admin
-`, port, h.dir, cache, SecretKey)
+`, port, certificate, cache, SecretKey)
 	for _, filter := range []string{"catch_errors", "s3api", "bulk", "container_quotas", "slo"} {
 		proxy += fmt.Sprintf("[filter:%[1]s]\nuse = egg:swift#%[1]s\n", filter)
 	}
@@ -83,20 +97,20 @@ user_test_mover = %[4]s .admin
 	for _, kind := range append(kinds, "proxy") {
 		h.start("swift-"+kind+"-server", h.dir+"/"+kind+".conf", "-v")
 	}
-	s.makeBucket(t, port)
-	return &Server{URL: fmt.Sprintf("s3s://localhost:%d/data", port), Disks: []string{h.disk}, nameOf: objectName}
+	s.makeBucket(t, port, secure)
+	return &Server{URL: fmt.Sprintf("%s://localhost:%d/data", scheme, port), Disks: []string{h.disk}, nameOf: objectName}
 }
 
 // makeBucket makes the bucket, and waits until Swift's servers can store an object there.
-func (s *Site) makeBucket(t *testing.T, port int) {
+func (s *Site) makeBucket(t *testing.T, port int, secure bool) {
 	t.Helper()
 	client, err := minio.New(fmt.Sprint("localhost:", port), &minio.Options{
-		Secure: true, Transport: s.HTTP.Transport, Creds: credentials.NewStaticV4(AccessKey, SecretKey, ""), Region: "us-east-1", MaxRetries: 1,
+		Secure: secure, Transport: s.HTTP.Transport, Creds: credentials.NewStaticV4(AccessKey, SecretKey, ""), Region: "us-east-1", MaxRetries: 1,
 	})
 	require.NoError(t, err)
 	require.EventuallyWithT(t, func(c *assert.CollectT) {
 		_ = client.MakeBucket(t.Context(), "data", minio.MakeBucketOptions{}) // it may exist from the last attempt
-		_, err := client.PutObject(t.Context(), "data", "ready", strings.NewReader("1"), 1, minio.PutObjectOptions{})
+		_, err := client.PutObject(t.Context(), "data", "ready", strings.NewReader("1"), 1, minio.PutObjectOptions{DisableContentSha256: true})
 		require.NoError(c, err)
 		require.NoError(c, client.RemoveObject(t.Context(), "data", "ready", minio.RemoveObjectOptions{}))
 	}, 3*time.Minute, 200*time.Millisecond)

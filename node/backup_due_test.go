@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"log/slog"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -94,4 +95,36 @@ func TestBackupFromTheFuture(t *testing.T) {
 		require.NoError(t, err)
 		require.Len(t, names, 2, strings.Join(names, " "))
 	}
+}
+
+func TestNewLeaderAlarmsOnceABackupIsDue(t *testing.T) {
+	t.Parallel()
+	now := time.Now()
+	for name, c := range map[string]struct {
+		last  time.Time
+		quiet time.Duration
+	}{
+		"recent": {now.Add(-time.Hour), 23 * time.Hour}, "old": {now.Add(-25 * time.Hour), 0}, "none": {}, "future": {now.Add(time.Hour), 0},
+	} {
+		s, place, alarm := newSchedule(t)
+		require.NoError(t, os.Remove(place.Locate("")))
+		s.beginLeading(c.last, now)
+		if c.quiet > 0 {
+			s.backUpIfDue(t.Context(), now)
+			s.backUpIfDue(t.Context(), now.Add(c.quiet-time.Second))
+			require.Empty(t, *alarm, name)
+		}
+		s.backUpIfDue(t.Context(), now.Add(c.quiet))
+		require.Contains(t, *alarm, "does not exist", name)
+	}
+}
+
+// The last reported backup may have gone elsewhere, so it excuses no failure at a location that has none.
+func TestReportedBackupHidesNoFailedBackup(t *testing.T) {
+	t.Parallel()
+	s, place, alarm := newSchedule(t)
+	place.bad = true
+	s.beginLeading(time.Now(), time.Now())
+	s.backUpIfDue(t.Context(), time.Now())
+	require.Contains(t, *alarm, "damaged")
 }

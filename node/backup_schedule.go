@@ -65,6 +65,8 @@ type scheduledBackups struct {
 	// alarm raises an alarm with a message, or ends it with "".
 	alarm func(message string)
 	next  time.Time // no backup is attempted before this time
+	// reportedDue is when the next backup is due by the members' reports, until a new leader has listed the backups.
+	reportedDue time.Time
 	// archive saves the Raft log between backups, or is nil. The latest backup must include the log at least up to
 	// the index least, or entries would be missing between that backup and the archived log.
 	archive *logArchive
@@ -113,15 +115,29 @@ func (n *Node) startBackups(ctx context.Context, s *scheduledBackups) {
 
 // backUp makes the scheduled backups while this node is the leader. It returns when ctx ends.
 func (n *Node) backUp(ctx context.Context, s *scheduledBackups) {
+	led := false
 	check := func() {
-		if n.cluster.IsLeader() {
-			s.backUpIfDue(ctx, time.Now())
-		} else {
+		if !n.cluster.IsLeader() {
+			led = false
 			s.alarm("") // clear the alarm: only the leader reports failed backups
+			return
 		}
+		if !led {
+			led = true
+			s.beginLeading(n.cluster.Status(ctx).LastBackup, time.Now())
+		}
+		s.backUpIfDue(ctx, time.Now())
 	}
 	check()
 	timing.Repeat(ctx, min(s.Interval/backupChecks, longestBackupCheck), check)
+}
+
+// beginLeading records the time of the last backup that any member has reported. A time in the future is ignored.
+func (s *scheduledBackups) beginLeading(lastBackup, now time.Time) {
+	s.reportedDue = time.Time{}
+	if !lastBackup.After(now) {
+		s.reportedDue = lastBackup.Add(s.Interval)
+	}
 }
 
 // backUpIfDue makes a backup if one is due.
@@ -140,6 +156,9 @@ func (s *scheduledBackups) backUpIfDue(ctx context.Context, now time.Time) {
 	case ctx.Err() != nil:
 	case command.CodeOf(err) == command.CodeOverloaded: // another backup is being made
 		s.next = now.Add(min(s.Interval/backupChecks, backupRetry))
+	case err != nil && now.Before(s.reportedDue):
+		s.next = now.Add(min(s.Interval/backupChecks, backupRetry, s.reportedDue.Sub(now)))
+		s.log.Warn("the backups cannot be listed, but none is due yet", "to", s.To, "due", s.reportedDue, "error", err)
 	case err != nil:
 		s.next = now.Add(min(s.Interval/backupChecks, backupRetry))
 		s.metrics.failures.Inc()
@@ -172,9 +191,8 @@ func alarmIfHanging(alarm func(message string), work string, limit time.Duration
 // makeDue makes a backup unless a recent one exists, which another node may have made. It sets the time of
 // the next check.
 func (s *scheduledBackups) makeDue(ctx context.Context, cluster string, now time.Time) error {
-	returned := alarmIfHanging(s.alarm, "listing the backups in "+s.To, shortestHang)
-	names, err := s.place.List(ctx)
-	returned()
+	archived := s.archive.storedEnd()
+	names, err := s.listLocation(ctx, now)
 	if err != nil {
 		return err
 	}
@@ -193,6 +211,7 @@ func (s *scheduledBackups) makeDue(ctx context.Context, cluster string, now time
 	if err != nil {
 		return err
 	}
+	s.archive.reportRestart(cluster, names, archived)
 	s.next = now.Add(s.Interval)
 	s.metrics.success.Set(float64(made.Header.Time.Unix()))
 	s.source.made(made.Header.Time)
@@ -200,6 +219,20 @@ func (s *scheduledBackups) makeDue(ctx context.Context, cluster string, now time
 	s.metrics.seconds.Set(time.Since(now).Seconds())
 	s.log.Info("a backup was made", "to", s.To, "name", backup.Name(&made.Header), "bytes", made.Bytes, "index", made.Header.Index)
 	return s.removeOld(ctx, cluster, backup.Name(&made.Header))
+}
+
+// listLocation returns the files at the location. From then on, they decide whether a backup is due.
+func (s *scheduledBackups) listLocation(ctx context.Context, now time.Time) ([]string, error) {
+	defer alarmIfHanging(s.alarm, "listing the backups in "+s.To, s.reportedDue.Sub(now).Round(time.Second))()
+	names, err := s.place.List(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if err := storage.CheckFolder(s.place.Locate("")); err != nil { // a missing folder is listed as empty
+		return nil, err
+	}
+	s.reportedDue = time.Time{}
+	return names, nil
 }
 
 // writeAndVerify makes a backup and reads it back. It deletes a backup that cannot be read, because that

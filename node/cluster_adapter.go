@@ -2,10 +2,15 @@ package node
 
 import (
 	"context"
+	"io"
+	"math"
+
+	"github.com/hashicorp/raft"
 
 	"github.com/dapple-catalogue/dapple/cluster"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/fsm"
+	"github.com/dapple-catalogue/dapple/internal/limits/heapgate"
 )
 
 // hasReplaced reports whether this node's cluster was recovered from the data of the cluster with the given id,
@@ -17,7 +22,26 @@ func (n *Node) hasReplaced(clusterID [16]byte) bool {
 }
 
 // machine adapts the state machine to core.StateMachine, for package cluster.
-type machine struct{ *fsm.Machine }
+type machine struct {
+	*fsm.Machine
+	heap *heapgate.Gate
+}
+
+// ApplyBatch implements raft.BatchingFSM. It tells the heap's gate that apply may need memory, but never waits for it.
+func (m machine) ApplyBatch(entries []*raft.Log) []any {
+	bytes := 0
+	for _, entry := range entries {
+		bytes += len(entry.Data)
+	}
+	defer m.heap.Work(bytes)()
+	return m.Machine.ApplyBatch(entries)
+}
+
+// Restore implements raft.FSM.
+func (m machine) Restore(snapshot io.ReadCloser) error {
+	defer m.heap.Work(math.MaxInt)()
+	return m.Machine.Restore(snapshot)
+}
 
 func (m machine) Registered() ([]*command.RegisterSession, error) {
 	members, err := m.Members()

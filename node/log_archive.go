@@ -53,7 +53,7 @@ type committedLog interface {
 
 // logArchive writes the Raft log in segments to the backup storage while this node is the leader. A new leader
 // continues from the segments that it finds there, so two segments may overlap after a change of leader. All
-// methods except minBackupIndex and lag run on one goroutine.
+// methods except minBackupIndex, lag, storedEnd and reportRestart run on one goroutine.
 type logArchive struct {
 	interval      time.Duration
 	place         storage.Place
@@ -83,6 +83,10 @@ type logArchive struct {
 	waiting atomic.Pointer[time.Time]
 	// begins is the log index after which the archive has no gap.
 	begins atomic.Uint64
+	// stored is the last index that the location is known to have had, or 0. Unlike held, it is never an estimate.
+	stored atomic.Uint64
+	// missed is the value of stored for which this node has last counted a gap.
+	missed atomic.Uint64
 }
 
 func (n *Node) newLogArchive(cfg Config, place storage.Place) *logArchive {
@@ -124,6 +128,12 @@ func (a *logArchive) checkInterval() time.Duration { return min(a.interval, long
 func (a *logArchive) hold(end uint64) {
 	a.held = end
 	a.source.HoldLog(end)
+}
+
+// holdStored is hold for an index up to which the location has the archive.
+func (a *logArchive) holdStored(end uint64) {
+	a.stored.Store(end)
+	a.hold(end)
 }
 
 // alarmIfHanging raises the archive's alarm unless returned is called in time.
@@ -215,7 +225,10 @@ func (a *logArchive) resume(ctx context.Context) (names []string, last uint64, e
 		if kept := backup.Of(a.header.Cluster, names); len(kept) > 0 {
 			a.newest = kept[len(kept)-1].Name
 		}
-		a.continueAfterBackup(names)
+		end := a.storedEnd()
+		if a.continueAfterBackup(names); a.next > 0 {
+			a.reportRestart(a.header.Cluster, names, end)
+		}
 		return names, 0, nil
 	}
 	a.newest = all[len(all)-1].Name
@@ -244,18 +257,20 @@ func (a *logArchive) findArchiveEnd(ctx context.Context, now time.Time) error {
 		}
 		last = cmp.Or(last, a.begins.Load()) // a gap may precede the first segment
 	}
+	end := a.storedEnd()
 	a.continueAfterBackup(names)
 	if a.next == 0 {
-		applied := a.machine.AppliedIndex()
-		a.continueAfter(applied, 0, applied)
+		a.startAfter(a.machine.AppliedIndex())
 	}
 	if last == 0 {
+		a.reportRestart(a.header.Cluster, names, end)
 		return nil
 	}
 	if a.begins.Load() <= last {
 		a.log.Warn("the last part of the archive cannot be continued, and is archived again", "after_index", a.begins.Load())
 		return nil
 	}
+	a.missed.Store(end)
 	a.gaps.Inc()
 	a.log.Error("the archive of the log has a gap: the states in it cannot be restored", "after_index", last, "until_index", a.begins.Load())
 	return nil
@@ -276,7 +291,14 @@ func (a *logArchive) continueAfterBackup(names []string) {
 func (a *logArchive) continueAfter(last, term, before uint64) {
 	a.next, a.header.Before = last+1, term
 	a.begins.Store(before)
-	a.hold(last)
+	a.holdStored(last)
+}
+
+// startAfter makes the archive start after an index that no file at the location reaches yet. The log's hold stays
+// until the first segment is stored, because followers take the leader's hold for the archive's end.
+func (a *logArchive) startAfter(index uint64) {
+	a.next, a.header.Before, a.held = index+1, 0, index
+	a.begins.Store(index)
 }
 
 // termAt returns the term of the Raft log entry at an index. It returns false if this node cannot read that entry,
@@ -321,7 +343,7 @@ func (a *logArchive) writeSegment(ctx context.Context) error {
 	a.newest, a.header.Before = name, a.pending[len(a.pending)-1].Term
 	a.pending, a.bytes = nil, 0
 	a.waiting.Store(nil)
-	a.hold(a.header.Last)
+	a.holdStored(a.header.Last)
 	return nil
 }
 

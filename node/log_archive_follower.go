@@ -35,7 +35,7 @@ func (a *logArchive) follow(ctx context.Context, now time.Time) {
 	switch {
 	case term == 0 || end == wholeLog: // nothing shows that the archive has advanced
 	case end > 0:
-		a.hold(end)
+		a.holdStored(end)
 	case now.Sub(a.marked) >= followerHold*a.interval:
 		a.hold(max(a.mark, a.held))
 		a.mark, a.marked = a.machine.AppliedIndex(), now

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"slices"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/backup"
@@ -11,7 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-var errArchiveGone = errors.New("its backups and archive are gone: mount its share again, or make a backup there to start a new archive")
+var errArchiveGone = errors.New("its backups and archive are gone: mount its share again or, if the files were deleted, make a backup there")
 
 // continueArchive stores the pending entries if the location still holds the archive that they continue. Otherwise it
 // finds the archive's end again. A successful write is no proof, because an unmounted share leaves a writable folder.
@@ -59,4 +60,28 @@ func (a *logArchive) endsAsKnown(ctx context.Context) (bool, error) {
 	default:
 		return true, nil
 	}
+}
+
+// storedEnd returns the last index that the location is known to have had. It returns 0 if there is none, or a is nil.
+func (a *logArchive) storedEnd() uint64 {
+	if a == nil {
+		return 0
+	}
+	return a.stored.Load()
+}
+
+// reportRestart counts a gap, once, if the archive starts again in a location that has lost it. names are the files
+// that the location had before, and end is storedEnd from before then. Segments that a backup has made expire are no
+// loss.
+func (a *logArchive) reportRestart(cluster string, names []string, end uint64) {
+	reaches := func(b backup.Named) bool { return b.Index >= end }
+	if end == 0 || len(segment.Of(cluster, names)) > 0 || slices.ContainsFunc(backup.Of(cluster, names), reaches) {
+		return
+	}
+	if a.missed.Swap(end) == end {
+		return
+	}
+	a.gaps.Inc()
+	a.log.Error("the archive starts again, because its location lacks the earlier files: check that every node has mounted the share",
+		"location", a.place.Locate(""), "earlier_end_index", end)
 }

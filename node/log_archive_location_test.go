@@ -87,7 +87,7 @@ func TestArchiveContinuesOnARemountedShare(t *testing.T) {
 			got, err := restoreIndex(t, place, l.machine.AppliedIndex())
 			require.NoError(t, err)
 			require.Equal(t, digestNow(t, l.machine), got)
-			require.EqualValues(t, c.gaps, testutil.ToFloat64(a.gaps))
+			require.EqualValues(t, 1+c.gaps, testutil.ToFloat64(a.gaps), "the start in the empty folder counts too")
 		})
 	}
 }

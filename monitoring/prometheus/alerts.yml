@@ -281,6 +281,17 @@ groups:
           summary: "{{ $value | humanizePercentage }} of the requests to {{ $labels.job }} fail."
           runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
 
+      - alert: DappleReadsShortOfMemory
+        expr: |
+          sum by (job, instance) (increase(dapple_http_reads_short_of_memory_total{outcome!="waited"}[15m])) > 0
+          or sum by (job, instance) (increase(dapple_http_reads_short_of_memory_total{outcome="waited"}[15m])) > 100
+        labels: {severity: warning}
+        # The node has ended a read, or delayed over 100, within 15 minutes. Its log names their routes and accounts. See
+        # docs/reference/limits.md#the-memory-of-reads.
+        annotations:
+          summary: "{{ $labels.instance }} lacks the memory for its long reads."
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/limits.md#the-memory-of-reads
+
       # A site has movers if an RSE names one, if one has ever tried a copy, or if one has lately asked for copies.
       - alert: DappleCopiesWait
         expr: |
@@ -328,7 +339,8 @@ groups:
             or dapple_archive_gaps_total > 0 unless last_over_time(dapple_archive_gaps_total[1d] offset 1h)
           )
         labels: {severity: warning}
-        # The leader's log names the missing indexes. Check that a new backup follows.
+        # The leader's log names the missing indexes. Check that a new backup follows. If the log says that the archive
+        # starts again, mount the share on every node.
         annotations:
           summary: The archive of {{ $labels.job }} has a new gap, whose times cannot be restored.
           runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts

@@ -40,6 +40,26 @@ tests:
       - {alertname: DappleServerErrors, eval_time: 50m}
       - {alertname: DappleCertificateEnds, eval_time: 50m}
 
+  - name: a cuts one read, b delays many, and c delays a few
+    interval: 1m
+    input_series:
+      - {series: 'dapple_http_reads_short_of_memory_total{job="dapple",instance="a",outcome="cut"}', values: "0x10 1x30"}
+      - {series: 'dapple_http_reads_short_of_memory_total{job="dapple",instance="b",outcome="waited"}', values: "0+20x15 300x25"}
+      - {series: 'dapple_http_reads_short_of_memory_total{job="dapple",instance="c",outcome="waited"}', values: "0+1x40"}
+    alert_rule_test:
+      - alertname: DappleReadsShortOfMemory
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {job: dapple, severity: warning, instance: a}
+            exp_annotations:
+              summary: "a lacks the memory for its long reads."
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/limits.md#the-memory-of-reads
+          - exp_labels: {job: dapple, severity: warning, instance: b}
+            exp_annotations:
+              summary: "b lacks the memory for its long reads."
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/limits.md#the-memory-of-reads
+      - {alertname: DappleReadsShortOfMemory, eval_time: 35m}
+
   - name: one of three voters is down, and two read replicas answer
     interval: 1m
     input_series:

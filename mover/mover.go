@@ -159,7 +159,7 @@ func (m *Mover) TrashProgress() TrashProgress {
 
 // Run does the mover's jobs until the context ends or, with Config.Once, until none is left. It returns unfinished
 // jobs to the catalogue. It fails if the catalogue refuses to lease jobs. With Config.Once, it also fails if a
-// folder is missing or a storage seems unmounted.
+// folder is missing, a storage seems unmounted, or the scrub may not store its progress.
 func (m *Mover) Run(ctx context.Context) error {
 	defer m.replicas.Close()
 	ctx, stop := context.WithCancel(ctx)
@@ -185,7 +185,7 @@ func (m *Mover) Run(ctx context.Context) error {
 		// which identifies the RSE's storage. If writing it fails, the next run writes it.
 		_ = m.markers.surveyStorages(ctx)
 	}
-	return cmp.Or(err, m.markers.awayError(ctx))
+	return cmp.Or(err, m.markers.awayError(ctx), m.scrubber.denied())
 }
 
 // runAllWork does all kinds of work at the same time. It calls stop when one of them fails.

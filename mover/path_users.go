@@ -39,38 +39,54 @@ func callTrashRoute(ctx context.Context, api *client.Client, route string, body,
 	return err
 }
 
-// lookUpPaths asks the catalogue which replicas have their files at the given PFNs. It also returns the root folders
-// of all protocols with the scheme file://. If rse is not "", it also looks up the same paths under that RSE's other
-// protocols.
-func (del *deleter) lookUpPaths(ctx context.Context, rse string, pfns []string) ([]pathUser, []string, error) {
-	var answer struct {
-		Replicas []pathUser `json:"replicas"`
-		Folders  []string   `json:"folders"`
-	}
-	err := callTrashRoute(ctx, del.cfg.Client, "deletions/paths", map[string]any{"rse": rse, "pfns": pfns}, &answer)
-	return answer.Replicas, answer.Folders, err
+// pathQuery asks the catalogue what uses the stored files at some PFNs.
+type pathQuery struct {
+	// RSE, if set, extends the query to the same paths under that RSE's other protocols.
+	RSE     string   `json:"rse"`
+	PFNs    []string `json:"pfns"`
+	InTrash bool     `json:"in_trash,omitempty"`
 }
 
-// findPathUsers returns the replicas at any RSE whose PFNs lead to the same stored file as pfn, including through
-// symbolic links and second mounts.
+// pathUse is the response to a pathQuery.
+type pathUse struct {
+	Replicas []pathUser `json:"replicas"`
+	// InTrash has the PFNs at which the file of a trash entry lies, if the query asks for them. Nodes up to 0.9.0 send none.
+	InTrash []string `json:"in_trash"`
+	// Folders are the root folders of all protocols with the scheme file://.
+	Folders []string `json:"folders"`
+}
+
+func (del *deleter) lookUpPaths(ctx context.Context, q pathQuery) (use pathUse, err error) {
+	err = callTrashRoute(ctx, del.cfg.Client, "deletions/paths", q, &use)
+	return use, err
+}
+
+// findPathUse looks up the one PFN of a query, and all PFNs that lead to the same stored file through symbolic links
+// and second mounts.
+func (del *deleter) findPathUse(ctx context.Context, q pathQuery) (pathUse, error) {
+	use, err := del.lookUpPaths(ctx, q)
+	if err != nil || marker.LocalPath(q.PFNs[0]) == "" {
+		return use, err
+	}
+	linked, err := del.findLinkedUse(ctx, del.newLinks(use.Folders), q)
+	use.Replicas, use.InTrash = append(use.Replicas, linked.Replicas...), append(use.InTrash, linked.InTrash...)
+	return use, err
+}
+
+// findPathUsers returns the replicas at any RSE whose PFNs lead to the same stored file as pfn.
 func (del *deleter) findPathUsers(ctx context.Context, rse, pfn string) ([]pathUser, error) {
-	users, folders, err := del.lookUpPaths(ctx, rse, []string{pfn})
-	if err != nil || marker.LocalPath(pfn) == "" {
-		return users, err
-	}
-	linked, err := del.findLinkedUsers(ctx, del.newLinks(folders), pfn)
-	return append(users, linked...), err
+	use, err := del.findPathUse(ctx, pathQuery{RSE: rse, PFNs: []string{pfn}})
+	return use.Replicas, err
 }
 
-// findLinkedUsers returns the replicas whose paths differ from pfn, but lead to the same stored file through links
-// or mounts.
-func (del *deleter) findLinkedUsers(ctx context.Context, l *links, pfn string) ([]pathUser, error) {
-	aliases := l.findAliases(marker.LocalPath(pfn))
+// findLinkedUse looks up the paths that differ from the one PFN of a query, but lead to the same stored file through
+// links or mounts.
+func (del *deleter) findLinkedUse(ctx context.Context, l *links, q pathQuery) (pathUse, error) {
+	aliases := l.findAliases(marker.LocalPath(q.PFNs[0]))
 	if len(aliases) == 0 {
-		return nil, nil
+		return pathUse{}, nil
 	}
-	users, _, err := del.lookUpPaths(ctx, "", aliases)
-	return users, err
+	return del.lookUpPaths(ctx, pathQuery{PFNs: aliases, InTrash: q.InTrash})
 }
 
 // findOtherUser returns another replica that shares the stored file that job is to delete, or nil. users are the

@@ -43,6 +43,28 @@ func (del *deleter) checkOutdated(ctx context.Context, c *purgeCandidate) error 
 	return err
 }
 
+// isIntactAtFreshPath reads an outdated copy at a random path of dapple put, and reports whether it has the MD5 or SHA-256
+// of its entry. Nothing writes such a path twice, so a later modification time then only shows that the storage's
+// clock is ahead. It returns false for all other files.
+func (del *deleter) isIntactAtFreshPath(ctx context.Context, c *purgeCandidate) (bool, error) {
+	isReadable := c.outdated != nil && (c.others == nil || !c.others.OnTape)
+	if !isReadable || !hasStrongChecksum(c.outdated) || uint64(c.info.Size) != c.outdated.Bytes || freshpath.Part(c.pfn) == "" {
+		return false, nil
+	}
+	_, err := del.readChecksums(ctx, c.file, c.outdated)
+	if errors.Is(err, storage.ErrDamaged) {
+		return false, nil
+	}
+	if err == nil {
+		err = del.checkNotModified(ctx, c.file, c.info)
+	}
+	if err != nil {
+		return false, err
+	}
+	c.matchesEntry, c.exact = true, true
+	return true, nil
+}
+
 // isReplacedByPut reports whether a copy at the candidate's own server has a random path from dapple put, which the
 // candidate's path does not share. No spelling then makes the two one file. Different contents would not show that,
 // because a cache may serve the earlier content. The purge must still read both files.

@@ -3,6 +3,8 @@ package mover
 import (
 	"fmt"
 	"net/http"
+	"os"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -143,6 +145,42 @@ func TestEarlierContentExpiresOnOneServer(t *testing.T) {
 				} else {
 					require.Len(t, stored, 2, name)
 				}
+			}
+		})
+	}
+}
+
+// All earlier contents look newer than their entries, as on a storage whose clock is ahead.
+func TestOnlyAnIntactCopyAtAFreshPathExpiresDespiteItsTime(t *testing.T) {
+	cases := map[string]struct {
+		old, content    string
+		bare, lost, due bool
+	}{
+		"intact":      {old: firstPath, content: "old", due: true},
+		"edited":      {old: firstPath, content: "own"},
+		"grown":       {old: firstPath, content: "older"},
+		"plain":       {old: "f.csv", content: "old"},
+		"no-checksum": {old: firstPath, content: "old", bare: true},
+		"new-is-lost": {old: firstPath, content: "old", lost: true},
+	}
+	for _, keeps := range []bool{false, true} {
+		t.Run(fmt.Sprint("keeps=", keeps), func(t *testing.T) {
+			s := newOutputSite(t, keeps, nil)
+			for name, c := range cases {
+				sum := sha256Of("old")
+				if c.bare {
+					sum = ""
+				}
+				s.writeWithSum(name, name+"/"+c.old, "old", sum)
+				s.write(name, name+"/"+secondPath, "new")
+				store(t, s.disk, name+"/"+c.old, c.content, time.Now().Add(20*time.Minute))
+				if c.lost {
+					require.NoError(t, os.Remove(s.disk+"/data/"+name+"/"+secondPath))
+				}
+			}
+			s.run()
+			for name, c := range cases {
+				require.Equal(t, !c.due, slices.Contains(storedContents(t, s.disk+"/data/"+name), c.content), name)
 			}
 		})
 	}

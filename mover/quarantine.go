@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"path"
 	"slices"
 	"sync"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/inuse"
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
@@ -90,7 +92,7 @@ func (del *deleter) emptyQuarantine(ctx context.Context, rse string, until time.
 }
 
 // deleteQuarantined deletes quarantined files at an RSE, and removes them from the catalogue's quarantine list. A
-// file that has become a replica is only removed from the list.
+// file that a replica or a trash entry names is only removed from the list.
 func (del *deleter) deleteQuarantined(ctx context.Context, rse string, files []client.QuarantinedFile, usable func(pfns []string) []string) error {
 	var (
 		mu   sync.Mutex
@@ -135,7 +137,7 @@ func (del *deleter) deleteQuarantined(ctx context.Context, rse string, files []c
 var errNotDark = errors.New("it has changed since it was quarantined, and leaves the quarantine")
 
 // deleteDarkFile moves a quarantined file (a stored file that the catalogue did not know) to the trash. It keeps
-// the file and returns false if the file has since become a replica.
+// the file and returns false if a replica or a trash entry names the file.
 func (del *deleter) deleteDarkFile(ctx context.Context, dark *client.QuarantinedFile, pfns []string) (deleted bool, err error) {
 	file, pfn, err := del.findFile(pfns)
 	if err != nil {
@@ -209,15 +211,32 @@ func (del *deleter) trashDarkFile(ctx context.Context, dark *client.QuarantinedF
 	return !used, cmp.Or(err, failed)
 }
 
-// isDarkFileUsed reports whether a quarantined file is a replica at any RSE, or belongs to the trash.
+// isDarkFileUsed reports whether a quarantined file is a replica at any RSE, or belongs to the trash, inside or
+// outside its folder.
 func (del *deleter) isDarkFileUsed(ctx context.Context, dark *client.QuarantinedFile, pfn string) (used, oldNode bool, err error) {
 	if inTrash(pfn) {
 		return true, false, nil
 	}
-	users, err := del.findPathUsers(ctx, dark.RSE, pfn)
+	use, err := del.findPathUse(ctx, pathQuery{RSE: dark.RSE, PFNs: []string{pfn}, InTrash: true})
 	if errors.Is(err, errOldNode) {
 		used, err = del.isRegistered(ctx, dark.PFNs)
 		return used, true, err
 	}
-	return len(users) > 0, false, err
+	if err != nil {
+		return false, false, err
+	}
+	if len(use.Replicas) == 0 && use.InTrash == nil { // the node does not know the question
+		used, err = del.isListedInTrash(ctx, dark)
+		return used, false, err
+	}
+	return len(use.Replicas) > 0 || len(use.InTrash) > 0, false, nil
+}
+
+// isListedInTrash reports whether the list of its RSE's trash names a quarantined file.
+func (del *deleter) isListedInTrash(ctx context.Context, dark *client.QuarantinedFile) (listed bool, err error) {
+	err = inuse.EachInTrash(ctx, del.cfg.Client, client.TrashQuery{RSEExpression: dark.RSE}, func(inUse string) error {
+		listed = listed || path.Join("/", inUse) == path.Join("/", dark.Path)
+		return nil
+	})
+	return listed, err
 }

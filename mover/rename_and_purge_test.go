@@ -11,7 +11,9 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -30,6 +32,7 @@ type listedPackage struct {
 
 // TestOnlyThePurgeDestroysFiles reads package storage and all its users. A new way to delete, rename or overwrite a file
 // must go through deleter.renameFile or deleter.purgeFile, or be listed here with the reason why it loses nothing.
+// Either way, it needs a row in the table of DESIGN.md.
 func TestOnlyThePurgeDestroysFiles(t *testing.T) {
 	testrun.Slow(t)
 	t.Parallel()
@@ -60,12 +63,13 @@ func TestOnlyThePurgeDestroysFiles(t *testing.T) {
 			found = append(found, dangersIn(strings.TrimPrefix(p.ImportPath, module), file, info)...)
 		}
 	}
+	require.ElementsMatch(t, callersOutsideStorage(found), callersInDesign(t), "the table in DESIGN.md must name each function that can destroy a file, and no other")
 	require.ElementsMatch(t, []string{
 		"mover.purgeFile: Delete", "mover.renameFile: Rename",
 		"mover.transferFile: Write", "mover.transferFile: Write", // both get the Content of mover.writeFile
 		"mover.writeFile: Content with Displace",
 		"internal/files/marker.writeMarker: Write", "internal/files/marker.writeMarker: Content that overwrites", // only at the path of the marker
-		"cli/internal/copycmd.writeFile: Write", "cli/internal/copycmd.writeFile: Content that replaces nothing",
+		"cli/internal/copycmd.sendFile: Write", "cli/internal/copycmd.sendFile: Content that replaces nothing",
 		// put deletes only the rest of its own broken upload, after it has found the same bytes at the start of the local file.
 		"cli/internal/copycmd.compareStored: Delete",
 		// trash restore --replace renames an edited original into the trash folder, where nothing purges it. Movers may
@@ -76,6 +80,11 @@ func TestOnlyThePurgeDestroysFiles(t *testing.T) {
 		// These pass the catalogue's terms to checkPurge.
 		"mover.applyFate: purgeFile", "mover.displaceFile: purgeFile", "mover.purgeEntry: purgeFile",
 		"mover.trashDarkFile: purgeFile", "mover.trashDarkFile: purgeFile",
+
+		// These move a file to the trash once it has an entry, or back to a free path.
+		"mover.applyFate: trashFile", "mover.displaceFile: trashFile", "mover.trashFile: moveToTrash", "mover.trashDarkFile: moveToTrash",
+		"mover.moveToTrash: renameFile", "mover.trashDarkFile: renameFile",
+		"mover.moveBack: renameFile", "mover.restoreFile: moveBack", "mover.purgeEntry: moveBack",
 
 		// A dangling link has no content.
 		"mover.deleteLink: purgeFile",
@@ -120,9 +129,39 @@ func TestOnlyThePurgeDestroysFiles(t *testing.T) {
 		// free unlinks an original after it has read an equal copy, or a second name of the same inode.
 		"cli/internal/freecmd.removeOriginal: Remove", "cli/internal/freecmd.renameBack: Remove", "cli/internal/freecmd.renameUnlessTaken: Rename",
 
-		// This removes its own probe.
-		"cli/internal/removal.isWritable: Remove",
+		// These change their own probe and cache.
+		"cli/internal/removal.isWritable: Remove", "cli/internal/addcmd.openStamps: Truncate",
+
+		// This request goes to the catalogue, and removes a tombstone.
+		"cli/internal/removal.cancelDeletion: MethodPut",
 	}, found)
+}
+
+// callersOutsideStorage returns the functions of some dangers, as package.function. The table has one row for package storage.
+func callersOutsideStorage(dangers []string) (callers []string) {
+	for _, danger := range dangers {
+		if caller, _, _ := strings.Cut(danger, ":"); !strings.HasPrefix(caller, "storage.") {
+			callers = append(callers, path.Base(caller))
+		}
+	}
+	slices.Sort(callers)
+	return slices.Compact(callers)
+}
+
+// callersInDesign returns the functions in the second column of the design page's table.
+func callersInDesign(t *testing.T) (callers []string) {
+	t.Helper()
+	page, err := os.ReadFile("DESIGN.md")
+	require.NoError(t, err)
+	_, section, _ := strings.Cut(string(page), "## What deletes, moves or overwrites a stored file\n")
+	section, _, _ = strings.Cut(section, "\n## ")
+	for line := range strings.Lines(section) {
+		if columns := strings.Split(line, "|"); len(columns) > 2 {
+			callers = append(callers, regexp.MustCompile(`\w+\.\w+`).FindAllString(columns[2], -1)...)
+		}
+	}
+	slices.Sort(callers)
+	return slices.Compact(callers)
 }
 
 // dangersIn lists the places in a file that can destroy a stored file.
@@ -157,14 +196,15 @@ var destroyers = map[string][]string{
 	"http":    {"MethodDelete", "MethodPut"},
 	"minio":   {"RemoveObject", "RemoveObjects", "RemoveIncompleteUpload"},
 	"storage": {"Remove", "RemoveTrashFolders", "RemoveParts", "removeName", "removeFile", "renameOver", "sendMove", "sendPut"},
-	"mover":   {"purgeFile", "removeFolders"},
+	"mover":   {"purgeFile", "removeFolders", "renameFile", "moveToTrash", "trashFile", "moveBack"},
 }
 
 // touchesStoredFiles reports whether a package handles stored files or originals with calls of the operating system or of HTTP.
 func touchesStoredFiles(pkg string) bool {
 	return slices.Contains([]string{
 		"storage", "storagecheck", "mover", "internal/files/marker", "cli/internal/copycmd", "cli/internal/freecmd", "cli/internal/originals",
-		"cli/internal/removal", "cli/internal/renaming", "cli/internal/trashcmd",
+		"cli/internal/removal", "cli/internal/renaming", "cli/internal/trashcmd", "cli/internal/localcopies", "cli/internal/verifycmd",
+		"cli/internal/addcmd", "internal/inuse",
 	}, pkg)
 }
 

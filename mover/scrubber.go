@@ -31,6 +31,8 @@ type scrubber struct {
 	damagedAt sync.Map
 	// scrubErrors has the last error of the scrub, by RSE, so that the error is logged once.
 	scrubErrors sync.Map
+	// denial is the latest refusal to store a scrub's progress.
+	denial atomic.Pointer[error]
 	// silentReads tracks the RSEs whose storage has not responded to a read of a file.
 	silentReads silences
 	level10     levelRoutes
@@ -113,9 +115,8 @@ func (scr *scrubber) scrubEachRSE(ctx context.Context, reading *scrubs) error {
 			defer reading.rses.Delete(rse.RSE)
 			err := scr.scrubRSE(ctx, rse.RSE)
 			switch {
-			// This mover is not restricted to certain RSEs, so it also tries those of other sites. Being denied
-			// access to one of them is no failure.
-			case errors.Is(err, client.ErrDenied) && scr.cfg.RSEExpression == "":
+			// This mover is not restricted to certain RSEs, so it also tries those of other sites. They are no failure.
+			case errors.Is(err, errOtherSite) && scr.cfg.RSEExpression == "":
 				return
 			case errors.Is(err, errElsewhere):
 				scr.found.unreached.Add(1)
@@ -133,12 +134,18 @@ func (scr *scrubber) scrubEachRSE(ctx context.Context, reading *scrubs) error {
 // errElsewhere is the error for an RSE that this mover cannot reach.
 var errElsewhere = errors.New("not within reach of this mover")
 
+// errOtherSite is the error for an RSE whose progress the account may not even read.
+var errOtherSite = errors.New("the account is no mover of this RSE")
+
 // scrubRSE reads the files at an RSE that are due, unless another mover is scrubbing the RSE. It stops early after
 // the RSE's last file or, without Config.Once, after scrubInterval.
 func (scr *scrubber) scrubRSE(ctx context.Context, rse string) error {
 	began := time.Now()
 	place := scrubCursor{Read: began.Add(-scrubInterval)}
 	err := scr.cfg.Client.GetOption(ctx, scrubSection, rse, &place)
+	if errors.Is(err, client.ErrDenied) {
+		return fmt.Errorf("%w: %w", errOtherSite, err)
+	}
 	first := errors.Is(err, client.ErrNotFound)
 	if err != nil && !first || began.Before(place.Until) && place.Until.Before(began.Add(2*scrubClaim)) {
 		return err
@@ -171,7 +178,26 @@ func (scr *scrubber) scrubRSE(ctx context.Context, rse string) error {
 	place.Reader, place.Until = "", time.Time{}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), reportTimeout)
 	defer cancel()
-	return errors.Join(err, scr.cfg.Client.SetOption(ctx, scrubSection, rse, place))
+	return errors.Join(err, scr.storeCursor(ctx, rse, place))
+}
+
+// storeCursor stores the progress of an RSE's scrub, and remembers a denial, as an API key gets it.
+func (scr *scrubber) storeCursor(ctx context.Context, rse string, place scrubCursor) error {
+	err := scr.cfg.Client.SetOption(ctx, scrubSection, rse, place)
+	if errors.Is(err, client.ErrDenied) {
+		// Callers take ErrDenied for an account that is no mover, so the error only has its text.
+		err = errors.New("the scrub may not store its progress, so it reads no files; use a password instead of an API key: " + err.Error())
+		scr.denial.Store(&err)
+	}
+	return err
+}
+
+// denied returns the error of a scrub that may not store its progress, or nil.
+func (scr *scrubber) denied() error {
+	if err := scr.denial.Load(); err != nil {
+		return *err
+	}
+	return nil
 }
 
 // scrubDue reads the files of an RSE that are due for verification, and advances place, the scrub's cursor. The
@@ -191,7 +217,7 @@ func (scr *scrubber) scrubDue(ctx context.Context, run *scrubRun, place *scrubCu
 		}
 		if place.Reader == "" {
 			claim := scrubCursor{Read: place.Read, Next: place.Next, Reader: scr.name, Until: began.Add(scrubClaim)}
-			if err := scr.cfg.Client.SetOption(ctx, scrubSection, rse, claim); err != nil {
+			if err := scr.storeCursor(ctx, rse, claim); err != nil {
 				return err
 			}
 			*place = claim

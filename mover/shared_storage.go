@@ -62,8 +62,8 @@ func (del *deleter) findSharer(ctx context.Context, d *deletion) (string, error)
 	case d.SharedWith != "":
 		return d.SharedWith, nil
 	}
-	users, err := del.findLinkedUsers(ctx, d.links, d.pfn)
-	users = slices.DeleteFunc(users, func(u pathUser) bool { return u.Scope == d.Scope && u.Name == d.Name && u.State == "BEING_DELETED" })
+	use, err := del.findLinkedUse(ctx, d.links, pathQuery{PFNs: []string{d.pfn}})
+	users := slices.DeleteFunc(use.Replicas, func(u pathUser) bool { return u.Scope == d.Scope && u.Name == d.Name && u.State == "BEING_DELETED" })
 	other, failed := del.findOtherUser(ctx, users, d.Job)
 	if err = cmp.Or(err, failed); err != nil || other == nil {
 		return "", err

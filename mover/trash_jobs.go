@@ -281,8 +281,14 @@ func (w *trashWork) purgeEntry(ctx context.Context, f *trashedFile) error {
 	if !f.isUnmoved() && !inTrash(f.pfn) {
 		return fmt.Errorf("not purged: %s is not in a trash", f.pfn)
 	}
-	// This comes before any request, whose duration would count as a lag of the storage's clock.
-	isWritten := f.isUnmoved() && !isUnchangedSinceDeletion(&f.TrashEntry, f.info)
+	candidate := &purgeCandidate{
+		Job: client.Job{Scope: f.Scope, Name: f.Name, RSE: f.RSE}, file: f.file, pfn: f.pfn, info: f.info,
+		exact: f.Remaining.keepsLastCopies() && !f.Remaining.Superseded, others: f.Remaining, outdated: f.describeOutdated(),
+	}
+	isWritten, err := w.isWrittenSinceDeletion(ctx, f, candidate)
+	if err != nil {
+		return err
+	}
 	placeUsers, err := w.findPathUsers(ctx, f.RSE, f.placePFN)
 	if err != nil {
 		return err
@@ -309,16 +315,22 @@ func (w *trashWork) purgeEntry(ctx context.Context, f *trashedFile) error {
 	if err := w.dropCachedCopies(ctx, f, placeUsers); err != nil {
 		return err
 	}
-	candidate := &purgeCandidate{
-		Job: client.Job{Scope: f.Scope, Name: f.Name, RSE: f.RSE}, file: f.file, pfn: f.pfn, info: f.info,
-		exact: f.Remaining.keepsLastCopies() && !f.Remaining.Superseded, others: f.Remaining, outdated: f.describeOutdated(),
-	}
 	if err := w.purgeFile(ctx, candidate); err != nil {
 		return err
 	}
 	w.purged.Add(1)
 	w.removeFolders(ctx, f.file)
 	return nil
+}
+
+// isWrittenSinceDeletion reports whether a file that still lies at its path may have been written since it got its entry.
+// Call it before any request, whose duration would count as a lag of the storage's clock.
+func (w *trashWork) isWrittenSinceDeletion(ctx context.Context, f *trashedFile, c *purgeCandidate) (bool, error) {
+	if !f.isUnmoved() || isUnchangedSinceDeletion(&f.TrashEntry, f.info) {
+		return false, nil
+	}
+	intact, err := w.isIntactAtFreshPath(ctx, c)
+	return !intact, err
 }
 
 // isUnchangedSinceDeletion reports whether a stored file has the size of a trash entry, and no later modification time.

@@ -12,6 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/dump"
 	"github.com/dapple-catalogue/dapple/internal/files/marker"
+	"github.com/dapple-catalogue/dapple/internal/inuse"
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
@@ -78,8 +79,8 @@ type Summary struct {
 	// files whose existence the storage could not confirm or deny.
 	Unlisted int64 `json:"unlisted"`
 	Unknown  int64 `json:"unknown"`
-	// Trashed counts the files in the RSE's trash folder. They are not included in Listed, and are never reported
-	// as dark (unknown to the catalogue).
+	// Trashed counts the files in the RSE's trash folder, and the files of trash entries that still lie at their paths.
+	// They are not included in Listed, and are never reported as dark (unknown to the catalogue).
 	Trashed int64 `json:"trashed,omitempty"`
 	// Foreign counts the stored files that belong to another RSE with an overlapping path prefix. They are not
 	// reported as dark (unknown to the catalogue).
@@ -239,6 +240,10 @@ func (c *check) readCatalogues(ctx context.Context, add func(record) error, list
 		if err := c.readCatalogue(ctx, before, c.Before, add); err != nil {
 			return err
 		}
+		// A file that is purged during the listing has no entry afterwards.
+		if err := c.readTrash(ctx, add); err != nil {
+			return err
+		}
 	}
 	if err := list(); err != nil {
 		return err
@@ -255,7 +260,21 @@ func (c *check) readCatalogues(ctx context.Context, add func(record) error, list
 			return err
 		}
 	}
-	return nil
+	return c.readTrash(ctx, add)
+}
+
+// readTrash adds a record for each file in the checked folder that a trash entry of any RSE names. It must run after
+// the replicas are read, or it would miss a file that is replaced between the two.
+func (c *check) readTrash(ctx context.Context, add func(record) error) error {
+	read := func(at outerRSE, by source) error {
+		return inuse.EachInTrash(ctx, c.Client, client.TrashQuery{RSEExpression: at.name}, func(path string) error { return at.addUse(by, path, add) })
+	}
+	for _, other := range c.others.outer {
+		if err := read(other, foreign); err != nil {
+			return err
+		}
+	}
+	return read(outerRSE{name: c.RSE}, trashed)
 }
 
 // readCatalogue adds the records of the replica dump in the file name or, if name is "", of the
@@ -368,6 +387,9 @@ func (c *check) classifyPath(e *entry) (err error) {
 		if c.missing = append(c.missing, &missing); len(c.missing) == askBatch {
 			err = c.confirmLost()
 		}
+	case e.trashed && e.isUnregistered():
+		c.summary.Listed -= int64(len(e.stored))
+		c.summary.Trashed += int64(len(e.stored))
 	case e.isDark() && (e.foreign || c.others.isInner(e.path)):
 		c.summary.Foreign += int64(len(e.stored))
 	case e.isDark():

@@ -20,7 +20,8 @@ const (
 	// storage. The record counts for both times.
 	both source = 'c'
 
-	foreign source = 'f' // a record from the catalogue about a replica of another RSE
+	foreign source = 'f' // a record from the catalogue about a replica or a trash entry of another RSE
+	trashed source = 't' // a record from the catalogue about a trash entry whose file lies at its path
 
 	listedMeasure source = 'l' // a record of a file's size and checksums according to the storage's listing
 	catalogued    source = 'k' // a record of a file's size and checksums according to the catalogue
@@ -58,14 +59,16 @@ func replicaRecord(from source, path, state, scope, name string) record {
 	return record(path + "\x00" + string(rune(from)) + state + "\t" + scope + "\t" + name)
 }
 
-func foreignRecord(path string) record { return record(path + "\x00" + string(rune(foreign))) }
+// useRecord says that a path is in use, although the checked RSE may have no replica there.
+func useRecord(by source, path string) record { return record(path + "\x00" + string(rune(by))) }
 
 // entry combines what the storage's listing and the catalogue say about one path.
 type entry struct {
 	path    string
 	stored  []string // the storage's own paths: an object store may have several that differ in slashes
 	notDark bool
-	foreign bool // another RSE has a replica at this path
+	foreign bool // another RSE has a replica or a trash entry at this path
+	trashed bool // the file of a trash entry lies at this path
 	// before and after are the one-letter codes of the replica's state before and after the storage was listed, or
 	// "" for no replica.
 	before      string
@@ -86,6 +89,9 @@ func (e *entry) add(said string) error {
 	switch from {
 	case foreign:
 		e.foreign = true
+		return nil
+	case trashed:
+		e.trashed = true
 		return nil
 	case listedMeasure:
 		e.listed = parseMeasure(said[1:])
@@ -138,8 +144,11 @@ func (e *entry) isLost() bool {
 	return len(e.stored) == 0 && e.before == available && e.after == available
 }
 
-// isDark reports whether the storage has the file, although it had no replica before or after the
+// isUnregistered reports whether the storage has the file, although it had no replica before or after the
 // listing.
-func (e *entry) isDark() bool {
-	return len(e.stored) > 0 && !e.notDark && e.before == "" && e.after == ""
+func (e *entry) isUnregistered() bool {
+	return len(e.stored) > 0 && e.before == "" && e.after == ""
 }
+
+// isDark reports whether an unregistered file is old enough to be reported, and does not belong to the trash.
+func (e *entry) isDark() bool { return e.isUnregistered() && !e.notDark && !e.trashed }

@@ -130,9 +130,14 @@ func (c *check) readOuter(ctx context.Context, other outerRSE, add func(record) 
 		if err != nil {
 			return err
 		}
-		if path, found := strings.CutPrefix(cleanPath(replica.Path), other.folder); found && path != "" {
-			return add(foreignRecord(path))
-		}
-		return nil
+		return other.addUse(foreign, replica.Path, add)
 	})
+}
+
+// addUse adds a record for a path of this RSE, if that path lies in the checked folder.
+func (o outerRSE) addUse(by source, path string, add func(record) error) error {
+	if inner, found := strings.CutPrefix(cleanPath(path), o.folder); found && inner != "" {
+		return add(useRecord(by, inner))
+	}
+	return nil
 }

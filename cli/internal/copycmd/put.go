@@ -9,9 +9,12 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
+	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
@@ -59,6 +62,8 @@ type upload struct {
 	passedOver []error
 	// kept is set if a rule of the dataset protects the files at the destination from deletion.
 	kept bool
+	// lacksQuota is set once the rule for a file was refused for quota.
+	lacksQuota atomic.Bool
 	// ruled are the RSEs that the dataset's active, non-expiring rules may use.
 	ruled       []string
 	reportFault faultReporter
@@ -67,8 +72,8 @@ type upload struct {
 	meta              map[string]any
 	metaBytes         int
 	warnedOfTwoWrites sync.Once
-	// taken has the names of all files so far, if one input could otherwise replace another.
-	taken map[string]bool
+	// With --replace, taken has the names of all files so far. unread has those of the excluded or unreadable files and folders.
+	taken, unread map[string]bool
 
 	batch []*localFile
 	names map[string]bool // names of the files in the current batch
@@ -85,7 +90,7 @@ type input struct {
 
 // Run uploads as many files as it can, and returns an error if any file failed.
 func (c *Put) Run(ctx context.Context, s *cli.Streams) error {
-	u := &upload{Put: c, storages: newStorages(c.Options.Stall), names: map[string]bool{}, taken: map[string]bool{}}
+	u := &upload{Put: c, storages: newStorages(c.Options.Stall), names: map[string]bool{}, taken: map[string]bool{}, unread: map[string]bool{}}
 	if err := cmp.Or(u.parseArguments(), u.parseMetadata(s.Err)); err != nil {
 		return cli.WithCode(cli.ExitUsage, err)
 	}
@@ -125,6 +130,7 @@ func (c *Put) Run(ctx context.Context, s *cli.Streams) error {
 		u.report.line.Stop()
 		u.printReplacements()
 		if err == nil {
+			u.warnOfLeftovers(ctx)
 			err = u.finishRules(ctx, s, web)
 		}
 		u.report.updateSummary(func(s *summary) { s.Complete = err == nil && s.Failed == 0 })
@@ -175,7 +181,36 @@ func (u *upload) checkName() error {
 	return nil
 }
 
+func (u *upload) hasFolder() bool {
+	return slices.ContainsFunc(u.inputs, func(in input) bool { return in.folder != "" })
+}
+
+// isExcluded reports whether --exclude leaves out a file or one of its folders. Its path is relative to an input folder.
+func (u *upload) isExcluded(file string) bool {
+	for name := file; name != "." && name != "/"; name = path.Dir(name) {
+		if filetree.Patterns(u.Exclude).Match(name, name != file) {
+			return true
+		}
+	}
+	return false
+}
+
+// checkNameLength refuses a --prefix and a --name that no file can have.
+func (u *upload) checkNameLength() error {
+	name := u.Prefix
+	if u.Name != nil {
+		name = path.Join(name, *u.Name)
+	}
+	if len(name) > names.MaxNameBytes {
+		return fmt.Errorf("--prefix and --name make a name of %d bytes, and a name may have %d", len(name), names.MaxNameBytes)
+	}
+	return nil
+}
+
 func (u *upload) uploadInputs(ctx context.Context) error {
+	if err := u.checkNameLength(); err != nil {
+		return err
+	}
 	if err := locations.EnsureDataset(ctx, u.api, u.dataset, u.report.printMessage); err != nil {
 		return err
 	}
@@ -203,13 +238,20 @@ func (u *upload) uploadInputs(ctx context.Context) error {
 
 func (u *upload) addFolder(ctx context.Context, in input) error {
 	for entry := range filetree.Walk(ctx, in.folder, u.Exclude, nil) {
+		if u.Replace && (entry.Excluded || entry.Err != nil) {
+			u.unread[path.Join(u.Prefix, entry.Path)] = true
+		}
 		if entry.Excluded {
 			u.report.updateSummary(func(s *summary) { s.Excluded++ })
 			continue
 		}
 		local := filepath.Join(in.path, filepath.FromSlash(entry.Path))
 		if entry.Err == nil && entry.Skipped != "" {
-			u.report.updateSummary(func(s *summary) { s.Skipped++ })
+			u.report.updateSummary(func(s *summary) {
+				if s.Skipped++; entry.Skipped == filetree.EmptyFolder {
+					s.EmptyFolders++
+				}
+			})
 			u.report.printNote("skipped %s: %s", local, entry.Skipped)
 			continue
 		}
@@ -231,7 +273,7 @@ func (u *upload) addFolder(ctx context.Context, in input) error {
 // catalogue shows whether it has the same content.
 func (u *upload) addFile(ctx context.Context, file, name string, size int64) error {
 	name = path.Join(u.Prefix, name)
-	if u.Replace && len(u.inputs) > 1 {
+	if u.Replace {
 		if u.taken[name] {
 			u.report.addFailure(file, conflictError("another file of this upload has the name "+name))
 			return nil

@@ -46,7 +46,7 @@ func (u *upload) findCopy(ctx context.Context, f *localFile) error {
 			return nil
 		}
 		if r, reported := f.held[here]; err == nil && reported && !r.Good {
-			return u.storages.runTransfer(ctx, here, f.at, f.compareStored)
+			return u.checkStored(ctx, f)
 		}
 		return err
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -77,11 +78,14 @@ func (u *upload) uploadBatch(ctx context.Context) error {
 	batch := u.batch
 	u.batch, u.bytes = nil, 0
 	clear(u.names)
-	if err := runSteps(ctx, batch, u.inParallel(readLocal), u.lookUpFiles, u.assignPFNs, u.inParallel(u.inspectDestination)); err != nil {
+	if err := runSteps(ctx, batch, u.inParallel(readLocal), u.lookUpFiles, u.assignPFNs, u.inParallel(u.inspectDestination), u.checkTrashSpace); err != nil {
 		return err
 	}
 	added := filterFiles(batch, func(f *localFile) bool { return f.replaces == 0 })
 	if err := runSteps(ctx, added, u.registerReplicas, u.removeParts, u.inParallel(u.writeFile), u.keepFiles, u.makeAvailable); err != nil {
+		return err
+	}
+	if err := runSteps(ctx, takeWithdrawn(added), u.registerReplicas, u.inParallel(u.confirmUpload), u.keepFiles, u.makeAvailable); err != nil {
 		return err
 	}
 	changed := filterFiles(batch, func(f *localFile) bool { return f.replaces != 0 })
@@ -112,6 +116,16 @@ func (u *upload) uploadBatch(ctx context.Context) error {
 		return fmt.Errorf("%s is %w", u.to.RSE.RSE, err)
 	}
 	return nil
+}
+
+// takeWithdrawn returns the stored files whose replica has vanished during the upload, and clears their errors. Two runs
+// of the same upload share that replica, and the first one withdraws it if its own write fails.
+func takeWithdrawn(batch []*localFile) []*localFile {
+	withdrawn := filterFiles(batch, func(f *localFile) bool { return (f.stored || f.copied) && errors.Is(f.err, client.ErrNotFound) })
+	for _, f := range withdrawn {
+		f.err = nil
+	}
+	return withdrawn
 }
 
 // runSteps calls each step with the files that still need an upload.
@@ -230,45 +244,43 @@ func (u *upload) adoptKnownFile(f *localFile, known *client.Replicas) error {
 // registerReplicas registers a replica of each file at the destination RSE, in the state COPYING, before the upload
 // writes the file.
 func (u *upload) registerReplicas(ctx context.Context, batch []*localFile) error {
-	news := make([]client.NewFile, len(batch))
-	for i, f := range batch {
-		news[i] = client.NewFile{Scope: f.did.Scope, Name: f.did.Name, Bytes: f.Bytes, Adler32: f.Adler32, MD5: f.MD5, State: "C"}
-		if u.level >= client.SHA256Level && (f.known == nil || f.known.SHA256 != "") {
-			news[i].SHA256 = f.SHA256
+	err := u.addItems(ctx, u.to.RSE.RSE, batch, u.newReplica, func(f *localFile, result client.Added) error {
+		item := u.newReplica(f)
+		f.hasMeta = item.SetMeta != nil || item.Meta != nil && !result.MetaKept
+		switch {
+		case result.PathKept && f.known == nil:
+			return errOtherWriter
+		case result.Status == http.StatusConflict:
+			return conflictError(result.Message)
+		case result.Status != http.StatusCreated:
+			return errors.New(result.Message)
+		case result.PathKept:
+			return conflictError("its replica at " + u.to.RSE.RSE + " has another path: upload it to another RSE with --rse")
 		}
-		if f.known == nil {
-			news[i].Meta = u.meta
-		} else {
-			news[i].SetMeta = u.metaToSet()
-		}
-		if !u.to.Deterministic {
-			news[i].PFN = f.pfn
-		}
-	}
-	results, err := u.api.AddReplicasReporting(ctx, u.to.RSE.RSE, news)
+		return nil
+	})
 	if errors.Is(err, client.ErrDenied) {
 		return fmt.Errorf("%w; to upload, the account must own the scope %s and have enough quota at %s: see dapple usage %s",
 			err, u.dataset.Scope, u.to.RSE.RSE, u.account)
-	} else if err != nil {
-		return err
 	}
-	if len(results) != len(batch) {
-		return fmt.Errorf("the catalogue has answered for %d of %d files", len(results), len(batch))
+	return err
+}
+
+// newReplica returns the item with which registerReplicas registers a file.
+func (u *upload) newReplica(f *localFile) client.NewFile {
+	item := client.NewFile{Scope: f.did.Scope, Name: f.did.Name, Bytes: f.Bytes, Adler32: f.Adler32, MD5: f.MD5, State: "C"}
+	if u.level >= client.SHA256Level && (f.known == nil || f.known.SHA256 != "") {
+		item.SHA256 = f.SHA256
 	}
-	for i, result := range results {
-		batch[i].hasMeta = news[i].SetMeta != nil || news[i].Meta != nil && !result.MetaKept
-		switch {
-		case result.PathKept && batch[i].known == nil:
-			batch[i].err = errOtherWriter
-		case result.Status == http.StatusConflict:
-			batch[i].err = conflictError(result.Message)
-		case result.Status != http.StatusCreated:
-			batch[i].err = errors.New(result.Message)
-		case result.PathKept:
-			batch[i].err = conflictError("its replica at " + u.to.RSE.RSE + " has another path: upload it to another RSE with --rse")
-		}
+	if f.known == nil {
+		item.Meta = u.meta
+	} else if !slices.Contains(slices.Collect(maps.Values(f.known.States)), "AVAILABLE") { // otherwise, setMetadata compares first
+		item.SetMeta = u.metaToSet()
 	}
-	return nil
+	if !u.to.Deterministic {
+		item.PFN = f.pfn
+	}
+	return item
 }
 
 // removeParts deletes the temporary files that a killed run has left in the storage.

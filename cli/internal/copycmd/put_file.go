@@ -6,10 +6,15 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/signedurl"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/storedpath"
 	"github.com/dapple-catalogue/dapple/internal/files/checksum"
 	"github.com/dapple-catalogue/dapple/internal/files/filetree"
 	"github.com/dapple-catalogue/dapple/internal/files/watchdog"
+	"github.com/dapple-catalogue/dapple/internal/inuse"
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
@@ -28,16 +33,23 @@ func (u *upload) inspectDestination(ctx context.Context, f *localFile) error {
 	}
 	f.at = replica.(storage.Stored)
 	f.mayBeCut = f.resumed && u.to.keepsCutUploads()
-	err = u.storages.runTransfer(ctx, u.to.RSE.RSE, f.at, f.compareStored)
+	err = u.checkStored(ctx, f)
 	if f.stored = err == nil; errors.Is(err, storage.ErrMissing) {
-		return nil
+		return u.checkOutsideInputs(f)
 	}
 	return err
 }
 
+// checkStored runs compareStored as a transfer of its own.
+func (u *upload) checkStored(ctx context.Context, f *localFile) error {
+	return u.storages.runTransfer(ctx, u.to.RSE.RSE, f.at, func(ctx context.Context, w *watchdog.Watchdog) error {
+		return u.compareStored(ctx, f, w)
+	})
+}
+
 // compareStored returns nil if the storage has the file, and storage.ErrMissing if the path is free. Some servers
 // keep the first bytes of an interrupted upload under the final name. compareStored deletes such a partial file.
-func (f *localFile) compareStored(ctx context.Context, w *watchdog.Watchdog) error {
+func (u *upload) compareStored(ctx context.Context, f *localFile, w *watchdog.Watchdog) error {
 	info, err := f.at.Stat(ctx)
 	if err != nil {
 		return err
@@ -66,10 +78,50 @@ func (f *localFile) compareStored(ctx context.Context, w *watchdog.Watchdog) err
 	case size == f.Bytes:
 		return nil
 	}
+	if err := u.checkNotInTrash(ctx, f); err != nil {
+		return err
+	}
 	if err := f.at.Delete(ctx); err != nil {
 		return err
 	}
 	return storage.ErrMissing
+}
+
+// checkNotInTrash returns an error unless no trash entry names the stored file at the destination. The outdated copy of a
+// file that has only grown looks like a partial upload. It asks for the file's entries at all RSEs, which may share the
+// storage, and for the entries of all files at this RSE.
+func (u *upload) checkNotInTrash(ctx context.Context, f *localFile) error {
+	refuse := func(e *client.TrashEntry) error {
+		if !u.isEntryAt(e, signedurl.Strip(f.pfn)) {
+			return nil
+		}
+		return conflictError("the storage has a file of the trash at " + f.pfn + ", such as the earlier content: " +
+			"let a mover make this copy, or choose another RSE with --rse")
+	}
+	if err := inuse.EachEntry(ctx, u.api, client.TrashQuery{Scope: f.did.Scope, Name: f.did.Name}, refuse); err != nil {
+		return err
+	}
+	return inuse.EachEntry(ctx, u.api, client.TrashQuery{RSEExpression: u.to.RSE.RSE}, refuse)
+}
+
+// isEntryAt reports whether a PFN leads to the original path of a trash entry. The entry has PFNs only for reading.
+func (u *upload) isEntryAt(e *client.TrashEntry, pfn string) bool {
+	for _, inTrash := range e.TrashPFNs {
+		if storedpath.IsSame(pfn, strings.TrimSuffix(inTrash, strings.TrimLeft(e.TrashPath, "/"))+e.Path) {
+			return true
+		}
+	}
+	return e.RSE == u.to.RSE.RSE && storedpath.IsSame(pfn, pfnAt(&u.to.protocol, e.Path))
+}
+
+// confirmUpload fails a file that has left the storage together with its replica, because a person has deleted it.
+func (u *upload) confirmUpload(ctx context.Context, f *localFile) error {
+	f.resumed, f.mayBeCut = false, false
+	err := u.checkStored(ctx, f)
+	if f.unwritten = errors.Is(err, storage.ErrMissing); f.unwritten {
+		return errors.New("it was deleted during the upload: run the command again")
+	}
+	return err
 }
 
 func (f *localFile) openFile(ctx context.Context) (io.ReadCloser, error) {
@@ -103,7 +155,34 @@ func (u *upload) writeFile(ctx context.Context, f *localFile) error {
 	if f.replaces != 0 {
 		original = withoutTime{original}
 	}
-	err = u.storages.runTransfer(ctx, u.to.RSE.RSE, f.at, func(ctx context.Context, w *watchdog.Watchdog) error {
+	if err = u.sendFile(ctx, f, original); ctx.Err() == nil && mayBeDisturbed(err) {
+		if found := u.checkStored(ctx, f); found == nil {
+			err = nil
+		} else if errors.Is(found, storage.ErrMissing) {
+			err = u.sendFile(ctx, f, original)
+		}
+	}
+	f.copied = err == nil
+	if errors.As(err, new(conflictError)) {
+		f.unwritten = true
+	} else if err != nil && !errors.Is(err, errStalled) {
+		f.unwritten = errors.Is(u.storages.runTransfer(ctx, u.to.RSE.RSE, f.at, func(ctx context.Context, _ *watchdog.Watchdog) error {
+			_, err := f.at.Stat(ctx)
+			return err
+		}), storage.ErrMissing)
+	}
+	return err
+}
+
+// mayBeDisturbed reports whether a write may have failed because a second run of the same upload has deleted its temporary
+// file, as the leftover of a killed run. Storages report that in many ways, so it excludes the known other causes.
+func mayBeDisturbed(err error) bool {
+	return err != nil && !errors.As(err, new(conflictError)) && !errors.Is(err, errStalled) && !errors.Is(err, errChanged) &&
+		!storage.IsFull(err) && !storage.IsRefused(err) && !storage.IsUnanswered(err)
+}
+
+func (u *upload) sendFile(ctx context.Context, f *localFile, original os.FileInfo) error {
+	return u.storages.runTransfer(ctx, u.to.RSE.RSE, f.at, func(ctx context.Context, w *watchdog.Watchdog) error {
 		err := f.at.Write(ctx, storage.Content{
 			Size: int64(f.Bytes), Adler32: f.Adler32, Resumable: true, Writer: u.writer, Original: original,
 			Open: func() (io.ReadCloser, error) { return u.openChecked(ctx, f, w) },
@@ -116,22 +195,12 @@ func (u *upload) writeFile(ctx context.Context, f *localFile) error {
 			Displace: neverDisplace,
 		})
 		if errors.Is(err, storage.ErrExists) { // another run may have written the same file
-			if found := f.compareStored(ctx, w); !errors.Is(found, storage.ErrMissing) {
+			if found := u.compareStored(ctx, f, w); !errors.Is(found, storage.ErrMissing) {
 				return found
 			}
 		}
 		return err
 	})
-	f.copied = err == nil
-	if errors.As(err, new(conflictError)) {
-		f.unwritten = true
-	} else if err != nil && !errors.Is(err, errStalled) {
-		f.unwritten = errors.Is(u.storages.runTransfer(ctx, u.to.RSE.RSE, f.at, func(ctx context.Context, _ *watchdog.Watchdog) error {
-			_, err := f.at.Stat(ctx)
-			return err
-		}), storage.ErrMissing)
-	}
-	return err
 }
 
 // openChecked opens a local file for upload. If the content differs from the registered checksums, the reader

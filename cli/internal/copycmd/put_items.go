@@ -9,28 +9,38 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// sendItems sends a registration with an item for each file, and stores in each file the error that judge returns for its result.
+// addItems sends a registration with an item for each file, and stores in each file the error that judge returns for its result.
+func (u *upload) addItems(ctx context.Context, rse string, batch []*localFile,
+	item func(*localFile) client.NewFile, judge func(*localFile, client.Added) error,
+) error {
+	items := make([]client.NewFile, len(batch))
+	for i, f := range batch {
+		items[i] = item(f)
+	}
+	results, err := u.api.AddReplicasReporting(ctx, rse, items)
+	if err != nil {
+		return err
+	}
+	if len(results) != len(batch) {
+		return fmt.Errorf("the catalogue has answered for %d of %d files", len(results), len(batch))
+	}
+	for i, result := range results {
+		batch[i].err = judge(batch[i], result)
+	}
+	return nil
+}
+
+// sendItems is like addItems, but if the catalogue refuses the whole request, only the refused files fail.
 func (u *upload) sendItems(ctx context.Context, rse string, batch []*localFile,
 	item func(*localFile) client.NewFile, judge func(*localFile, client.Added) error,
 ) error {
 	return eachHalf(batch, func(some []*localFile) error {
-		items := make([]client.NewFile, len(some))
-		for i, f := range some {
-			items[i] = item(f)
-		}
-		results, err := u.api.AddReplicasReporting(ctx, rse, items)
-		switch {
-		case errors.Is(err, client.ErrDenied) || errors.Is(err, client.ErrBlocked):
-			for _, f := range some {
-				f.err = deniedError(err.Error())
-			}
-		case err != nil:
+		err := u.addItems(ctx, rse, some, item, judge)
+		if !errors.Is(err, client.ErrDenied) && !errors.Is(err, client.ErrBlocked) {
 			return err
-		case len(results) != len(some):
-			return fmt.Errorf("the catalogue has answered for %d of %d files", len(results), len(some))
 		}
-		for i, result := range results {
-			some[i].err = judge(some[i], result)
+		for _, f := range some {
+			f.err = deniedError(err.Error())
 		}
 		return nil
 	})

@@ -3,10 +3,17 @@ package copycmd
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"reflect"
+	"slices"
+	"strings"
 
+	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/command"
 )
 
 // metaToSet returns the metadata for a registration of a known file, or nil if the cluster needs a second write for it.
@@ -17,10 +24,18 @@ func (u *upload) metaToSet() map[string]any {
 	return u.meta
 }
 
-// setMetadata sets the metadata of the files that did not get it with their registration.
+// setMetadata sets the metadata of the files that did not get it with their registration, and lack one of its values.
+// A write of equal values would count as a change of the file, in searches and in the change feed.
 func (u *upload) setMetadata(ctx context.Context, batch []*localFile) error {
 	batch = filterFiles(batch, func(f *localFile) bool { return f.err == nil && !f.hasMeta })
 	if len(u.meta) == 0 || len(batch) == 0 {
+		return nil
+	}
+	described, err := u.findDescribed(ctx, batch)
+	if err != nil {
+		return err
+	}
+	if batch = filterFiles(batch, func(f *localFile) bool { return !described[f.did] }); len(batch) == 0 {
 		return nil
 	}
 	if u.level < client.SetMetaLevel {
@@ -37,6 +52,61 @@ func (u *upload) setMetadata(ctx context.Context, batch []*localFile) error {
 		}
 	}
 	return nil
+}
+
+// findDescribed returns the files that have all values of the upload's metadata.
+func (u *upload) findDescribed(ctx context.Context, batch []*localFile) (map[client.DIDName]bool, error) {
+	wanted, err := storedForm(u.meta)
+	if err != nil {
+		return nil, err
+	}
+	described := map[client.DIDName]bool{}
+	for meta, err := range u.api.MetadataOfMany(ctx, didsOf(batch), "ALL") {
+		if err != nil {
+			return described, unlessNotFound(err) // the write reports a file that is gone
+		}
+		var file client.DIDName
+		if err := errors.Join(json.Unmarshal(meta["scope"], &file.Scope), json.Unmarshal(meta["name"], &file.Name)); err != nil {
+			return nil, err
+		}
+		values := map[string]any{}
+		for key := range u.meta {
+			if value, has := meta[key]; has {
+				values[key] = value
+			}
+		}
+		entries, err := storedForm(values)
+		described[file] = err == nil && slices.EqualFunc(entries, wanted, isEqualEntry)
+	}
+	return described, nil
+}
+
+// storedForm converts metadata as the catalogue does when it stores it on a file.
+func storedForm(meta map[string]any) ([]did.MetadataEntry, error) {
+	values := map[string]string{}
+	for key, value := range meta {
+		text, err := json.Marshal(value)
+		if err != nil {
+			return nil, err
+		}
+		values[key] = string(text)
+	}
+	empty := kv.NewMemStore()
+	kv.PutFeatureLevel(empty, kv.NewestFeatureLevel)
+	return did.ValidateMetadata(empty, kv.Stamp{}, command.TypeFile, values)
+}
+
+// isEqualEntry ignores spaces, escapes and the order of keys in values. It compares numbers as they are written.
+func isEqualEntry(a, b did.MetadataEntry) bool {
+	decode := func(text string) (value any) {
+		decoder := json.NewDecoder(strings.NewReader(text))
+		decoder.UseNumber()
+		if decoder.Decode(&value) != nil {
+			return []byte(text)
+		}
+		return value
+	}
+	return a == b || a.Key == b.Key && reflect.DeepEqual(decode(a.Value), decode(b.Value))
 }
 
 // setMetadataOfContent sets the metadata of those files that still have their content, and a replica at an RSE.

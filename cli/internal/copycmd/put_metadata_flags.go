@@ -4,13 +4,14 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
+	"os"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/dapple-catalogue/dapple/catalogue/did"
-	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/names"
-	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/files/textfile"
 	"github.com/dapple-catalogue/dapple/internal/text/where"
 )
@@ -19,7 +20,7 @@ import (
 func (u *upload) parseMetadata(warnings io.Writer) error {
 	u.meta = map[string]any{}
 	if u.MetaFile != nil {
-		if err := u.readMetaFile(*u.MetaFile); err != nil {
+		if err := u.readMetaFile(*u.MetaFile, warnings); err != nil {
 			return fmt.Errorf("--meta-file: %w", err)
 		}
 	}
@@ -36,11 +37,23 @@ func (u *upload) parseMetadata(warnings io.Writer) error {
 	return u.checkMetadata()
 }
 
-func (u *upload) readMetaFile(name string) error {
-	text, err := textfile.Read(name)
+// maxMetaFile is the size limit of --meta-file. It leaves room for the largest metadata with indentation, in UTF-16.
+const maxMetaFile = 4 << 20
+
+func (u *upload) readMetaFile(name string, warnings io.Writer) error {
+	file, err := os.Open(name)
 	if err != nil {
 		return err
 	}
+	defer file.Close()
+	content, err := io.ReadAll(io.LimitReader(file, maxMetaFile+1))
+	if err != nil {
+		return err
+	}
+	if len(content) > maxMetaFile {
+		return fmt.Errorf("%s has over %d MiB, and the metadata of a file may have %d bytes", name, maxMetaFile>>20, did.MaxMetadataBytes)
+	}
+	text := textfile.Decode(content)
 	if !utf8.Valid(text) {
 		return fmt.Errorf("%s has an unknown encoding: save it as UTF-8", name)
 	}
@@ -51,31 +64,28 @@ func (u *upload) readMetaFile(name string) error {
 	if err := json.Unmarshal(text, &values); err != nil {
 		return fmt.Errorf("%s is not valid JSON: %w", name, err)
 	}
-	for key, value := range values {
-		u.meta[key] = value
+	for _, key := range slices.Sorted(maps.Keys(values)) {
+		u.meta[key] = values[key]
+		var text string
+		_ = json.Unmarshal(values[key], &text) // it leaves other types empty
+		if doubt := where.DoubtOfDate(key, where.Value(key, text)); doubt != "" {
+			fmt.Fprintln(warnings, "warning:", doubt)
+		}
 	}
 	return nil
 }
 
 // checkMetadata refuses metadata that no file can get, before the command changes anything. It sets u.metaBytes.
 func (u *upload) checkMetadata() error {
-	values := map[string]string{}
-	for key, value := range u.meta {
+	for key := range u.meta {
 		if did.IsReserved(key) || key == "lifetime" || key == "purge_replicas" || key == did.MetaClosed {
 			return fmt.Errorf("the metadata key %s would change the file itself: choose another name, such as app_%[1]s", key)
 		}
 		if !names.ValidName(key, names.MaxMetadataKey) {
 			return fmt.Errorf("the metadata key %.40q must have 1 to %d bytes, and no control characters", key, names.MaxMetadataKey)
 		}
-		text, err := json.Marshal(value)
-		if err != nil {
-			return err
-		}
-		values[key] = string(text)
 	}
-	empty := kv.NewMemStore()
-	kv.PutFeatureLevel(empty, kv.NewestFeatureLevel)
-	entries, err := did.ValidateMetadata(empty, kv.Stamp{}, command.TypeFile, values)
+	entries, err := storedForm(u.meta)
 	if err != nil {
 		return err
 	}

@@ -5,6 +5,7 @@ import (
 	"net"
 	"net/url"
 	"path"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,6 +13,8 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/catalogue/attrname"
 	"github.com/dapple-catalogue/dapple/internal/catalogue/signedurl"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
+	"github.com/dapple-catalogue/dapple/internal/files/marker"
 	"github.com/dapple-catalogue/dapple/internal/freshpath"
 )
 
@@ -65,6 +68,28 @@ func (u *upload) assignPFNs(ctx context.Context, batch []*localFile) error {
 		asked = asked[n:]
 	}
 	return u.checkResumedPaths(ctx, batch)
+}
+
+// checkOutsideInputs refuses to write a file into an input folder, where this run or the next would find it and upload it again.
+func (u *upload) checkOutsideInputs(f *localFile) error {
+	local := marker.LocalPath(f.pfn)
+	if local == "" || !u.hasFolder() {
+		return nil
+	}
+	local, err := locations.Canonical(local)
+	if err != nil {
+		return nil // the write names the cause
+	}
+	for _, in := range u.inputs {
+		if in.folder == "" || !locations.Within(local, in.folder) {
+			continue
+		}
+		if below, err := filepath.Rel(in.folder, local); err == nil && u.isExcluded(filepath.ToSlash(below)) {
+			continue
+		}
+		return conflictError("its upload would lie within " + in.path + ", and be uploaded again: keep the folder outside the storage of " + u.to.RSE.RSE)
+	}
+	return nil
 }
 
 // checkResumedPaths lets an upload resume only at the path that its lookup saw. The catalogue may since have given out

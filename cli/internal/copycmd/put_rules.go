@@ -101,10 +101,18 @@ func (u *upload) keepFiles(ctx context.Context, batch []*localFile) error {
 }
 
 // keepKnown adds a rule that protects a replica which was at the destination before this run. Such a replica may
-// have a tombstone, or only rules that expire. A refusal is no error if the replica is safe anyway.
+// have a tombstone, or only rules that expire. A refusal is no error if the replica is safe anyway. After a
+// refusal for quota, keepKnown sends no more requests for such replicas.
 func (u *upload) keepKnown(ctx context.Context, f *localFile) error {
+	isSafe := f.held[u.to.RSE.RSE].Stays() || !u.to.Deletable
+	if isSafe && u.lacksQuota.Load() {
+		return nil
+	}
 	err := keeping.Keep(ctx, u.api, f.did, u.keepingRule())
-	if isRefusal(err) && (f.held[u.to.RSE.RSE].Stays() || !u.to.Deletable) {
+	if hasClass(err, "InsufficientAccountLimit") {
+		u.lacksQuota.Store(true)
+	}
+	if isRefusal(err) && isSafe {
 		return nil
 	}
 	return err

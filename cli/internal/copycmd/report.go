@@ -44,6 +44,8 @@ type summary struct {
 	Complete bool `json:"complete,omitempty"`
 	// Skipped counts the directory entries that dapple put has left out because they are not regular files.
 	Skipped int64 `json:"skipped"`
+	// EmptyFolders counts those of the skipped entries that are empty folders.
+	EmptyFolders int64 `json:"empty_folders,omitempty"`
 	// Excluded counts the files and folders that dapple put has left out because they match --exclude, or are
 	// system files such as .DS_Store.
 	Excluded int64 `json:"excluded,omitempty"`

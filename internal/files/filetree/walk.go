@@ -30,6 +30,9 @@ type Entry struct {
 	Err error
 }
 
+// EmptyFolder is the value of Entry.Skipped for a subfolder without entries.
+const EmptyFolder = "empty folder"
+
 // trashFolder is the name of Dapple's trash folder. It must equal storage.TrashFolder.
 const trashFolder = ".dapple-trash"
 
@@ -107,7 +110,7 @@ func (w *walk) listFolder(path string) (below []string, more bool) {
 		case !errors.Is(err, io.EOF):
 			return below, w.yield(Entry{Path: path, Err: Cause(err)})
 		case empty && path != ".":
-			return nil, w.yield(Entry{Path: path, Skipped: "empty folder"})
+			return nil, w.yield(Entry{Path: path, Skipped: EmptyFolder})
 		default:
 			return below, true
 		}

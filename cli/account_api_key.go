@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"net/http"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
@@ -57,11 +58,33 @@ func (c *apiKeyAddCmd) Run(ctx context.Context, s *Streams) error {
 		if err != nil {
 			return err
 		}
+		if isAdmin(ctx, api, me.Account) {
+			c.warnOfRights(s, me.Account)
+		}
 		if !c.JSON {
 			_, err = fmt.Fprintln(s.Out, key)
 		}
 		return c.Print(err, map[string]any{"account": me.Account, "name": c.Name, "key": key})
 	})
+}
+
+// isAdmin reports whether an account is known to be root or an admin.
+func isAdmin(ctx context.Context, api *client.Client, account string) bool {
+	if account == "root" {
+		return true
+	}
+	var attribute struct{ Value any }
+	err := api.Call(ctx, http.MethodGet, []string{"accounts", account, "attr", "admin"}, nil, &attribute)
+	return err == nil && attribute.Value != false
+}
+
+// warnOfRights says what the key of an admin can do, although it does not administer.
+func (c *apiKeyAddCmd) warnOfRights(s *Streams, account string) {
+	rights := "over data, so it can delete the data of every team"
+	if c.ReadOnly {
+		rights = "to read data"
+	}
+	s.printWarnings([]string{"the key keeps all rights of " + account + " " + rights + "; give a job the key of its own account"})
 }
 
 type apiKeyListCmd struct {

@@ -102,6 +102,14 @@ func (l *loginCmd) buildConfig(s *Streams, saved *savedLogin) (cfg client.Config
 
 // withPassword sets the user, account and password in cfg, and prompts for missing values.
 func (l *loginCmd) withPassword(s *Streams, saved *savedLogin, cfg *client.Config) (err error) {
+	if l.User == "" {
+		if l.User, err = l.keyAccount(s, *cfg, saved); err != nil {
+			return err
+		}
+		if l.User != "" { // the saved account may be another one
+			cfg.Account = cmp.Or(cfg.Account, l.User)
+		}
+	}
 	if cfg.User = cmp.Or(l.User, saved.User); cfg.User == "" {
 		if cfg.User, err = promptUser(s.Err); err != nil {
 			return err
@@ -168,6 +176,8 @@ type whoamiResult struct {
 	Identity string     `json:"identity"`
 	Nodes    []string   `json:"nodes"`
 	Expires  *time.Time `json:"expires"`
+	// APIKey is the key behind the login, if there is one.
+	APIKey *client.APIKey `json:"api_key,omitempty"`
 }
 
 // Run shows the current account. It queries a node, so it also verifies that the login still works.
@@ -181,14 +191,30 @@ func (w *whoamiCmd) Run(ctx context.Context, s *Streams) error {
 		if err != nil {
 			return err
 		}
-		who := whoamiResult{Account: account, Identity: login.Identity, Nodes: api.URLs()}
+		who := whoamiResult{Account: account, Identity: login.Identity, Nodes: api.URLs(), APIKey: login.APIKey}
 		until := ""
 		if !login.Expires.IsZero() {
 			who.Expires = &login.Expires
 			until = login.Expires.Local().Format(time.DateTime)
 		}
-		return printItem(s, &w.Format, who,
-			field{"account", account.Account}, field{"type", account.Type}, field{"identity", login.Identity},
-			field{"nodes", strings.Join(who.Nodes, ", ")}, field{"login ends", until})
+		return printItem(s, &w.Format, who, append([]field{
+			{"account", account.Account},
+			{"type", account.Type},
+			{"identity", login.Identity},
+			{"nodes", strings.Join(who.Nodes, ", ")},
+			{"login ends", until},
+		}, keyFields(login.APIKey)...)...)
 	})
+}
+
+// keyFields describes an API key, which may be nil.
+func keyFields(key *client.APIKey) []field {
+	if key == nil {
+		return nil
+	}
+	rights := "those of the account, without administration"
+	if key.ReadOnly {
+		rights = "read-only"
+	}
+	return []field{{"API key", key.Name}, {"key rights", rights}, {"key ends", Moment(&key.Expires)}}
 }

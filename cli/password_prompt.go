@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 
 	"golang.org/x/term"
 
+	"github.com/dapple-catalogue/dapple/internal/catalogue/apikey"
 	"github.com/dapple-catalogue/dapple/internal/files/textfile"
 	"github.com/dapple-catalogue/dapple/internal/security/password"
 )
@@ -22,27 +24,44 @@ const passwordVariable = "DAPPLE_PASSWORD"
 // Password holds the flags that supply the password for a user name.
 type Password struct {
 	Password     string `help:"Password. Every user of the host can see it in the list of processes: prefer --password-file, the variable, or the prompt." env:"DAPPLE_PASSWORD"`
-	PasswordFile string `help:"File with the password." placeholder:"FILE"`
+	PasswordFile string `help:"File with the password, or with an API key." placeholder:"FILE"`
 
-	known string // the password, once it has been read
+	known   string // the password, once it has been read
+	unknown error  // why it could not be read
 }
 
 // isGiven reports whether a flag or variable supplies the password, so that no prompt is needed.
 func (p *Password) isGiven() bool { return p.PasswordFile != "" || p.Password != "" }
 
 // ReadPassword returns the password from the file, the variable, the flag or, on a terminal, a prompt. It
-// warns about the flag, which other users of the host can see. Only the first call asks or warns.
+// warns about the flag, which other users of the host can see. Only the first call reads, asks or warns.
 func (p *Password) ReadPassword(s *Streams, user string) (secret string, err error) {
-	if p.known == "" {
-		p.known, err = p.findPassword(s, user)
+	if p.known == "" && p.unknown == nil {
+		secret, p.unknown = p.findPassword(s, user)
+		p.known = trimPassword(secret)
 	}
-	return p.known, err
+	if p.unknown != nil {
+		return "", p.unknown
+	}
+	if err := password.CheckSendable(p.known); err != nil {
+		return "", fmt.Errorf("%s: %w", cmp.Or(p.PasswordFile, "--password or "+passwordVariable), err)
+	}
+	return p.known, nil
 }
+
+var errKeyAsFile = errors.New("--password-file needs the name of a file, and not the API key itself")
 
 func (p *Password) findPassword(s *Streams, user string) (string, error) {
 	switch {
 	case p.PasswordFile != "":
-		return readPassword(p.PasswordFile, password.CheckSendable)
+		secret, err := ReadSecret(p.PasswordFile)
+		if err != nil && apikey.IsIn(p.PasswordFile) {
+			return "", errKeyAsFile
+		}
+		if apikey.IsIn(p.Password) && trimPassword(p.Password) != trimPassword(secret) {
+			fmt.Fprintf(s.Err, "dapple: warning: the API key in --password or %s is not used, because a password file overrides it\n", passwordVariable)
+		}
+		return secret, err
 	case p.Password != "" && p.Password != os.Getenv(passwordVariable):
 		fmt.Fprintf(s.Err, "dapple: warning: every user of this host can see --password in the list of processes; use --password-file or %s\n", passwordVariable)
 		return p.Password, nil
@@ -52,20 +71,46 @@ func (p *Password) findPassword(s *Streams, user string) (string, error) {
 	return promptPassword(s.Err, user)
 }
 
-// readPassword reads a password from a file and checks it.
-func readPassword(file string, check func(string) error) (string, error) {
+// aroundKey has the characters that editors and shells put around an API key.
+const aroundKey = "\ufeff \t\r\n"
+
+// trimPassword removes final line breaks. From an API key, it also removes a byte order mark and the white space
+// around it.
+func trimPassword(secret string) string {
+	if bare := strings.Trim(secret, aroundKey); apikey.Account(bare) != "" {
+		return bare
+	}
+	return strings.TrimRight(secret, "\r\n")
+}
+
+// reloadPassword returns the password that the file has now, or "" if there is none. It reads only a regular file,
+// because a pipe would block, or deliver other data.
+func (p *Password) reloadPassword() string {
+	info, err := os.Stat(p.PasswordFile)
+	if err != nil {
+		return ""
+	}
+	if !info.Mode().IsRegular() {
+		return ""
+	}
+	secret, _ := ReadSecret(p.PasswordFile) // the caller reports the failed login
+	if secret = trimPassword(secret); password.CheckSendable(secret) != nil {
+		return ""
+	}
+	return secret
+}
+
+// readNewPassword reads a password from a file, and checks it against the rules for new passwords.
+func readNewPassword(file string) (string, error) {
 	secret, err := ReadSecret(file)
 	if err != nil {
 		return "", err
 	}
-	if err := check(secret); err != nil {
+	if err := password.CheckNew(secret); err != nil {
 		return "", fmt.Errorf("%s: %w", file, err)
 	}
 	return secret, nil
 }
-
-// readNewPassword reads a password from a file, and checks it against the rules for new passwords.
-func readNewPassword(file string) (string, error) { return readPassword(file, password.CheckNew) }
 
 // ErrNoSecret means that the file of a secret is empty.
 var ErrNoSecret = errors.New("is empty")

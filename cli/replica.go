@@ -139,6 +139,7 @@ func (d *replicaDeleteCmd) Run(ctx context.Context, s *Streams) error {
 		for i, name := range d.DIDs {
 			files[i] = client.Versioned{Scope: name.Scope, Name: name.Name}
 		}
-		return s.confirmSuccess(api.DeleteReplicasKeeping(ctx, d.RSE, files, d.KeepCopies), "deleted %s at %s from the catalogue", describeDIDs(d.DIDs), d.RSE)
+		err := d.adviseDetaching(ctx, api, api.DeleteReplicasKeeping(ctx, d.RSE, files, d.KeepCopies))
+		return s.confirmSuccess(err, "deleted %s at %s from the catalogue", describeDIDs(d.DIDs), d.RSE)
 	})
 }

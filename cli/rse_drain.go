@@ -337,14 +337,18 @@ func (d *drain) reportOutcome(ctx context.Context, files int64) error {
 			"or lack an edit. Add rules for those that you want to keep, and delete the others. To keep an edit, use dapple add --accept. "+
 			"For those in its trash, use dapple trash restore or dapple trash empty", d.RSE, left.lastCopies, left.lastCopy)
 	}
-	return d.reportUnneeded(ctx, others, lastInTrash)
+	return d.reportUnneeded(ctx, others, left, lastInTrash)
 }
 
 // reportUnneeded says that the RSE may be switched off, and what would be lost with it.
-func (d *drain) reportUnneeded(ctx context.Context, others *otherStorages, lastInTrash int) error {
+func (d *drain) reportUnneeded(ctx context.Context, others *otherStorages, left *leftovers, lastInTrash int) error {
 	for _, rse := range slices.Sorted(maps.Keys(others.unseenFiles)) {
 		fmt.Fprintf(d.progress, "%d files rely on %s unseen, because this command can read no marker there: check their copies with dapple verify\n",
 			others.unseenFiles[rse], rse)
+	}
+	if left.unkept > 0 {
+		fmt.Fprintf(d.progress, "warning: only %s keeps %d files for good, such as %s: before you switch it off, "+
+			"give them a rule without an end, on a dataset of their own scope\n", d.RSE, left.unkept, left.unkeptFile)
 	}
 	attributes, err := d.api.RSEAttributes(ctx, d.RSE)
 	if err != nil {

@@ -24,6 +24,9 @@ type leftovers struct {
 	// originals are the files whose original the RSE has. application has registered the named one.
 	originals             int
 	original, application string
+	// unkept are the files that were to stay at the RSE, and whose other copies can all end. They only cause a warning.
+	unkept     int
+	unkeptFile string
 }
 
 // findLeftovers examines the files of the RSE. It includes temporarily unavailable replicas, because sites are often
@@ -55,8 +58,7 @@ func (d *drain) findLeftovers(ctx context.Context, others *otherStorages, trashe
 			continue
 		}
 		for some := range slices.Chunk(files, atOnce) {
-			query := client.ReplicaQuery{DIDs: some, AllStates: true, IgnoreAvailability: true, Verdicts: true, Keepers: len(applications) > 0}
-			if err := d.countLeftovers(ctx, query, others, trashed, left); err != nil {
+			if err := d.countLeftovers(ctx, some, len(applications) > 0, others, trashed, left); err != nil {
 				return nil, err
 			}
 		}
@@ -65,7 +67,14 @@ func (d *drain) findLeftovers(ctx context.Context, others *otherStorages, trashe
 	return left, nil
 }
 
-func (d *drain) countLeftovers(ctx context.Context, query client.ReplicaQuery, others *otherStorages, trashed map[client.DIDName]bool, left *leftovers) error {
+func (d *drain) countLeftovers(ctx context.Context, files []client.DIDName, hasApplications bool,
+	others *otherStorages, trashed map[client.DIDName]bool, left *leftovers,
+) error {
+	held, err := locations.Replicas(ctx, d.api, files)
+	if err != nil {
+		return err
+	}
+	query := client.ReplicaQuery{DIDs: files, AllStates: true, IgnoreAvailability: true, Verdicts: true, Keepers: true}
 	for file, err := range d.api.ListReplicas(ctx, query) {
 		switch {
 		case errors.Is(err, client.ErrNotFound): // all these files have been deleted
@@ -73,17 +82,39 @@ func (d *drain) countLeftovers(ctx context.Context, query client.ReplicaQuery, o
 			return err
 		case len(file.Verdicts) < len(file.States):
 			return fmt.Errorf("the nodes do not say which copies are good: %w", client.ErrNeedsUpgrade)
-		case query.Keepers && file.Keepers == nil:
+		case hasApplications && file.Keepers == nil:
 			return removal.ErrNoKeepers
-		case query.Keepers && file.Keepers.Originals[d.RSE] != "":
+		case hasApplications && file.Keepers.Originals[d.RSE] != "":
 			left.original, left.application = file.Scope+":"+file.Name, file.Keepers.Originals[d.RSE]
 			left.originals++
 		case d.hasLastCopy(others, &file, trashed[client.DIDName{Scope: file.Scope, Name: file.Name}]):
 			left.lastCopy = file.Scope + ":" + file.Name
 			left.lastCopies++
+		case file.Keepers != nil && d.leavesUnkept(&file, held[removal.NameOf(&file)]):
+			left.unkeptFile = file.Scope + ":" + file.Name
+			left.unkept++
 		}
 	}
 	return nil
+}
+
+// leavesUnkept reports whether the RSE has a copy that was to stay, and nothing keeps a good copy elsewhere for good.
+func (d *drain) leavesUnkept(file *client.Replicas, held map[string]locations.Replica) bool {
+	for rse, verdict := range file.Verdicts {
+		keeps := func(rule client.KeepingRule) bool {
+			return rule.Lasts() && rule.Trusted && slices.Contains(rule.RSEs, rse)
+		}
+		if rse != d.RSE && verdict == client.VerdictGood && (held[rse].Stays() || slices.ContainsFunc(file.Keepers.Rules, keeps)) {
+			return false
+		}
+	}
+	return held[d.RSE].Stays() && d.hasCopy(file)
+}
+
+// hasCopy reports whether the RSE has a replica with data, for which an account has vouched.
+func (d *drain) hasCopy(file *client.Replicas) bool {
+	state := file.States[d.RSE]
+	return (state == "AVAILABLE" || state == "TEMPORARY_UNAVAILABLE") && file.Verdicts[d.RSE] != client.VerdictUnvouched
 }
 
 // hasLastCopy reports whether the RSE has a copy of a file, and no other RSE has a good one on a storage that works.
@@ -92,8 +123,7 @@ func (d *drain) hasLastCopy(others *otherStorages, file *client.Replicas, inTras
 	if file.Verdicts[d.RSE] == client.VerdictChanged {
 		return true
 	}
-	here := file.States[d.RSE]
-	if !inTrash && (here != "AVAILABLE" && here != "TEMPORARY_UNAVAILABLE" || file.Verdicts[d.RSE] == client.VerdictUnvouched) {
+	if !inTrash && !d.hasCopy(file) {
 		return false
 	}
 	var unseen []string

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -87,8 +88,35 @@ func (l *ruleListCmd) Run(ctx context.Context, s *Streams) error {
 		if l.Why || l.State == "STUCK" && isTerminal(s.Out) {
 			columns = append(columns, Col("REASON", stuckReasons(ctx, api)))
 		}
-		return PrintList(s, &l.Format, atMost(rules, l.Limit), columns...)
+		if err := PrintList(s, &l.Format, atMost(rules, l.Limit), columns...); err != nil {
+			return err
+		}
+		if l.Keeps != nil {
+			noteHiddenRules(ctx, api, s, client.DIDName(*l.Keeps))
+		}
+		return nil
 	})
+}
+
+// noteHiddenRules counts, on standard error, the rules that lock a file and that a confined account may not see.
+func noteHiddenRules(ctx context.Context, api *client.Client, s *Streams, file client.DIDName) {
+	if record, err := api.GetDID(ctx, file); err == nil && record.Type != "FILE" { // do not list a collection's files
+		return
+	}
+	hidden := 0
+	for f, err := range api.ListReplicas(ctx, client.ReplicaQuery{DIDs: []client.DIDName{file}, AllStates: true, IgnoreAvailability: true, Keepers: true}) {
+		if err != nil && !errors.Is(err, client.ErrNotFound) {
+			fmt.Fprintln(s.Err, "warning: hidden rules could not be counted:", err)
+		}
+		for _, rule := range cmp.Or(f.Keepers, &client.Keepers{}).Rules {
+			if rule.ID == "" {
+				hidden++
+			}
+		}
+	}
+	if hidden > 0 {
+		fmt.Fprintf(s.Err, "rules that lock the file, and that this account may not see: %d; an administrator can list them\n", hidden)
+	}
 }
 
 // explainedRules is the maximum number of stuck rules for which a list queries the detailed reason.

@@ -107,7 +107,8 @@ func loginRefused(err error) error {
 }
 
 // ClientConfig returns the client's configuration for an account, or for that of the login if
-// account is "". It prompts for a password if necessary.
+// account is "". It prompts for a password if necessary. An API key as the password names its own user, which
+// ClientConfig stores in c.User.
 func (c *Connection) ClientConfig(s *Streams, account string) (client.Config, error) {
 	all, err := readContexts()
 	if err != nil {
@@ -122,23 +123,48 @@ func (c *Connection) ClientConfig(s *Streams, account string) (client.Config, er
 		return cfg, err
 	}
 	if c.User == "" {
+		if c.User, err = c.keyAccount(s, cfg, saved); err != nil {
+			return cfg, err
+		}
+	}
+	if c.User == "" {
 		if saved.Token == "" && all.Saved[all.Current] == nil && c.Context == "" && len(all.Saved) > 0 {
 			return cfg, &exitError{ExitLogin, fmt.Errorf("no saved login is the current one: choose one with: dapple context use NAME; %s", all.describeNames())}
 		}
-		cfg.Account = saved.Account
-		if cfg.Token, err = c.savedToken(saved, account); err == nil && c.canLogInAgain(saved) {
-			// If the password is unreadable, continue with the saved token alone.
-			if password, readErr := c.ReadPassword(s, saved.User); readErr == nil {
-				cfg.User, cfg.Password = saved.User, password
-			}
-		}
+		err = c.useSavedLogin(s, saved, &cfg)
 		return cfg, err
 	}
-	cfg.User = c.User
+	cfg.User, cfg.ReloadPassword = c.User, c.reloadPassword
 	if cfg.Password, err = c.ReadPassword(s, c.User); err != nil {
 		err = &exitError{ExitUsage, err}
 	}
 	return cfg, err
+}
+
+// useSavedLogin sets the token of a saved login in cfg, and any password with which the client can replace it.
+func (c *Connection) useSavedLogin(s *Streams, saved *savedLogin, cfg *client.Config) (err error) {
+	if cfg.Token, err = c.savedToken(saved, cfg.Account); err != nil {
+		return err
+	}
+	cfg.Account = saved.Account
+	if !c.isGiven() {
+		return nil
+	}
+	password, err := c.ReadPassword(s, saved.User)
+	if err != nil {
+		s.printWarnings([]string{err.Error() + "; using the saved login of " + saved.Account})
+		return nil
+	}
+	if saved.User != "" {
+		cfg.User, cfg.Password = saved.User, password
+		cfg.ReloadPassword = func() string {
+			if fresh := c.reloadPassword(); apikey.Account(fresh) == "" { // a key's token must not be saved
+				return fresh
+			}
+			return ""
+		}
+	}
+	return nil
 }
 
 // canLogInAgain reports whether the client can log in again by itself when the nodes refuse the

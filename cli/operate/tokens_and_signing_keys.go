@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/apikey"
 	"github.com/dapple-catalogue/dapple/internal/files/textfile"
 )
 
@@ -29,6 +31,9 @@ func (r *revokeCmd) Run(ctx context.Context, s *cli.Streams) error {
 	if (r.Of == "") == (r.TokenFile == "") {
 		return cli.WithCode(cli.ExitUsage, errors.New("give an account or --token-file"))
 	}
+	if apikey.IsIn(r.Of) || apikey.Account(r.TokenFile) != "" && !fileExists(r.TokenFile) {
+		return cli.WithCode(cli.ExitUsage, errKeyAsArgument)
+	}
 	return r.Do(s, func(c *client.Client) error {
 		if r.Of != "" {
 			return c.RevokeTokens(ctx, r.Of)
@@ -39,6 +44,14 @@ func (r *revokeCmd) Run(ctx context.Context, s *cli.Streams) error {
 		}
 		return c.RevokeToken(ctx, token)
 	})
+}
+
+var errKeyAsArgument = errors.New("the argument is an API key, which stays valid: " +
+	"revoke it with dapple account api-key revoke NAME, or write it into a file for dapple token revoke --token-file FILE")
+
+func fileExists(name string) bool {
+	_, err := os.Stat(name)
+	return err == nil
 }
 
 type listKeysCmd struct {
@@ -86,5 +99,8 @@ type deleteKeyCmd struct {
 
 // Run deletes a key for signing tokens.
 func (d *deleteKeyCmd) Run(ctx context.Context, s *cli.Streams) error {
+	if apikey.IsIn(d.ID) {
+		return cli.WithCode(cli.ExitUsage, errKeyAsArgument)
+	}
 	return d.Do(s, func(c *client.Client) error { return c.DeleteSigningKey(ctx, d.ID) })
 }

@@ -117,7 +117,7 @@ If it cannot read raft.db, move that file aside first. If it still fails, restor
 )
 
 const adviceDiverged = `The cluster went on without entries that this node has, most likely because another node was started from an older copy of its folder.
-Nothing was changed in DATA_DIR: it may have the only copy of these entries. Keep it, and do not start it with the other nodes again.
+DATA_DIR still has these entries, and may have their only copy. Keep it, and do not start it with the other nodes again.
 If the other nodes are ready, move DATA_DIR aside and start this node again: it rejoins with an empty folder, if need be with a join token. Then register again what is missing there.`
 
 // exitRows lists the causes for which a node refuses to start or stops. The first row whose cause is in the

@@ -71,7 +71,7 @@ func (i *importCmd) Run(ctx context.Context, s *cli.Streams) error {
 	defer rejects.Close()
 	cfg := importer.Config{
 		Targets: login.URLs, User: login.User, Password: login.Password, Token: login.Token, Account: login.Account, TLS: login.TLS,
-		Clients: i.Clients, Batch: i.Batch, Create: i.Create, Dataset: dataset, Checkpoint: i.Checkpoint,
+		ReloadPassword: login.ReloadPassword, Clients: i.Clients, Batch: i.Batch, Create: i.Create, Dataset: dataset, Checkpoint: i.Checkpoint,
 		Scope: i.Scope, RSE: i.RSE, PathNames: i.PathNames, Meta: i.Meta, Columns: i.Column, Folder: i.Folder, Strict: i.Strict,
 		Resuming: func(source string, line int) { fmt.Fprintf(s.Err, "resuming at %s:%d\n", source, line) },
 		Ignored: func(t importer.Ignored) {

@@ -30,7 +30,7 @@ var foreignFlags = []string{
 	"profile", "cacert", "try", "workloads", "latency", "closed", "httptls-cert", "httptls-key", "cluster-tlsca", "rse", "rses", "bytes", "copies", "did", "boost-rule", "now", "help", "run-once", "register-after-upload", "human", "parts", "watch", "tabs", "burst", "binary",
 	"memory", "first", "probe", "no-probe", "closed", "connections", "followers", "gzip", "changes", "pace", "tag", "hash", "reads", "no-block", "build", "work", "beside",
 	"steady", "replicas", "trials", "faults", "timeouts", "certificates", "round-trip", "data-urlencode", "from-env-file", "prune", "alone",
-	"each", "disturbances", "cluster",
+	"each", "disturbances", "cluster", "stalls", "stall-trials",
 }
 
 // testVariables are read by tests alone.

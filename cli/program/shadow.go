@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/cli"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/apikey"
 	"github.com/dapple-catalogue/dapple/internal/limits/connlimit"
 	"github.com/dapple-catalogue/dapple/internal/limits/openfiles"
 	"github.com/dapple-catalogue/dapple/internal/logging/logfile"
@@ -50,6 +51,12 @@ type shadowCmd struct {
 
 // Run proxies requests until it is interrupted, and prints the report.
 func (c *shadowCmd) Run(ctx context.Context, s *cli.Streams, v *serviceOutput) error {
+	if c.User == "" && c.PasswordFile+c.Password.Password != "" {
+		secret, err := c.ReadPassword(s, "")
+		if c.User = apikey.Account(secret); err != nil {
+			fmt.Fprintln(s.Err, "dapple: warning:", err)
+		}
+	}
 	cfg := shadow.Config{
 		Upstream: c.Upstream, Targets: c.Target, User: c.User, ReadsOnly: c.ReadsOnly, RecheckAfter: c.RecheckAfter,
 		Logger: v.startLog(slog.LevelInfo, "text"),

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/cli/internal/keeping"
@@ -160,7 +161,9 @@ func chooseCopies(f *original, now *client.Replicas) (found keptCopies) {
 // explainNoRule says why none of a file's rules is one to rely on.
 func (r *run) explainNoRule(ctx context.Context, now *client.Replicas) error {
 	if len(now.Keepers.Rules) == 0 {
-		nearest := append(now.Parents, now.Scope+":"+now.Name)[0]
+		// The owner of another scope can delete its datasets, so a rule on them would not do.
+		own := slices.DeleteFunc(now.Parents, func(parent string) bool { return !strings.HasPrefix(parent, now.Scope+":") })
+		nearest := append(own, now.Scope+":"+now.Name)[0]
 		return fmt.Errorf("no rule keeps a copy elsewhere; first run: dapple rule add %s 1 %s --wait", locations.Quote(nearest), locations.Quote(`*\`+locations.InPlace))
 	}
 	rule := now.Keepers.Rules[len(now.Keepers.Rules)-1]
@@ -176,7 +179,7 @@ func (r *run) describeEnd(ctx context.Context, id string) string {
 	if r.flaws[id] == "" {
 		r.flaws[id] = "has an end, or is not active"
 		if rule, err := r.API.GetRule(ctx, id); err == nil && keeping.Lasts(&rule) {
-			r.flaws[id] = "keeps it only through a dataset or container that has an end"
+			r.flaws[id] = "keeps it only through a dataset or container that has an end, or that another account can delete"
 		}
 	}
 	return r.flaws[id]

@@ -53,50 +53,8 @@ func FileOf(e *client.TrashEntry) string {
 	return e.Scope + ":" + e.Name
 }
 
-// LatestEntries chooses the trash entries to restore, one for each path at an RSE: the one that the user has
-// chosen, or else the latest one that was a replica. Other entries, such as a damaged file that a repair has
-// replaced, rank last. All replicas of a file must be identical, so it also drops a replica's entry if the file's
-// latest entry does not have its MD5 or SHA-256, unless the user has chosen it.
-func LatestEntries(found []client.TrashEntry, isChosen func(*client.TrashEntry) bool) []client.TrashEntry {
-	type rsePath struct{ rse, path string }
-	rank := func(e *client.TrashEntry) int {
-		switch {
-		case isChosen(e):
-			return 2
-		case e.Replica:
-			return 1
-		}
-		return 0
-	}
-	best, latest := map[rsePath]*client.TrashEntry{}, map[string]client.TrashEntry{}
-	for i := range found {
-		e := &found[i]
-		if other := best[rsePath{e.RSE, e.Path}]; other == nil || cmp.Or(cmp.Compare(rank(e), rank(other)), cmp.Compare(e.ID, other.ID)) > 0 {
-			best[rsePath{e.RSE, e.Path}] = e
-		}
-		if hasStrongChecksum(e) && e.ID > latest[FileOf(e)].ID {
-			latest[FileOf(e)] = *e
-		}
-	}
-	var kept []client.TrashEntry
-	for i := range found {
-		e := &found[i]
-		last := latest[FileOf(e)]
-		isLatestContent := e.MD5 != "" && e.MD5 == last.MD5 || e.SHA256 != "" && e.SHA256 == last.SHA256
-		isOutdated := hasStrongChecksum(e) && !isLatestContent
-		if best[rsePath{e.RSE, e.Path}] == e && !isOutdated || isChosen(e) {
-			kept = append(kept, *e)
-		}
-	}
-	return kept
-}
-
-// hasStrongChecksum reports whether a trash entry was a replica with a known MD5 or SHA-256.
-func hasStrongChecksum(e *client.TrashEntry) bool {
-	return e.Replica && (e.MD5 != "" || e.SHA256 != "")
-}
-
-func (r *Restore) reportFailure(e *client.TrashEntry, err error) {
+// ReportFailure prints why an entry is not restored, and counts it.
+func (r *Restore) ReportFailure(e *client.TrashEntry, err error) {
 	message := err.Error()
 	if answered := (*client.Error)(nil); errors.As(err, &answered) && answered.Message != "" {
 		message = answered.Message
@@ -149,7 +107,7 @@ func (r *Restore) requestBatch(ctx context.Context, entries []client.TrashEntry)
 	case !errors.Is(err, client.ErrConflict) && !errors.Is(err, client.ErrNotFound) && !errors.Is(err, client.ErrDenied):
 		return err
 	case len(entries) == 1:
-		r.reportFailure(&entries[0], err)
+		r.ReportFailure(&entries[0], err)
 	default:
 		if err := r.requestBatch(ctx, entries[:len(entries)/2]); err != nil {
 			return err
@@ -201,6 +159,9 @@ func (r *Restore) Wait(ctx context.Context) error {
 	}
 }
 
+// IsPending reports whether an accepted restore is not known to have ended.
+func (r *Restore) IsPending() bool { return len(r.waitingRSEs()) > 0 }
+
 func (r *Restore) waitingRSEs() []string {
 	rses := map[string]bool{}
 	for i := range r.Accepted {
@@ -231,7 +192,7 @@ func (r *Restore) updateStates(ctx context.Context) error {
 			e.State = stateRestored
 		case now.State != client.TrashRestoring:
 			*e = now
-			r.reportFailure(e, errors.New(cmp.Or(e.Error, "its state is "+e.State)))
+			r.ReportFailure(e, errors.New(cmp.Or(e.Error, "its state is "+e.State)))
 		}
 	}
 	return nil

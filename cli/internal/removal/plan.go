@@ -247,13 +247,24 @@ func (p *Plan) checkAllowed(ctx context.Context) error {
 		} else if !may.Allowed {
 			cause := fmt.Sprintf("your account lacks the permission %s, which needs '%s' (see dapple account may)", need[0], may.Permission)
 			if need[0] != "detach_dids" {
-				cause += ". An application can instead take its replicas out of the catalogue: dapple replica delete. " +
-					"If a rule keeps them, as after dapple put, end that rule with dapple rule delete --purge"
+				cause += ". " + p.adviseApplication()
 			}
 			return newRefusal(&client.Error{Status: http.StatusUnauthorized, Class: "AccessDenied"}, cause)
 		}
 	}
 	return nil
+}
+
+// adviseApplication says how an application removes the plan's files, and no others. So it must not end a dataset's rule.
+func (p *Plan) adviseApplication() string {
+	advice := "An application can instead remove a file in steps: "
+	if len(p.members) > 0 {
+		advice += "take it out of its datasets with dapple did detach DATASET FILE; "
+	}
+	if len(p.rules) > 0 {
+		advice += "end the file's own rules, as in dapple rule update " + p.rules[0].ID + " --lifetime 1s; "
+	}
+	return advice + "unregister it at every RSE with dapple replica delete RSE FILE; and delete the stored files"
 }
 
 // PrepareReplacement returns the plan for replacing the content of files (Plan.Withdraw or Plan.RollBack). It

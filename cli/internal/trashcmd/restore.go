@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/cli/internal/localcopies"
@@ -37,6 +38,9 @@ func (c *restoreCmd) Run(ctx context.Context, s *cli.Streams) error {
 			return cli.WithCode(cli.ExitNotFound, errors.New("the trash has no such files"))
 		}
 		r := localcopies.Restore{Config: localcopies.Config{Client: api, Folders: c.Waiting.Folder, Err: s.Err}}
+		if !c.Replace {
+			found = c.skipEarlier(&r, found)
+		}
 		found = localcopies.LatestEntries(found, c.Selection.namesID)
 		outcome := "restored %s; rules that have ended are not restored"
 		switch {
@@ -56,6 +60,37 @@ func (c *restoreCmd) Run(ctx context.Context, s *cli.Streams) error {
 		return cli.Done(s, err, outcome, formatFiles(len(r.Accepted)))
 	})
 }
+
+// skipEarlier leaves out earlier content, unless the user has given its id. A file that has no other entry fails,
+// unless only a pattern or a flag has selected it, and there is something else to restore.
+func (c *restoreCmd) skipEarlier(r *localcopies.Restore, found []client.TrashEntry) []client.TrashEntry {
+	kept := slices.DeleteFunc(localcopies.WithoutEarlier(found, c.Selection.namesID), func(e client.TrashEntry) bool {
+		// A name means the latest file that has had it, unless a rule says which one.
+		return localcopies.IsNamesake(&e) && len(c.Selection.Files) > 0 && c.Selection.Rule == "" && !c.Selection.namesID(&e)
+	})
+	seen, skipped := map[string]bool{}, 0
+	for i := range kept {
+		seen[localcopies.FileOf(&kept[i])] = true
+	}
+	for _, e := range slices.Backward(found) {
+		file := localcopies.FileOf(&e)
+		switch {
+		case seen[file]:
+		case len(kept) > 0 && !slices.Contains(c.Selection.Files, file):
+			skipped++
+		default:
+			r.ReportFailure(&e, cli.WithCode(cli.ExitConflict, fmt.Errorf("the name %s has other content now, or had when it was deleted. %s", file, howToGetEarlier)))
+		}
+		seen[file] = true
+	}
+	if skipped > 0 {
+		fmt.Fprintf(r.Err, "skipped %s, of which the selection has only earlier content\n", formatFiles(skipped))
+	}
+	return kept
+}
+
+const howToGetEarlier = "To get the old content, give the id of its entry, and add --replace if the file exists. " +
+	"Or copy it from its `trash_pfns` in `dapple trash list --json`"
 
 func restoreNow(ctx context.Context, r *localcopies.Restore, entries []client.TrashEntry) error {
 	if err := r.Request(ctx, entries); err != nil {
@@ -109,9 +144,44 @@ func (c *restoreCmd) replaceFiles(ctx context.Context, s *cli.Streams, r *localc
 	if err != nil {
 		return err
 	}
-	err = plan.RollBack(ctx, func(ctx context.Context) error { return restoreNow(ctx, r, entries) })
-	if len(successors) > 0 && (r.Failed > 0 || err != nil && !errors.Is(err, client.ErrConflict)) { // a refusal has changed nothing
-		fmt.Fprintln(s.Err, howToFinish)
+	return rollBack(ctx, plan, r, entries)
+}
+
+var errPending = errors.New("it stays in the trash, because a mover will still restore the earlier content")
+
+// rollBack replaces the files of a plan by the content of entries. A file whose earlier content does not arrive gets its
+// present content back, unless a restore is still pending: the two contents would then race for the name.
+func rollBack(ctx context.Context, plan *removal.Plan, r *localcopies.Restore, entries []client.TrashEntry) error {
+	reinstate := sync.OnceValue(func() error {
+		if r.IsPending() {
+			return errPending
+		}
+		return plan.Reinstate(ctx, func(present []client.TrashEntry) error {
+			back := localcopies.Restore{Config: r.Config, AtServers: true}
+			if err := restoreNow(ctx, &back, present); err != nil {
+				return err
+			}
+			return back.First
+		})
+	})
+	var failure error
+	err := plan.RollBack(ctx, func(ctx context.Context) error {
+		failure = restoreNow(ctx, r, entries)
+		if r.IsPending() {
+			return failure
+		}
+		_ = reinstate() // RollBack can finish the other files only if all files exist; the error is reported below
+		return nil
+	})
+	unfinished := reinstate() // RollBack may have failed before the restore
+	if unfinished != nil {
+		fmt.Fprintln(r.Err, "the present content is not back:", unfinished)
 	}
-	return err
+	if unfinished != nil && !r.IsPending() {
+		fmt.Fprintln(r.Err, "If a file leaves the catalogue, run dapple trash restore SCOPE:NAME")
+	}
+	if unfinished != nil || err != nil && len(r.Accepted) > 0 {
+		fmt.Fprintln(r.Err, howToFinish)
+	}
+	return cmp.Or(failure, err, unfinished)
 }

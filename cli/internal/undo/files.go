@@ -165,8 +165,10 @@ func (d *Deletion) selectEntries(ctx context.Context) (selected []client.TrashEn
 		delete(d.absent, file)
 	}
 	slices.SortFunc(selected, func(a, b client.TrashEntry) int { return cmp.Compare(a.ID, b.ID) })
-	return localcopies.LatestEntries(selected, func(*client.TrashEntry) bool { return false }), nil
+	return localcopies.LatestEntries(localcopies.WithoutEarlier(selected, isNone), isNone), nil
 }
+
+func isNone(*client.TrashEntry) bool { return false }
 
 // listAbsent returns the trash entries of each absent file that has any, the oldest first. For many files, one list
 // of the whole trash is faster than a request for each.
@@ -192,7 +194,8 @@ func (d *Deletion) listAbsent(ctx context.Context) (map[client.DIDName][]client.
 	return found, nil
 }
 
-// listRestorable returns the wanted trash entries of a query that were good replicas, the oldest first.
+// listRestorable returns the wanted trash entries of a query that were good replicas, the oldest first. It leaves out
+// earlier content.
 func (d *Deletion) listRestorable(ctx context.Context, q client.TrashQuery, isWanted func(*client.TrashEntry) bool) (entries []client.TrashEntry, err error) {
 	for e, err := range d.api.ListTrash(ctx, q) {
 		if err != nil {
@@ -202,5 +205,5 @@ func (d *Deletion) listRestorable(ctx context.Context, q client.TrashQuery, isWa
 			entries = append(entries, e)
 		}
 	}
-	return entries, nil
+	return localcopies.WithoutEarlier(entries, isNone), nil
 }

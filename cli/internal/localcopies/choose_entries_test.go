@@ -1,0 +1,36 @@
+package localcopies
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/client"
+)
+
+func TestEntriesWithAnEarlierSHA256AreNotRestored(t *testing.T) {
+	entry := func(id uint64, rse, sha256 string) client.TrashEntry {
+		return client.TrashEntry{ID: id, Scope: "lab", Name: "f", RSE: rse, Path: "lab/f", Replica: true, SHA256: sha256}
+	}
+	found := []client.TrashEntry{entry(1, "A", "old"), entry(2, "B", "new"), entry(3, "C", "new")}
+	require.Equal(t, found[1:], LatestEntries(found, func(*client.TrashEntry) bool { return false }))
+}
+
+// A node of 0.9.0 sends no SupersededBy.
+func TestEntriesBeforeAMarkedOneAreEarlierToo(t *testing.T) {
+	entry := func(id uint64, name string, marked bool) client.TrashEntry {
+		return client.TrashEntry{ID: id, Scope: "lab", Name: name, Replica: true, EarlierContent: marked}
+	}
+	found := []client.TrashEntry{entry(1, "f", false), entry(3, "f", true), entry(2, "other", false), entry(4, "f", false)}
+	require.Equal(t, found[2:], WithoutEarlier(found, func(*client.TrashEntry) bool { return false }))
+	require.Equal(t, found[1:], WithoutEarlier(found, func(e *client.TrashEntry) bool { return e.ID == 3 }))
+}
+
+// An earlier file of that name had the same content, but may have other metadata.
+func TestOnlyEntriesOfTheLatestVersionAreRestored(t *testing.T) {
+	entry := func(id uint64, rse, supersededBy string) client.TrashEntry {
+		return client.TrashEntry{ID: id, Scope: "lab", Name: "f", RSE: rse, Path: "lab/f", Replica: true, MD5: "same", SupersededBy: supersededBy}
+	}
+	found := []client.TrashEntry{entry(1, "A", "file"), entry(2, "B", "content"), entry(3, "C", "content")}
+	require.Equal(t, found[1:], LatestEntries(found, func(*client.TrashEntry) bool { return false }))
+}

@@ -11,45 +11,55 @@ from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from pathlib import Path
 
+from ._login import ACCOUNT, PASSWORD, USER, Login
 from .errors import DappleError, LoginFailed
 
 INSTALL = "an upload needs dapple 0.9.0 or later: to install it, run `make build` in a clone, and add its bin to PATH"
 
 # The other variables of the program could override the client's arguments, as DAPPLE_PASSWORD_FILE does.
 _INHERITED = re.compile(r"(?!DAPPLE_).*|DAPPLE_(STORAGE_.+|PARALLEL|STALL)")
-_API_KEY = re.compile(r"dapple_(?P<account>.+)_[^_]{26,}")
+_EXIT_LOGIN = 5
+_EXITS_OF_AN_OLD_KEY = (1, _EXIT_LOGIN, 9)  # it is revoked during an upload, is refused, or has failed too often
 
 
 class Command:
     """Passes a client's settings as variables, because every user of a host can see the arguments of a process."""
 
-    def __init__(self, urls: Iterable[str], headers: Mapping[str, str], ca: str | None, folders: Iterable[str]) -> None:
-        self._user, self._password = headers.get("X-Rucio-Username", ""), headers.get("X-Rucio-Password", "")
-        if key := _API_KEY.fullmatch(headers.get("X-Rucio-Auth-Token", "")):
-            self._user, self._password = key["account"], key[0]
-        self._account = headers.get("X-Rucio-Account")
+    def __init__(self, urls: Iterable[str], login: Login | None, ca: str | None, folders: Iterable[str]) -> None:
+        self._login = login
         self._urls, self._folders = _join(urls), _join(map(os.path.abspath, folders))
         self._ca = ca and os.path.abspath(ca)
 
     def run(self, *arguments: str) -> subprocess.CompletedProcess[str]:
-        """Wait for the program, and return its exit code and its output."""
-        if not self._user:
+        """Wait for the program, and return its exit code and its output. A rotated key causes a second run."""
+        if not self._login:
             raise LoginFailed("an upload needs a password or an API key, but the client has only a token")
+        old = self._login.headers
+        done = self._run_once(old, arguments)
+        if done.returncode in _EXITS_OF_AN_OLD_KEY and (new := self._login.reloaded(old)):
+            again = self._run_once(new, arguments)
+            if again.returncode == 0:
+                self._login.headers = new
+            if again.returncode != _EXIT_LOGIN:
+                return again
+        return done
+
+    def _run_once(self, login: Mapping[str, str], arguments: Iterable[str]) -> subprocess.CompletedProcess[str]:
         if not (program := shutil.which("dapple")):
             raise DappleError(f"there is no program dapple in PATH, and {INSTALL}")
         with tempfile.TemporaryDirectory(prefix="dapple-") as scratch:
-            environment = self._environment(Path(scratch))
+            environment = self._environment(login, Path(scratch))
             try:
                 return subprocess.run([program, *arguments], env=environment, stdin=subprocess.DEVNULL,
                                       capture_output=True, encoding="utf-8", errors="replace")
             except OSError as error:
                 raise DappleError(f"cannot run {program} ({error}), and {INSTALL}") from error
 
-    def _environment(self, scratch: Path) -> dict[str, str]:
+    def _environment(self, login: Mapping[str, str], scratch: Path) -> dict[str, str]:
         own = {
             "DAPPLE_URL": self._urls, "DAPPLE_CA": self._ca, "DAPPLE_FOLDER": self._folders,
-            "DAPPLE_USER": as_utf8(self._user), "DAPPLE_PASSWORD": as_utf8(self._password),
-            "DAPPLE_ACCOUNT": self._account,
+            "DAPPLE_USER": as_utf8(login[USER]), "DAPPLE_ACCOUNT": login.get(ACCOUNT),
+            "DAPPLE_PASSWORD": os.fsdecode(login[PASSWORD].encode(errors="surrogateescape")),
             "XDG_CONFIG_HOME": _configuration_without_logins(scratch / "config"),
             "SSL_CERT_DIR": self._ca and _system_authorities_with(self._ca, scratch / "authorities"),
             "GOTRACEBACK": "crash",  # otherwise a crash has the exit code of a refused argument

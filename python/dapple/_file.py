@@ -36,6 +36,9 @@ class _OwnPosition(io.RawIOBase):
         self._position = position
         return position
 
+    def tell(self) -> int:
+        return self._position
+
     def read(self, size: int = -1) -> bytes:
         if size < 0:
             return self.readall()
@@ -48,8 +51,9 @@ class _OwnPosition(io.RawIOBase):
         return b"".join(iter(lambda: self.read(max(0, self._size - self._position)), b""))
 
     def readinto(self, buffer: Any) -> int:
-        data = self.read(min(len(buffer), _BLOCK))
-        buffer[:len(data)] = data
+        target = memoryview(buffer).cast("B")
+        data = self.read(min(len(target), _BLOCK))
+        target[:len(data)] = data
         return len(data)
 
     def close(self) -> None:
@@ -64,6 +68,16 @@ class DownloadedFile(io.BufferedReader):
         self.path, self.size = path, os.fstat(copy.fileno()).st_size  # fsspec needs both
         self._content, self._reopen = {"bytes": str(self.size), **checksums}, reopen
         super().__init__(_OwnPosition(copy, self.size))
+
+    def flush(self) -> None:
+        """Move the descriptor back over the bytes that were read ahead, so that a subprocess gets them."""
+        position = self.tell()
+        if position != self.raw.tell():
+            self.seek(0, os.SEEK_END)  # empties the buffer
+            self.seek(position)
+
+    def close(self) -> None:
+        self.raw.close()  # without a flush, because another process may still read from the descriptor
 
     def __reduce_ex__(self, protocol: Any) -> tuple[Any, ...]:
         return self._reopen, (), (self._content, self.tell())

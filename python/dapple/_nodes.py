@@ -7,9 +7,12 @@ import random
 import re
 import threading
 import time
+from base64 import b64encode
+from collections.abc import Callable
 from contextlib import ExitStack
 from dataclasses import dataclass
 from functools import partial
+from urllib.parse import unquote_to_bytes, urlsplit
 
 from ._http import NETWORK_ERRORS, Connections, PerProcess, is_untrusted, never_sent
 from ._response import is_fallback, is_temporary, read_body
@@ -40,6 +43,10 @@ class Call:
     body: bytes | None = None
     # If set, the data of a successful response is urllib3's open response, which this stack closes.
     streams: ExitStack | None = None
+    # If this reports true for a temporary refusal, the request is not repeated.
+    gives_up: Callable[[Response], bool] | None = None
+    # The request may change something.
+    writes: bool = False
     # An attempt may have arrived, but its result has not.
     in_doubt: bool = False
     # A node was alive, but needed more than _PATIENCE.
@@ -57,7 +64,8 @@ class Nodes:
 
     def __init__(self, urls: list[str], ca: str | None, timeout: float) -> None:
         self.connections = Connections(ca, also_system_cas=False)
-        self._urls, self._timeout = urls, timeout
+        self._urls, self._timeout = [_without_login(url) for url in urls], timeout
+        self._proxy_logins = {_without_login(url): _basic_login(url) for url in urls}
         self._current = 0
         self._no_search_until = 0.0
         self._sessions: dict[str, int] = {}
@@ -75,7 +83,7 @@ class Nodes:
             last_round = time.monotonic() >= call.deadline
             try:
                 response = self._try_each(call, last_round)
-                if last_round or not is_temporary(response):
+                if last_round or not is_temporary(response) or call.gives_up and call.gives_up(response):
                     return response
                 if (seconds := response.headers.get("Retry-After", "")).isdigit():
                     pause = max(pause, int(seconds) / 4)
@@ -129,7 +137,8 @@ class Nodes:
         with self._sessions_lock.get():
             if self._sessions:
                 call.headers["Cookie"] = "; ".join(f"{name}:{index}" for name, index in self._sessions.items())
-        send = partial(self.connections.send, call.method, url + call.target, timeout, dict(call.headers), call.body)
+        headers = {**self._proxy_logins[url], **call.headers}
+        send = partial(self.connections.send, call.method, url + call.target, timeout, headers, call.body)
         others = [other for other in self._urls if other != url]
         # If one node after the other seems frozen, the request itself may congest their links, so wait at the last one.
         may_abandon = bool(others) and call.abandoned + 1 < len(self._urls)
@@ -141,11 +150,25 @@ class Nodes:
         if call.streams and raw.status == 200:
             call.streams.callback(raw.close)
             return Response(raw.status, raw.headers, raw)
-        return Response(raw.status, raw.headers, read_body(raw))
+        return Response(raw.status, raw.headers, read_body(raw, call.writes))
 
     def _is_alive(self, url: str, timeout: float) -> bool:
         try:
-            self.connections.send("GET", url + "/healthz", timeout).read()
+            self.connections.send("GET", url + "/healthz", timeout, self._proxy_logins[url]).read()
         except NETWORK_ERRORS:
             return False
         return True
+
+
+def _without_login(url: str) -> str:
+    """Remove USER:PASSWORD@ from a URL, because errors and logs name the URL."""
+    login, at, _ = urlsplit(url).netloc.rpartition("@")
+    return url.replace(login + at, "", 1)
+
+
+def _basic_login(url: str) -> dict[str, str | bytes]:
+    """Return the header that passes the USER:PASSWORD@ of a URL to a proxy in front of the node."""
+    parts = urlsplit(url)
+    if parts.username is None:
+        return {}
+    return {"Authorization": b"Basic " + b64encode(unquote_to_bytes(f"{parts.username}:{parts.password or ''}"))}

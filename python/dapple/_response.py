@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from typing import Any
 
 from . import errors
@@ -16,16 +17,20 @@ _ERRORS = {
 }
 _NO_ROUTE = "NotFound"  # a missing item has a class of its own, such as ScopeNotFound
 _NOT_THE_API = "the client's URL does not lead to the API of a current Dapple"
+# A body that has a tag, in UTF-8 or UTF-16, and is not JSON. Its media type says nothing: Rucio labels text as HTML.
+_MARKUP = re.compile(rb'\s*(?:[^[{"\s].*?)?<\0?[!?A-Za-z]', re.DOTALL)
 
 
-def read_body(raw: Any) -> Any:
-    """Read and decode the body of urllib3's response. Incomplete JSON raises ValueError."""
+def read_body(raw: Any, of_write: bool) -> Any:
+    """Read and decode urllib3's response. Incomplete JSON raises ValueError, as does a page in place of a success."""
     if raw.status == 431:  # the node resets the connection before the body ends
         raw.close()
         return "the URL and the headers are too long: split the parameters"
     body, kind = raw.read(), raw.headers.get("Content-Type", "")
     if not body and raw.length_remaining is None and not raw.chunked:
         raise ValueError("the response ends after its headers")
+    if of_write and raw.status < 300 and "X-Dapple-Node" not in raw.headers and _MARKUP.match(body):
+        raise ValueError("the response is an HTML page, which no node has sent: check the URL, and any proxy")
     if kind.startswith("application/x-json-stream"):
         return [json.loads(line) for line in body.splitlines() if line]
     if body.startswith((b"[", b"{")) or body and kind.startswith("application/json"):  # Rucio labels some JSON as text

@@ -13,6 +13,7 @@ from typing import Any
 from ._doubts import pass_on
 from ._encoding import to_json, to_query
 from ._http import PerProcess
+from ._login import Login
 from ._nodes import Call, Nodes
 from ._response import error_of, is_fallback, is_temporary, list_of
 from .errors import DappleError, IgnoredParameters, InvalidRequest, LoginFailed, OutcomeUnknown, StaleRead
@@ -31,9 +32,9 @@ _READING_POSTS = {
 
 
 class Session:
-    """Sends requests as one account. `login` has the headers of a login, and `headers` those of other requests."""
+    """Sends requests as one account, with `headers`. Without a `login`, they must have a token."""
 
-    def __init__(self, nodes: Nodes, login: Mapping[str, str], headers: Mapping[str, str], retry_for: float) -> None:
+    def __init__(self, nodes: Nodes, login: Login | None, headers: Mapping[str, str], retry_for: float) -> None:
         self.nodes = nodes
         self._login, self._headers, self._retry_for = login, headers, retry_for
         self._token = headers.get(_TOKEN, "")
@@ -73,6 +74,7 @@ class Session:
                 return
 
     def _write(self, call: Call) -> Response:
+        call.writes = True
         call.headers.setdefault("Idempotency-Key", str(uuid.uuid4()))
         try:
             response = self._send(call)
@@ -99,8 +101,8 @@ class Session:
 
     def _token_other_than(self, refused: str, deadline: float) -> str:
         with self._login_lock.get():
-            if self._token == refused:
-                response = self.nodes.send(Call("GET", "/auth/userpass", _encode_headers(self._login), deadline))
+            if self._login and self._token == refused:
+                response = self._log_in(self._login, deadline)
                 if response.status == 206:
                     accounts = response.headers.get("X-Rucio-Auth-Accounts")
                     raise LoginFailed(f"the user has several accounts: set DAPPLE_ACCOUNT to one of {accounts}")
@@ -109,7 +111,25 @@ class Session:
                 if _TOKEN not in response.headers:
                     raise error_of(response)
                 self._token = response.headers[_TOKEN]
+                self._login.account = response.headers.get("X-Rucio-Auth-Account", self._login.account)
             return self._token
+
+    def _log_in(self, login: Login, deadline: float) -> Response:
+        """Return the response to a login. If it is refused and the password file has changed, try once more."""
+        def send(headers: dict[str, str], **options: Any) -> Response:
+            return self.nodes.send(Call("GET", "/auth/userpass", _encode_headers(headers), deadline, **options))
+
+        old = login.headers
+        # Other jobs with the same revoked key can have used up the allowed failures, which causes a 429.
+        first = send(old, gives_up=lambda refusal: refusal.status == 429 and bool(login.reloaded(old)))
+        if first.status not in (401, 429) or not (new := login.reloaded(old)):
+            return first
+        second = send(new)
+        if _TOKEN in second.headers:
+            login.headers = new
+        elif first.status == 429:  # the old password may still be right
+            return send(old)
+        return second
 
 
 def _is_settled(call: Call, response: Response) -> bool:
@@ -121,4 +141,4 @@ def _encode_headers(headers: Mapping[str, str]) -> dict[str, str | bytes]:
     for name, value in headers.items():
         if "\n" in value or "\r" in value:  # the HTTP library's own error would show the password
             raise ValueError(f"the value for {name} contains a line break")
-    return {name.title(): value.encode() for name, value in headers.items()}
+    return {name.title(): value.encode(errors="surrogateescape") for name, value in headers.items()}

@@ -11,18 +11,38 @@ from collections.abc import Container, Iterable, Iterator
 from pathlib import Path
 from typing import IO
 
+_BLOCK = 1 << 20
 
-def check_targets(pairs: Iterable[tuple[str, str]], files: Container[str], folder: str | None) -> None:
-    """Check that each source has a local path of its own, below the folder. Sources that are not files are folders."""
-    resolved = [(source, Path(os.path.realpath(target))) for source, target in pairs]
-    owners = {path: source for source, path in resolved if source in files}
-    top = folder and os.path.realpath(folder)
-    for source, path in resolved:
-        if top and not path.is_relative_to(top):
-            raise PermissionError(f"cannot download {source}: its name, or a symbolic link, leads out of {folder}")
+
+def check_targets(pairs: Iterable[tuple[str, str]], files: Container[str], folder: str | None) -> dict[str, str]:
+    """Check that each source has a local path of its own, below the folder. Sources that are not files are folders.
+
+    A link in the folder may lead elsewhere. Return the files that exist there, by source, which must not be written.
+    """
+    resolved = [(source, target, Path(os.path.realpath(target))) for source, target in pairs]
+    owners = {path: source for source, _, path in resolved if source in files}
+    top, outside = folder and os.path.realpath(folder), {}
+    for source, target, path in resolved:
+        if folder and top and not path.is_relative_to(top):
+            if ".." in source.split("/") or not Path(os.path.abspath(target)).is_relative_to(os.path.abspath(folder)):
+                raise PermissionError(f"cannot download {source}: its name leads out of {folder}")
+            if source in files and os.path.lexists(path):
+                outside[source] = str(path)
         for needed in (path, *path.parents):
             if owners.get(needed, source) != source:
                 raise FileExistsError(f"{owners[needed]} and {source} would both need {needed}: get them separately")
+    return outside
+
+
+def has_content(path: str, content: IO[bytes]) -> bool:
+    """Report whether a path is a regular file with exactly this content."""
+    if not os.path.isfile(path):
+        return False
+    with open(path, "rb") as file:
+        while block := content.read(_BLOCK):
+            if file.read(len(block)) != block:
+                return False
+        return not file.read(1)
 
 
 def each_distinct(pairs: Iterable[tuple[str, str]]) -> Iterator[tuple[str, str]]:

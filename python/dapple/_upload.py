@@ -26,6 +26,11 @@ _ERRORS = {
     _EXIT_USAGE: errors.InvalidRequest, 5: errors.LoginFailed, 6: errors.AccessDenied, 7: errors.NotFound,
     8: errors.Conflict,
 }
+# The command's advice, and the same advice for a caller of Client.put.
+_ADVICE = {
+    "choose other names with --prefix": "choose another name", "add --replace": "pass replace=True",
+    "--replace will refuse": "replace=True will refuse", "with --rse": "with rse=", "try --rse ": "try rse=",
+}
 
 
 def upload(command: Command, scope: str, name: str, source: Source, *, dataset: str, rse: str | None,
@@ -52,6 +57,8 @@ def upload(command: Command, scope: str, name: str, source: Source, *, dataset: 
     if done.returncode == _EXIT_USAGE and command.run("put", "--replace", "--help").returncode == _EXIT_USAGE:
         raise errors.DappleError(f"the program {done.args[0]} is too old, and {INSTALL}")
     messages = done.stderr.replace(str(spool), f"{scope}:{name}").strip()
+    for flags_advice, advice in _ADVICE.items():
+        messages = messages.replace(flags_advice, advice)
     _check_outcome(done, messages)
     for line in messages.splitlines():
         _log.info("%s", line)
@@ -92,7 +99,7 @@ def _check_outcome(done: CompletedProcess[str], messages: str) -> None:
     # A process that ignores SIGCHLD sees the code 0 for every child, so success also needs the summary.
     if done.returncode or not summary.get("complete"):
         raise errors.UploadFailed(f"dapple put has not finished (exit code {done.returncode})\n{messages}".strip())
-    if summary["skipped"]:
+    if summary["skipped"] > summary.get("empty_folders", 0):
         raise errors.UploadFailed(f"only the regular files are stored\n{messages}")
 
 

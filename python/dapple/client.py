@@ -17,13 +17,14 @@ from ._download import Storages
 from ._encoding import api_path, from_json, without_none
 from ._feed import read_changes
 from ._file import DownloadedFile
+from ._login import ACCOUNT, Login, key_account, trim
 from ._lookup import find_sources, look_up
 from ._nodes import Nodes
 from ._publication import Publication
 from ._response import list_of
 from ._session import FRESH, Session
 from ._upload import Source, upload
-from .errors import Conflict, DappleError, LoginFailed, NotFound
+from .errors import Conflict, DappleError, NotFound
 from .model import Change, Count, File, FileStatus, Folder, Group, NewFile, Page, Response
 
 # One or more names in the method's scope, or files, which have their own scope.
@@ -38,6 +39,7 @@ class Client:
 
     `url`, `user`, `password`, `account`, `ca` and `folder` default to DAPPLE_URL, DAPPLE_USER and so on. `url` and
     `folder` take a list, or a text with commas. `token` replaces the user and the password, and is not renewed.
+    An API key needs no user. After a failed login, the client reads DAPPLE_PASSWORD_FILE again.
     With `consistency="linearizable"`, a read fails instead of warning with StaleRead.
     `timeout` is the longest silence of a server in seconds. After `retry_for` seconds, a request tries each node
     a last time. Keep that far below the nodes' --idempotency-window.
@@ -57,13 +59,13 @@ class Client:
                 ssl.create_default_context(cafile=ca)
             except OSError as error:
                 raise ValueError(f"cannot read the CA certificates in {ca}: {error}") from error
-        headers = without_none({"X-Rucio-Account": account or os.getenv("DAPPLE_ACCOUNT") or None})
-        login = {} if token else {**headers, **_login_headers(user, password)}
-        headers.update(without_none({"X-Rucio-Auth-Token": token, "X-Dapple-Consistency": consistency}))
+        account, token = account or os.getenv("DAPPLE_ACCOUNT") or None, token and trim(token)
+        login = None if token else Login(user, password, account)
+        headers = without_none({ACCOUNT: account, "X-Rucio-Auth-Token": token, "X-Dapple-Consistency": consistency})
         self._session = Session(Nodes(urls, ca, timeout), login, headers, retry_for)
         folders = _split(os.getenv("DAPPLE_FOLDER", "") if folder is None else folder)
         self._storages = Storages(folders, ca, timeout, retry_for)
-        self._command = Command(urls, {**headers, **login}, ca, folders)
+        self._command = Command(urls, login or _login_with_key(token or "", account), ca, folders)
 
     def __enter__(self) -> Client:
         return self
@@ -203,6 +205,8 @@ class Client:
 
     def delete_meta(self, scope: str, name: str | File, key: str) -> None:
         """Remove a custom metadata key. To remove a built-in key, set it to None."""
+        if any(isinstance(value, (list, tuple, set)) for value in (name, key)):
+            raise TypeError("delete_meta() takes one name and one key: call it once for each")
         if isinstance(name, File):
             scope, name = name.scope, name.name
         self._session.request("DELETE", api_path("dids", scope, name, "meta"), params={"key": key})
@@ -292,14 +296,9 @@ def _split(values: str | Path | Iterable[str | Path]) -> list[str]:
     return [str(values)] if isinstance(values, Path) else [str(value) for value in values]
 
 
-def _login_headers(user: str | None, password: str | None) -> dict[str, str]:
-    if password is None:
-        file = os.getenv("DAPPLE_PASSWORD_FILE")
-        password = Path(file).read_text("utf-8").rstrip("\r\n") if file else os.getenv("DAPPLE_PASSWORD")
-    user = user or os.getenv("DAPPLE_USER")
-    if not user or not password:
-        raise LoginFailed("set DAPPLE_USER, and DAPPLE_PASSWORD or DAPPLE_PASSWORD_FILE, or pass user and password")
-    return {"X-Rucio-Username": user, "X-Rucio-Password": password}
+def _login_with_key(token: str, account: str | None) -> Login | None:
+    user = key_account(token)
+    return Login(user, token, account) if user else None
 
 
 def _dids(scope: str, names: Names) -> list[dict[str, Any]]:

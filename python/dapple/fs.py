@@ -17,7 +17,7 @@ from fsspec import AbstractFileSystem, FSMap  # type: ignore
 from fsspec.callbacks import NoOpCallback  # type: ignore
 from fsspec.implementations.local import make_path_posix  # type: ignore
 
-from ._targets import check_targets, each_distinct, write_target
+from ._targets import check_targets, each_distinct, has_content, write_target
 from ._tree import describe, list_folder, list_tree
 from .client import Client
 from .errors import InvalidRequest, NotFound, Unreadable
@@ -201,13 +201,15 @@ class DappleFileSystem(AbstractFileSystem):  # type: ignore
             raise Unreadable(*error.args) from None
 
     def get(self, rpath: Any, lpath: Any, recursive: bool = False, callback: Any = None, **options: Any) -> None:
-        """Download files. Fail if two would become one, or if one would leave the target."""
+        """Download files. Fail if two would become one, or if one would overwrite a file outside the target."""
         lpath = os.fspath(lpath) if isinstance(lpath, os.PathLike) else lpath
         rpath = rpath.lstrip("/") if isinstance(rpath, str) else rpath
         pairs = self._pair_with_targets(rpath, lpath, recursive, options)
         if (recursive or len(pairs) > 1) and not any(hasattr(target, "write") for _, target in pairs):
             folder = make_path_posix(lpath) if isinstance(lpath, str) else None
-            check_targets(pairs, set(self._files_among(source for source, _ in pairs)), folder)
+            outside = check_targets(pairs, set(self._files_among(source for source, _ in pairs)), folder)
+            self._require_downloaded(outside)
+            pairs = [(source, target) for source, target in pairs if source not in outside]
         callback = callback or NoOpCallback()
         callback.set_size(len(pairs))
         for source, target in callback.wrap(each_distinct(pairs)):
@@ -217,6 +219,14 @@ class DappleFileSystem(AbstractFileSystem):  # type: ignore
             else:  # before fsspec 2024
                 callback.branch(source, target, options)
                 self.get_file(source, target, **options)
+
+    def _require_downloaded(self, outside: dict[str, str]) -> None:
+        """Check that the files outside the target already have the content of their sources, as in a second run."""
+        for source, path in outside.items():
+            with self.open(source, "rb") as content:
+                if not has_content(path, content):
+                    raise PermissionError(f"cannot download {source}: a symbolic link leads out of the target, to "
+                                          f"{path}, which has other content: remove it, or get this file alone")
 
     def _pair_with_targets(self, rpath: Any, lpath: Any, recursive: bool, options: Any) -> list[tuple[str, str]]:
         if isinstance(rpath, list) and isinstance(lpath, list) and len(rpath) == len(lpath):

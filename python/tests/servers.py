@@ -91,7 +91,7 @@ class Cluster:
 
     def environment(self, user):
         login = {"DAPPLE_URL": ",".join(self.urls), "DAPPLE_USER": user, "DAPPLE_PASSWORD": PASSWORD}
-        return {**os.environ, **login, "DAPPLE_CA": self.ca or ""}
+        return {**os.environ, **login, "DAPPLE_CA": self.ca or "", "DAPPLE_PASSWORD_FILE": ""}
 
     def run(self, command):
         subprocess.run(["dapple", *command.split()], cwd=self.folder, env=self.environment("root"), check=True)

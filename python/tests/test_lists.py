@@ -78,7 +78,7 @@ def test_download_is_complete(grid, login, tmp_path):
 
 @pytest.mark.parametrize("names, cause", [
     (["d/a", "d//a"], "both"), (["a", "/a"], "both"), (["a", "a/b"], "both"), (["a", "d/../a"], "both"),
-    (["a", "d/"], "both"), (["a", "d/../../b"], "leads out"), (["a", "link/b"], "leads out"),
+    (["a", "d/"], "both"), (["a", "d/../../b"], "leads out"), (["a", "link/../b"], "leads out"),
 ])
 def test_download_refuses_names_without_a_path_of_their_own(grid, login, tmp_path, names, cause):
     (tmp_path / "to").mkdir()
@@ -87,6 +87,23 @@ def test_download_refuses_names_without_a_path_of_their_own(grid, login, tmp_pat
     with pytest.raises(OSError, match=cause):
         DappleFileSystem(**login).get(grid(*names) + "/", f"{tmp_path}/to", recursive=True)
     assert not on_disk(tmp_path)
+
+
+def test_download_follows_a_linked_folder_but_overwrites_nothing_there(grid, login, tmp_path):
+    fs, scope, disk = DappleFileSystem(**login), grid("a", "link/b", "link/d/c"), tmp_path / "disk"
+    (tmp_path / "to").mkdir()
+    disk.mkdir()
+    (tmp_path / "to/link").symlink_to(disk)
+    for _ in range(2):
+        fs.get(scope + "/", f"{tmp_path}/to", recursive=True)
+        assert on_disk(disk) == {"b": b"link/b", "d/c": b"link/d/c"}
+        assert (tmp_path / "to/a").read_bytes() == b"a"
+    (tmp_path / "to/a").unlink()
+    for own in (b"link/B", b"link/b and more", b""):
+        (disk / "b").write_bytes(own)
+        with pytest.raises(PermissionError, match="leads out"):
+            fs.get(scope + "/", f"{tmp_path}/to", recursive=True)
+        assert (disk / "b").read_bytes() == own and not (tmp_path / "to/a").exists()
 
 
 def test_download_notices_a_disk_that_ignores_case(grid, login, tmp_path):

@@ -14,6 +14,12 @@ def test_missing_url_is_an_invalid_request(app, scope, add_rse):
         app.register(scope, [dapple.NewFile("a", 1)], rse=add_rse("https://store.example.org:443/data"))
 
 
+@pytest.mark.parametrize("name, key", [(["a", "b"], "app_x"), ("a", ["app_x", "app_y"])])
+def test_delete_meta_takes_no_list(name, key):
+    with pytest.raises(TypeError, match="one name and one key"):
+        dapple.Client(token="secret").delete_meta("lab", name, key)
+
+
 def test_mistakes_with_pandas(cluster, scope):
     register_implementation("dapple", DappleFileSystem, clobber=True)
     login = {"url": cluster.urls, "user": scope, "password": PASSWORD}

@@ -3,8 +3,10 @@
 import io
 import json
 import multiprocessing
+import os
 import pickle
 import ssl
+import subprocess
 from dataclasses import replace
 
 import h5py
@@ -35,6 +37,36 @@ def test_forks_share_an_open_file(app, scope, storage, zone):
             child.join(PATIENCE)
         assert [child.exitcode for child in children] == [0, 0, 0]
         assert plain.read() == content.getvalue()
+
+
+@pytest.mark.parametrize("lines", [2, 10_000])
+def test_flush_prepares_the_descriptor_for_a_subprocess(app, scope, storage, lines):
+    content = b"".join(b"line %d\n" % n for n in range(lines))
+    storage.add({"a": content})
+    with app.open(scope, "a") as file:
+        for start in (0, 3):
+            file.seek(0)
+            file.readline()
+            file.seek(start)
+            file.flush()
+            assert subprocess.run(["cat"], stdin=file, capture_output=True).stdout == content[start:]
+
+
+def test_closing_does_not_disturb_another_reader(app, scope, storage):
+    storage.add({"a": b"12345"})
+    with io.TextIOWrapper(app.open(scope, "a")) as file:
+        other = open(os.dup(file.fileno()), "rb", buffering=0)
+        assert other.read(2) == b"12"
+    with other:
+        assert other.read() == b"345"
+
+
+def test_raw_file_fills_an_array(app, scope, storage):
+    rows, target = numpy.arange(6).reshape(2, 3), numpy.zeros((2, 3), int)
+    storage.add({"a": rows.tobytes()})
+    with app.open(scope, "a") as file:
+        assert file.raw.readinto(target) == rows.nbytes
+    assert (target == rows).all()
 
 
 def test_pickle_keeps_the_position_and_the_content(app, scope, storage):

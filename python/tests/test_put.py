@@ -10,6 +10,7 @@ import socket
 import ssl
 import subprocess
 import tempfile
+import warnings
 from datetime import datetime, timezone
 from pathlib import Path
 
@@ -71,8 +72,9 @@ def contents(store):
 def test_write_again(app, scope, put, store, caplog):
     caplog.set_level(logging.INFO, "dapple")
     put(meta={"app_run": 1, "app_kept": True})
-    with pytest.raises(dapple.Conflict, match=f"{scope}:a: "):
+    with pytest.raises(dapple.Conflict, match=f"{scope}:a: .*replace=True") as conflict:
         put(source=b"two")
+    assert "--" not in str(conflict.value)
     for run in (2, 3):
         put(source=b"two", meta={"app_run": run}, replace=True)
         assert [file.meta for file in app.files(scope, dataset="outputs")] == [{"app_run": run, "app_kept": True}]
@@ -95,6 +97,22 @@ def test_sources_and_names(app, scope, put):
     Path("-d/link").symlink_to("sub")
     with pytest.raises(dapple.UploadFailed, match="-d/link"):
         put("", "-d")
+
+
+def test_folder_is_written_again(app, scope, put, store):
+    Path("out/logs").mkdir(parents=True)
+    for name in "01":
+        Path("out", name).write_text(name)
+    put("out", "out", replace=True)
+    Path("out/1").unlink()
+    with pytest.warns(dapple.LikelyMistake, match=f"keeps 1 file .*{scope}:out/1"):
+        put("out", "out", replace=True)
+    assert contents(store) == [b"0", b"1"]
+    app.detach(scope, "outputs", ["out/1"])
+    app.unregister(scope, "out/1", rse=scope.upper())
+    with warnings.catch_warnings():
+        warnings.simplefilter("error")
+        put("out", "out", replace=True)
 
 
 def test_metadata_is_stored_as_by_set_meta(app, scope, put):

@@ -21,7 +21,7 @@ import (
 const elections = "elections"
 
 type electionOptions struct {
-	Disturbances []string      `default:"loss,blackout,sync,busy,reset" enum:"loss,blackout,sync,busy,reset" help:"What happens to the healthy leader."`
+	Disturbances []string      `default:"loss,blackout,sync,stall,busy,reset" enum:"loss,blackout,sync,stall,busy,reset" help:"What happens to the healthy leader."`
 	Each         time.Duration `default:"5m" help:"Length of each disturbance."`
 }
 
@@ -33,7 +33,7 @@ const (
 )
 
 // electionCount is the number of lines in the logs of a cluster that report an election.
-type electionCount struct{ won, afterEnd, afterSilence int }
+type electionCount struct{ won, afterEnd, afterSilence, afterStall int }
 
 func (c *options) measureElections(ctx context.Context) error {
 	other, err := baseline(ctx)
@@ -42,7 +42,7 @@ func (c *options) measureElections(ctx context.Context) error {
 	}
 	systems, in := []system{dapple(c.Binary), other}, comparison{folder: os.Getenv("BENCH_DIR")}
 	return asRouter(ctx, c.Failover.RoundTrip/2, func() error {
-		fmt.Print("| disturbance | system | rounds | elections won | begun after ended connections | begun after silence |\n|---|---|---|---|---|---|\n")
+		fmt.Print("| disturbance | system | rounds | elections won | begun after ended connections | begun after silence | begun by a stalled leader |\n|---|---|---|---|---|---|---|\n")
 		for _, kind := range c.Elections.Disturbances {
 			var running sync.WaitGroup
 			failures := make([]error, len(systems))
@@ -71,6 +71,7 @@ type disturbance struct {
 
 func (d disturbance) placement(o failoverOptions, first host) placement {
 	p := placement{failoverOptions: o, proxied: d.kind == "reset", onHosts: d.kind != "reset", firstHost: first, logsElections: true}
+	p.onDisks = d.kind == "stall"
 	if d.kind == "sync" { // every 20th sync of a thread takes 700 ms
 		p.wrapper = []string{
 			"strace", "-D", "-f", "--seccomp-bpf", "-o", os.DevNull, "-e", "trace=fdatasync", "-e", "inject=fdatasync:delay_exit=700ms:when=20+20",
@@ -109,12 +110,13 @@ func (d disturbance) printRow(ctx context.Context, folder string, p placement) e
 	if err != nil {
 		return err
 	}
-	fmt.Printf("| %s | %s | %d | %d | %d | %d |\n", d.kind, d.system.name, d.rounds,
-		after.won-before.won, after.afterEnd-before.afterEnd, after.afterSilence-before.afterSilence)
+	fmt.Printf("| %s | %s | %d | %d | %d | %d | %d |\n", d.kind, d.system.name, d.rounds,
+		after.won-before.won, after.afterEnd-before.afterEnd, after.afterSilence-before.afterSilence, after.afterStall-before.afterStall)
 	return nil
 }
 
 // runRound disturbs the leader once. A client writes during every second round, and the others have only heartbeats.
+// A stall shows only in a write, so the client writes during all of them.
 func (d disturbance) runRound(ctx context.Context, n *nodes, write writeAt, round int) error {
 	ctx, cancel := context.WithTimeout(ctx, readyTime)
 	defer cancel()
@@ -126,7 +128,7 @@ func (d disturbance) runRound(ctx context.Context, n *nodes, write writeAt, roun
 	if err != nil {
 		return err
 	}
-	if round%2 == 0 {
+	if round%2 == 0 || d.kind == "stall" {
 		writer.Go(func() {
 			timing.Repeat(rest, 50*time.Millisecond, func() { _ = write(rest, n.urls[leader]) }) // only elections count
 		})
@@ -147,6 +149,8 @@ func (d disturbance) strike(ctx context.Context, n *nodes, leader int, length ti
 		}
 	case "blackout":
 		return n.hosts[leader].enter(ctx, "dark", length)
+	case "stall": // of 0.6, 1.4 or 2.2 s
+		return n.stallAll(ctx, 8*length-time.Second)
 	case "busy":
 		p := n.processes[leader].Process
 		err = p.Signal(syscall.SIGSTOP)
@@ -184,6 +188,7 @@ func (n *nodes) countElections() (count electionCount, err error) {
 		count.won += bytes.Count(log, []byte("election won"))
 		count.afterEnd += bytes.Count(log, []byte("the leader's process is gone"))
 		count.afterSilence += bytes.Count(log, []byte("the leader's host is silent"))
+		count.afterStall += bytes.Count(log, []byte("the disk of this leader has stalled"))
 	}
 	return count, nil
 }

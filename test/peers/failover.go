@@ -23,8 +23,10 @@ const failover = "failover"
 
 type failoverOptions struct {
 	Nodes        int             `default:"3" enum:"3,5" help:"Nodes of each cluster: 3 or 5."`
-	Trials       int             `default:"20" help:"How often each fault is measured."`
-	Faults       []string        `default:"kill,proxy,host,freeze,stop" enum:"kill,proxy,host,freeze,stop" help:"Faults of the leader: SIGKILL, SIGKILL behind a TCP proxy, a dead host, SIGSTOP and SIGTERM."`
+	Trials       int             `default:"20" help:"How often each fault is measured, except stalls."`
+	Faults       []string        `default:"kill,proxy,host,freeze,stop,stall" enum:"kill,proxy,host,freeze,stop,stall" help:"Faults of the leader: SIGKILL, SIGKILL behind a TCP proxy, a dead host, SIGSTOP, SIGTERM and a stall of its disk."`
+	Stalls       []time.Duration `default:"2s,30s" help:"Lengths of the stall, each measured by itself."`
+	StallTrials  int             `default:"5" help:"How often each stall is measured."`
 	Timeouts     []time.Duration `default:"30s,100ms" help:"Timeouts of the client, each measured by itself. Three times --round-trip is added."`
 	Certificates bool            `help:"Use TLS between the nodes."`
 	RoundTrip    time.Duration   `help:"Round-trip time between the nodes. It needs root, ip and nft, as a dead host does."`
@@ -39,7 +41,7 @@ const (
 	writePause       = time.Millisecond
 )
 
-// writeAt writes a new item at a node, with one HTTP request.
+// writeAt writes a new item at a node, with one HTTP request. It is safe for concurrent use.
 type writeAt func(ctx context.Context, url string) error
 
 func (c *options) measureFailover(ctx context.Context) error {
@@ -55,6 +57,7 @@ func (c *options) measureFailover(ctx context.Context) error {
 	}
 	if os.Geteuid() != 0 {
 		leaveOut("host", "needs root")
+		leaveOut("stall", "needs root")
 	}
 	if o.RoundTrip > 0 {
 		leaveOut("proxy", "cannot have a round trip")
@@ -72,7 +75,8 @@ func (c *options) measureFailover(ctx context.Context) error {
 				}
 			}
 		}
-		fmt.Printf("\nMedians of %d trials (lowest to highest). Nodes: %d; certificates: %t; added round trip: %s.\n", o.Trials, o.Nodes, o.Certificates, o.RoundTrip)
+		fmt.Printf("\nMedians (lowest to highest) of %d trials, or %d of a stall. Nodes: %d; certificates: %t; added round trip: %s.\n",
+			o.Trials, o.StallTrials, o.Nodes, o.Certificates, o.RoundTrip)
 		for _, why := range left {
 			fmt.Printf("\nLeft out: %s.\n", why)
 		}
@@ -86,12 +90,16 @@ func (c *options) measureFailover(ctx context.Context) error {
 
 // printRows measures one fault at a new cluster.
 func (o failoverOptions) printRows(ctx context.Context, s system, fault, folder string) error {
-	n, write, err := s.startFailover(ctx, folder, placement{failoverOptions: o, proxied: fault == "proxy", onHosts: fault == "host" || o.RoundTrip > 0})
+	p := placement{failoverOptions: o, proxied: fault == "proxy", onHosts: fault == "host" || o.RoundTrip > 0, onDisks: fault == "stall"}
+	n, write, err := s.startFailover(ctx, folder, p)
 	if n != nil {
 		defer n.stop()
 	}
 	if err != nil {
 		return err
+	}
+	if p.onDisks {
+		return o.printStallRows(ctx, s, n, write)
 	}
 	for _, timeout := range o.Timeouts {
 		w := &plainWriter{write: write, timeout: timeout + 3*o.RoundTrip}
@@ -116,9 +124,13 @@ func (n *nodes) failLeader(ctx context.Context, gauge, fault string, w *plainWri
 	if err != nil {
 		return 0, err
 	}
-	follower := n.urls[(leader+1+rand.N(len(n.urls)-1))%len(n.urls)]
-	pause, err := w.longestPause(ctx, follower, settleTime+rand.N(settleTime/2), func() error { return n.fail(ctx, leader, fault) })
+	pause, err := w.longestPause(ctx, n.randomOther(leader), settleTime+rand.N(settleTime/2), func() error { return n.fail(ctx, leader, fault) })
 	return pause, errors.Join(err, n.restart(ctx, leader))
+}
+
+// randomOther returns the URL of any node but one.
+func (n *nodes) randomOther(node int) string {
+	return n.urls[(node+1+rand.N(len(n.urls)-1))%len(n.urls)]
 }
 
 // fail causes a fault of a node, which lasts until restart.

@@ -8,9 +8,11 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/internal/security/authority"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testdisk"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testproxy"
 )
 
@@ -24,6 +26,8 @@ type placement struct {
 	// onHosts gives each node a host of asRouter, beginning at firstHost.
 	onHosts   bool
 	firstHost host
+	// onDisks gives each node a file system that can be frozen.
+	onDisks bool
 	// wrapper is a command line that runs each node.
 	wrapper       []string
 	logsElections bool
@@ -54,8 +58,15 @@ func (p placement) start(ctx context.Context, folder, path string, line func(m m
 	return n, n.ready(ctx, path)
 }
 
-// place sets the addresses of a member, and enters the one that its peers dial into their shared list.
+// place gives a member its disk and its addresses, and enters the one that its peers dial into their shared list.
 func (p placement) place(n *nodes, m *member) error {
+	if p.onDisks {
+		disk, err := testdisk.Mount(m.folder)
+		if err != nil {
+			return err
+		}
+		n.disks = append(n.disks, disk)
+	}
 	if p.onHosts {
 		h := p.firstHost + host(m.number)
 		n.hosts = append(n.hosts, h)
@@ -128,10 +139,9 @@ func dappleForFailover(binary string) func(context.Context, string, placement) (
 		if err := loadLarge(ctx, c, 0); err != nil {
 			return n, nil, err
 		}
-		token, written := c.Token(), 0
+		token, written := c.Token(), new(atomic.Int64)
 		return n, func(ctx context.Context, url string) error {
-			written++
-			body := fmt.Appendf(nil, `{"rse":%q,"files":[{"scope":"bench","name":%q,"bytes":1048576,"adler32":"0cc737eb"}]}`, largeRSE(0), appendName(nil, 1, written))
+			body := fmt.Appendf(nil, `{"rse":%q,"files":[{"scope":"bench","name":%q,"bytes":1048576,"adler32":"0cc737eb"}]}`, largeRSE(0), appendName(nil, 1, int(written.Add(1))))
 			_, err := askAs(ctx, token, http.MethodPost, url+"/replicas", body)
 			return err
 		}, nil
@@ -141,7 +151,7 @@ func dappleForFailover(binary string) func(context.Context, string, placement) (
 func etcdForFailover(binary string) func(context.Context, string, placement) (*nodes, writeAt, error) {
 	return func(ctx context.Context, folder string, o placement) (n *nodes, _ writeAt, err error) {
 		var flags []string
-		scheme, written := "http", 0
+		scheme, written := "http", new(atomic.Int64)
 		if o.Certificates {
 			scheme = "https"
 			if flags, err = certificateFlags(folder, "--peer-cert-file", "--peer-key-file", "--peer-trusted-ca-file"); err != nil {
@@ -152,8 +162,7 @@ func etcdForFailover(binary string) func(context.Context, string, placement) (*n
 			return nil, append(etcdCommand(binary, scheme, m), flags...)
 		})
 		return n, func(ctx context.Context, url string) error {
-			written++
-			_, err := ask(ctx, http.MethodPost, url+etcdPut, appendPut(nil, 1, written))
+			_, err := ask(ctx, http.MethodPost, url+etcdPut, appendPut(nil, 1, int(written.Add(1))))
 			return err
 		}, err
 	}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/internal/testkit/environ"
 	"github.com/dapple-catalogue/dapple/internal/testkit/ports"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testdisk"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testnode"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testproxy"
 )
@@ -36,6 +37,7 @@ type nodes struct {
 	endSignal syscall.Signal       // that ends a process, 0 for SIGTERM
 	hosts     []host               // of the processes, unless they run on loopback
 	proxies   []*testproxy.TCP
+	disks     []*testdisk.Disk // of the processes, unless they share the file system of folder
 }
 
 // launch starts a process; what it prints goes to name.log in the folder. Environment variables are added to our own.
@@ -52,6 +54,9 @@ func (n *nodes) launch(name string, env []string, command string, args ...string
 
 // stop ends all processes, waits for them and gives their ports back.
 func (n *nodes) stop() {
+	for _, d := range n.disks {
+		_ = d.Thaw() // or its process could not end
+	}
 	var ending sync.WaitGroup
 	for _, p := range n.processes {
 		late := time.AfterFunc(endTime, func() { _ = p.Process.Kill() })
@@ -62,10 +67,13 @@ func (n *nodes) stop() {
 	for _, p := range n.proxies {
 		_ = p.Close()
 	}
+	for _, d := range n.disks {
+		_ = d.Close() // removing the folder fails too
+	}
 	for _, r := range n.reserved {
 		_ = r.Release()
 	}
-	n.reserved = nil
+	n.reserved, n.disks = nil, nil
 }
 
 // ready waits until every node answers a path with 200.

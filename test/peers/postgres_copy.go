@@ -57,7 +57,7 @@ func appendField[T string | []byte](b []byte, text T) []byte {
 	return append(binary.BigEndian.AppendUint32(b, uint32(len(text))), text...)
 }
 
-// measureCopy runs register-bulk or bulkMeta in a closed loop.
+// measureCopy runs register-bulk, with or without metadata, in a closed loop.
 func measureCopy(ctx context.Context, n *nodes, w workload, d time.Duration) (httpload.Result, error) {
 	if err := preparePostgres(ctx, n.urls[0], false); err != nil {
 		return httpload.Result{}, err
@@ -71,12 +71,12 @@ func measureCopy(ctx context.Context, n *nodes, w workload, d time.Duration) (ht
 		defer func() { _ = conn.Close(ctx) }()
 		copiers = append(copiers, &copier{conn: conn})
 	}
-	if w.name == bulkMeta {
+	if hasMetadata(w) {
 		if _, err := countRows(ctx, n.urls[0], "ALTER TABLE replicas ADD meta jsonb"); err != nil {
 			return httpload.Result{}, err
 		}
 		for series, c := range copiers {
-			c.meta = metadataObjects(series)
+			c.meta = metadataObjects(w, series)
 		}
 	}
 	from := time.Now().Add(warmup)

@@ -111,7 +111,7 @@ func (t queryTimer) measureDapple(ctx context.Context, n *nodes) error {
 		return err
 	}
 	defer c.Close()
-	if err := errors.Join(loadLarge(ctx, c, 0), t.addFiles(ctx, c)); err != nil {
+	if err := errors.Join(loadLarge(ctx, c, 0), awaitBackfill(ctx, c), t.addFiles(ctx, c)); err != nil {
 		return err
 	}
 	forms := func(q metadataQuestion) []string { return []string{q.query} }
@@ -194,43 +194,62 @@ func (t queryTimer) measurePostgres(ctx context.Context, n *nodes) error {
 	return nil
 }
 
-// timeQuestions prints the rows of one system. A response with the wrong number of lines is an error.
+// timeQuestions prints the rows of one system. Reads cause compactions too, which change the cost of later reads. So it
+// repeats all questions until they have met the same store.
 func (t queryTimer) timeQuestions(ctx context.Context, n *nodes, system string, forms func(metadataQuestion) []string, ask func(string) (int, error)) error {
-	if err := n.awaitIdle(ctx, queryIdle); err != nil {
-		return err
-	}
-	for _, q := range t.questions {
-		var medians []float64
-		for _, form := range forms(q) {
-			took, err := t.medianCPUTime(ctx, n, func() error {
-				lines, err := ask(form)
-				if err == nil && lines != q.lines {
-					return fmt.Errorf("%d lines instead of %d", lines, q.lines)
-				}
-				return err
-			})
+	for {
+		if err := n.awaitIdle(ctx, queryIdle); err != nil {
+			return err
+		}
+		before, _, err := t.readCompactions(ctx, n)
+		if err != nil {
+			return err
+		}
+		var rows strings.Builder
+		for _, q := range t.questions {
+			took, err := t.timeQuestion(n, q, forms(q), ask)
 			if err != nil {
 				return fmt.Errorf("%s: %s: %w", system, q.name, err)
 			}
-			medians = append(medians, took)
+			fmt.Fprintf(&rows, "| %d | %s | %s | %d | %s |\n", t.files, system, q.name, q.lines, number(took))
 		}
-		fmt.Printf("| %d | %s | %s | %d | %s |\n", t.files, system, q.name, q.lines, number(slices.Min(medians)))
+		after, running, err := t.readCompactions(ctx, n)
+		if err != nil {
+			return err
+		}
+		if !running && slices.Equal(before, after) {
+			fmt.Print(rows.String())
+			return nil
+		}
 	}
-	return nil
 }
 
-// medianCPUTime returns the servers' milliseconds per request, after one request has warmed their caches. Reads
-// cause compactions too, so it repeats each round that overlaps one.
-func (t queryTimer) medianCPUTime(ctx context.Context, n *nodes, ask func() error) (float64, error) {
+// timeQuestion returns the CPU time of the cheapest form of a question. A response with the wrong number of lines is an error.
+func (t queryTimer) timeQuestion(n *nodes, q metadataQuestion, forms []string, ask func(string) (int, error)) (float64, error) {
+	var medians []float64
+	for _, form := range forms {
+		took, err := t.medianCPUTime(n, func() error {
+			lines, err := ask(form)
+			if err == nil && lines != q.lines {
+				return fmt.Errorf("%d lines instead of %d", lines, q.lines)
+			}
+			return err
+		})
+		if err != nil {
+			return 0, err
+		}
+		medians = append(medians, took)
+	}
+	return slices.Min(medians), nil
+}
+
+// medianCPUTime returns the servers' milliseconds per request, after one request has warmed their caches.
+func (t queryTimer) medianCPUTime(n *nodes, ask func() error) (float64, error) {
 	if err := ask(); err != nil {
 		return 0, err
 	}
 	var times []float64
-	for len(times) < t.rounds {
-		before, _, err := t.readCompactions(ctx, n)
-		if err != nil {
-			return 0, err
-		}
+	for range t.rounds {
 		cpu, requests := meter{used: n.processorTime}, 0
 		for cpu.start(); requests == 0 || time.Since(cpu.first.at) < queryRound; requests++ {
 			if err := ask(); err != nil {
@@ -240,13 +259,7 @@ func (t queryTimer) medianCPUTime(ctx context.Context, n *nodes, ask func() erro
 		if cpu.stop(); cpu.err != nil {
 			return 0, cpu.err
 		}
-		after, running, err := t.readCompactions(ctx, n)
-		if err != nil {
-			return 0, err
-		}
-		if !running && slices.Equal(before, after) {
-			times = append(times, (cpu.last.used-cpu.first.used).Seconds()*1000/float64(requests))
-		}
+		times = append(times, (cpu.last.used-cpu.first.used).Seconds()*1000/float64(requests))
 	}
 	slices.Sort(times)
 	return times[len(times)/2], nil

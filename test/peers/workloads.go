@@ -66,6 +66,7 @@ func allWorkloads() []workload {
 		{name: "register-bulk", title: "bulk write", clients: 8, metric: itemsPerSecond()},
 		{name: bulkUsed, title: "the same at RSEs whose trash has entries", clients: 8, metric: itemsPerSecond()},
 		{name: bulkMeta, title: "bulk write with 2 KB of metadata per file", clients: 8, metric: itemsPerSecond()},
+		{name: bulkKeys, title: "bulk write with 61 short keys per file", clients: 8, metric: itemsPerSecond()},
 		{name: "rules", title: "a rule for one file that has its copy", clients: 64, metric: requestsPerSecond()},
 		{name: "lookup", title: "single read at the default level, one follower", clients: 64, oneNode: true, metric: requestsPerSecond()},
 		{name: "lookup-local", title: "single read that may be stale, one follower", clients: 64, oneNode: true, local: true, metric: requestsPerSecond()},

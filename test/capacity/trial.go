@@ -62,10 +62,10 @@ func (c *bodiesCmd) runTrial(ctx context.Context) (err error) {
 	t := &trial{bodiesCmd: c, web: &http.Client{Timeout: 2 * patience}, loaded: map[string]bool{}}
 	steps := t.steps()
 	if c.Only != nil {
-		steps = slices.DeleteFunc(append(t.importSteps(), steps...), func(s trialStep) bool { return !slices.Contains(c.Only, s.name) })
+		steps = slices.DeleteFunc(slices.Concat(t.importSteps(), steps, shapeSteps()), func(s trialStep) bool { return !slices.Contains(c.Only, s.name) })
 	}
 	if len(steps) < len(c.Only) {
-		return errors.New(`--only must name "import with metadata", or shapes that a run without it prints`)
+		return errors.New(`--only must name shapes that scripts/check-memory names, or that a run without --only prints`)
 	}
 	if t.fleet, err = startFleet(ctx, c.common, 3); err != nil {
 		return err

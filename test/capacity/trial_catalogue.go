@@ -69,6 +69,8 @@ func (t *trial) load(ctx context.Context, parts []string) error {
 
 // catalogueParts has the requests that make each part of the catalogue.
 var catalogueParts = map[string]func() []string{
+	"calibration": calibrationFile,
+	"replicated":  replicatedFiles,
 	// Each of these datasets takes a recursive change of 16 MB.
 	"sets": func() (requests []string) {
 		for n := range 10 {

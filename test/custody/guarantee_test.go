@@ -2,6 +2,7 @@ package custody
 
 import (
 	"maps"
+	"os"
 	"path"
 	"regexp"
 	"slices"
@@ -27,6 +28,8 @@ type record struct {
 	verified map[string]sighting
 	// verifying is set during a verify, and from the start of a scrub until no mover runs.
 	verifying bool
+	// catalogued has the paths of originals that lie outside the disks.
+	catalogued []string
 }
 
 type sighting struct {
@@ -83,7 +86,7 @@ func (r *run) checkGuarantee(found map[string]string) {
 		case temporaryFile.MatchString(place):
 		case r.discarded[lowerCase.Replace(mounted(place))]:
 			r.count("guarantee: destroyed by trash empty", 1)
-		case isStored(found, sufficient):
+		case isStored(found, sufficient), r.isCatalogued(data):
 			r.count("guarantee: destroyed beside another copy", 1)
 		case r.wasVerifiedAndLost(sufficient, r.trashed[entryFolder.FindString(place)]):
 			r.count("guarantee: destroyed after an unreadable copy was verified and lost", 1)
@@ -105,6 +108,14 @@ func isStored(found map[string]string, contents []string) bool {
 		}
 	}
 	return false
+}
+
+// isCatalogued reports whether an original outside the disks has some content now.
+func (c *record) isCatalogued(data string) bool {
+	return slices.ContainsFunc(c.catalogued, func(name string) bool {
+		content, err := os.ReadFile(name)
+		return err == nil && string(content) == data
+	})
 }
 
 // wasVerifiedAndLost reports whether a lost copy on a keeping disk was verified since some time, and a running mover

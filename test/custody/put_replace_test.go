@@ -2,6 +2,7 @@ package custody
 
 import (
 	"bytes"
+	"fmt"
 	"os"
 	"path"
 	"path/filepath"
@@ -20,20 +21,28 @@ import (
 // rewriter is a run in which ann writes her outputs with dapple put --replace. Movers work between its requests.
 type rewriter struct {
 	pipeline
-	// released is the program of 0.8.0, or "".
+	// released is the program of the last release, or "".
 	released string
 }
 
 func TestPutReplace(t *testing.T) {
-	start, runs, released := newCommandTemplate(t), *runsFlag, ""
-	if (testrun.Long() || runs > 0) && !compat.IsSkipped(releases["0.8.0"]) {
-		released = compat.ProgramOf(t, releases["0.8.0"])
-	}
+	start, runs, released := newCommandTemplate(t), *runsFlag, programOfLastRelease(t)
 	if runs == 0 {
 		runs = 4 // a folder and a server, each with and without keep_last_copies
 	}
 	total := playSeeds(t, start, runs, func(r *run) { (&rewriter{pipeline{run: r}, released}).play() })
 	require.GreaterOrEqual(t, total["oracle: purged, trash_days"], runs)
+}
+
+const lastRelease = "0.9.0"
+
+// programOfLastRelease returns "" in a plain go test, which must not need the repository's history.
+func programOfLastRelease(t *testing.T) string {
+	t.Helper()
+	if (testrun.Long() || *runsFlag > 0) && !compat.IsSkipped(releases[lastRelease]) {
+		return compat.ProgramOf(t, releases[lastRelease])
+	}
+	return ""
 }
 
 func (w *rewriter) play() {
@@ -82,20 +91,27 @@ func (w *rewriter) act(o, copied *output) {
 	}
 }
 
-var deletedAt = regexp.MustCompile(`"deleted_at": ?"([^"]+)"`)
+var (
+	sinceAsText   = regexp.MustCompile(`"(?:deleted|created)_at": ?"([^"]+)"`)
+	sinceAsNumber = regexp.MustCompile(`"created_us": ?(\d+)`)
+)
 
-// runMoverOfRelease runs the mover of 0.8.0. By its real clock, each entry is from the future, so it would purge no
-// outdated copy. It therefore gets the time that stands for an unknown one.
+// runMoverOfRelease runs the mover of the last release. By its real clock, each entry and each quarantine is from the
+// future, so it would touch no file at its path. It therefore gets the time that stands for an unknown one.
 func (w *rewriter) runMoverOfRelease() {
 	w.observe()
 	w.scan()
 	before := len(w.storedVersions())
-	w.runReleasedMover("0.8.0", w.released, func(c call) {
-		for _, match := range deletedAt.FindAllSubmatch(c.answer.Body.Bytes(), -1) {
+	w.runReleasedMover(lastRelease, w.released, func(c call) {
+		for _, match := range sinceAsText.FindAllSubmatch(c.answer.Body.Bytes(), -1) {
 			copy(match[1], time.Unix(-1, 0).UTC().Format(time.RFC1123))
 		}
+		for _, match := range sinceAsNumber.FindAllSubmatch(c.answer.Body.Bytes(), -1) {
+			copy(match[1], fmt.Sprintf("%*d", len(match[1]), 0))
+		}
 	})
-	w.count("mover of 0.8.0: versions purged", before-len(w.storedVersions()))
+	w.count("mover of "+lastRelease+": runs", 1)
+	w.count("mover of "+lastRelease+": versions purged", before-len(w.storedVersions()))
 }
 
 // put gives an output some content.

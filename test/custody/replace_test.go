@@ -151,7 +151,8 @@ func (p *pipeline) runReleasedMover(version, program string, meanwhile func(call
 	p.note("a mover of %s starts", version)
 	p.observe()
 	output := p.serveProgramWith(exec.Command(program,
-		"mover", "--once", "--parallel", "1", "--no-third-party", "--greedy", "--url", p.bridge.server.URL, "--user", root, "--folder", p.base), meanwhile)
+		"mover", "--once", "--parallel", "1", "--no-third-party", "--greedy", "--delete-quarantined", "1s",
+		"--url", p.bridge.server.URL, "--user", root, "--folder", p.base), meanwhile)
 	p.note("it ends: %.2000s", output)
 	if !oldSummary.MatchString(output) {
 		p.fail("harness", "the mover of %s has not worked: %s", version, output)

@@ -87,16 +87,22 @@ func playTeams(r *run) {
 	}
 }
 
+// addTeamAccounts adds both teams. They log in with root's identity, whose password is cheap to check.
+func (r *run) addTeamAccounts() {
+	ctx, admin := r.t.Context(), r.clients[root]
+	for _, team := range []string{optics, genomes} {
+		r.must(admin.AddAccount(ctx, team, client.AccountConfined, ""))
+		r.must(admin.AddIdentity(ctx, team, client.Identity{Identity: root, Type: "USERPASS"}, password))
+		r.must(admin.AddPathScope(ctx, team, team))
+		c, err := client.New(client.Config{URLs: []string{"http://" + nodeAddress}, User: root, Password: password, Account: team, Transport: r.server})
+		r.must(err)
+		r.clients[team] = c
+	}
+}
+
 func (s *sharedSite) addTeams() {
 	ctx, admin := s.t.Context(), s.clients[root]
-	for _, team := range []string{optics, genomes} {
-		s.must(admin.AddAccount(ctx, team, client.AccountConfined, ""))
-		s.must(admin.AddIdentity(ctx, team, client.Identity{Identity: root, Type: "USERPASS"}, password))
-		s.must(admin.AddPathScope(ctx, team, team))
-		c, err := client.New(client.Config{URLs: []string{"http://" + nodeAddress}, User: root, Password: password, Account: team, Transport: s.server})
-		s.must(err)
-		s.clients[team] = c
-	}
+	s.addTeamAccounts()
 	if s.oneIn(2) {
 		s.send(root, "POST /accounts/optics/attr/read.genomes", object{"value": "true"}, nil)
 	}

@@ -35,7 +35,7 @@ def main() -> int:
         urls = stack.enter_context(rucio_server(folder / "rucio.log"))
         binary = (arguments.binary or folder / "dapple").resolve()
         if not arguments.binary:
-            subprocess.run(["go", "build", "-o", binary, "./cmd/dapple"], cwd=ROOT, check=True)
+            subprocess.run(["go", "run", "-exec", f"cp -t '{folder}'", "./cmd/dapple"], cwd=ROOT, check=True)
         rucio = stack.enter_context(contextlib.closing(Rucio(*urls)))
         faults = sum(Trip(rucio, binary, folder / f"seed-{seed}", seed).run() for seed in arguments.seeds)
     print(f"FAILED with {faults} faults" if faults else "passed")

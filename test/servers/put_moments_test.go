@@ -14,6 +14,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -27,6 +28,8 @@ type moments struct {
 	// reached names the moment. goOn then says whether its request is delivered.
 	reached chan string
 	goOn    chan bool
+	// ahead is added to the times in a storage's response headers.
+	ahead atomic.Int64
 }
 
 func (m *moments) pass(moment string) bool {
@@ -53,6 +56,16 @@ func readWhole(response *http.Response) error {
 	return err
 }
 
+// shiftTimes makes a response look like that of a storage whose clock is ahead.
+func (m *moments) shiftTimes(response *http.Response) error {
+	for _, name := range []string{"Date", "Last-Modified"} {
+		if at, err := http.ParseTime(response.Header.Get(name)); err == nil {
+			response.Header.Set(name, at.Add(time.Duration(m.ahead.Load())).Format(http.TimeFormat))
+		}
+	}
+	return readWhole(response)
+}
+
 // proxy returns another URL of a node or a storage server, whose requests are moments.
 func (m *moments) proxy(t *testing.T, address string) string {
 	t.Helper()
@@ -63,7 +76,7 @@ func (m *moments) proxy(t *testing.T, address string) string {
 		forward = httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "https", Host: target.Host})
 		transport := site.HTTP.Transport.(*http.Transport).Clone()
 		transport.DisableKeepAlives = target.Scheme == "s3s" // Swift sends stray bytes after some responses
-		forward.Transport, forward.ModifyResponse = transport, readWhole
+		forward.Transport, forward.ModifyResponse = transport, m.shiftTimes
 	}
 	forward.ErrorLog = log.New(t.Output(), "", 0)
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -2,13 +2,13 @@ package system
 
 import (
 	"os"
-	"os/exec"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/internal/testkit/testdisk"
 )
 
 // freezable gives a process a file system of its own, which freeze makes hang: every write and sync waits until thaw.
@@ -17,36 +17,15 @@ func (p *process) freezable() (freeze, thaw func()) {
 	if os.Geteuid() != 0 {
 		p.t.Skip("SKIPPED, needs root: a file system must be mounted")
 	}
-	require.NoError(p.t, os.MkdirAll(p.dir, 0o700))
-	image := p.dir + ".image"
-	command(p.t, "truncate", "-s", "512M", image)
-	command(p.t, "mkfs.ext4", "-q", "-E", "root_owner=0:0", image)
-	if out, err := exec.Command("mount", "-o", "loop", image, p.dir).CombinedOutput(); err != nil {
-		p.t.Skipf("SKIPPED, a file system cannot be mounted: %v: %s", err, out)
+	disk, err := testdisk.Mount(p.dir)
+	if err != nil {
+		p.t.Skipf("SKIPPED, a file system cannot be mounted: %v", err)
 	}
 	p.t.Cleanup(func() {
 		p.kill()
-		command(p.t, "umount", p.dir)
+		require.NoError(p.t, disk.Close())
 	})
-	frozen := false
-	freeze = func() {
-		// If the test is killed, the file system must still thaw: processes that wait for it cannot be killed.
-		late := exec.Command("sh", "-c", `sleep 180; fsfreeze --unfreeze "$0"`, p.dir)
-		late.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-		require.NoError(p.t, late.Start())
-		p.t.Cleanup(func() {
-			_ = syscall.Kill(-late.Process.Pid, syscall.SIGKILL)
-			_ = late.Wait()
-		})
-		command(p.t, "fsfreeze", "--freeze", p.dir)
-		frozen = true
-	}
-	thaw = func() {
-		if frozen {
-			command(p.t, "fsfreeze", "--unfreeze", p.dir)
-			frozen = false
-		}
-	}
+	freeze, thaw = func() { require.NoError(p.t, disk.Freeze()) }, func() { require.NoError(p.t, disk.Thaw()) }
 	p.t.Cleanup(thaw) // or the process could not even be killed
 	return freeze, thaw
 }

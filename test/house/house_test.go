@@ -14,15 +14,15 @@ import (
 // imports lists every package of the project with the packages of the project that it may import. Arrows run
 // downward only; docs/develop/architecture.md explains them. A new package needs a line here.
 var imports = map[string][]string{
-	"command": {},
+	"command": {"internal/catalogue/buffers"},
 
 	"catalogue/kv":       {"command"},
 	"catalogue/names":    {"catalogue/kv", "command"},
-	"catalogue/changes":  {"catalogue/kv", "command"},
+	"catalogue/changes":  {"catalogue/kv", "command", "internal/catalogue/buffers"},
 	"catalogue/account":  {"internal/catalogue/apikey", "internal/catalogue/longvalue", "catalogue/kv", "catalogue/names", "catalogue/changes", "command", "internal/catalogue/attrname"},
 	"catalogue/rse":      {"internal/catalogue/rseindex", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "command", "internal/catalogue/attrname"},
 	"catalogue/exchange": {"catalogue/kv", "catalogue/changes", "catalogue/account", "catalogue/rse", "command"},
-	"catalogue/did":      {"internal/catalogue/signedurl", "catalogue/internal/metaindex", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "command", "internal/catalogue/storedtext"},
+	"catalogue/did":      {"internal/catalogue/buffers", "internal/catalogue/signedurl", "catalogue/internal/metaindex", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "command", "internal/catalogue/storedtext"},
 	"catalogue":          {"internal/catalogue/signedurl", "internal/catalogue/storedpath", "catalogue/internal/metaindex", "catalogue/internal/graph", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "catalogue/limit", "catalogue/transfer", "catalogue/internal/custody", "command", "internal/catalogue/share", "internal/catalogue/trash", "internal/catalogue/attrname"},
 	"catalogue/query":    {"internal/catalogue/rangetime", "catalogue/rule", "catalogue/internal/ruleends", "catalogue/internal/custody", "internal/catalogue/rseindex", "catalogue/internal/metaindex", "catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
 
@@ -78,14 +78,14 @@ var imports = map[string][]string{
 	"fsm": {
 		"internal/catalogue/longvalue",
 		"fsm/disk", "fsm/archive", "fsm/suspect", "catalogue/kv", "catalogue/changes", "catalogue/account", "catalogue/registry", "command",
-		"fsm/internal/gaps", "internal/text/shell", "internal/process/halt", "internal/catalogue/rewind", "internal/catalogue/share",
+		"fsm/internal/gaps", "fsm/internal/payloads", "internal/catalogue/buffers", "internal/text/shell", "internal/process/halt", "internal/catalogue/rewind", "internal/catalogue/share",
 	},
 
 	"dump": {"internal/files/durable"},
 
 	"cluster/internal/clock":        {},
 	"cluster/internal/addressbook":  {},
-	"internal/catalogue/storedpath": {"catalogue/kv", "catalogue/names", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
+	"internal/catalogue/storedpath": {"internal/catalogue/trash", "catalogue/kv", "catalogue/names", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
 	"internal/catalogue/rangetime":  {"catalogue/did", "internal/text/units"},
 	"internal/catalogue/storedtext": {"command"},
 	"internal/catalogue/signedurl":  {"catalogue/kv", "catalogue/rse"},
@@ -146,8 +146,8 @@ var imports = map[string][]string{
 	"httpapi/state":  {"catalogue/kv", "command"},
 	"httpapi/rucio":  {"catalogue", "catalogue/query", "catalogue/kv", "catalogue/names", "catalogue/rse", "catalogue/did", "command"},
 	"httpapi/geo":    {"httpapi/rucio", "catalogue/query", "catalogue/kv", "catalogue/rse", "command"},
-	"httpapi/edge":   {"internal/catalogue/confine", "internal/security/login", "httpapi/rucio", "httpapi/state", "catalogue/kv", "catalogue/names", "catalogue/account", "command", "internal/process/settings", "internal/catalogue/share", "internal/limits/slots", "internal/process/timing"},
-	"httpapi/server": {"httpapi/edge", "httpapi/state", "internal/process/timing", "httpapi/rucio", "command", "internal/limits/connlimit", "httpapi/internal/plainhttp"},
+	"httpapi/edge":   {"internal/catalogue/apikey", "internal/catalogue/confine", "internal/security/login", "httpapi/rucio", "httpapi/state", "catalogue/kv", "catalogue/names", "catalogue/account", "command", "internal/process/settings", "internal/catalogue/share", "internal/limits/heapgate", "internal/limits/slots", "internal/process/timing"},
+	"httpapi/server": {"internal/catalogue/apikey", "httpapi/edge", "httpapi/state", "internal/process/timing", "httpapi/rucio", "command", "internal/limits/connlimit", "httpapi/internal/plainhttp"},
 	"httpapi/auth":   {"internal/catalogue/apikey", "internal/files/textfile", "httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue/kv", "catalogue/account", "command", "internal/limits/slots", "internal/security/password", "internal/process/settings"},
 	"httpapi/operate": {
 		"httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue", "catalogue/kv", "catalogue/names", "catalogue/account", "catalogue/rse",
@@ -183,7 +183,7 @@ var imports = map[string][]string{
 		"catalogue/account", "catalogue/rse", "catalogue/did", "command", "internal/process/settings", "internal/limits/slots", "internal/process/timing", "internal/catalogue/attrname",
 	},
 
-	"console":      {"internal/catalogue/apikey", "internal/text/shell", "internal/text/where", "internal/catalogue/rseattr", "client", "console/form", "console/internal/nametext", "console/load", "internal/text/severity", "internal/text/typo", "internal/limits/slots", "internal/catalogue/attrname", "internal/catalogue/storedtext"},
+	"console":      {"internal/catalogue/apikey", "internal/text/shell", "internal/text/where", "internal/catalogue/rseattr", "client", "console/form", "console/internal/nametext", "console/load", "internal/text/severity", "internal/text/typo", "internal/limits/heapgate", "internal/limits/slots", "internal/catalogue/attrname", "internal/catalogue/storedtext"},
 	"console/form": {"internal/catalogue/apikey", "internal/text/units", "internal/catalogue/attrname", "client", "internal/catalogue/storedtext"},
 	"console/load": {},
 
@@ -191,7 +191,7 @@ var imports = map[string][]string{
 		"internal/catalogue/indexes",
 		"internal/files/textfile", "console", "backup", "backup/segment", "storage", "cluster", "cluster/health", "cluster/nodefile", "cluster/raftlog", "cluster/recovery", "cluster/voters", "fsm", "httpapi", "httpapi/auth", "httpapi/edge", "httpapi/operate", "httpapi/server", "httpapi/signing", "httpapi/state", "httpapi/traces", "transport",
 		"catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/damage", "catalogue/invariants", "catalogue/subscription",
-		"command", "internal/limits/connlimit", "internal/process/halt", "internal/logging/logfile", "internal/logging/logqueue", "internal/limits/openfiles", "internal/security/password", "internal/process/settings", "node/internal/tracing", "internal/catalogue/upgrade", "internal/process/timing",
+		"command", "internal/limits/connlimit", "internal/limits/heapgate", "internal/process/halt", "internal/logging/logfile", "internal/logging/logqueue", "internal/limits/openfiles", "internal/security/password", "internal/process/settings", "node/internal/tracing", "internal/catalogue/upgrade", "internal/process/timing",
 	},
 
 	// Clients of the API. The Go client is a library for others: nothing of the server comes with it.
@@ -199,17 +199,18 @@ var imports = map[string][]string{
 	"bench":     {"client", "internal/httpload", "internal/process/timing"},
 	"importer":  {"internal/catalogue/rangetime", "internal/catalogue/signedurl", "internal/text/shell", "catalogue/names", "catalogue/rse", "importer/internal/mirror", "importer/internal/workbook", "internal/files/checksum", "internal/files/listing", "client", "command", "dump", "internal/text/units"},
 	"migration": {"internal/catalogue/rseattr", "client", "internal/process/timing", "internal/catalogue/attrname"},
-	"mover":     {"internal/files/marker", "client", "command", "dump", "storage", "internal/files/checksum", "internal/files/watchdog", "internal/freshpath", "internal/process/timing", "internal/catalogue/storedtext", "internal/catalogue/attrname"},
+	"mover":     {"internal/files/marker", "internal/inuse", "client", "command", "dump", "storage", "internal/files/checksum", "internal/files/watchdog", "internal/freshpath", "internal/process/timing", "internal/catalogue/storedtext", "internal/catalogue/attrname"},
 
 	"internal/freshpath": {},
+	"internal/inuse":     {"client"},
 
 	"notify":       {"client", "internal/files/durable", "internal/process/timing", "internal/catalogue/storedtext"},
 	"ruciodb":      {"client", "catalogue/rse"},
-	"storagecheck": {"internal/files/marker", "internal/files/listing", "client", "command", "dump", "storage"},
+	"storagecheck": {"internal/inuse", "internal/files/marker", "internal/files/listing", "client", "command", "dump", "storage"},
 	"shadow":       {"internal/text/jsondiff", "internal/process/timing"},
 
 	"cli":         {"internal/catalogue/apikey", "internal/catalogue/rangetime", "catalogue/did", "internal/files/textfile", "internal/text/where", "client", "cli/internal/keeping", "internal/catalogue/rseattr", "cli/internal/columns", "cli/internal/renaming", "cli/internal/undo", "internal/files/filetree", "internal/files/durable", "internal/text/severity", "internal/text/typo", "internal/security/password", "internal/text/units", "cli/internal/localcopies", "internal/cmdline/locations", "cli/internal/removal", "cli/internal/storageflags", "cli/internal/version", "internal/process/timing", "internal/catalogue/attrname", "internal/catalogue/storedtext"},
-	"cli/operate": {"internal/text/shell", "internal/files/textfile", "cli", "client", "internal/text/units", "internal/process/timing"},
+	"cli/operate": {"internal/catalogue/apikey", "internal/text/shell", "internal/files/textfile", "cli", "client", "internal/text/units", "internal/process/timing"},
 
 	"cli/internal/flagvalue":     {"internal/text/units"},
 	"importer/internal/workbook": {"internal/files/xmlstream"},
@@ -221,7 +222,7 @@ var imports = map[string][]string{
 
 	"cli/internal/columns":      {},
 	"cli/internal/trashcmd":     {"cli", "client", "cli/internal/localcopies", "internal/cmdline/locations", "cli/internal/removal", "cli/internal/storageflags"},
-	"cli/internal/removal":      {"client", "mover", "storage", "internal/cmdline/locations", "internal/files/checksum", "internal/files/filetree", "internal/files/marker"},
+	"cli/internal/removal":      {"client", "command", "mover", "storage", "internal/cmdline/locations", "internal/files/checksum", "internal/files/filetree", "internal/files/marker"},
 	"cli/internal/undo":         {"client", "cli/internal/localcopies", "internal/files/filetree", "internal/process/timing"},
 	"console/internal/nametext": {},
 
@@ -231,7 +232,7 @@ var imports = map[string][]string{
 
 	"cmd/dapple": {"cli/program"},
 	"cli/program": {
-		"internal/text/shell", "internal/cmdline/locations", "backup", "storage", "bench", "cli", "cli/operate", "cli/internal/findings", "client", "command", "dump", "importer", "migration", "mover", "node", "notify", "ruciodb", "shadow", "storagecheck", "transport", "cluster/raftlog", "cluster/recovery",
+		"internal/catalogue/apikey", "internal/text/shell", "internal/cmdline/locations", "backup", "storage", "bench", "cli", "cli/operate", "cli/internal/findings", "client", "command", "dump", "importer", "migration", "mover", "node", "notify", "ruciodb", "shadow", "storagecheck", "transport", "cluster/raftlog", "cluster/recovery",
 		"internal/security/authority", "internal/limits/connlimit", "internal/process/halt", "internal/logging/logfile", "internal/logging/logqueue", "internal/limits/openfiles", "cli/internal/version",
 		"cli/internal/trashcmd", "cli/internal/upgradecmd",
 		"cli/internal/flagvalue", "cli/internal/spool", "internal/text/units",
@@ -242,7 +243,7 @@ var imports = map[string][]string{
 
 	"cli/internal/storageflags": {"storage"},
 	"cli/internal/copycmd": {
-		"catalogue/did", "catalogue/kv", "catalogue/names", "catalogue/rse", "internal/catalogue/signedurl", "internal/files/textfile", "internal/freshpath", "internal/text/units", "internal/text/where",
+		"catalogue/did", "catalogue/kv", "catalogue/names", "catalogue/rse", "internal/catalogue/signedurl", "internal/files/textfile", "internal/freshpath", "internal/inuse", "internal/catalogue/storedpath", "internal/text/units", "internal/text/where",
 		"cli/internal/keeping", "cli", "client", "command", "mover", "storage", "internal/files/marker", "internal/files/checksum", "internal/files/watchdog", "internal/files/filetree", "cli/internal/localcopies", "internal/cmdline/locations", "cli/internal/progress", "cli/internal/storageflags", "internal/process/timing", "internal/catalogue/attrname",
 	},
 
@@ -280,6 +281,7 @@ var imports = map[string][]string{
 	"internal/text/jsondiff":      {},
 	"internal/logging/logfile":    {"internal/logging/logqueue"},
 	"internal/logging/logqueue":   {},
+	"internal/limits/heapgate":    {},
 	"internal/limits/openfiles":   {},
 	"internal/httpload":           {"internal/process/timing"},
 	"internal/security/password":  {},
@@ -288,6 +290,8 @@ var imports = map[string][]string{
 	"internal/process/settings":   {},
 	"internal/process/timing":     {},
 	"fsm/internal/gaps":           {},
+	"fsm/internal/payloads":       {"command"},
+	"internal/catalogue/buffers":  {},
 	"internal/catalogue/share":    {"catalogue/kv", "catalogue/changes", "catalogue/account", "catalogue/did", "command", "catalogue/rse"},
 	"internal/limits/slots":       {},
 	"internal/text/severity":      {},

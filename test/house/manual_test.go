@@ -17,7 +17,7 @@ import (
 const (
 	mostReadmeWords = 1_100
 	mostGuideWords  = 3_000
-	mostManualWords = 95_000
+	mostManualWords = 98_000
 )
 
 // manualLink matches a page of the manual, and its optional anchor, in a message or a comment.

@@ -18,18 +18,18 @@ var textMatches = map[string]struct {
 	test    string
 }{
 	// Stored records: declarations, rules, trash entries and the results of apply have no field that says the same.
-	"command.IsAutomaticReason":                   {4, "catalogue/damage.TestSuspiciousReplicasAreDeclared"},
-	"command.IsFindingReason":                     {4, "cli/program.TestFindingsOfVerifyMakeADatasetIncomplete"},
-	"catalogue/damage.isOnlyReported":             {2, "catalogue/damage.TestReportsDoNotGetAChangedFileReplaced"},
-	"internal/catalogue/storedtext.IsOnlyCopy":    {1, "notify.TestMailsOfRules"},
-	"internal/catalogue/storedtext.IsUnreadable":  {1, "cli/program.TestScrubReportsEachIOErrorOnce"},
-	"mover.isFromVerify":                          {1, "cli/program.TestFindingsOfVerifyAreRepaired"},
-	"cli/internal/localcopies.lacksQuota":         {1, "cli/program.TestHintsFollowRealErrors"},
-	"cli/internal/localcopies.foundEqualContent":  {1, "cli/program.TestRestoreOntoEqualContentHoldsTheEntry"},
-	"httpapi/edge.adviceFor":                      {4, "httpapi.TestAdviceFollowsTheRefusalsOfApply"},
-	"internal/catalogue/confine.showRuleError":    {1, "httpapi.TestTeamSeesEachCauseThatApplyStores"},
-	"internal/catalogue/confine.hasBareName":      {3, "httpapi.TestRefusalWithABareNameIsWithheld"},
-	"internal/catalogue/confine.namesOnlyVisible": {1, "httpapi.TestRefusalHelpsUnlessItNamesAnotherScope"},
+	"command.IsAutomaticReason":                  {4, "catalogue/damage.TestSuspiciousReplicasAreDeclared"},
+	"command.IsFindingReason":                    {4, "cli/program.TestFindingsOfVerifyMakeADatasetIncomplete"},
+	"catalogue/damage.isOnlyReported":            {2, "catalogue/damage.TestReportsDoNotGetAChangedFileReplaced"},
+	"internal/catalogue/storedtext.IsOnlyCopy":   {1, "notify.TestMailsOfRules"},
+	"internal/catalogue/storedtext.IsUnreadable": {1, "cli/program.TestScrubReportsEachIOErrorOnce"},
+	"mover.isFromVerify":                         {1, "cli/program.TestFindingsOfVerifyAreRepaired"},
+	"cli/internal/localcopies.lacksQuota":        {1, "cli/program.TestHintsFollowRealErrors"},
+	"cli/internal/localcopies.foundEqualContent": {1, "cli/program.TestRestoreOntoEqualContentHoldsTheEntry"},
+	"httpapi/edge.adviceFor":                     {4, "httpapi.TestAdviceFollowsTheRefusalsOfApply"},
+	"internal/catalogue/confine.showRuleError":   {1, "httpapi.TestTeamSeesEachCauseThatApplyStores"},
+	"internal/catalogue/confine.hasBareName":     {3, "httpapi.TestRefusalWithABareNameIsWithheld"},
+	"internal/catalogue/confine.namesHiddenRule": {1, "httpapi.TestRefusalHelpsUnlessItNamesAnotherScope"},
 
 	// Old nodes send only the text.
 	"client.needsUpgrade":                       {1, "cli/program.TestRefusalsOfAnOldClusterAskForAnUpgrade"},

@@ -4,8 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stretchr/testify/require"
-
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/node"
@@ -228,8 +226,7 @@ a:A b:B sub/c:C`,
 
 func TestPromisesOfWhenFilesChange(t *testing.T) {
 	testrun.Slow(t)
-	program, err := testrun.Program(t.TempDir())
-	require.NoError(t, err)
+	program := sharedProgram(t)
 	login := "$ export DAPPLE_URL=http://127.0.0.1:8080; DAPPLE_PASSWORD='" + testcluster.Password + "' dapple login --user " + testcluster.User + " > said"
 	for name, session := range promises {
 		t.Run(name, func(t *testing.T) {

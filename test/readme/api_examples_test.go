@@ -70,8 +70,7 @@ func apiExamples(t *testing.T, text []byte) (all []apiExample) {
 
 func TestExamplesRunInTheDemo(t *testing.T) {
 	testrun.Slow(t)
-	program, err := testrun.Program(t.TempDir())
-	require.NoError(t, err)
+	program := sharedProgram(t)
 	node, rule := startExample(t, program)[0], ""
 	header := http.Header{"X-Rucio-Username": {"ddmlab"}, "X-Rucio-Password": {"secret"}}
 	send := func(e apiExample) (int, []byte) {

@@ -28,8 +28,7 @@ func TestGuidesWithConfinedAccounts(t *testing.T) {
 	if *heldLevel {
 		t.Skip("confined accounts need the newest feature level")
 	}
-	program, err := testrun.Program(t.TempDir())
-	require.NoError(t, err)
+	program := sharedProgram(t)
 	check := func(t *testing.T, lines []line) {
 		for i, printed := range play(t, program, testcluster.Start(t, 3).URLs(), confine(lines)) {
 			checkPrinted(t, lines[i], printed)

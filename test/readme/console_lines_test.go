@@ -164,13 +164,11 @@ func encoded(query string) string {
 func paste(t *testing.T, lines []string) {
 	t.Helper()
 	folder := t.TempDir()
-	_, err := testrun.Program(folder)
-	require.NoError(t, err)
 	require.NoError(t, os.WriteFile(filepath.Join(folder, ".curlrc"), []byte("silent\nshow-error\nfail-with-body\n"), 0o644))
 	script := "set -eo pipefail\nset -x\n" + strings.Join(lines, "\n")
 	cmd := exec.CommandContext(t.Context(), "bash", "-c", script)
 	cmd.Dir = t.TempDir()
-	cmd.Env = environ.Dapple("XDG_CONFIG_HOME="+cmd.Dir, "CURL_HOME="+folder, "PATH="+folder+":"+os.Getenv("PATH"), "DAPPLE_PASSWORD="+testcluster.Password)
+	cmd.Env = environ.Dapple("XDG_CONFIG_HOME="+cmd.Dir, "CURL_HOME="+folder, "PATH="+filepath.Dir(sharedProgram(t))+":"+os.Getenv("PATH"), "DAPPLE_PASSWORD="+testcluster.Password)
 	out, err := cmd.CombinedOutput()
 	require.NoError(t, err, string(out[max(0, len(out)-3000):]))
 }

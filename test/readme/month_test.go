@@ -132,8 +132,7 @@ var script = regexp.MustCompile("(?s)```sh\n(#!.*?)```")
 // TestTheMonth plays the guide after the quick start, and compares the disks after each section.
 func TestTheMonth(t *testing.T) {
 	testrun.Slow(t)
-	program, err := testrun.Program(t.TempDir())
-	require.NoError(t, err)
+	program := sharedProgram(t)
 	page, err := os.ReadFile(filepath.Join("../..", monthGuide))
 	require.NoError(t, err)
 	nas, kept, want := t.TempDir(), t.TempDir(), disksOfTheMonth()
@@ -157,7 +156,11 @@ func TestTheMonth(t *testing.T) {
 	lines = append(lines,
 		line{"dapple cluster verify catalogue.backup > /dev/null 2>&1; echo $?", "0\n"},
 		line{"dapple did files lab:all --md5sum | (cd backup/lab; md5sum -c --quiet); echo $?", "0\n"},
-		line{"mv backup shelf; " + runByCron + " | cut -c 1-24; mv shelf backup", "dapple: the storage is a\ndapple: no damage was fo\nexit 1\n"},
+		// The mover also warns of the free space, if the last report is older than a minute.
+		line{
+			"mv backup shelf; " + runByCron + " | grep -v 'free space is not reported.* rse=DISK2' | cut -c 1-24; mv shelf backup",
+			"dapple: the storage is a\ndapple: no damage was fo\nexit 1\n",
+		},
 		line{"ln -s ../mice data/linked; " + runByCron + " | cut -c 1-27; rm data/linked", "warning: Dapple has no copy\nexit 1\n"},
 		line{"rm backup/lab/notes.txt; " + runByCron + " | cat - nightly.log | grep -c '^missing: lab:notes.txt at DISK2\\|^exit 1'", "2\n"},
 		line{"dapple trash restore --replace lab:notes.txt --rse NAS > said 2>&1; dapple get lab:notes.txt old --rses NAS > said; cat old/notes.txt data/notes.txt", seq(3) + seq(3)},
@@ -180,7 +183,7 @@ func TestTheMonth(t *testing.T) {
 // undoOfDeletion returns the commands with which the guide undoes the deletion of a file, as one line for the shell.
 func undoOfDeletion(t *testing.T, page string) string {
 	t.Helper()
-	found := regexp.MustCompile("To undo the deletion, run `(.*?)`, `(.*?)` and `(.*?)`").FindStringSubmatch(page)
+	found := regexp.MustCompile("To undo `dapple did delete`, run `(.*?)`, `(.*?)` and `(.*?)`").FindStringSubmatch(page)
 	require.NotNil(t, found)
 	return strings.Join(found[1:], "; ")
 }

@@ -152,8 +152,7 @@ func TestConsoleSessions(t *testing.T) {
 			t.Skipf("%s is not here", tool)
 		}
 	}
-	program, err := testrun.Program(t.TempDir())
-	require.NoError(t, err)
+	program := sharedProgram(t)
 	check := func(t *testing.T, urls []string, lines []line) {
 		for i, printed := range play(t, program, urls, lines) {
 			checkPrinted(t, lines[i], printed)

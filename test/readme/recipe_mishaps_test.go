@@ -260,8 +260,7 @@ func (k *killer) countKills() int {
 // The node that is cut off still lists rules that keep the copies for good.
 func TestFreeBelievesNoCutOffNode(t *testing.T) {
 	testrun.Slow(t)
-	program, err := testrun.Program(t.TempDir())
-	require.NoError(t, err)
+	program := sharedProgram(t)
 	b := newBench(t, program, 3)
 	b.run(append(setUpLab(b.top+"/nas"), line{command: `dapple rule move $RULE '(*)\DATA\in_place'; dapple free 'data/day2/a summary' --yes`})...)
 	require.NoFileExists(t, b.top+"/data/day2/a summary", b.printed)

@@ -66,8 +66,7 @@ var everyMishap = flag.Bool("every-mishap", false, "combine each pair of recipes
 // content that the user has not deleted. Two pairs meet every mishap. At full size, the others take the mishaps in turn.
 func TestRecipesInEveryOrderOfTwo(t *testing.T) {
 	testrun.Slow(t)
-	program, err := testrun.Program(t.TempDir())
-	require.NoError(t, err)
+	program := sharedProgram(t)
 	page, err := os.ReadFile(filepath.Join("../..", monthGuide))
 	require.NoError(t, err)
 	recipes := []string{editing, renaming, deleting, dying, freeing}
@@ -89,8 +88,7 @@ func TestRecipesInEveryOrderOfTwo(t *testing.T) {
 
 func TestRenameKeepsOldNamesUntilTheNewOnesAreCopied(t *testing.T) {
 	testrun.Slow(t)
-	program, err := testrun.Program(t.TempDir())
-	require.NoError(t, err)
+	program := sharedProgram(t)
 	page, err := os.ReadFile(filepath.Join("../..", monthGuide))
 	require.NoError(t, err)
 	for name, obstacle := range map[string]struct{ begin, end string }{
@@ -112,8 +110,7 @@ func TestRenameKeepsOldNamesUntilTheNewOnesAreCopied(t *testing.T) {
 
 func TestRenameKeepsOldNamesIfTheNewCopiesAreGone(t *testing.T) {
 	testrun.Slow(t)
-	program, err := testrun.Program(t.TempDir())
-	require.NoError(t, err)
+	program := sharedProgram(t)
 	page, err := os.ReadFile(filepath.Join("../..", monthGuide))
 	require.NoError(t, err)
 	nas, recipe := t.TempDir(), new(lab).follow(string(page), renaming)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"regexp"
 	"runtime"
 	"runtime/debug"
 	"strings"
@@ -136,13 +137,14 @@ func (s *hoardServer) requireOthersSucceed() {
 }
 
 func (s *hoardServer) hasEnded(outcome string) bool {
-	return strings.Contains(s.Logs.String(), `route="GET /hoard" account=ann`) && strings.Contains(s.Logs.String(), "outcome="+outcome)
+	return regexp.MustCompile(`route="GET /hoard" account=ann .*outcome=` + outcome).MatchString(s.Logs.String())
 }
 
 // serveOthersUntil checks the other requests until a hoarder has ended with an outcome, and once more afterwards.
-func (s *hoardServer) serveOthersUntil(outcome string) {
+func (s *hoardServer) serveOthersUntil(outcome string, beforeEach func()) {
 	for end := time.Now().Add(3 * time.Minute); !s.hasEnded(outcome) && !s.t.Failed(); s.requireOthersSucceed() {
 		require.True(s.t, time.Now().Before(end), "no hoarder was %s:\n%s", outcome, s.Logs.String())
+		beforeEach()
 	}
 	s.requireOthersSucceed()
 }
@@ -157,17 +159,19 @@ func TestHoardersKillNoNode(t *testing.T) {
 			assert.NotEqual(t, 200, status)
 		})
 	}
-	s.serveOthersUntil("refused")
+	s.serveOthersUntil("refused", func() {})
 	t.Logf("the hoarders held up to %d MiB", s.peak.Load()>>20)
 }
 
 func TestHoardersWithSlowClientsStopNoOtherAccount(t *testing.T) {
 	s := newHoardServer(t)
-	for range 32 {
-		conn := apitest.RawRequest(t, s.url, "GET /hoard?keep=20&flood=1 HTTP/1.1\r\nHost: x\r\nX-Rucio-Auth-Token: as-ann\r\n\r\n")
-		defer conn.Close()
+	addHoarder := func() {
+		apitest.RawRequest(t, s.url, "GET /hoard?keep=20&flood=1 HTTP/1.1\r\nHost: x\r\nX-Rucio-Auth-Token: as-ann\r\n\r\n")
 	}
-	s.serveOthersUntil("cut")
+	for range 32 {
+		addHoarder()
+	}
+	s.serveOthersUntil("cut", addHoarder) // those that remain after the first refusals may fit
 	require.NotContains(t, s.Logs.String(), `lack of memory" route="GET /list"`)
 	t.Logf("the hoarders held up to %d MiB", s.peak.Load()>>20)
 }

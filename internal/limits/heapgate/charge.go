@@ -7,16 +7,16 @@ import (
 	"time"
 )
 
-// account is an account that has reads at the gate.
+// account is an account that has reads at the gate, or has had some since the last measurement.
 type account struct {
-	reads int
+	reads, mostReads int // now, and since the heap became tight
 	// charge is how much the heap has grown while the account was reading, in bytes. The account that holds the memory
-	// was reading during all of its growth, so no bystander has a larger charge.
+	// was reading during its growth, so a bystander's charge is rarely larger.
 	charge int64
 	// sureCharge is the part of charge that no other work can have caused.
 	sureCharge int64
-	// chargedFrom is the gate's Mark since which the account has been charged for every change.
-	chargedFrom int64
+	// firstSteps is the most growth that reads may have caused before they arrived, since the last measurement.
+	firstSteps int64
 	// hasRun and hasLost say whether a read has run, or has left, since the last measurement.
 	hasRun, hasLost bool
 	// turnTime is how long the account has had the turn since it went to the end of the queue, which sets hadTurn.
@@ -31,13 +31,14 @@ func (g *Gate) excess(live int64) int64 { return max(live-g.levels.usual, 0) }
 // Mark returns the value for Read.Mark of a read that begins now. It never waits.
 func (g *Gate) Mark() int64 { return g.growth.Load() }
 
-// chargeFirstStep charges a read's account for the growth before the read met the gate. The first steps of many reads
-// can fill the heap, and only bystanders would have been charged for that.
+// chargeFirstStep charges an arriving read for the growth since it began, and later for what no collection has seen yet.
+// The first steps of many reads can fill the heap. The charge is small, because one step holds little.
 func (g *Gate) chargeFirstStep(r *Read) {
 	a := r.owner
-	missed := min(max(a.chargedFrom-r.Mark, 0), g.excess(g.live)-a.charge)
-	a.charge, a.sureCharge = a.charge+missed, a.sureCharge+missed
-	a.chargedFrom, a.hasRun = min(a.chargedFrom, r.Mark), true
+	seen := min(g.Mark()-r.Mark, g.levels.firstStep, g.excess(g.live)-a.charge)
+	a.charge += seen
+	a.sureCharge += seen
+	a.firstSteps += g.levels.firstStep - seen
 }
 
 // measure settles the charges if a collection has ended since the last call.
@@ -54,25 +55,26 @@ func (g *Gate) settle(live int64) {
 	worked := g.worked.Load()
 	isSure := worked == g.workedBefore
 	g.workedBefore = worked - g.working.Load()
-	if isSure && len(g.accounts) > 0 {
-		g.growth.Add(change)
+	if isSure {
+		g.growth.Add(max(change, 0))
 	}
 	for _, a := range g.accounts {
 		isAffected := a.hasRun
 		if change < 0 && g.hasLost {
 			isAffected = a.hasLost
 		}
-		if isAffected {
-			a.charge = max(a.charge+change, 0)
-		} else {
-			a.chargedFrom = g.Mark()
+		share := change
+		if !isAffected {
+			share = min(max(change, 0), a.firstSteps)
 		}
-		if isAffected && isSure {
-			a.sureCharge = max(a.sureCharge+change, 0)
+		if isSure {
+			a.sureCharge = max(a.sureCharge+share, 0)
 		}
-		a.charge = min(a.charge, excess)
-		a.sureCharge, a.hasRun, a.hasLost = min(a.sureCharge, a.charge), false, false
+		a.charge = min(max(a.charge+share, 0), excess)
+		a.sureCharge = min(a.sureCharge, a.charge)
+		a.hasRun, a.hasLost, a.firstSteps = false, false, 0
 	}
+	maps.DeleteFunc(g.accounts, func(_ string, a *account) bool { return a.reads == 0 })
 	g.live, g.hasLost = live, false
 	if len(g.reads) == 1 && live < g.levels.tight && !g.isBusy() && !g.isCopying { // earlier company has filled nothing
 		g.reads[0].hadCompany, g.reads[0].worked = false, worked
@@ -95,8 +97,9 @@ func (g *Gate) areReadsToBlame(charge func(*account) int64) bool {
 	return sum > g.levels.guilty
 }
 
-// heaviest returns the account with the largest charge, and the bytes that its reads have taken in. Charges are close
-// if the heap has filled before turns could separate them. That takes many reads at once, so their number decides then.
+// heaviest returns the account whose reads must end, and the bytes that they have taken in. Charges within an eighth of
+// the largest show that the heap has filled before turns could separate the accounts. That takes many reads at once,
+// so their number decides among those accounts.
 func (g *Gate) heaviest(charge func(*account) int64) (heaviest *account, bytes int64) {
 	taken := map[*account]int64{}
 	var largest int64
@@ -106,7 +109,7 @@ func (g *Gate) heaviest(charge func(*account) int64) (heaviest *account, bytes i
 	}
 	suspects := slices.DeleteFunc(slices.Collect(maps.Keys(taken)), func(a *account) bool { return charge(a) < largest/8*7 })
 	heaviest = slices.MaxFunc(suspects, func(a, b *account) int {
-		return cmp.Or(cmp.Compare(a.reads, b.reads), cmp.Compare(charge(a), charge(b)), cmp.Compare(taken[a], taken[b]))
+		return cmp.Or(cmp.Compare(a.mostReads, b.mostReads), cmp.Compare(charge(a), charge(b)), cmp.Compare(taken[a], taken[b]))
 	})
 	return heaviest, taken[heaviest]
 }

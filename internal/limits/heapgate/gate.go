@@ -42,7 +42,7 @@ type Gate struct {
 	outcomes *prometheus.CounterVec
 	// working counts the calls of Work that are in progress, and worked all so far. Both omit brief ones.
 	working, worked atomic.Int64
-	// growth is the sum of the heap's changes that reads were at the gate for, and that no other work can have caused.
+	// growth is the sum of the heap's increases that no other work can have caused.
 	growth atomic.Int64
 
 	mu       sync.Mutex
@@ -127,13 +127,14 @@ func (g *Gate) isCrowdedFor(a *account) bool {
 func (g *Gate) add(r *Read) {
 	g.measure()
 	if r.owner = g.accounts[r.account]; r.owner == nil {
-		r.owner = &account{chargedFrom: g.Mark()}
+		r.owner = &account{}
 		g.accounts[r.account] = r.owner
 	}
 	r.owner.reads++
-	g.chargeFirstStep(r)
+	r.owner.mostReads = max(r.owner.mostReads, r.owner.reads)
 	r.worked, r.hadCompany = g.worked.Load(), g.isBusy()
-	if len(g.reads) > 0 {
+	if len(g.reads) > 0 { // at an empty gate, the last measurement may be old, and no bystander is charged
+		g.chargeFirstStep(r)
 		r.hadCompany, g.reads[0].hadCompany = true, true // any other reads have had company already
 	}
 	g.reads = append(g.reads, r)
@@ -143,18 +144,21 @@ func (g *Gate) add(r *Read) {
 	}
 }
 
-// remove takes a read out of the queue. An account without reads holds no memory, and so loses its charge.
+// remove takes a read out of the queue. While others read, an account without reads keeps its charge until the next
+// measurement. Its retry could otherwise fill the freed memory unnoticed.
 func (g *Gate) remove(r *Read) {
 	g.measure()
 	if g.isHeavy(r.owner) {
 		g.hasLost, r.owner.hasLost = true, true
 	}
-	if r.owner.reads--; r.owner.reads == 0 {
-		delete(g.accounts, r.account)
-		if g.turn.of == r.owner {
-			g.turn = turn{}
-		}
+	if r.owner.reads--; r.owner.reads == 0 && g.turn.of == r.owner {
+		g.turn = turn{}
 	}
-	g.reads = slices.DeleteFunc(g.reads, func(other *Read) bool { return other == r })
+	if g.live < g.levels.tight {
+		r.owner.mostReads = r.owner.reads
+	}
+	if g.reads = slices.DeleteFunc(g.reads, func(other *Read) bool { return other == r }); len(g.reads) == 0 {
+		clear(g.accounts)
+	}
 	r.owner = nil
 }

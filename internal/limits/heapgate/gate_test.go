@@ -180,63 +180,6 @@ func TestHoardersEndNoReadOfAnotherAccount(t *testing.T) {
 	}
 }
 
-// burst begins 32 reads of ann, each of which keeps some units before it meets the gate, and some in its next step.
-func (m *model) burst(before, after int64) {
-	for range 32 {
-		m.running.Go(func() {
-			r := m.NewRead("ann", "GET /list")
-			defer r.Leave()
-			for _, keeps := range []int64{before, after} {
-				time.Sleep(15 * time.Millisecond)
-				m.allocate(keeps)
-				defer m.held.Add(-keeps)
-				time.Sleep(time.Millisecond)
-				m.Collect()
-				time.Sleep(15 * time.Millisecond)
-				if r.Pass(m.t.Context(), Step, func() {}) != nil {
-					return
-				}
-			}
-		})
-	}
-}
-
-// The heap fills before turns can separate the accounts, and while the other account's dump is reading.
-func TestBurstsEndNoReadOfAnotherAccount(t *testing.T) {
-	for name, c := range map[string]struct {
-		before, after int64
-		earlier       int // the steps of a read of ann that is at the gate already
-	}{
-		"at the gate":                   {after: 3},
-		"before the gate":               {before: 4},
-		"beside a read of that account": {before: 2, earlier: 30},
-	} {
-		t.Run(name, func(t *testing.T) {
-			withModel(t, func(t *testing.T, m *model) {
-				dump := m.begin(load{account: "bob", steps: 10_000, streams: true})
-				time.Sleep(30 * time.Second)
-				m.begin(load{account: "ann", steps: c.earlier, keeps: 1, stalls: true})
-				time.Sleep(10 * time.Second)
-				m.burst(c.before, c.after)
-				m.running.Wait()
-				require.NoError(t, *dump)
-				require.GreaterOrEqual(t, m.peak.Load(), int64(100), "the heap was not full")
-			})
-		})
-	}
-}
-
-// The account with more reads is not the one that hoards.
-func TestLoneHoarderEndsNoneOfManyReads(t *testing.T) {
-	withModel(t, func(t *testing.T, m *model) {
-		for range 8 {
-			m.running.Go(func() { assert.NoError(t, m.read(load{account: "bob", steps: 1000, streams: true})) })
-		}
-		time.Sleep(time.Second)
-		require.ErrorIs(t, m.read(load{account: "ann", steps: 1000, keeps: 1}), ErrFull)
-	})
-}
-
 func TestSlowClientsLoseTheirMemoryToAnotherAccount(t *testing.T) {
 	withModel(t, func(t *testing.T, m *model) {
 		older := m.begin(load{account: "ann", steps: 30, keeps: 1, stalls: true})

@@ -40,10 +40,11 @@ type levels struct {
 	busyFull int64 // replaces full while other work runs
 	ceiling  int64 // replaces full for a read that is alone
 
-	overflow int64 // the size, including garbage, at which the gate forces a collection
-	heavy    int64 // the charge from which an account is heavy
-	guilty   int64 // the sum of all charges above which it helps to end reads
-	tooLarge int64 // the charge without which no read is called too large
+	overflow  int64 // the size, including garbage, at which the gate forces a collection
+	heavy     int64 // the charge from which an account is heavy
+	firstStep int64 // the most that a read is charged for its time before the gate; one such charge is not heavy
+	guilty    int64 // the sum of all charges above which it helps to end reads
+	tooLarge  int64 // the charge without which no read is called too large
 }
 
 func newLevels(limit, store int64) levels {
@@ -60,7 +61,7 @@ func newLevels(limit, store int64) levels {
 	eighths := func(n int64) int64 { return base + room/8*n }
 	return levels{
 		usual: eighths(1), tight: eighths(2), full: eighths(6), busyFull: eighths(8), ceiling: eighths(9), overflow: eighths(10),
-		heavy: room / 32, guilty: room / 8, tooLarge: room / 2,
+		heavy: room / 32, firstStep: room / 33, guilty: room / 8, tooLarge: room / 2,
 	}
 }
 

@@ -23,7 +23,10 @@ func (g *Gate) isBehind(r *Read, now time.Time, waited time.Duration) bool {
 	if g.turn.of == nil && g.nextInTurn(now) == r && !g.isUnsettledFor(r.owner) {
 		g.turn = turn{of: r.owner, began: now, charge: r.owner.charge}
 	}
-	return g.turn.of != r.owner || g.runner(now) != r && (!r.Begun || waited < trickle)
+	if g.turn.of != r.owner || g.hasOtherHeavyRun(r.owner) { // a bystander may have become heavy during the turn
+		return true
+	}
+	return g.runner(now) != r && (!r.Begun || waited < trickle)
 }
 
 // runner returns the first read of the turn's account that is not waiting for its client, or nil.
@@ -52,15 +55,20 @@ func (g *Gate) nextInTurn(now time.Time) (next *Read) {
 
 // isUnsettledFor reports whether the next collection would mix an account's growth with that of another heavy one.
 func (g *Gate) isUnsettledFor(next *account) bool {
+	return g.hasOtherHeavyRun(next) || g.hasLost && !next.hasLost
+}
+
+// hasOtherHeavyRun reports whether another heavy account has run since the last measurement.
+func (g *Gate) hasOtherHeavyRun(own *account) bool {
 	for _, a := range g.accounts {
-		if a != next && a.hasRun && g.isHeavy(a) {
+		if a != own && a.hasRun && g.isHeavy(a) {
 			return true
 		}
 	}
-	return g.hasLost && !next.hasLost
+	return false
 }
 
-// advanceTurn ends the turn of an account that no longer uses it, or has had it for long.
+// advanceTurn ends the turn of an account that no longer uses it, needs a collection first, or has had it for long.
 func (g *Gate) advanceTurn(now time.Time) {
 	owner := g.turn.of
 	if owner == nil {
@@ -74,7 +82,7 @@ func (g *Gate) advanceTurn(now time.Time) {
 		}
 		g.moveToEnd(func(r *Read) bool { return r.owner == owner })
 		g.turn, owner.turnTime, owner.hadTurn = turn{}, 0, true
-	case runner == nil, !g.isHeavy(owner): // it keeps its place in the queue for the rest of its time
+	case runner == nil, !g.isHeavy(owner), g.hasOtherHeavyRun(owner): // it keeps its place in the queue for the rest of its time
 		g.turn, owner.turnTime = turn{}, used
 	}
 }

@@ -3,6 +3,7 @@ package system
 import (
 	"bytes"
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -55,11 +56,11 @@ func TestDiskNearlyFull(t *testing.T) {
 	ballast := filepath.Join(p.dir, "ballast")
 	require.NoError(t, os.WriteFile(ballast, bytes.Repeat([]byte("x"), free-100*mib), 0o600))
 	status, answer := http.StatusCreated, []byte(nil)
-	for i, end := 0, time.Now().Add(patience); status == http.StatusCreated; i++ {
+	for end := time.Now().Add(patience); status == http.StatusCreated; {
 		require.True(t, time.Now().Before(end), "writes are never refused")
 		names := make([]string, 500)
 		for j := range names {
-			names[j] = fmt.Sprintf("file-%d-%d", i, j)
+			names[j] = rand.Text() + rand.Text() // the node would compress regular names to almost nothing
 		}
 		var err error
 		status, answer, err = root.do(t.Context(), http.MethodPost, "/replicas", registration("FULL", "full", names...))

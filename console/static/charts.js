@@ -28,10 +28,11 @@ const kinds = {
 };
 
 // seriesOf returns the values of a line for all samples but the first. A restart of the node leaves a gap.
+// So do two samples of the same moment, because they give no rate.
 function seriesOf(line) {
   return samples.slice(1).map((now, i) => {
-    const last = samples[i];
-    const gap = now.time - last.time > longestStep || now.writes < last.writes || now.reads < last.reads;
+    const last = samples[i], step = now.time - last.time;
+    const gap = step <= 0 || step > longestStep || now.writes < last.writes || now.reads < last.reads;
     return gap ? null : line(now, last);
   });
 }

@@ -86,4 +86,7 @@ func testCharts(t *testing.T, s *site) {
 	point("pointerleave", 0)
 	require.Equal(t, "20 /s", ask[string](b, caption))
 	require.Zero(t, ask[int](b, writes+".querySelectorAll('circle').length"))
+
+	repeated := ask[string](b, "(samples.push(samples.at(-1)), drawCharts(), "+writes+".querySelector('.curve').getAttribute('d'))")
+	require.NotContains(t, repeated, "NaN", "two samples may have the same time")
 }

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/internal/testkit/testnode"
@@ -175,7 +176,9 @@ func (c *cluster) start() {
 func (c *cluster) waitReady(nodes ...*process) {
 	c.t.Helper()
 	for _, p := range nodes {
-		require.Eventually(c.t, func() bool { return p.ready() }, patience, 50*time.Millisecond, "%s is not ready", p.name)
+		require.EventuallyWithT(c.t, func(t *assert.CollectT) {
+			assert.NoError(t, p.checkReady())
+		}, patience, 50*time.Millisecond, "%s is not ready", p.name)
 	}
 }
 
@@ -203,6 +206,8 @@ func (p *process) awaitSnapshot() {
 		patience, 50*time.Millisecond, "%s has installed no snapshot", p.name)
 }
 
-func (p *process) ready() bool {
-	return testnode.Ready(context.Background(), http.DefaultClient, p.url())
+func (p *process) ready() bool { return p.checkReady() == nil }
+
+func (p *process) checkReady() error {
+	return testnode.CheckReady(context.Background(), http.DefaultClient, p.url())
 }

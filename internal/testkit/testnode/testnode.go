@@ -5,6 +5,7 @@ package testnode
 import (
 	"context"
 	"fmt"
+	"io"
 	"net/http"
 	"os"
 	"os/exec"
@@ -100,32 +101,40 @@ const pollPause = 20 * time.Millisecond
 
 // AwaitReady waits until the node at a URL is ready. It fails if the process exits or ctx ends first.
 func (p *Process) AwaitReady(ctx context.Context, url string) error {
-	for !Ready(ctx, p.Client, url) {
+	for reason := CheckReady(ctx, p.Client, url); reason != nil; reason = CheckReady(ctx, p.Client, url) {
 		select {
 		case <-time.After(pollPause):
 		case <-p.Exited:
 			return p.Gone()
 		case <-ctx.Done():
-			return fmt.Errorf("%s is not ready: %w; %s ends with:\n%s", url, ctx.Err(), p.log, Tail(p.log))
+			return fmt.Errorf("%s is not ready: %w: %w; %s ends with:\n%s", url, ctx.Err(), reason, p.log, Tail(p.log))
 		}
 	}
 	return nil
 }
 
-// Ready reports whether the node at a URL says within five seconds that it is ready.
-func Ready(ctx context.Context, client *http.Client, url string) bool {
+// CheckReady returns nil if the node at a URL says within five seconds that it is ready. Otherwise it returns the
+// node's reason, or why the node did not respond.
+func CheckReady(ctx context.Context, client *http.Client, url string) error {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url+"/readyz", nil)
 	if err != nil {
-		return false
+		return err
 	}
 	response, err := client.Do(request)
 	if err != nil {
-		return false
+		return err
 	}
 	defer response.Body.Close()
-	return response.StatusCode == http.StatusOK
+	if response.StatusCode == http.StatusOK {
+		return nil
+	}
+	body, err := io.ReadAll(response.Body)
+	if err != nil {
+		return err
+	}
+	return fmt.Errorf("%s: %s", response.Status, body)
 }
 
 // Tail returns the end of a log file.

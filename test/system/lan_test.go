@@ -42,7 +42,6 @@ func newHosts(t *testing.T, n int, extra ...string) *lan {
 	onlyLong(t)
 	number := int(lans.Add(1))
 	id := fmt.Sprintf("dapple-%d-%d", os.Getpid(), number)
-	prefix := fmt.Sprintf("10.%d.%d.", 200+number%50, os.Getpid()%250)
 	c := newCluster(t, n, extra...)
 	hub := id + "-hub"
 	addHost(t, hub)
@@ -55,8 +54,9 @@ func newHosts(t *testing.T, n int, extra ...string) *lan {
 	}
 	own := fmt.Sprintf("dt%d-%d", os.Getpid()%1_000_000, number)
 	plug("test", own)
-	command(t, "ip", "address", "add", prefix+"254/24", "dev", own)
 	command(t, "ip", "link", "set", own, "up")
+	prefix := claimSubnet(t, own, number)
+	command(t, "ip", "address", "add", prefix+"254/24", "dev", own, "noprefixroute")
 	var join []string
 	for i, p := range c.nodes {
 		p.host = fmt.Sprintf("%s-%s", id, p.name)
@@ -73,6 +73,22 @@ func newHosts(t *testing.T, n int, extra ...string) *lan {
 		p.join = join
 	}
 	return &lan{cluster: c}
+}
+
+// claimSubnet routes a free subnet to a link of the test's host, and returns the prefix of its addresses. The kernel
+// refuses a second route to a subnet, so no other run gets the packets, nor the links that a killed run has left.
+func claimSubnet(t *testing.T, link string, number int) (prefix string) {
+	t.Helper()
+	for third := range 256 {
+		prefix = fmt.Sprintf("10.%d.%d.", 200+number%50, third)
+		out, err := exec.Command("ip", "route", "add", prefix+"0/24", "dev", link).CombinedOutput()
+		if err == nil {
+			return prefix
+		}
+		require.Contains(t, string(out), "File exists", "ip route add: %v", err)
+	}
+	require.FailNow(t, "no subnet is free: delete the namespaces dapple-* that 'ip netns' lists")
+	return ""
 }
 
 // begin starts the nodes, and waits until all of them vote.

@@ -73,6 +73,9 @@ func (g *Gate) settle(live int64) {
 		a.charge = min(max(a.charge+share, 0), excess)
 		a.sureCharge = min(a.sureCharge, a.charge)
 		a.hasRun, a.hasLost, a.firstSteps = false, false, 0
+		if g.live < g.levels.tight {
+			a.mostReads = a.reads
+		}
 	}
 	maps.DeleteFunc(g.accounts, func(_ string, a *account) bool { return a.reads == 0 })
 	g.live, g.hasLost = live, false

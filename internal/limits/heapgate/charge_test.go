@@ -86,15 +86,25 @@ func TestBurstsEndNoReadOfAnotherAccount(t *testing.T) {
 // The heap holds memory that no read is charged for, and the burst fills the rest between two collections.
 func TestEarlierAndLaterListsCostADumpNothingInABurst(t *testing.T) {
 	const burstAt = 30 * time.Second
-	for name, starts := range map[string][]time.Duration{
-		"many lists long before":            slices.Repeat([]time.Duration{time.Second}, 40),
-		"a list that begins with the burst": {burstAt + 30*time.Millisecond},
+	many := slices.Repeat([]time.Duration{time.Second}, 40)
+	for name, c := range map[string]struct {
+		starts  []time.Duration
+		passing int64 // the units that other work holds at first, and frees before the burst
+	}{
+		"many lists long before":            {starts: many},
+		"many lists in a tight heap":        {starts: many, passing: 8},
+		"a list that begins with the burst": {starts: []time.Duration{burstAt + 30*time.Millisecond}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			withModel(t, func(t *testing.T, m *model) {
-				m.allocate(14)
+				m.allocate(14 + c.passing)
+				m.Collect()
+				time.AfterFunc(burstAt/2, func() {
+					m.held.Add(-c.passing)
+					m.Collect()
+				})
 				dump := m.begin(load{account: "bob", steps: 10_000, streams: true})
-				lists := group{account: "bob", starts: starts, steps: 10, step: 90 * time.Millisecond}.run(m)
+				lists := group{account: "bob", starts: c.starts, steps: 10, step: 90 * time.Millisecond}.run(m)
 				group{
 					account: "ann", starts: slices.Repeat([]time.Duration{burstAt}, 32), steps: 1000, step: 33 * time.Millisecond,
 					keeps: 3, collects: true,

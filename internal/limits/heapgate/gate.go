@@ -154,9 +154,6 @@ func (g *Gate) remove(r *Read) {
 	if r.owner.reads--; r.owner.reads == 0 && g.turn.of == r.owner {
 		g.turn = turn{}
 	}
-	if g.live < g.levels.tight {
-		r.owner.mostReads = r.owner.reads
-	}
 	if g.reads = slices.DeleteFunc(g.reads, func(other *Read) bool { return other == r }); len(g.reads) == 0 {
 		clear(g.accounts)
 	}

@@ -101,7 +101,15 @@ const pollPause = 20 * time.Millisecond
 
 // AwaitReady waits until the node at a URL is ready. It fails if the process exits or ctx ends first.
 func (p *Process) AwaitReady(ctx context.Context, url string) error {
-	for reason := CheckReady(ctx, p.Client, url); reason != nil; reason = CheckReady(ctx, p.Client, url) {
+	var reason error
+	for {
+		err := CheckReady(ctx, p.Client, url)
+		if err == nil {
+			return nil
+		}
+		if reason == nil || ctx.Err() == nil { // a request that ctx has ended says nothing of the node
+			reason = err
+		}
 		select {
 		case <-time.After(pollPause):
 		case <-p.Exited:
@@ -110,7 +118,6 @@ func (p *Process) AwaitReady(ctx context.Context, url string) error {
 			return fmt.Errorf("%s is not ready: %w: %w; %s ends with:\n%s", url, ctx.Err(), reason, p.log, Tail(p.log))
 		}
 	}
-	return nil
 }
 
 // CheckReady returns nil if the node at a URL says within five seconds that it is ready. Otherwise it returns the

@@ -209,10 +209,12 @@ func TestFullFollowers(t *testing.T) {
 	require.Equal(t, health.Full, s.Grade)
 
 	stalls, later := watch.NewStalls(leader.watch, 1), time.Now().Add(time.Hour)
-	stalls.Peers[raft.ServerID(id)] = &watch.Stall{Match: 1 << 40, Moved: later.Add(-time.Minute), Restarts: 1}
-	eventually(t, func() bool { return leader.watch.Polls.Get(id).OK }, "%s does not answer", full[0])
-	stalls.LookAt(t.Context(), later, raft.Server{ID: raft.ServerID(id)}, 1<<41)
-	require.Equal(t, 2, stalls.Peers[raft.ServerID(id)].Restarts)
+	eventually(t, func() bool { // a missed poll resets the stall
+		stall := &watch.Stall{Match: 1 << 40, Moved: later.Add(-time.Minute), Restarts: 1}
+		stalls.Peers[raft.ServerID(id)] = stall
+		stalls.LookAt(t.Context(), later, raft.Server{ID: raft.ServerID(id)}, 1<<41)
+		return stall.Restarts == 2
+	}, "the leader does not look for a successor")
 	require.Equal(t, raft.Leader, leader.core.Raft().State())
 }
 

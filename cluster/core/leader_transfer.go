@@ -154,15 +154,3 @@ func (c *Core) askIfLeader(ctx context.Context, id string) bool {
 	code, err := c.AskMember(ctx, id, MethodStatus, nil, &struct{}{})
 	return err == nil && code == command.CodeOK
 }
-
-// awaitFuture waits for a future and returns its error, or the error of ctx if that ends first.
-func awaitFuture(ctx context.Context, f raft.Future) error {
-	done := make(chan error, 1)
-	go func() { done <- f.Error() }()
-	select {
-	case err := <-done:
-		return err
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}

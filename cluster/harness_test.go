@@ -24,8 +24,7 @@ import (
 
 func TestMain(m *testing.M) {
 	testrun.AtOnce(8)
-	// Raft never answers what lay in its channels when it was stopped.
-	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("github.com/hashicorp/raft.(*deferError).Error"))
+	goleak.VerifyTestMain(m)
 }
 
 // fleet is some nodes in this process, on loopback ports, with a network that the test disturbs.

@@ -4,6 +4,7 @@ import (
 	"runtime/debug"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -27,6 +28,8 @@ func TestDeposedLeaderMixesTwoLogs(t *testing.T) {
 		time.Sleep(700 * time.Millisecond)
 		w.set(false, []string{old.name}, three...)
 		second, resume := old.raft.LastIndex()+2, make(chan struct{})
+		release := sync.OnceFunc(func() { close(resume) })
+		defer release() // or a failed test could not stop the old leader
 		old.log.reading.Store(new(func(index uint64) {
 			if index == second && strings.Contains(string(debug.Stack()), "setNewLogs") {
 				<-resume
@@ -43,7 +46,7 @@ func TestDeposedLeaderMixesTwoLogs(t *testing.T) {
 		require.NoError(t, next.raft.Apply([]byte("third"), 0).Error())
 		w.set(true, []string{old.name}, next.name)
 		w.await("the old leader follows", func() bool { return slices.Contains(old.has(), "third") })
-		close(resume)
+		release()
 		time.Sleep(300 * time.Millisecond)
 
 		other := without(three, next.name)[0]

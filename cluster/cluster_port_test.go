@@ -98,13 +98,22 @@ func (k *keyed) checked(name string) int {
 // outsider returns the transport of a process that is not a member. With the key, it passes the
 // handshake.
 func (k *keyed) outsider(name string, id transport.ClusterID, withKey bool) *transport.Transport {
-	cfg := transport.Config{Listen: "127.0.0.1:0", Name: name}
+	cfg := transport.Config{Name: name}
 	if withKey {
 		var err error
 		cfg.Key, err = transport.OpenKeyFile(k.path)
 		require.NoError(k.t, err)
 	}
-	return outsider(k.t, cfg, id)
+	return k.attach(cfg, id)
+}
+
+// attach returns the transport of an outsider on the fleet's network.
+func (f *fleet) attach(cfg transport.Config, id transport.ClusterID) *transport.Transport {
+	cfg.Listen = "127.0.0.1:0"
+	if f.wide != nil {
+		cfg.Hook, cfg.Listener = f.wide, f.wide.listen(cfg.Listen)
+	}
+	return outsider(f.t, cfg, id)
 }
 
 func outsider(t testing.TB, cfg transport.Config, id transport.ClusterID) *transport.Transport {

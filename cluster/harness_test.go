@@ -36,6 +36,7 @@ type fleet struct {
 	nodes map[string]*member
 	names []string
 	tweak func(*Config)
+	wide  *wideNetwork // takes the place of the ports and of net, if set
 }
 
 type member struct {
@@ -103,6 +104,9 @@ func (f *fleet) config(name string) Config {
 	}
 	if os.Getenv("DAPPLE_TEST_LOG") != "" {
 		cfg.Logger = slog.New(slog.NewTextHandler(os.Stderr, nil)).With("node", name)
+	}
+	if f.wide != nil {
+		cfg.Hook, cfg.Listener = f.wide, f.wide.listen(cfg.ClusterAddr)
 	}
 	if f.tweak != nil {
 		f.tweak(&cfg)

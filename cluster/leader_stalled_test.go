@@ -8,7 +8,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus/testutil"
@@ -39,14 +38,13 @@ type stallingOptions struct {
 func withStalling(t *testing.T, o stallingOptions, test func(t *testing.T, s *stalling)) {
 	testrun.Slow(t)
 	t.Parallel()
-	synctest.Test(t, func(t *testing.T) {
-		t.Cleanup(func() { time.Sleep(time.Minute) }) // packets are in flight
-		network := &wideNetwork{roundTrip: max(o.roundTrip, time.Millisecond)}
+	simulate(t, func(t *testing.T) {
 		s := &stalling{fleet: newFleet(t, []string{"a", "b", "c", "d", "e"}[:max(o.nodes, 3)]...), disks: map[string]*slowDisk{}}
+		s.wide = &wideNetwork{roundTrip: max(o.roundTrip, time.Millisecond)}
 		s.tweak = func(c *Config) {
 			disk := &slowDisk{}
 			s.disks[c.NodeID] = disk
-			c.Hook, c.Listener, c.Timing = network, network.listen(c.ClusterAddr), core.Timing{}
+			c.Timing = core.Timing{}
 			c.Logger = slog.New(slog.NewTextHandler(&s.log, nil)).With("node", c.NodeID)
 			c.BeforeSync = func() { _ = disk.write() }
 			if o.tweak != nil {

@@ -99,6 +99,14 @@ func (l *pipeListener) Accept() (net.Conn, error) {
 func (l *pipeListener) Close() error { close(l.closed); return nil }
 func (*pipeListener) Addr() net.Addr { return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1)} }
 
+// simulate runs a test with a simulated clock, so that a busy machine causes no election. The test must set fleet.wide.
+func simulate(t *testing.T, test func(t *testing.T)) {
+	synctest.Test(t, func(t *testing.T) {
+		t.Cleanup(func() { time.Sleep(time.Minute) }) // packets are in flight
+		test(t)
+	})
+}
+
 // Nodes that are 400 ms apart and sync for 300 ms form a cluster, forward, confirm reads, change
 // members and find a copy of a folder. The clock is simulated.
 func TestCallsOverLongRoundTrips(t *testing.T) {
@@ -107,14 +115,12 @@ func TestCallsOverLongRoundTrips(t *testing.T) {
 	for _, security := range []string{"key", "certificates"} {
 		t.Run(security, func(t *testing.T) {
 			t.Parallel()
-			synctest.Test(t, func(t *testing.T) {
-				t.Cleanup(func() { time.Sleep(time.Minute) }) // packets are in flight
-				network := &wideNetwork{roundTrip: 400 * time.Millisecond}
+			simulate(t, func(t *testing.T) {
 				m := newMoving(t, security, "a", "b", "c")
+				m.wide = &wideNetwork{roundTrip: 400 * time.Millisecond}
 				secure := m.tweak
 				m.tweak = func(c *Config) {
 					secure(c)
-					c.Hook, c.Listener = network, network.listen(c.ClusterAddr)
 					c.Timing = core.Timing{} // the defaults
 					c.RefuseAppend = func() error { time.Sleep(600 * time.Millisecond); return nil }
 				}
@@ -156,14 +162,13 @@ func TestDistantMembersRotateAddresses(t *testing.T) {
 	for _, security := range []string{"key", "certificates"} {
 		t.Run(security, func(t *testing.T) {
 			t.Parallel()
-			synctest.Test(t, func(t *testing.T) {
-				t.Cleanup(func() { time.Sleep(time.Minute) }) // packets are in flight
-				network := &wideNetwork{roundTrip: 400 * time.Millisecond}
+			simulate(t, func(t *testing.T) {
 				m := newMoving(t, security, "a", "b", "c", "d", "e")
+				m.wide = &wideNetwork{roundTrip: 400 * time.Millisecond}
 				secure := m.tweak
 				m.tweak = func(c *Config) {
 					secure(c)
-					c.Hook, c.Listener, c.Timing = network, network.listen(c.ClusterAddr), core.Timing{}
+					c.Timing = core.Timing{}
 				}
 				m.startAll()
 				m.voters(5)

@@ -215,9 +215,15 @@ func TestMovedMemberWithoutItsName(t *testing.T) {
 // The certificate of a host that a member has left, and that of another member, open nothing in its name,
 // even with its server id.
 func TestCertificateOfAnotherHost(t *testing.T) {
+	changesAddresses(t)
 	testrun.Slow(t)
 	t.Parallel()
+	simulate(t, checkCertificateOfAnotherHost)
+}
+
+func checkCertificateOfAnotherHost(t *testing.T) {
 	m := newMoving(t, "certificates", "a", "b", "c")
+	m.wide = &wideNetwork{roundTrip: time.Millisecond}
 	m.startAll()
 	m.voters(3)
 	moved, other := m.followers()[0], m.followers()[1]
@@ -233,7 +239,7 @@ func TestCertificateOfAnotherHost(t *testing.T) {
 
 	as, id := m.nodes[moved].core.ServerID(), m.nodes[moved].core.Identity().ClusterID()
 	for holder, files := range map[string]*transport.TLSFiles{"the host that it left": old, "another member": m.files(other)} {
-		tr := outsider(t, transport.Config{Listen: "127.0.0.1:0", Name: as, TLS: files}, id)
+		tr := m.attach(transport.Config{Name: as, TLS: files}, id)
 		m.keepsOut(tr, as)
 		for _, at := range m.names {
 			code, body := m.joinAs(tr, at, join.Request{Name: moved, ServerID: as, Address: m.addrs[other], HasState: true, Run: "another"})
@@ -242,14 +248,13 @@ func TestCertificateOfAnotherHost(t *testing.T) {
 		}
 	}
 	// The old host may say that the member is back there, which is not so as long as it runs.
-	tr := outsider(t, transport.Config{Listen: "127.0.0.1:0", Name: as, TLS: old}, id)
+	tr := m.attach(transport.Config{Name: as, TLS: old}, id)
 	_, body := m.joinAs(tr, other, join.Request{Name: moved, ServerID: as, Address: left, HasState: true, Run: "another"})
 	require.Contains(t, body, `"duplicate":true`)
 	m.addressKnown(moved, m.addrs[moved])
 	// Nor does that host act as the member while the member leads.
 	m.mustChange(other, members.Lead, moved)
 	require.Equal(t, moved, m.leader())
-	eventually(t, func() bool { return m.nodes[other].core.Leadership.Get().LeaderID == as }, "%s does not know its leader", other)
 	m.keepsOut(tr, as)
 }
 

@@ -54,7 +54,7 @@ func (c *certified) tls(holder string) *transport.TLSFiles {
 
 // outsider returns the transport of a certificate's holder that claims a server id.
 func (c *certified) outsider(holder, serverID string, id transport.ClusterID) *transport.Transport {
-	return outsider(c.t, transport.Config{Listen: "127.0.0.1:0", Name: serverID, TLS: c.tls(holder)}, id)
+	return c.attach(transport.Config{Name: serverID, TLS: c.tls(holder)}, id)
 }
 
 // hugeTerm would end every leadership, and the numbers of terms with it.
@@ -78,18 +78,18 @@ func (f *fleet) usurp(tr *transport.Transport, as, at string) (vote, lead error)
 	return vote, lead
 }
 
-// keepsOut requires that an outsider that claims a server id can do nothing at any node.
+// keepsOut requires that an outsider that claims a server id can do nothing at any node. A node without
+// a leader accepts more peers, so the test must run in simulate, where no node loses its leader by chance.
 func (f *fleet) keepsOut(tr *transport.Transport, as string) {
 	f.t.Helper()
+	time.Sleep(time.Second) // all nodes learn of the leader and of the newest membership
 	forged := write.EncodeCommands([]command.Command{{Type: command.TypeAddIdentity, Issuer: "root", Payload: []byte("stolen")}})
 	for _, name := range f.names {
 		at := f.addrs[name]
 		for _, method := range []byte{core.MethodPropose, core.MethodPoll, core.MethodCommit, core.MethodStatus, core.MethodConfirm, core.MethodReadIndex, core.MethodNotice, core.MethodTraced, core.MethodWithLogins} {
-			eventually(f.t, func() bool { // on a busy machine a node may have no leader for a moment, and listen to any listed member
-				code, _, err := tr.Call(deadline(f.t), at, method, forged)
-				require.NoError(f.t, err)
-				return code == command.CodeNotReady
-			}, "method %d at %s", method, name)
+			code, _, err := tr.Call(deadline(f.t), at, method, forged)
+			require.NoError(f.t, err)
+			require.Equal(f.t, command.CodeNotReady, code, "method %d at %s", method, name)
 		}
 		vote, lead := f.usurp(tr, as, name)
 		for _, err := range []error{vote, lead} {
@@ -132,7 +132,12 @@ func (f *fleet) joinAs(tr *transport.Transport, at string, q join.Request) (comm
 func TestCertificateOfAnOutsider(t *testing.T) {
 	testrun.Slow(t)
 	t.Parallel()
+	simulate(t, checkCertificateOfAnOutsider)
+}
+
+func checkCertificateOfAnOutsider(t *testing.T) {
 	c := newCertified(t, "a", "b", "c")
+	c.wide = &wideNetwork{roundTrip: time.Millisecond}
 	c.startAll()
 	c.voters(3)
 	c.add(c.followers()[0], "x") // forwarded between nodes
@@ -182,30 +187,32 @@ func TestOutsidersCannotRaiseTheTerm(t *testing.T) {
 			return k.fleet, func(id transport.ClusterID) *transport.Transport { return k.outsider("x@1", id, true) }
 		},
 		"nothing": func(t *testing.T) (*fleet, func(id transport.ClusterID) *transport.Transport) {
-			return newFleet(t, "a", "b", "c"), func(id transport.ClusterID) *transport.Transport {
-				return outsider(t, transport.Config{Listen: "127.0.0.1:0", Name: "x@1"}, id)
-			}
+			f := newFleet(t, "a", "b", "c")
+			return f, func(id transport.ClusterID) *transport.Transport { return f.attach(transport.Config{Name: "x@1"}, id) }
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f, stranger := start(t)
-			f.startAll()
-			f.voters(3)
-			for _, id := range []transport.ClusterID{{}, f.nodes["a"].core.Identity().ClusterID()} {
-				f.keepsOut(stranger(id), "x@1")
-			}
-			// Strangers do not learn a member's incarnation, which is part of its server id.
-			tr := stranger(f.nodes["a"].core.Identity().ClusterID())
-			for _, q := range []join.Request{
-				{Name: "b", ServerID: "b@2", Address: f.addrs["b"]},
-				{Name: "b", ServerID: "b@2", Address: f.addrs["b"], HasState: true},
-			} {
-				for _, at := range f.names {
-					_, body := f.joinAs(tr, at, q)
-					f.saysNothing(body)
+			simulate(t, func(t *testing.T) {
+				f, stranger := start(t)
+				f.wide = &wideNetwork{roundTrip: time.Millisecond}
+				f.startAll()
+				f.voters(3)
+				for _, id := range []transport.ClusterID{{}, f.nodes["a"].core.Identity().ClusterID()} {
+					f.keepsOut(stranger(id), "x@1")
 				}
-			}
-			f.add(f.followers()[0], "x")
+				// Strangers do not learn a member's incarnation, which is part of its server id.
+				tr := stranger(f.nodes["a"].core.Identity().ClusterID())
+				for _, q := range []join.Request{
+					{Name: "b", ServerID: "b@2", Address: f.addrs["b"]},
+					{Name: "b", ServerID: "b@2", Address: f.addrs["b"], HasState: true},
+				} {
+					for _, at := range f.names {
+						_, body := f.joinAs(tr, at, q)
+						f.saysNothing(body)
+					}
+				}
+				f.add(f.followers()[0], "x")
+			})
 		})
 	}
 }

@@ -44,9 +44,18 @@ func (r *rejecting) Wrap(from, to string, c net.Conn) net.Conn {
 
 func (r *rejecting) resetAll() {
 	for c := range r.conns.Range {
-		c.(*net.TCPConn).SetLinger(0)
-		c.(*net.TCPConn).Close()
+		c.(net.Conn).Close()
 	}
+}
+
+// rejectingInMemory is a rejecting network for simulate.
+type rejectingInMemory struct {
+	*rejecting
+	wide *wideNetwork
+}
+
+func (r rejectingInMemory) Connect(ctx context.Context, from, to string) (net.Conn, error) {
+	return r.wide.Connect(ctx, from, to)
 }
 
 // withoutTimers runs a test on three and on five voters, of which only the early election can replace the leader.
@@ -54,24 +63,34 @@ func withoutTimers(t *testing.T, test func(t *testing.T, f *fleet, network *reje
 	for _, size := range []int{3, 5} {
 		t.Run(fmt.Sprint(size), func(t *testing.T) {
 			t.Parallel()
-			k := newKeyed(t, []string{"a", "b", "c", "d", "e"}[:size]...)
-			network := &rejecting{Network: k.net}
-			k.tweak = func(c *Config) {
-				k.configure(c)
-				patientElections(c)
-				c.Hook, c.RPCTimeout = network, 0
-			}
-			k.startAll()
-			k.voters(size)
-			k.works(k.names...)
-			for _, name := range k.followers() {
-				require.NoError(t, k.nodes[name].core.Raft().Settings.Change(func(c *raft.ReloadableConfig) {
-					c.HeartbeatTimeout, c.ElectionTimeout = time.Hour, time.Hour
-				}))
-			}
-			test(t, k.fleet, network)
+			f, network := startWithoutTimers(t, size, nil)
+			test(t, f, network)
 		})
 	}
+}
+
+// startWithoutTimers starts such voters, on wide if that is not nil.
+func startWithoutTimers(t *testing.T, size int, wide *wideNetwork) (*fleet, *rejecting) {
+	k := newKeyed(t, []string{"a", "b", "c", "d", "e"}[:size]...)
+	k.wide = wide
+	network := &rejecting{Network: k.net}
+	k.tweak = func(c *Config) {
+		k.configure(c)
+		patientElections(c)
+		c.Hook, c.RPCTimeout = network, 0
+		if wide != nil {
+			c.Hook = rejectingInMemory{network, wide}
+		}
+	}
+	k.startAll()
+	k.voters(size)
+	k.works(k.names...)
+	for _, name := range k.followers() {
+		require.NoError(t, k.nodes[name].core.Raft().Settings.Change(func(c *raft.ReloadableConfig) {
+			c.HeartbeatTimeout, c.ElectionTimeout = time.Hour, time.Hour
+		}))
+	}
+	return k.fleet, network
 }
 
 func TestDeadLeaderIsReplacedWithoutTheTimer(t *testing.T) {
@@ -114,26 +133,32 @@ func TestDeadLeaderIsReplacedWithoutTheTimer(t *testing.T) {
 	}
 }
 
+// The clock is simulated, because a probe or a heartbeat that is late on a busy machine may rightly cause an election.
 func TestResetsAndRejectionsDeposeNoLeader(t *testing.T) {
 	testrun.Slow(t)
 	t.Parallel()
-	withoutTimers(t, func(t *testing.T, f *fleet, network *rejecting) {
-		leader, others := f.leader(), f.followers()
-		term := f.nodes[leader].core.Raft().CurrentTerm()
-		for _, rejected := range [][]string{nil, others[:len(others)/2], others[len(others)/2:]} {
-			for _, name := range rejected {
-				f.net.Cut(leader, name)
-			}
-			for range 3 {
-				network.resetAll()
-				f.add(leader, "resets")
-				never(t, func() bool { return f.nodes[others[0]].core.Raft().CurrentTerm() != term }, 200*time.Millisecond, 20*time.Millisecond, "an election")
-			}
-			f.net.Rejoin(leader)
-			for _, name := range others {
-				f.counted(name, "resets", f.nodes[leader].machine.counter("resets"))
-			}
+	for _, size := range []int{3, 5} {
+		t.Run(fmt.Sprint(size), func(t *testing.T) { simulate(t, func(t *testing.T) { checkResetsAndRejections(t, size) }) })
+	}
+}
+
+func checkResetsAndRejections(t *testing.T, size int) {
+	f, network := startWithoutTimers(t, size, &wideNetwork{roundTrip: time.Millisecond})
+	leader, others := f.leader(), f.followers()
+	term := f.nodes[leader].core.Raft().CurrentTerm()
+	for _, rejected := range [][]string{nil, others[:len(others)/2], others[len(others)/2:]} {
+		for _, name := range rejected {
+			f.net.Cut(leader, name)
 		}
-		require.Equal(t, term, f.nodes[f.leader()].core.Raft().CurrentTerm())
-	})
+		for range 3 {
+			network.resetAll()
+			f.add(leader, "resets")
+			never(t, func() bool { return f.nodes[others[0]].core.Raft().CurrentTerm() != term }, 200*time.Millisecond, 20*time.Millisecond, "an election")
+		}
+		f.net.Rejoin(leader)
+		for _, name := range others {
+			f.counted(name, "resets", f.nodes[leader].machine.counter("resets"))
+		}
+	}
+	require.Equal(t, term, f.nodes[f.leader()].core.Raft().CurrentTerm())
 }

@@ -72,7 +72,7 @@ func (f *feeds) admitReader(r *feedReader) error {
 		return edge.OverLimit(limitFeeds, feedRetry, "%d readers follow the changes on this node already (--changes-readers)", most)
 	}
 	if !f.shares.Take(r.req.Issuer(), 1) {
-		return edge.OverLimit(limitFeedShare, feedRetry, "%d readers of the account follow the changes on this node already (--changes-readers-per-account)", f.shares.Most)
+		return edge.OverShare(limitFeedShare, feedRetry, "%d readers of the account follow the changes on this node already (--changes-readers-per-account)", f.shares.Most)
 	}
 	f.open[r] = struct{}{}
 	f.readers.Add(1)

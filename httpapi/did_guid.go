@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/dapple-catalogue/dapple/catalogue/query"
@@ -29,7 +30,7 @@ func (turns guidLookups) listParentsByGUID(req *edge.Request) {
 	defer cancel()
 	proceed := func() error {
 		if ctx.Err() != nil {
-			return errGUIDTime
+			return cmp.Or[error](req.Context().Err(), errGUIDTime)
 		}
 		return nil
 	}
@@ -44,7 +45,7 @@ func (turns guidLookups) listParentsByGUID(req *edge.Request) {
 			case turns <- struct{}{}:
 				defer func() { <-turns }()
 			case <-ctx.Done():
-				return errGUIDTime
+				return cmp.Or[error](req.Context().Err(), errGUIDTime)
 			}
 		}
 		for parent, err := range query.ParentsByGUID(v, guid, proceed) {

@@ -102,7 +102,7 @@ func (l *loginLimit) reserveAttempt(ctx context.Context, source, user string) (s
 }
 
 func (l *loginLimit) errLoginsOpen() error {
-	return edge.OverLimit(limitLogin, 0, "other logins of this user are being checked; try again later "+
+	return edge.OverShare(limitLogin, 0, "other logins of this user are being checked; try again later "+
 		"(the limit is %d at once, less recent failures: --login-failures)", l.burst)
 }
 

@@ -56,7 +56,7 @@ func (s *Service) identifyUser(req *edge.Request, login *oidcLogin) error {
 	}
 	source := req.ClientNetwork()
 	if !s.exchanges.Take(source, 1) {
-		return edge.OverLimit(limitIssuerLogins, 0, "too many logins from your network wait for %s; try again later (the limit is %d)", login.Issuer, maxExchangesPerSource)
+		return edge.OverShare(limitIssuerLogins, 0, "too many logins from your network wait for %s; try again later (the limit is %d)", login.Issuer, maxExchangesPerSource)
 	}
 	defer s.exchanges.Release(source, 1)
 	login.Identity, err = s.exchangeCode(req.Context(), client, req.Query("code"), login)

@@ -2,6 +2,7 @@ package auth
 
 import (
 	"context"
+	"errors"
 	"runtime"
 	"sync/atomic"
 
@@ -37,13 +38,16 @@ func newPasswordQueue(name edge.Limit, places, atOnce int) *passwordQueue {
 }
 
 // acquireSlot waits until a password check may run, and returns a function that releases its slot. It returns an
-// edge.LimitError if the queue is full or the context ends. A client at its per-client limit is not refused at
+// edge.LimitError if the queue is full or the deadline passes. A client at its per-client limit is not refused at
 // once, but waits for one of its earlier checks to finish, because many jobs behind one address may log in
 // together.
 func (g *passwordQueue) acquireSlot(ctx context.Context, client string) (leave func(), err error) {
 	free, err := g.clients.Take(ctx, client)
+	if errors.Is(err, context.Canceled) {
+		return nil, err // the client has left
+	}
 	if err != nil {
-		return nil, edge.OverLimit(g.name, 0, "too many passwords of one client to check at one time; try again later (the limit is %d)", g.most)
+		return nil, edge.OverShare(g.name, 0, "too many passwords of one client to check at one time; try again later (the limit is %d)", g.most)
 	}
 	defer g.waiting.Add(-1)
 	if g.waiting.Add(1) <= g.maxWaiting {
@@ -54,5 +58,8 @@ func (g *passwordQueue) acquireSlot(ctx context.Context, client string) (leave f
 		}
 	}
 	free()
+	if errors.Is(ctx.Err(), context.Canceled) {
+		return nil, ctx.Err()
+	}
 	return nil, edge.OverLimit(g.name, 0, "too many passwords to check at one time; try again later (%d may wait)", g.maxWaiting)
 }

@@ -41,6 +41,8 @@ func New(node *edge.Node, cfg Config) (*Service, error) {
 			Help: "Attempts to log in, by method (userpass, x509 or oidc) and outcome: ok, undecided (the client must choose an account), refused, overloaded or failed.",
 		}, []string{"method", "outcome"}),
 	}
+	s.startMetricsAtZero()
+
 	var err error
 	if s.tokens, err = newTokens(node, cfg.TokenLifetime); err != nil {
 		return nil, err

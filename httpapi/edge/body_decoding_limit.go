@@ -52,7 +52,7 @@ func (req *Request) admitDecoding(body []byte) error {
 func (req *Request) reserveDecoding(size int64) error {
 	n, account, budget := req.Node, req.Issuer(), req.Node.decoding
 	if !n.waits.Take(account, 1) {
-		return OverLimit(limitBodyShare, 0,
+		return OverShare(limitBodyShare, 0,
 			"too many requests of account %s wait at this node; try again later (the limit is %d, half of --max-connections)", account, n.waits.Most)
 	}
 	queue := account

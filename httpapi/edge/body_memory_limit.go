@@ -132,7 +132,7 @@ func (req *Request) chargeBodyShares(size int64) error {
 		for _, charged := range held.shares[:i] {
 			req.Node.bodyShares.Release(charged, more)
 		}
-		return OverLimit(limitBodyShare, 0,
+		return OverShare(limitBodyShare, 0,
 			"too many request bodies of one client in flight (limit %d bytes); try again later (half of --max-bodies-in-flight)", req.Node.bodyShares.Most)
 	}
 	held.shared = size

@@ -51,7 +51,7 @@ func (p *bodyProgress) explainTimeout(err error) error {
 }
 
 func (p *bodyProgress) tooSlowError() error {
-	return OverLimit(limitSlowBody, 0,
+	return OverShare(limitSlowBody, 0,
 		"the body came too slowly: send at least %d bytes per second and all of it within %s (--body-timeout)", bodyRate, p.timeout)
 }
 

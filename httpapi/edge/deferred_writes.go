@@ -20,7 +20,7 @@ func (req *Request) proposeUntilRun(issuer string, t command.Type, payload []byt
 	}
 	n := req.Node
 	if !n.waits.Take(issuer, 1) {
-		return command.Result{}, OverLimit(limitWaits, 0,
+		return command.Result{}, OverShare(limitWaits, 0,
 			"too many writes of account %s wait behind large writes; try again later (the limit is %d, half of --max-connections)", issuer, n.waits.Most)
 	}
 	defer n.waits.Release(issuer, 1)

@@ -51,6 +51,7 @@ func (req *Request) Fail(err error) {
 	if errors.As(err, &over) && over.tooOften {
 		row.status = http.StatusTooManyRequests
 	}
+	req.noteError(err, row) // before the delay, during which the client may leave
 	if row.code == command.CodeQueueFull {
 		req.delayRefusal()
 	}

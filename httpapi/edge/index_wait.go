@@ -34,7 +34,7 @@ func (req *Request) WaitFor(find func(ctx context.Context) (index uint64, err er
 		client, shares, setting = req.ClientNetwork(), req.Node.anonymousWaits, ""
 	}
 	if !shares.Take(client, 1) {
-		return OverLimit(limitWaits, 0, "too many requests of one client wait for index %d or others; try again later (the limit is %d%s)",
+		return OverShare(limitWaits, 0, "too many requests of one client wait for index %d or others; try again later (the limit is %d%s)",
 			index, shares.Most, setting)
 	}
 	defer shares.Release(client, 1)
@@ -63,6 +63,9 @@ func (req *Request) awaitIndex(ctx context.Context, index uint64) error {
 	}
 	if req.committed { // a 503 would say that nothing has changed
 		return command.Errorf(command.CodeUnknownOutcome, "%s", err)
+	}
+	if left := req.Context().Err(); left != nil {
+		return left
 	}
 	return err
 }

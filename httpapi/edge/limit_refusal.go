@@ -29,6 +29,11 @@ const (
 	limitSlowRead  Limit = "slow_read"        // minimum speed at which a client reads a long response
 )
 
+// edgeLimits lists the limits of this package.
+var edgeLimits = [...]Limit{
+	limitBodies, limitBodyShare, limitSlowBody, limitWaits, limitRefused, limitWork, limitLongReads, limitLongShare, limitPages, limitSlowRead,
+}
+
 // anonymousWaits is the maximum number of unauthenticated requests from one source that may wait for
 // this node to catch up: logins, and tokens whose signing key this node has not applied yet.
 const anonymousWaits = 64
@@ -41,6 +46,8 @@ type LimitError struct {
 	cause error
 	// tooOften selects status 429 instead of 503.
 	tooOften bool
+	// isOwnShare is set if the client alone has caused the refusal, so that it is not a failure of the node.
+	isOwnShare bool
 }
 
 // OverLimit returns a LimitError with status 503, which Rucio's client and the Go clients of all
@@ -49,10 +56,16 @@ func OverLimit(by Limit, after time.Duration, format string, args ...any) error 
 	return &LimitError{limit: by, after: after, cause: command.Errorf(command.CodeOverloaded, format, args...)}
 }
 
+// OverShare is OverLimit for a client that exceeds its own share of a limit, or is too slow. Such a refusal does not
+// count as a failure of the node.
+func OverShare(by Limit, after time.Duration, format string, args ...any) error {
+	return &LimitError{limit: by, after: after, cause: command.Errorf(command.CodeOverloaded, format, args...), isOwnShare: true}
+}
+
 // TooOften returns a LimitError for a refused request for which a retry within seconds cannot help, such as after
 // many wrong passwords. Its status is 429, so that a load balancer does not count it as a failure of the node.
 func TooOften(by Limit, after time.Duration, format string, args ...any) error {
-	return &LimitError{limit: by, after: after, cause: command.Errorf(command.CodeOverloaded, format, args...), tooOften: true}
+	return &LimitError{limit: by, after: after, cause: command.Errorf(command.CodeOverloaded, format, args...), tooOften: true, isOwnShare: true}
 }
 
 // Error implements error.

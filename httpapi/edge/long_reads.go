@@ -89,7 +89,12 @@ func (l *longReads) refuseRead(ctx context.Context, by Limit, full string) error
 	l.noteShortage(full)
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return OverLimit(by, min(l.meanDuration, maxRetryAfter), "too many long lists and searches at a time; try again later, or read them in pages "+
+
+	refuse := OverLimit
+	if by == limitLongShare {
+		refuse = OverShare
+	}
+	return refuse(by, min(l.meanDuration, maxRetryAfter), "too many long lists and searches at a time; try again later, or read them in pages "+
 		"(--max-long-reads is %d, and one account may have half of them)", l.limits.LongReads)
 }
 

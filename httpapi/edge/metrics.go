@@ -2,6 +2,7 @@ package edge
 
 import (
 	"runtime"
+	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -27,8 +28,13 @@ type Metrics struct {
 	errors        *prometheus.CounterVec
 	latency       *prometheus.HistogramVec
 	brokenStreams *prometheus.CounterVec
+	errorClasses  *prometheus.CounterVec
 	repeated      prometheus.Counter
 	refusals      *prometheus.CounterVec
+
+	ofReads, ofWrites kindMetrics
+	// brokenByClient and brokenByServer are the two series of brokenStreams.
+	brokenByClient, brokenByServer prometheus.Counter
 
 	mu sync.RWMutex
 	// known caches the metrics of each combination of label values, so that a request need not look them up in
@@ -52,16 +58,20 @@ func newMetrics(registry *prometheus.Registry, version string, bodies *bodyBudge
 		known: map[servedSeries]servedMetrics{},
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Namespace: namespace, Subsystem: subsystem, Name: "requests_total",
-			Help: "Requests answered, by method, route template and status.",
+			Help: "Requests answered, by method, route template and status. 499 replaces a 5xx that a client has caused by leaving.",
 		}, []string{"method", "route", "code"}),
 		errors: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Namespace: namespace, Subsystem: subsystem, Name: "errors_total",
 			Help: "Requests answered with an error, by method, route template and exception class.",
 		}, []string{"method", "route", "class"}),
+		errorClasses: prometheus.NewCounterVec(prometheus.CounterOpts{
+			Namespace: namespace, Subsystem: subsystem, Name: "error_classes_total",
+			Help: "Requests other than probes that were answered with an error, by exception class. All classes start at 0.",
+		}, []string{"class"}),
 		latency: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Namespace: namespace, Subsystem: subsystem, Name: "request_duration_seconds",
 			Help:    "Time from a request's header to the end of its response, by method, route template and status class.",
-			Buckets: []float64{.001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30},
+			Buckets: latencyBounds,
 		}, []string{"method", "route", "status"}),
 		InFlight: prometheus.NewGauge(prometheus.GaugeOpts{
 			Namespace: namespace, Subsystem: subsystem, Name: "requests_in_flight",
@@ -97,10 +107,12 @@ func newMetrics(registry *prometheus.Registry, version string, bodies *bodyBudge
 		Namespace: namespace, Subsystem: subsystem, Name: "long_reads",
 		Help: "Lists and searches in progress that scan or return many records. --max-long-reads limits their number.",
 	}, func() float64 { return float64(reads.open.Load()) })
-	for _, c := range []prometheus.Collector{
-		m.requests, m.errors, m.latency, m.InFlight, m.brokenStreams, m.repeated, m.Reads, m.refusals, build, held, long,
+	m.startAtZero()
+
+	for _, c := range slices.Concat(m.ofReads.newCollectors("read"), m.ofWrites.newCollectors("write"), []prometheus.Collector{
+		m.requests, m.errors, m.errorClasses, m.latency, m.InFlight, m.brokenStreams, m.repeated, m.Reads, m.refusals, build, held, long,
 		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
-	} {
+	}) {
 		if err := registry.Register(c); err != nil {
 			return nil, err
 		}
@@ -108,14 +120,40 @@ func newMetrics(registry *prometheus.Registry, version string, bodies *bodyBudge
 	return m, nil
 }
 
+// startAtZero creates the series of errors and refusals before their first event. Prometheus's rate and increase
+// cannot see the events with which a series appears.
+func (m *Metrics) startAtZero() {
+	m.brokenByClient = m.brokenStreams.WithLabelValues("client")
+	m.brokenByServer = m.brokenStreams.WithLabelValues("server")
+
+	for _, row := range errorRows {
+		m.errorClasses.WithLabelValues(row.class)
+	}
+	for _, exception := range errorExceptions {
+		if exception.class != "" {
+			m.errorClasses.WithLabelValues(exception.class)
+		}
+	}
+
+	m.AddLimits(edgeLimits[:]...)
+}
+
+// AddLimits starts the series of refusals by these limits at 0. A package calls it for the limits that it defines.
+func (m *Metrics) AddLimits(limits ...Limit) {
+	for _, limit := range limits {
+		m.refusals.WithLabelValues(string(limit))
+	}
+}
+
 // countRefusal counts a request or a connection that a limit has refused.
 func (m *Metrics) countRefusal(by Limit) { m.refusals.WithLabelValues(string(by)).Inc() }
 
 // Served counts a request at its end.
 func (m *Metrics) Served(req *Request, elapsed time.Duration) {
-	as := m.seriesFor(servedSeries{MethodLabel(req.Request.Method), req.RoutePath(), req.Writer.Status()})
+	as := m.seriesFor(servedSeries{MethodLabel(req.Request.Method), req.RoutePath(), req.RecordedStatus()})
 	as.requests.Inc()
 	as.latency.Observe(elapsed.Seconds())
+	m.countOutcome(req, elapsed)
 }
 
 func (m *Metrics) seriesFor(s servedSeries) servedMetrics {
@@ -135,9 +173,16 @@ func (m *Metrics) seriesFor(s servedSeries) servedMetrics {
 	return as
 }
 
-// countError counts an error response.
+// countError counts an error response, unless the client has caused it by leaving.
 func (m *Metrics) countError(req *Request, row errorRow) {
+	if req.ending.failedByLeaving {
+		return
+	}
+
 	m.errors.WithLabelValues(MethodLabel(req.Request.Method), req.RoutePath(), row.class).Inc()
+	if !req.IsProbe() {
+		m.errorClasses.WithLabelValues(row.class).Inc()
+	}
 }
 
 // MethodLabel returns the label of an HTTP method in metrics and spans. Unknown methods are "other".

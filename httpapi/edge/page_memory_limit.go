@@ -56,25 +56,27 @@ type pagePart struct {
 	bytes    int64
 }
 
-func (p pagePart) tryAcquire() bool {
+// tryAcquire acquires the part without waiting, or returns errOwnPages or errAllPages.
+func (p pagePart) tryAcquire() error {
 	if !p.own.TryAcquire(p.bytes) {
-		return false
+		return errOwnPages
 	}
 	if !p.all.TryAcquire(p.bytes) {
 		p.own.Release(p.bytes)
-		return false
+		return errAllPages
 	}
-	return true
+	return nil
 }
 
-// acquire waits behind the account's other pages first, so that one account cannot fill the queue of all.
+// acquire waits behind the account's other pages first, so that one account cannot fill the queue of all. If ctx
+// ends, it returns errOwnPages or errAllPages.
 func (p pagePart) acquire(ctx context.Context) error {
-	if err := p.own.Acquire(ctx, p.bytes); err != nil {
-		return err
+	if p.own.Acquire(ctx, p.bytes) != nil {
+		return errOwnPages
 	}
-	if err := p.all.Acquire(ctx, p.bytes); err != nil {
+	if p.all.Acquire(ctx, p.bytes) != nil {
 		p.own.Release(p.bytes)
-		return err
+		return errAllPages
 	}
 	return nil
 }
@@ -109,7 +111,7 @@ func (req *Request) reservePage() error {
 		classes = classes[1:]
 	}
 	part := classes[0].newPart(req.Issuer(), estimatePage(size))
-	if !part.tryAcquire() {
+	if part.tryAcquire() != nil {
 		if err := req.awaitPage(part); err != nil {
 			return err
 		}
@@ -121,17 +123,17 @@ func (req *Request) reservePage() error {
 // awaitPage acquires a part. The wait does not count against the parameter page_time.
 func (req *Request) awaitPage(part pagePart) error {
 	if !req.Node.waits.Take(req.Issuer(), 1) {
-		return refusePage()
+		return errOwnPages
 	}
 	defer req.Node.waits.Release(req.Issuer(), 1)
 	began := time.Now()
 	waiting, cancel := context.WithTimeout(req.Context(), pageWait)
 	defer cancel()
-	if part.acquire(waiting) != nil {
+	if refusal := part.acquire(waiting); refusal != nil {
 		if err := req.Context().Err(); err != nil {
 			return err // the client has left
 		}
-		return refusePage()
+		return refusal
 	}
 	if p := req.wanted; !p.until.IsZero() {
 		p.until = p.until.Add(time.Since(began))
@@ -139,10 +141,14 @@ func (req *Request) awaitPage(part pagePart) error {
 	return nil
 }
 
-func refusePage() error {
-	return OverLimit(limitPages, 0, "too many pages of lists are in flight; try again later, or lower '%s' "+
-		"(--max-bodies-in-flight sets their memory, and one account may have half of it)", queryPageSize)
-}
+const tooManyPages = "too many pages of lists are in flight; try again later, or lower '" + queryPageSize + "' " +
+	"(--max-bodies-in-flight sets their memory, and one account may have half of it)"
+
+// The refusals of a page that exceeds its account's half of a class, or the whole class.
+var (
+	errOwnPages = OverShare(limitPages, 0, tooManyPages)
+	errAllPages = OverLimit(limitPages, 0, tooManyPages)
+)
 
 // growTo extends the reservation of a page whose lines are unusually long. It returns a LimitError instead of waiting,
 // because pages that wait while they hold memory could block each other.
@@ -152,13 +158,16 @@ func (m *pageMemory) growTo(bytes int64) error {
 		return nil
 	}
 	more := min(2*bytes, pageBytes) - m.bytes
+
+	var refusal error
 	for _, class := range m.classes {
-		if part := class.newPart(m.account, more); part.tryAcquire() {
+		part := class.newPart(m.account, more)
+		if refusal = part.tryAcquire(); refusal == nil {
 			m.parts, m.bytes = append(m.parts, part), m.bytes+more
 			return nil
 		}
 	}
-	return refusePage()
+	return refusal
 }
 
 // shrinkTo releases the memory beyond the given bytes.

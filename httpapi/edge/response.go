@@ -2,6 +2,7 @@ package edge
 
 import (
 	"encoding/json"
+	"errors"
 	"net/http"
 	"strconv"
 	"time"
@@ -69,6 +70,10 @@ func (req *Request) Write(status int, contentType string, body []byte) {
 
 func (req *Request) writeEncoded(status int, contentType string, body []byte) {
 	req.endTurn()
+	// Ask before sending: a client that has received the whole body may close its connection at once.
+	if left := req.Context().Err(); left != nil {
+		req.noteUnsent(left)
+	}
 	if len(body) > serverBufferSize {
 		req.ExtendWrite()
 	}
@@ -81,8 +86,9 @@ func (req *Request) writeEncoded(status int, contentType string, body []byte) {
 		req.writeAtGate(body)
 		return
 	}
-	// A client that has disconnected is not a server error.
-	_, _ = req.Writer.Write(body)
+	if _, err := req.Writer.Write(body); err != nil && !errors.Is(err, http.ErrBodyNotAllowed) {
+		req.noteUnsent(err)
+	}
 }
 
 // ExtendWrite moves the connection's write deadline to Limits.Stall from now.

@@ -163,7 +163,7 @@ func (req *Request) takeTurns(turns int) (err error) {
 	}
 	req.endTurn()
 	if !n.waits.Take(account, 1) {
-		return OverLimit(limitWork, 0, "too many writes of account %s wait for its share of work (cluster setting %s); try again later "+
+		return OverShare(limitWork, 0, "too many writes of account %s wait for its share of work (cluster setting %s); try again later "+
 			"(the limit is %d, half of --max-connections)", account, share.Work.Setting(), n.waits.Most)
 	}
 	defer n.waits.Release(account, 1)

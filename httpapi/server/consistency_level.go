@@ -80,6 +80,14 @@ func (s *Server) awaitFreshness(req *edge.Request) error {
 	return nil
 }
 
+// startReadsAtZero creates the series of reads, so that Prometheus sees the first refusal at each level.
+func (s *Server) startReadsAtZero() {
+	for _, level := range []consistencyLevel{levelLocal, levelSession, levelBounded, levelLinearizable} {
+		s.Metrics.Reads.WithLabelValues(string(level), "served")
+		s.Metrics.Reads.WithLabelValues(string(level), "refused")
+	}
+}
+
 // waitForDemand waits until this node's state is as fresh as a request's consistency level requires, or the wait
 // times out.
 func (s *Server) waitForDemand(req *edge.Request, d freshnessDemand) error {

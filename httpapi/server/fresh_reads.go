@@ -36,7 +36,7 @@ var modeNames = [...]string{modeRefuse: "refused", modeFallBack: "fall_back"}
 var (
 	errBehind = command.Errorf(command.CodeNotReady,
 		"this node has not caught up with the leader, and could miss recent writes; retry, or ask another node")
-	errNoSlot = command.Errorf(command.CodeOverloaded,
+	errNoSlot = edge.OverShare("waits", 0,
 		"too many reads of one client wait for this node to catch up (the limit is half of --max-connections); retry, or ask another node")
 )
 

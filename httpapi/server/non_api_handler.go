@@ -24,7 +24,7 @@ func (s *Server) serveNonAPI(handler http.Handler, w http.ResponseWriter, r *htt
 		handler.ServeHTTP(w, r)
 		return
 	}
-	counted, begin := &countingWriter{ResponseWriter: w, status: http.StatusOK}, time.Now()
+	counted, begin := &countingWriter{ResponseWriter: w, request: r, status: http.StatusOK}, time.Now()
 	defer func() { s.logAccess(req, begin, time.Since(begin), counted.status, counted.size) }()
 	handler.ServeHTTP(counted, r)
 }
@@ -32,6 +32,7 @@ func (s *Server) serveNonAPI(handler http.Handler, w http.ResponseWriter, r *htt
 // countingWriter records the status and size of a response for the access log.
 type countingWriter struct {
 	http.ResponseWriter
+	request      *http.Request
 	status, size int
 	begun        bool
 }
@@ -45,6 +46,10 @@ func (w *countingWriter) Flush() { _ = http.NewResponseController(w.ResponseWrit
 func (w *countingWriter) WriteHeader(status int) {
 	if !w.begun && status >= http.StatusOK {
 		w.status, w.begun = status, true
+		// A page whose client has left cannot be completed. The lines of its API requests show whether one has failed.
+		if status >= http.StatusInternalServerError && w.request.Context().Err() != nil {
+			w.status = edge.StatusClientLeft
+		}
 	}
 	w.ResponseWriter.WriteHeader(status)
 }

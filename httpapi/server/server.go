@@ -59,6 +59,9 @@ func New(cfg edge.Config) (*Server, error) {
 	if s.fresh, err = newFreshReads(node); err != nil {
 		return nil, err
 	}
+	s.Metrics.AddLimits(limitConnShare)
+	s.startReadsAtZero()
+
 	var serverTLS *tls.Config
 	if cfg.TLS != nil {
 		if s.tlsFiles, err = newTLSStore(*cfg.TLS, cfg.HTTP2, node.Logger()); err != nil {

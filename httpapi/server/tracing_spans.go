@@ -55,7 +55,7 @@ func (s *requestSpans) endSpan(req *edge.Request, aborted bool) {
 	if !span.IsRecording() {
 		return
 	}
-	method, status := edge.MethodLabel(req.Request.Method), req.Writer.Status()
+	method, status := edge.MethodLabel(req.Request.Method), req.RecordedStatus()
 	span.SetName(method + " " + req.RoutePath())
 	span.SetAttributes(
 		semconv.HTTPRequestMethodKey.String(method), semconv.HTTPRoute(req.RoutePath()), semconv.HTTPResponseStatusCode(status),

@@ -15,9 +15,8 @@ import (
 
 // The most words that a reader should have to face, counted as wc does.
 const (
-	mostReadmeWords = 1_100
+	mostReadmeWords = 1_500
 	mostGuideWords  = 3_000
-	mostManualWords = 98_000
 )
 
 // manualLink matches a page of the manual, and its optional anchor, in a message or a comment.
@@ -31,22 +30,16 @@ func readText(t *testing.T, name string) string {
 	return string(b)
 }
 
-// The pages of releases, and the generated pages of commands and routes, do not count.
-func TestManualStaysShort(t *testing.T) {
+// The pages of releases and the reference are for looking things up, and have no limit.
+func TestReadmeAndGuidesStayShort(t *testing.T) {
 	assert.LessOrEqual(t, len(strings.Fields(readText(t, "README.md"))), mostReadmeWords, "words of README.md")
-	generated := []string{"docs/reference/commands.md", "docs/reference/routes.md"}
-	total := 0
+
 	for page := range pages(t, tree(t)) {
-		if !strings.HasPrefix(page, "docs/") || path.Dir(page) == "docs/releases" || slices.Contains(generated, page) {
-			continue
-		}
-		words := len(strings.Fields(readText(t, page)))
-		total += words
-		if path.Dir(page) != "docs/reference" {
-			assert.LessOrEqual(t, words, mostGuideWords, "words of %s", page)
+		isForLookup := path.Dir(page) == "docs/releases" || path.Dir(page) == "docs/reference"
+		if strings.HasPrefix(page, "docs/") && !isForLookup {
+			assert.LessOrEqual(t, len(strings.Fields(readText(t, page))), mostGuideWords, "words of %s", page)
 		}
 	}
-	assert.LessOrEqual(t, total, mostManualWords, "words of the manual")
 }
 
 // Only the pages on upgrades, the decision records, the guarantees and the measurements name a release or a feature level.

@@ -36,6 +36,7 @@ func TestUpgradeListsWhatStartsToAct(t *testing.T) {
 		"3c958973": "",
 		"e597a4f4": "",
 		"79abfedb": "",
+		"caf9cbd2": "",
 	} {
 		t.Run(release, func(t *testing.T) {
 			t.Parallel()

@@ -25,6 +25,7 @@ var recorded = []uint16{
 	33729, 34505, 36925, 38791, 38989, 40125, 45305, 45955,
 	33985, 34229, 36939, 37165, 37829, 41221, 41337, 45323,
 	34381, 36523, 39687, 39839, 41601, 42855, 45555, 46351,
+	34059, 34107, 39307, 39545, 40163, 42509, 44679, 46427,
 }
 
 // IsRecorded reports whether Reserve avoids the port of an address, because a recorded data folder names it.

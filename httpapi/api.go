@@ -77,6 +77,7 @@ func newAPI(cfg Config) (*api, error) {
 		changes: newFeeds(cfg.Reader, cfg.Changes), signer: cfg.Signer,
 	}
 	s.OnShutdown(a.changes.stop)
+	s.Metrics.AddLimits(limitFeeds, limitFeedShare)
 	s.ExplainQuota = rules.ExplainQuota
 	if a.authService, err = auth.New(s.Node, cfg.Auth); err != nil {
 		return nil, err

@@ -60,12 +60,11 @@ type upload struct {
 	// verified as that RSE's, for example because its folder is not mounted on this host. Otherwise it says why the
 	// destination is an RSE without a quota.
 	passedOver []error
-	// kept is set if a rule of the dataset protects the files at the destination from deletion.
-	kept bool
 	// lacksQuota is set once the rule for a file was refused for quota.
 	lacksQuota atomic.Bool
-	// ruled are the RSEs that the dataset's active, non-expiring rules may use.
-	ruled       []string
+	// ruled has the dataset's active, non-expiring rules, by the RSEs that they may use.
+	ruled       map[string][]client.Rule
+	sources     sourceSearch
 	reportFault faultReporter
 	level       uint64 // the cluster's feature level
 
@@ -129,6 +128,8 @@ func (c *Put) Run(ctx context.Context, s *cli.Streams) error {
 		err = c.Options.guardDisks(ctx, u.uploadInputs)
 		u.report.line.Stop()
 		u.printReplacements()
+		u.printFoundElsewhere()
+		u.warnOfExposure()
 		if err == nil {
 			u.warnOfLeftovers(ctx)
 			err = u.finishRules(ctx, s, web)

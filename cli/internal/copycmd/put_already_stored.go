@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -35,6 +36,7 @@ func (u *upload) confirmStored(ctx context.Context, batch []*localFile) error {
 // findCopy looks for a stored copy that makes the upload of a file unnecessary, and sets f.foundAt to its RSE. If
 // the destination has an available replica, it checks that stored file. Otherwise it looks at other RSEs: it checks
 // the file if it is in a local folder that the user has allowed, and trusts the catalogue for all other storage.
+// At another RSE, the file that is being uploaded does not count as a copy.
 func (u *upload) findCopy(ctx context.Context, f *localFile) error {
 	if here := u.to.RSE.RSE; f.known.States[here] == "AVAILABLE" {
 		f.foundAt = here
@@ -50,8 +52,8 @@ func (u *upload) findCopy(ctx context.Context, f *localFile) error {
 		}
 		return err
 	}
-	for rse, state := range f.known.States {
-		if state != "AVAILABLE" || !u.isSafeAt(ctx, f, rse) {
+	for _, rse := range slices.Sorted(maps.Keys(f.known.States)) {
+		if f.known.States[rse] != "AVAILABLE" || !u.isSafeAt(ctx, f, rse) || u.mayBeSource(ctx, f, rse) {
 			continue
 		}
 		if at := u.findStoredFile(f, rse, "file"); at == nil || u.checkSize(ctx, f, rse, at) == nil {
@@ -71,16 +73,16 @@ func (u *upload) isSafeAt(ctx context.Context, f *localFile, rse string) bool {
 	switch {
 	case reported && (!r.Good || r.Tombstone != ""):
 		return false
-	case r.Stays() || slices.Contains(u.ruled, rse):
+	case r.Stays() || len(u.ruled[rse]) > 0:
 		return true
 	}
 	missing, err := keeping.MissingRule(ctx, u.api, f.did, u.account, rse)
 	return err == nil && missing == ""
 }
 
-// recheckReplicas verifies that the files that needed no upload are still available and protected, now that they are
-// attached to the dataset. A mover may have begun to delete a replica before a rule locked it, and the dataset's
-// rule may be stuck or may have chosen another RSE.
+// recheckReplicas verifies that the files are still available, now that they are attached to the dataset: a mover may
+// have begun to delete a replica before a rule locked it. It also protects the files that needed no upload, because the
+// dataset's rule may be stuck or may have chosen another RSE.
 func (u *upload) recheckReplicas(ctx context.Context, batch []*localFile) error {
 	if len(batch) == 0 {
 		return nil
@@ -91,7 +93,7 @@ func (u *upload) recheckReplicas(ctx context.Context, batch []*localFile) error 
 	}
 	return u.inParallel(func(ctx context.Context, f *localFile) error {
 		held := now[f.did]
-		if r := held[u.to.RSE.RSE]; r.State == "AVAILABLE" && r.Tombstone != "" {
+		if r := held[u.to.RSE.RSE]; f.available && r.State == "AVAILABLE" && r.Tombstone != "" {
 			if err := u.keepKnown(ctx, f); err != nil {
 				return err
 			}
@@ -101,8 +103,10 @@ func (u *upload) recheckReplicas(ctx context.Context, batch []*localFile) error 
 			}
 			held = again[f.did]
 		}
-		if len(f.held) > 0 && held[f.foundAt].State != "AVAILABLE" {
-			return fmt.Errorf("its copy at %s is no longer available: run the command again", f.foundAt)
+
+		nodeReportsStates := len(f.held) > 0 || u.level >= replaceLevel
+		if rse := u.holderOf(f); nodeReportsStates && held[rse].State != "AVAILABLE" {
+			return fmt.Errorf("its copy at %s is no longer available: run the command again", rse)
 		}
 		return nil
 	})(ctx, batch)
@@ -133,7 +137,8 @@ func (u *upload) checkSize(ctx context.Context, f *localFile, rse string, at sto
 		}
 		return err
 	})
-	if errors.As(err, new(conflictError)) || errors.Is(err, storage.ErrMissing) && rse != u.to.RSE.RSE {
+	isMissingElsewhere := errors.Is(err, storage.ErrMissing) && rse != u.to.RSE.RSE
+	if f.known != nil && (isMissingElsewhere || errors.As(err, new(conflictError))) {
 		u.reportFault(f.known, rse, f.pfn, missingOrDamaged)
 	}
 	return err

@@ -82,10 +82,7 @@ func (u *upload) uploadBatch(ctx context.Context) error {
 		return err
 	}
 	added := filterFiles(batch, func(f *localFile) bool { return f.replaces == 0 })
-	if err := runSteps(ctx, added, u.registerReplicas, u.removeParts, u.inParallel(u.writeFile), u.keepFiles, u.makeAvailable); err != nil {
-		return err
-	}
-	if err := runSteps(ctx, takeWithdrawn(added), u.registerReplicas, u.inParallel(u.confirmUpload), u.keepFiles, u.makeAvailable); err != nil {
+	if err := u.addReplicas(ctx, added); err != nil {
 		return err
 	}
 	changed := filterFiles(batch, func(f *localFile) bool { return f.replaces != 0 })
@@ -95,20 +92,18 @@ func (u *upload) uploadBatch(ctx context.Context) error {
 	if err := u.setMetadata(ctx, batch); err != nil {
 		return err
 	}
-	err := eachHalf(filterFiles(batch, func(f *localFile) bool { return f.err == nil }), func(some []*localFile) error {
-		return u.api.AttachMany(ctx, []client.Attachment{{Scope: u.dataset.Scope, Name: u.dataset.Name, Children: didsOf(some)}}, true)
-	})
-	if err == nil {
-		err = u.recheckReplicas(ctx, filterFiles(batch, func(f *localFile) bool { return f.err == nil && f.available }))
-	}
-	if err != nil {
+	if err := u.attachFiles(ctx, batch); err != nil {
 		return err
 	}
+
 	for _, f := range batch {
 		if f.err != nil {
 			u.report.addFailure(didText(f.did), f.err)
-		} else {
-			u.report.countFile(f.copied, f.Bytes)
+			continue
+		}
+		u.report.countFile(f.copied, f.Bytes)
+		if rse := u.holderOf(f); rse != u.to.RSE.RSE {
+			u.report.updateSummary(func(s *summary) { s.presentAt[rse]++ })
 		}
 	}
 	u.withdrawReplicas(ctx, added)
@@ -117,6 +112,40 @@ func (u *upload) uploadBatch(ctx context.Context) error {
 	}
 	return nil
 }
+
+// addReplicas gives each file an available replica at the destination.
+func (u *upload) addReplicas(ctx context.Context, batch []*localFile) error {
+	err := runSteps(ctx, batch, u.registerReplicas, u.inParallel(u.inspectAgain), u.removeParts, u.inParallel(u.writeFile), u.keepFiles, u.makeAvailable)
+	if err != nil {
+		return err
+	}
+
+	err = runSteps(ctx, takeWithdrawn(batch), u.registerReplicas, u.inParallel(u.confirmUpload), u.keepFiles, u.makeAvailable)
+	if err != nil {
+		return err
+	}
+
+	return runSteps(ctx, batch, u.inParallel(u.writeIfRemoved))
+}
+
+// attachFiles adds the files to the dataset, and then makes sure that their copies are available and will stay.
+func (u *upload) attachFiles(ctx context.Context, batch []*localFile) error {
+	hasNotFailed := func(f *localFile) bool { return f.err == nil }
+	err := eachHalf(filterFiles(batch, hasNotFailed), func(some []*localFile) error {
+		return u.api.AttachMany(ctx, []client.Attachment{{Scope: u.dataset.Scope, Name: u.dataset.Name, Children: didsOf(some)}}, true)
+	})
+	if err != nil {
+		return err
+	}
+
+	if err := u.keepBesideStrangers(ctx, filterFiles(batch, hasNotFailed)); err != nil {
+		return err
+	}
+	return u.recheckReplicas(ctx, filterFiles(batch, hasNotFailed))
+}
+
+// holderOf returns the RSE with the copy of a file on which the upload relies.
+func (u *upload) holderOf(f *localFile) string { return cmp.Or(f.foundAt, u.to.RSE.RSE) }
 
 // takeWithdrawn returns the stored files whose replica has vanished during the upload, and clears their errors. Two runs
 // of the same upload share that replica, and the first one withdraws it if its own write fails.

@@ -123,11 +123,11 @@ func (u *upload) rateCandidates(ctx context.Context, of func(rse string) *candid
 	for _, rse := range inPlace {
 		of(rse).inPlace, of(rse).replaces = true, false
 	}
-	ruled, err := u.ruledRSEs(ctx)
+	ruled, err := u.rulesByRSE(ctx)
 	if err != nil {
 		return err
 	}
-	for _, rse := range ruled {
+	for rse := range ruled {
 		of(rse).inRule = true
 	}
 	for at, err := range u.api.DatasetReplicas(ctx, []client.DIDName{u.dataset}) {

@@ -40,6 +40,33 @@ func (u *upload) inspectDestination(ctx context.Context, f *localFile) error {
 	return err
 }
 
+// inspectAgain checks a file that the storage had before its registration. Until then, a mover could remove it.
+func (u *upload) inspectAgain(ctx context.Context, f *localFile) error {
+	if !f.stored {
+		return nil
+	}
+
+	err := u.inspectDestination(ctx, f)
+	f.unwritten = errors.As(err, new(conflictError))
+	return err
+}
+
+// writeIfRemoved uploads a file that the storage had, if it is gone now that its replica is available. The registration
+// does not stop a mover that has already leased the deletion, and a rule keeps the replica's record beyond that deletion.
+func (u *upload) writeIfRemoved(ctx context.Context, f *localFile) error {
+	if !f.stored {
+		return nil
+	}
+
+	err := u.checkSize(ctx, f, u.to.RSE.RSE, f.at)
+	if !errors.Is(err, storage.ErrMissing) {
+		return err
+	}
+
+	f.stored, f.vanished = false, true
+	return u.writeFile(ctx, f)
+}
+
 // checkStored runs compareStored as a transfer of its own.
 func (u *upload) checkStored(ctx context.Context, f *localFile) error {
 	return u.storages.runTransfer(ctx, u.to.RSE.RSE, f.at, func(ctx context.Context, w *watchdog.Watchdog) error {

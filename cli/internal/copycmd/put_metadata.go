@@ -1,7 +1,6 @@
 package copycmd
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -43,7 +42,7 @@ func (u *upload) setMetadata(ctx context.Context, batch []*localFile) error {
 	}
 	byRSE := map[string][]*localFile{}
 	for _, f := range batch {
-		rse := cmp.Or(f.foundAt, u.to.RSE.RSE)
+		rse := u.holderOf(f)
 		byRSE[rse] = append(byRSE[rse], f)
 	}
 	for rse, files := range byRSE {

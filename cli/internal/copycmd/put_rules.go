@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/cli/internal/keeping"
@@ -14,33 +13,37 @@ import (
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
-// ruledRSEs returns the RSEs that the dataset's active, non-expiring rules may use.
-func (u *upload) ruledRSEs(ctx context.Context) (rses []string, err error) {
-	var expressions []string
+// rulesByRSE returns the dataset's active, non-expiring rules, by the RSEs that they may use.
+func (u *upload) rulesByRSE(ctx context.Context) (map[string][]client.Rule, error) {
+	byExpression := map[string][]client.Rule{}
 	for rule, err := range u.api.RulesOf(ctx, u.dataset) {
 		if err != nil {
-			return nil, unlessNotFound(err)
+			return map[string][]client.Rule{}, unlessNotFound(err)
 		}
-		if keeping.Lasts(&rule) && !slices.Contains(expressions, rule.RSEExpression) {
-			expressions = append(expressions, rule.RSEExpression)
+		if keeping.Lasts(&rule) {
+			byExpression[rule.RSEExpression] = append(byExpression[rule.RSEExpression], rule)
 		}
 	}
-	for _, expression := range expressions {
-		some, err := u.resolveExpression(ctx, expression)
+
+	byRSE := map[string][]client.Rule{}
+	for expression, rules := range byExpression {
+		rses, err := u.resolveExpression(ctx, expression)
 		if err != nil {
 			return nil, err
 		}
-		rses = append(rses, some...)
+		for _, rse := range rses {
+			byRSE[rse] = append(byRSE[rse], rules...)
+		}
 	}
-	return rses, nil
+	return byRSE, nil
 }
 
-func (u *upload) keepingRule() client.NewRule {
-	return client.NewRule{Copies: 1, RSEExpression: u.to.RSE.RSE, Account: u.account, Comment: "Keeps what dapple put has uploaded"}
+func (u *upload) keepingRule(rse string) client.NewRule {
+	return client.NewRule{Copies: 1, RSEExpression: rse, Account: u.account, Comment: "Keeps what dapple put has uploaded"}
 }
 
-// keepDataset protects the uploads from deletion with a rule on the dataset, which it adds if necessary. It adds
-// no rule that would copy other files of the dataset to the RSE. In that case, keepFiles protects each file.
+// keepDataset protects the uploads from deletion with a rule on the dataset, which it adds if necessary. Where it cannot,
+// keepFiles protects each file. If it relies on the rule of another account, keepBesideStrangers checks each file.
 func (u *upload) keepDataset(ctx context.Context) error {
 	dataset, err := u.api.CountDID(ctx, u.dataset)
 	if err != nil {
@@ -49,8 +52,21 @@ func (u *upload) keepDataset(ctx context.Context) error {
 	if !dataset.Open {
 		return cli.WithCode(cli.ExitConflict, fmt.Errorf("the dataset %s is closed: open it with dapple did reopen %s", didText(u.dataset), locations.Quote(didText(u.dataset))))
 	}
-	u.ruled, err = u.ruledRSEs(ctx)
-	if u.kept = slices.Contains(u.ruled, u.to.RSE.RSE); u.kept || err != nil {
+
+	if u.ruled, err = u.rulesByRSE(ctx); err != nil {
+		return err
+	}
+	if len(u.ruled[u.to.RSE.RSE]) == 0 {
+		err = u.addDatasetRule(ctx)
+	}
+	return err
+}
+
+// addDatasetRule adds the account's rule for the dataset at the destination, unless the catalogue refuses it, or the rule
+// would copy other files of the dataset there.
+func (u *upload) addDatasetRule(ctx context.Context) error {
+	dataset, err := u.api.CountDID(ctx, u.dataset)
+	if err != nil {
 		return err
 	}
 	allHere := dataset.Length == nil || *dataset.Length == 0
@@ -63,13 +79,21 @@ func (u *upload) keepDataset(ctx context.Context) error {
 	if !allHere {
 		return nil
 	}
-	if _, err = u.api.AddRules(ctx, []client.DIDName{u.dataset}, u.keepingRule()); isRefusal(err) {
+
+	here := u.to.RSE.RSE
+	ids, err := u.api.AddRules(ctx, []client.DIDName{u.dataset}, u.keepingRule(here))
+	if isRefusal(err) {
 		return nil
 	}
-	if u.kept = err == nil; u.kept {
-		u.report.printMessage(fmt.Sprintf("added a rule that keeps %s at %s", didText(u.dataset), u.to.RSE.RSE))
+	if err != nil {
+		return err
 	}
-	return err
+
+	for _, id := range ids {
+		u.ruled[here] = append(u.ruled[here], client.Rule{ID: id, Account: u.account})
+	}
+	u.report.printMessage(fmt.Sprintf("added a rule that keeps %s at %s", didText(u.dataset), here))
+	return nil
 }
 
 // isRefusal reports whether the catalogue has understood a request, and does not allow it.
@@ -79,7 +103,7 @@ func isRefusal(err error) bool {
 
 // keepFiles adds a rule for each file to protect it from deletion, unless a rule of the dataset does so already.
 func (u *upload) keepFiles(ctx context.Context, batch []*localFile) error {
-	if u.kept {
+	if len(u.ruled[u.to.RSE.RSE]) > 0 {
 		return nil
 	}
 	isKnown := func(f *localFile) bool { return f.known != nil && f.known.States[u.to.RSE.RSE] != "" }
@@ -87,7 +111,7 @@ func (u *upload) keepFiles(ctx context.Context, batch []*localFile) error {
 		return err
 	}
 	return eachHalf(filterFiles(batch, func(f *localFile) bool { return !isKnown(f) }), func(some []*localFile) error {
-		_, err := u.api.AddRules(ctx, didsOf(some), u.keepingRule())
+		_, err := u.api.AddRules(ctx, didsOf(some), u.keepingRule(u.to.RSE.RSE))
 		switch {
 		case hasClass(err, "DuplicateRule") && len(some) == 1:
 			return u.keepKnown(ctx, some[0])
@@ -108,7 +132,7 @@ func (u *upload) keepKnown(ctx context.Context, f *localFile) error {
 	if isSafe && u.lacksQuota.Load() {
 		return nil
 	}
-	err := keeping.Keep(ctx, u.api, f.did, u.keepingRule())
+	err := keeping.Keep(ctx, u.api, f.did, u.keepingRule(u.to.RSE.RSE))
 	if hasClass(err, "InsufficientAccountLimit") {
 		u.lacksQuota.Store(true)
 	}

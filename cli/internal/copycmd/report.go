@@ -53,6 +53,11 @@ type summary struct {
 	Unverified int64     `json:"unverified"`
 	Failed     int64     `json:"failed"`
 	Failures   []failure `json:"failures"`
+
+	// presentAt counts those of the present files that dapple put has found at another RSE than its destination.
+	presentAt map[string]int64
+	// exposedAt has, by RSE, the files that only a stranger's rule keeps.
+	exposedAt map[string]exposure
 }
 
 type failure struct {
@@ -77,7 +82,8 @@ type report struct {
 }
 
 func startReport(s *cli.Streams, verb string) *report {
-	r := &report{streams: s, verb: verb, sum: summary{Failures: []failure{}}}
+	r := &report{streams: s, verb: verb}
+	r.sum = summary{Failures: []failure{}, presentAt: map[string]int64{}, exposedAt: map[string]exposure{}}
 	began := time.Now()
 	r.line = progress.Show(s.Err, func() string { return r.formatProgress(time.Since(began)) })
 	return r

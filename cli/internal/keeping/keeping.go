@@ -41,6 +41,13 @@ func Lasts(rule *client.Rule) bool {
 	return rule.State != "WAITING_APPROVAL" && rule.State != "SUSPENDED" && rule.ExpiresAt == nil
 }
 
+// HasReliableRule reports whether a rule that neither expires nor belongs to a stranger locks a file's replica at an RSE.
+func HasReliableRule(keepers *client.Keepers, rse string) bool {
+	return slices.ContainsFunc(keepers.Rules, func(rule client.KeepingRule) bool {
+		return rule.Lasts() && rule.Trusted && slices.Contains(rule.RSEs, rse)
+	})
+}
+
 // MissingRule returns the RSE expression of the rule that an account must add to keep a file at an RSE, or "" if
 // it has such a rule. An account cannot have two rules with the same expression, so the expression gets parentheses
 // if a temporary rule uses it.

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/cli"
+	"github.com/dapple-catalogue/dapple/cli/internal/keeping"
 	"github.com/dapple-catalogue/dapple/cli/internal/removal"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
@@ -34,6 +35,8 @@ type difference struct {
 	// wrongAt names another RSE whose copy of the file also differs from the catalogue, or is "". That prevents
 	// replacing the file, because movers would refuse to move such a copy to the trash.
 	wrongAt string
+	// keepers says which rules keep the file's copies. It is nil if the node is too old to say that.
+	keepers *client.Keepers
 }
 
 // differences collects changed and missing files from several goroutines. A nil *differences collects nothing.
@@ -80,6 +83,10 @@ func (a *acceptance) judgeAll(ctx context.Context, all map[client.DIDName]*diffe
 	if err != nil {
 		return err
 	}
+	for i := range known.Files {
+		all[removal.NameOf(&known.Files[i])].keepers = known.Files[i].Keepers
+	}
+
 	for some := range slices.Chunk(names, removal.Batch) {
 		held, err := locations.Replicas(ctx, a.api, some)
 		for i := 0; i < len(some) && err == nil; i++ {
@@ -206,6 +213,20 @@ func (a *acceptance) judgeMissing(ctx context.Context, f *difference, held map[s
 	default:
 		a.freed = append(a.freed, f.DID)
 		a.printMessage("forget %s at %s: it stays at %s", f.Path, a.place.Name, strings.Join(slices.Sorted(slices.Values(f.rightAt)), ", "))
+		if f.dependsOnDoubtfulRules(held) {
+			a.printMessage("warning: the rules that keep the other copies of %s expire or belong to other accounts, and movers may delete "+
+				"these copies afterwards; to keep one: dapple rule add %s 1 %s", f.Path, locations.Quote(f.DID.Scope+":"+f.DID.Name), slices.Min(f.rightAt))
+		}
 	}
 	return nil
+}
+
+// dependsOnDoubtfulRules reports whether only rules that expire, or that a stranger can end, keep the file's other copies.
+func (f *difference) dependsOnDoubtfulRules(held map[string]locations.Replica) bool {
+	if f.keepers == nil {
+		return false
+	}
+
+	isKept := func(rse string) bool { return held[rse].Stays() || keeping.HasReliableRule(f.keepers, rse) }
+	return !slices.ContainsFunc(f.rightAt, isKept)
 }

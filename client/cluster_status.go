@@ -37,6 +37,9 @@ type ClusterStatus struct {
 	// LastBackup is the start time of the latest complete backup that any member knows, in the
 	// API's time format. It is empty if there is none.
 	LastBackup string `json:"last_backup,omitempty"`
+	// Warnings lists the members' lasting faults that are not alarms. It is nil if no member has reported its
+	// measurements, as with release 0.10.0 and earlier.
+	Warnings []MemberWarning `json:"warnings,omitzero"`
 }
 
 // Writes reports whether a cluster accepts writes.
@@ -91,6 +94,44 @@ type Member struct {
 	// Reads is "refused" while the member refuses default reads, because it cannot catch up with the leader. It is
 	// "fall_back" while they fall back, because the member knows no leader. Otherwise it is empty.
 	Reads string `json:"reads,omitempty"`
+
+	// UptimeSeconds is the time since the member's start. It is nil, and the fields below are unknown, if the member
+	// cannot be reached or runs release 0.10.0 or earlier.
+	UptimeSeconds *float64 `json:"uptime_seconds,omitempty"`
+	// DiskFreeBytes is the free space of the data folder's file system, or nil if unknown.
+	DiskFreeBytes *uint64 `json:"disk_free_bytes,omitempty"`
+	// LogSyncSeconds is the mean time of the member's latest syncs of its log, or nil if unknown.
+	LogSyncSeconds *float64 `json:"log_sync_seconds,omitempty"`
+	// HTTPSCertificateExpires and ClusterCertificateExpires are the ends of the certificates for clients and for other
+	// nodes, or of an authority that ends earlier, in the API's time format. Each is empty without such a certificate,
+	// and 1 January 1970 if it cannot be used.
+	HTTPSCertificateExpires   string `json:"https_certificate_expires,omitempty"`
+	ClusterCertificateExpires string `json:"cluster_certificate_expires,omitempty"`
+}
+
+// CertificateEnd returns the earlier end of the member's certificates, or the zero time if none is known. Its Unix
+// time is 0 if a certificate cannot be used.
+func (m Member) CertificateEnd() (first time.Time) {
+	for _, text := range []string{m.HTTPSCertificateExpires, m.ClusterCertificateExpires} {
+		end, err := time.Parse(time.RFC1123, text)
+		if err != nil {
+			continue
+		}
+		if first.IsZero() || end.Before(first) {
+			first = end
+		}
+	}
+	return first
+}
+
+// MemberWarning is a fault of a member that has lasted for 30 s, and needs an operator. Unlike an alarm, it does not
+// affect which node leads.
+type MemberWarning struct {
+	// Reason is slow_disk, certificate_ends or failing_requests. Member is the id of the faulty member.
+	Reason  string `json:"reason"`
+	Member  string `json:"member"`
+	Message string `json:"message"`
+	Since   string `json:"since"`
 }
 
 // Alarm is a fault of a member that needs an operator.

@@ -12,6 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/alarm"
 	"github.com/dapple-catalogue/dapple/cluster/core"
 	"github.com/dapple-catalogue/dapple/cluster/health"
+	"github.com/dapple-catalogue/dapple/cluster/internal/vitals"
 	"github.com/dapple-catalogue/dapple/cluster/voters"
 	"github.com/dapple-catalogue/dapple/command"
 )
@@ -89,6 +90,9 @@ type Member struct {
 	Fault  string `json:"fault,omitempty"`
 	// Reads is "refused" or "fall_back" while the member cannot serve default reads fresh.
 	Reads string `json:"reads,omitempty"`
+	// Vitals holds the member's measurements of itself, and its warnings. It is nil if the member cannot be reached,
+	// or runs an earlier version.
+	Vitals *vitals.Report `json:"vitals,omitempty"`
 }
 
 // Voters counts the voters, those that can be reached, and those that can write.
@@ -131,7 +135,7 @@ func (n *Node) Status(ctx context.Context) Status {
 		s.Writes = &health.Writes{Cause: health.NoLeader, Reason: core.NameOf(v.LeaderID) + ", which leads, does not answer"}
 		return s
 	}
-	return n.mergeLeaderStatus(s, leaders)
+	return n.mergeLeaderStatus(ctx, s, leaders)
 }
 
 // statusWithoutLeader completes the status of a node that receives no heartbeats. If other members name a
@@ -146,7 +150,7 @@ func (n *Node) statusWithoutLeader(ctx context.Context, own Status) Status {
 	if code, err := n.core.AskMember(ctx, leader, core.MethodStatus, nil, &leaders); err != nil || code != command.CodeOK {
 		return own
 	}
-	s := n.mergeLeaderStatus(own, leaders)
+	s := n.mergeLeaderStatus(ctx, own, leaders)
 	s.LeaderID = leader
 	if !own.Writes.Accepted() {
 		s.Writes = own.Writes
@@ -155,7 +159,7 @@ func (n *Node) statusWithoutLeader(ctx context.Context, own Status) Status {
 }
 
 // mergeLeaderStatus adds the leader's status to this node's.
-func (n *Node) mergeLeaderStatus(s, leaders Status) Status {
+func (n *Node) mergeLeaderStatus(ctx context.Context, s, leaders Status) Status {
 	s.Members, s.Membership, s.Writes = leaders.Members, leaders.Membership, leaders.Writes
 	s.Unlinked = leaders.Unlinked
 	for i := range s.Members {
@@ -163,6 +167,7 @@ func (n *Node) mergeLeaderStatus(s, leaders Status) Status {
 			m.Reads = n.watch.ReadsOf(m.ID)
 		}
 	}
+	n.completeVitals(ctx, &s)
 	s.Alarms = alarm.Merge(leaders.Alarms, s.Alarms)
 	if leaders.LastBackup.After(s.LastBackup) {
 		s.LastBackup = leaders.LastBackup
@@ -293,6 +298,7 @@ func (n *Node) describeMember(s raft.Server, v core.View, commit uint64) Member 
 	m.Reachable, m.Writes, m.Fault = reachable, reachable && h.Writes(), h.Fault
 	if reachable {
 		m.Reads = n.watch.ReadsOf(m.ID)
+		m.Vitals = n.vitalsOf(m.ID)
 	}
 	if reachable && commit > applied {
 		m.Lag = commit - applied

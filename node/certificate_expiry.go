@@ -39,9 +39,18 @@ func newCertificateExpiry(cfg Config) *certificateExpiry {
 func (c *certificateExpiry) Describe(ch chan<- *prometheus.Desc) { ch <- c.desc }
 
 func (c *certificateExpiry) Collect(ch chan<- prometheus.Metric) {
-	for use, pair := range c.files {
-		ch <- prometheus.MustNewConstMetric(c.desc, prometheus.GaugeValue, float64(pair.usableUntil()), use)
+	for use, end := range c.ends() {
+		ch <- prometheus.MustNewConstMetric(c.desc, prometheus.GaugeValue, float64(end), use)
 	}
+}
+
+// ends reads the files, and returns the metric's values by use.
+func (c *certificateExpiry) ends() map[string]int64 {
+	ends := make(map[string]int64, len(c.files))
+	for use, pair := range c.files {
+		ends[use] = pair.usableUntil()
+	}
+	return ends
 }
 
 // usableUntil returns the Unix time from which peers refuse the certificate, or 0 if they refuse it for another

@@ -15,6 +15,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cluster/alarm"
 	"github.com/dapple-catalogue/dapple/cluster/internal/addressbook"
+	"github.com/dapple-catalogue/dapple/cluster/internal/vitals"
 	"github.com/dapple-catalogue/dapple/cluster/logging"
 	"github.com/dapple-catalogue/dapple/cluster/nodefile"
 	"github.com/dapple-catalogue/dapple/cluster/raftlog"
@@ -34,6 +35,7 @@ type Core struct {
 	Progress   *replication.Progress
 	Alarms     *alarm.List
 	Addresses  *addressbook.Book // where the other members are, and how far away
+	Vitals     *vitals.Monitor   // measures this node for operators
 
 	// Foreign is called with each peer of another cluster that dials this node. Set it before Listen.
 	Foreign func(p transport.Peer, source string)
@@ -64,6 +66,7 @@ func New(cfg Config) *Core {
 	c := &Core{
 		Config: cfg, Run: rand.Text(), Progress: replication.NewProgress(), Alarms: alarm.NewList(cfg.Logger),
 		Addresses: addressbook.New(), appends: newAppends(), failedWrites: newFailedWrites(), phase: "starting",
+		Vitals: vitals.NewMonitor(cfg.NodeID, time.Now()),
 	}
 	c.startLife(cfg.Logger)
 	c.Leadership.init(c.Ctx)

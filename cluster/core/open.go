@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -59,7 +60,7 @@ func (c *Core) OpenFolder() (err error) {
 }
 
 func (c *Core) openStore() (err error) {
-	if c.Store, err = raftlog.Open(c.Config.DataDir, c.appends); err != nil {
+	if c.Store, err = raftlog.Open(c.Config.DataDir, prometheus.ObserverFunc(c.observeAppend)); err != nil {
 		return err
 	}
 	c.Store.DiskFull, c.Store.WriteFailed = c.Config.Reserve.Free, c.noteFailedWrite
@@ -67,6 +68,11 @@ func (c *Core) openStore() (err error) {
 		c.Log.Warn("the journal is damaged beyond its last record, so no write is lost: check the disk", "file", raftlog.JournalName, "error", flaw)
 	}
 	return nil
+}
+
+func (c *Core) observeAppend(seconds float64) {
+	c.appends.Observe(seconds)
+	c.Vitals.Appended(time.Duration(seconds * float64(time.Second)))
 }
 
 // noteFailedWrite counts and logs a failed write to the Raft log. It stops the node if the error requires a restart.

@@ -3,6 +3,8 @@ package health
 import (
 	"sync"
 	"time"
+
+	"github.com/dapple-catalogue/dapple/cluster/internal/vitals"
 )
 
 // Report is the health information that a member sends in each response to a poll. A member of an
@@ -38,6 +40,8 @@ type Report struct {
 	Reads string `json:"reads,omitempty"`
 	// Preferred says that the member's own settings name it as a preferred leader.
 	Preferred bool `json:"preferred,omitempty"`
+	// Vitals holds the member's measurements for operators. Release 0.10.0 and earlier send none.
+	Vitals *vitals.Report `json:"vitals,omitempty"`
 }
 
 // Own tracks a node's own health. The zero value is ready. It is safe for concurrent use.
@@ -94,6 +98,13 @@ func (o *Own) Appended(err error) {
 	if err != nil {
 		o.report.Log = err.Error()
 	}
+}
+
+// SetVitals sets Vitals in the node's health report.
+func (o *Own) SetVitals(v *vitals.Report) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.report.Vitals = v
 }
 
 // SetReads records in the node's health report what the node does with default reads.

@@ -53,6 +53,7 @@ func newStatus(s cluster.Status) client.ClusterStatus {
 			seconds := math.Round(time.Since(since).Seconds()*10) / 10
 			shown.UnreachableSince, shown.UnreachableSeconds = since.UTC().Format(rucio.TimeLayout), &seconds
 		}
+		addVitals(&status, &shown, m)
 		status.Members[i] = shown
 	}
 	for i, a := range s.Alarms {

@@ -76,6 +76,11 @@ components:
               reads: {type: string, enum: [refused, fall_back], description: 'Set while the member refuses default reads because it cannot catch up with the leader, or lets them fall back because it knows no leader.'}
               unreachable_since: {type: string, description: 'The time since which the member has not responded, such as Mon, 02 Jan 2006 15:04:05 UTC.'}
               unreachable_seconds: {type: number, description: The number of seconds for which the member has not responded.}
+              uptime_seconds: {type: number, description: 'The time since the member started. It is omitted, like the next four fields, if the member cannot be reached or runs release 0.10.0 or earlier.'}
+              disk_free_bytes: {type: integer, description: The free space of the file system with the member's data folder.}
+              log_sync_seconds: {type: number, description: 'The mean time that the member took to sync its log, over the 10 s up to its latest sync.'}
+              https_certificate_expires: {type: string, description: 'The end of the certificate for clients, or of an authority in its chain that ends earlier, such as Mon, 02 Jan 2006 15:04:05 UTC. It is omitted without such a certificate, and is 1 January 1970 if the certificate cannot be used.'}
+              cluster_certificate_expires: {type: string, description: The same for the certificate between nodes.}
         indexed_percent: {type: integer, description: 'An estimate of how far the indexes of a new feature level are built after an upgrade. It is omitted if they are complete.'}
         last_backup: {type: string, description: 'The start time of the latest complete backup that any member knows, whether scheduled or manual, such as Mon, 02 Jan 2006 15:04:05 UTC. It is omitted if there is none.'}
         membership: {type: string, description: 'Identifies the current members and their roles. Send it with a membership change, so that the change fails if another operator has made one in the meantime.'}
@@ -94,6 +99,16 @@ components:
             needed: {type: integer, description: The number of voters that a write needs.}
             tolerates: {type: integer, description: The number of further voters that can be lost. It is negative if writes have stopped.}
             advice: {type: string, description: A suggestion for a better number of voters.}
+        warnings:
+          type: array
+          description: 'Faults of members that have lasted for 30 s and need an operator. Unlike alarms, they do not affect which node leads. The list is omitted if no member has reported its measurements.'
+          items:
+            type: object
+            properties:
+              reason: {type: string, enum: [slow_disk, certificate_ends, failing_requests]}
+              member: {type: string, description: The id of the member.}
+              message: {type: string}
+              since: {type: string, description: 'The start of the fault, such as Mon, 02 Jan 2006 15:04:05 UTC.'}
         alarms:
           type: array
           description: 'Faults of members that need an operator; the metric dapple_cluster_alarms counts them by reason.'

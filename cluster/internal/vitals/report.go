@@ -1,0 +1,32 @@
+// Package vitals measures a node for its operators: its uptime, its disk, its certificates and its failing requests.
+// It warns of the faults that last. No decision of the cluster depends on a report or a warning.
+package vitals
+
+import "time"
+
+// Report holds a node's measurements of itself. It is part of the protocol between nodes, and must not be modified.
+type Report struct {
+	Uptime time.Duration `json:"uptime"`
+	// FreeDisk is the free space of the data folder's file system in bytes, or nil if it cannot be measured.
+	FreeDisk *uint64 `json:"free_disk,omitempty"`
+	// LogSync is the mean duration of the latest appends to the Raft log, or nil before the first one.
+	LogSync *time.Duration `json:"log_sync,omitempty"`
+	// Certificates has the Unix time at which each certificate expires, by its use. 0 stands for one that cannot be used.
+	Certificates map[string]int64 `json:"certificates,omitempty"`
+	Warnings     []Warning        `json:"warnings,omitempty"`
+}
+
+// Warning is a lasting fault that needs an operator. Unlike an alarm, it does not affect which node leads.
+type Warning struct {
+	Reason  string `json:"reason"`
+	Message string `json:"message"`
+	// Since is the start of the fault, on the node's own clock.
+	Since time.Time `json:"since"`
+}
+
+// The reasons of warnings.
+const (
+	SlowDisk        = "slow_disk"
+	CertificateEnds = "certificate_ends"
+	FailingRequests = "failing_requests"
+)

@@ -1,0 +1,93 @@
+package cluster
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/cluster/core"
+	"github.com/dapple-catalogue/dapple/cluster/internal/vitals"
+	"github.com/dapple-catalogue/dapple/cluster/watch"
+	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/process/timing"
+)
+
+const (
+	// vitalsInterval is the interval at which a node measures itself.
+	vitalsInterval = time.Second
+	// certificateInterval is the interval at which a node reads and verifies its certificates for its status.
+	certificateInterval = 5 * time.Second
+)
+
+// WatchVitals measures this node for Status, and logs its warnings, until ctx ends. Call it once.
+//
+// responses counts the responses to clients since the start, and those that failed by the node's fault. certificates
+// returns the Unix time at which each certificate expires, by its use, and 0 for one that cannot be used.
+func (n *Node) WatchVitals(ctx context.Context, responses func() (all, failed uint64), certificates func() map[string]int64) {
+	var reading vitals.Reading
+	var certificatesRead time.Time
+	measure := func() {
+		if time.Since(certificatesRead) >= certificateInterval {
+			reading.Certificates = certificates()
+			certificatesRead = time.Now()
+		}
+		reading.FreeDisk = n.freeDisk()
+		reading.Responses, reading.Failures = responses()
+
+		n.watch.Own.SetVitals(n.core.Vitals.Report(time.Now(), reading, n.core.Config.Logger))
+	}
+
+	measure()
+	timing.Repeat(ctx, vitalsInterval, measure)
+}
+
+// freeDisk returns the free bytes of the data folder's file system, or nil if they are unknown.
+func (n *Node) freeDisk() *uint64 {
+	if monitored := n.watch.Own.Report(); monitored.Wanted > 0 {
+		return new(monitored.Free)
+	}
+
+	space, err := n.core.Config.FreeDisk()
+	if err != nil {
+		return nil
+	}
+	return new(space.Free)
+}
+
+// vitalsOf returns the latest measurements that this node has of a member, or nil.
+func (n *Node) vitalsOf(id string) *vitals.Report {
+	if id == n.core.ServerID() {
+		return n.watch.Own.Report().Vitals
+	}
+	return n.watch.Peer(id).Report.Vitals
+}
+
+// completeVitals adds the measurements that the leader's list of members lacks. This node knows its own, even if the
+// leader cannot poll it. A leader of an earlier version passes on none, so this node then polls the others itself.
+func (n *Node) completeVitals(ctx context.Context, s *Status) {
+	var asking sync.WaitGroup
+	for i := range s.Members {
+		m := &s.Members[i]
+		mayHaveVitals := m.Reachable && m.ID != s.LeaderID
+		switch {
+		case m.ID == s.ServerID:
+			m.Vitals = n.vitalsOf(m.ID)
+		case m.Vitals == nil && mayHaveVitals:
+			asking.Go(func() { m.Vitals = n.askVitals(ctx, m.ID) })
+		}
+	}
+	asking.Wait()
+}
+
+// askVitals returns nil if the member does not respond, or runs an earlier version.
+func (n *Node) askVitals(ctx context.Context, id string) *vitals.Report {
+	var response watch.PollMessage
+	code, err := n.core.AskMember(ctx, id, core.MethodPoll, nil, &response)
+	if err != nil {
+		return nil
+	}
+	if code != command.CodeOK {
+		return nil
+	}
+	return response.Disk.Vitals
+}

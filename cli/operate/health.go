@@ -2,58 +2,161 @@ package operate
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/cli"
 )
 
-// healthCmd asks a node whether it is ready. A container image without a shell checks its health
+// healthCmd asks nodes whether they are ready. A container image without a shell checks its health
 // with it.
 type healthCmd struct {
 	cli.Result `embed:""`
-	URL        string        `name:"url" default:"http://127.0.0.1:${http_port}" help:"The node's base URL."`
+	URL        []string      `name:"url" default:"http://127.0.0.1:${http_port}" help:"Base URLs of the nodes. With several, print a line for each, and exit with 4 unless all are ready."`
 	Alive      bool          `help:"Check only whether the process responds, not whether the node is ready."`
 	CA         string        `name:"ca" help:"CA certificates that must have signed the node's certificate (PEM); by default those of the system." placeholder:"FILE"`
-	Timeout    time.Duration `default:"2s" help:"How long to wait for the response."`
+	Timeout    time.Duration `default:"2s" help:"How long to wait for the responses."`
 }
 
-// Run exits with ExitUnhealthy if the node responds but is not ready.
+// Run exits with ExitUnhealthy if a node responds but is not ready. In a list, so does a node that does not respond.
 func (h *healthCmd) Run(ctx context.Context, s *cli.Streams) error {
 	s = h.Text(s)
-	ctx, cancel := context.WithTimeout(ctx, h.Timeout)
-	defer cancel()
-	path := "/readyz"
-	if h.Alive {
-		path = "/healthz"
+	if len(h.URL) == 0 {
+		return cli.WithCode(cli.ExitUsage, errors.New("--url or DAPPLE_URL is empty: name at least one node"))
 	}
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimRight(h.URL, "/")+path, nil)
+
+	web, err := h.httpClient()
 	if err != nil {
 		return err
 	}
-	transport := http.DefaultTransport.(*http.Transport).Clone()
-	if transport.TLSClientConfig, err = cli.TLSConfig("", h.CA, "", ""); err != nil {
+	defer web.CloseIdleConnections()
+
+	ctx, cancel := context.WithTimeout(ctx, h.Timeout)
+	defer cancel()
+	if len(h.URL) > 1 {
+		return h.checkAll(ctx, s, web)
+	}
+
+	status, err := h.ask(ctx, web, h.URL[0])
+	if err != nil {
 		return err
 	}
+	_, err = fmt.Fprintln(s.Out, status)
+	return h.Print(err, map[string]any{"status": status})
+}
+
+func (h *healthCmd) httpClient() (_ *http.Client, err error) {
+	transport := http.DefaultTransport.(*http.Transport).Clone()
+	if transport.TLSClientConfig, err = cli.TLSConfig("", h.CA, "", ""); err != nil {
+		return nil, err
+	}
+
 	// Ignore the proxy environment variables: a node with a private CA is rarely reached through a proxy.
 	if h.CA != "" {
 		transport.Proxy = nil
 	}
-	response, err := (&http.Client{Transport: transport}).Do(request)
+	return &http.Client{Transport: transport}, nil
+}
+
+// ask returns the response of a node that is ready, and otherwise an error.
+func (h *healthCmd) ask(ctx context.Context, web *http.Client, node string) (string, error) {
+	path := "/readyz"
+	if h.Alive {
+		path = "/healthz"
+	}
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, strings.TrimRight(node, "/")+path, nil)
 	if err != nil {
-		return err
+		return "", err
+	}
+
+	response, err := web.Do(request)
+	if err != nil {
+		return "", err
 	}
 	defer response.Body.Close()
-	reason, err := io.ReadAll(io.LimitReader(response.Body, 4<<10))
+	body, err := io.ReadAll(io.LimitReader(response.Body, 4<<10))
+	if err != nil {
+		return "", err
+	}
+
+	status := strings.TrimSpace(string(body))
+	if response.StatusCode != http.StatusOK {
+		return "", cli.WithCode(cli.ExitUnhealthy, fmt.Errorf("not ready: %s", status))
+	}
+	return status, nil
+}
+
+// nodeHealth is the result for one node of a list.
+type nodeHealth struct {
+	URL    string `json:"url"`
+	OK     bool   `json:"ok"`
+	Status string `json:"status"`
+}
+
+// checkAll asks all nodes at once, and prints their results in the order of the list, also if some are not ready.
+func (h *healthCmd) checkAll(ctx context.Context, s *cli.Streams, web *http.Client) error {
+	nodes, err := parseNodeURLs(h.URL)
 	if err != nil {
 		return err
 	}
-	if response.StatusCode != http.StatusOK {
-		return cli.WithCode(cli.ExitUnhealthy, fmt.Errorf("not ready: %s", strings.TrimSpace(string(reason))))
+
+	results := make([]nodeHealth, len(nodes))
+	var asking sync.WaitGroup
+	for i, node := range nodes {
+		asking.Go(func() { results[i] = h.checkOne(ctx, web, node) })
 	}
-	_, err = fmt.Fprintln(s.Out, strings.TrimSpace(string(reason)))
-	return h.Print(err, map[string]any{"status": strings.TrimSpace(string(reason))})
+	asking.Wait()
+
+	var failed []string
+	for _, result := range results {
+		fmt.Fprintf(s.Out, "%s: %s\n", result.URL, result.Status)
+		if !result.OK {
+			failed = append(failed, result.URL)
+		}
+	}
+	if err := h.Print(nil, map[string]any{"ok": len(failed) == 0, "nodes": results}); err != nil {
+		return err
+	}
+
+	if len(failed) > 0 {
+		return cli.WithCode(cli.ExitUnhealthy, fmt.Errorf("%d of %d nodes failed the check: %s", len(failed), len(nodes), strings.Join(failed, ", ")))
+	}
+	return nil
+}
+
+func (h *healthCmd) checkOne(ctx context.Context, web *http.Client, node *url.URL) nodeHealth {
+	status, err := h.ask(ctx, web, node.String())
+	if unreachable, is := errors.AsType[*url.Error](err); is {
+		status = "cannot be reached: " + unreachable.Err.Error()
+	} else if err != nil {
+		status = err.Error()
+	}
+
+	oneLine := strings.Join(strings.Fields(status), " ")
+	return nodeHealth{URL: node.Redacted(), OK: err == nil, Status: oneLine}
+}
+
+// parseNodeURLs refuses a list with a typing error, which would otherwise look like a node that is down.
+func parseNodeURLs(texts []string) ([]*url.URL, error) {
+	nodes := make([]*url.URL, len(texts))
+	for i, text := range texts {
+		invalid := cli.WithCode(cli.ExitUsage, fmt.Errorf("--url: %q is not a URL such as http://HOST:%s", text, cli.DefaultPort))
+		node, err := url.Parse(strings.TrimSpace(text))
+		if err != nil {
+			return nil, invalid
+		}
+
+		isHTTP := node.Scheme == "http" || node.Scheme == "https"
+		if !isHTTP || node.Host == "" {
+			return nil, invalid
+		}
+		nodes[i] = node
+	}
+	return nodes, nil
 }

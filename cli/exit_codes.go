@@ -20,9 +20,9 @@ const (
 	ExitFailure = 1 // the command failed
 	ExitUsage   = 2 // flags, arguments or the configuration file are wrong
 	// ExitUnhealthy means that `dapple health` found a node that is not ready, or `dapple cluster status`,
-	// without --json or `-o`, found that the cluster refuses writes.
+	// without --json or `-o`, found that the cluster refuses writes. With --check, it found anything that needs attention.
 	//
-	// Read the reason in the first line of the output.
+	// Read the reason in the output.
 	ExitUnhealthy = 4
 	// ExitLogin means that you are not logged in, or the login has expired or was refused.
 	//

@@ -18,33 +18,55 @@ import (
 type clusterStatusCmd struct {
 	cli.Session `embed:""`
 	cli.Format  `embed:""`
+	Check       bool `env:"-" help:"Exit with 4, also with --json, if writes are refused, a voter is down, or a member has an alarm or a warning."`
 }
 
 // Run prints the members and the problems that need an operator. If the cluster refuses writes, it exits with
 // ExitUnhealthy, except with --json or --output: the caller then reads from the output whether writes are accepted.
+// With --check, every problem causes that exit code, in every format.
 func (c *clusterStatusCmd) Run(ctx context.Context, s *cli.Streams) error {
 	return c.Do(s, func(api *client.Client) error {
-		status, err := statusAfterElection(ctx, api)
+		status, err := statusAfter(ctx, api, c.mayPass)
 		if err != nil {
 			return err
 		}
-		if c.ForPrograms() {
-			return cli.PrintIndented(s, &c.Format, status)
+
+		if err := c.printResult(ctx, s, api, status); err != nil {
+			return err
 		}
-		fmt.Fprintln(s.Out, formatWriteState(status.Writes, clusterName(status, c.Target())))
-		err = printStatus(s, status)
-		// Ask whether deletions are paused only if the cluster accepts writes. Otherwise that request could block
-		// for a long time.
-		if status.Writes.Accepted {
-			if paused, _ := api.DeletionsPaused(ctx); paused {
-				fmt.Fprintln(s.Err, client.DeletionsPausedHelp)
-			}
+
+		switch {
+		case c.Check:
+			return checkStatus(status)
+		case !c.ForPrograms() && !status.Writes.Accepted:
+			return cli.WithCode(cli.ExitUnhealthy, errors.New("no node says that writes are accepted"))
 		}
-		if err == nil && !status.Writes.Accepted {
-			err = cli.WithCode(cli.ExitUnhealthy, errors.New("no node says that writes are accepted"))
-		}
-		return err
+		return nil
 	})
+}
+
+// mayPass reports whether the status shows an election or, with --check, a voter that may only have missed one poll.
+func (c *clusterStatusCmd) mayPass(status client.ClusterStatus) bool {
+	awaitsVoter := c.Check && slices.ContainsFunc(status.Members, hasJustGone)
+	return isElecting(status) || awaitsVoter
+}
+
+func (c *clusterStatusCmd) printResult(ctx context.Context, s *cli.Streams, api *client.Client, status client.ClusterStatus) error {
+	if c.ForPrograms() {
+		return cli.PrintIndented(s, &c.Format, status)
+	}
+
+	fmt.Fprintln(s.Out, formatWriteState(status.Writes, clusterName(status, c.Target())))
+	err := printStatus(s, status)
+
+	// Ask whether deletions are paused only if the cluster accepts writes. Otherwise that request could block
+	// for a long time.
+	if status.Writes.Accepted {
+		if paused, _ := api.DeletionsPaused(ctx); paused {
+			fmt.Fprintln(s.Err, client.DeletionsPausedHelp)
+		}
+	}
+	return err
 }
 
 // clusterName describes a cluster by its id and by target, the login or URLs used to reach it.
@@ -78,12 +100,25 @@ const electionGracePeriod = 3 * time.Second
 
 // statusAfterElection is sortedStatus, but waits for an election to end.
 func statusAfterElection(ctx context.Context, api *client.Client) (client.ClusterStatus, error) {
+	return statusAfter(ctx, api, isElecting)
+}
+
+func isElecting(status client.ClusterStatus) bool {
+	return status.Writes.Cause == "no_leader" || status.Writes.Cause == "not_ready"
+}
+
+// statusAfter is sortedStatus, but asks again for up to electionGracePeriod while a problem may pass by itself.
+func statusAfter(ctx context.Context, api *client.Client, mayPass func(client.ClusterStatus) bool) (client.ClusterStatus, error) {
 	for end := time.Now().Add(electionGracePeriod); ; {
 		status, err := sortedStatus(ctx, api)
-		elects := status.Writes.Cause == "no_leader" || status.Writes.Cause == "not_ready"
-		if err != nil || !elects || time.Now().After(end) {
+		if err != nil {
 			return status, err
 		}
+
+		if !mayPass(status) || time.Now().After(end) {
+			return status, nil
+		}
+
 		if timing.Sleep(ctx, leaderPollInterval) != nil {
 			return status, nil
 		}
@@ -102,6 +137,12 @@ func printStatus(s *cli.Streams, status client.ClusterStatus) error {
 	if err != nil {
 		return err
 	}
+	if isTerminal(s.Out) { // scripts read the table above, and the lines after it
+		if err := printVitals(s, status.Members); err != nil {
+			return err
+		}
+	}
+
 	w := s.Out
 	fmt.Fprintf(w, "\n%s\n", formatFaultTolerance(status))
 	if status.Leader == nil {
@@ -123,6 +164,9 @@ func printStatus(s *cli.Streams, status client.ClusterStatus) error {
 	}
 	for _, a := range status.Alarms {
 		fmt.Fprintf(w, "alarm %s: %s\n", a.Reason, a.Message)
+	}
+	for _, warning := range status.Warnings {
+		fmt.Fprintf(w, "warning %s: %s\n", warning.Reason, warning.Message)
 	}
 	for _, m := range status.Members {
 		alarmed := slices.ContainsFunc(status.Alarms, func(a client.Alarm) bool { return a.Member == m.ID })

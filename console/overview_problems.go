@@ -39,7 +39,7 @@ func limitConcerns[T any](o *overview, all []T) []T {
 
 // findConcerns fills o.Concerns, the most urgent first.
 func (o *overview) findConcerns() {
-	o.Concerns = slices.Concat(o.alarmConcerns(), o.pausedDeletions(), o.lostFiles(), o.badReplicas(), o.stuckRules(), o.awayRSEs(), o.crowdedRSEs(), o.failedCopies(), o.lateCopies(), o.overdueMaintenance())
+	o.Concerns = slices.Concat(o.alarmConcerns(), o.warningConcerns(), o.pausedDeletions(), o.lostFiles(), o.badReplicas(), o.stuckRules(), o.awayRSEs(), o.crowdedRSEs(), o.failedCopies(), o.lateCopies(), o.overdueMaintenance())
 	slices.SortStableFunc(o.Concerns, func(a, b concern) int { return cmp.Compare(b.Tone, a.Tone) })
 }
 
@@ -49,13 +49,18 @@ func (o *overview) alarmConcerns() (found []concern) {
 		return nil
 	}
 	for _, a := range o.Cluster.Alarms {
-		name := a.Member
-		for _, m := range o.Cluster.Members {
-			if m.ID == a.Member {
-				name = m.Name
-			}
-		}
-		found = append(found, concern{Tone: toneNow, Label: stateLabel(a.Reason), Where: name, Why: a.Message, Since: a.Since})
+		found = append(found, concern{Tone: toneNow, Label: stateLabel(a.Reason), Where: o.memberName(a.Member), Why: a.Message, Since: a.Since})
+	}
+	return found
+}
+
+// warningConcerns returns a concern per warning of a member.
+func (o *overview) warningConcerns() (found []concern) {
+	if o.Cluster == nil {
+		return nil
+	}
+	for _, w := range o.Cluster.Warnings {
+		found = append(found, concern{Tone: toneSoon, Label: stateLabel(w.Reason), Where: o.memberName(w.Member), Why: w.Message, Since: w.Since})
 	}
 	return found
 }
@@ -177,9 +182,10 @@ func (o *overview) lateCopies() (found []concern) {
 	return found
 }
 
-// overdueMaintenance returns the concerns about overdue maintenance: an expiring certificate and a late backup.
+// overdueMaintenance returns the concerns about overdue maintenance: an expiring certificate of this node, unless
+// the cluster's status already warns of it, and a late backup.
 func (o *overview) overdueMaintenance() (found []concern) {
-	if o.CertificateEnds() {
+	if o.CertificateEnds() && !o.hasWarning(o.Node, warningCertificate) {
 		found = append(found, concern{
 			Tone: toneSoon, Label: "Certificate", Where: o.Node, Text: "needs a new certificate",
 			Why: "Its current certificate expires on " + o.Certificate.UTC().Format("2 January, 15:04") + ".",

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -55,7 +56,9 @@ func TestHealthyClusterIsQuiet(t *testing.T) {
 	})
 	t.Run("TLS", func(t *testing.T) {
 		t.Parallel()
-		files := testcert.Loopback(t)
+		authority := testcert.NewAuthority(t)
+		authority.Lifetime = 90 * 24 * time.Hour // a node warns of a certificate that ends within 14 days
+		files := authority.Issue(t, authority, "localhost", "127.0.0.1")
 		secured := append(slices.Clone(patient), "--cluster-tls-cert", files.Cert, "--cluster-tls-key", files.Key, "--cluster-tls-ca", files.CA)
 		requireQuietLife(t, newCluster(t, 3, secured...))
 	})

@@ -40,13 +40,13 @@ type File struct {
 
 // Open opens a file to append to, and fails if it cannot be written. At 100 MiB the file is renamed
 // and compressed; the ten latest are kept. A named pipe or a device is not rotated, and is opened
-// with the first line, because that may block.
+// with the first line, because that may block. Nor is a link to the process's own output, such as /dev/stdout.
 //
 // The logger is told when the file starts and stops dropping lines. If dropped is not nil, it is
 // called with each number of dropped lines.
 func Open(path string, logger *slog.Logger, dropped func(lines int)) (*File, error) {
 	f := &File{out: &output{path: path}, logger: logger.With("file", path)}
-	if info, err := os.Stat(path); err == nil && info.Mode()&(os.ModeNamedPipe|os.ModeDevice) != 0 {
+	if IsStream(path) {
 		f.out.WriteCloser = &stream{path: path}
 	} else {
 		f.out.WriteCloser, f.out.regular = &lumberjack.Logger{Filename: path, MaxSize: 100, MaxBackups: 10, Compress: true}, true
@@ -133,6 +133,12 @@ type output struct {
 func (o *output) Write(p []byte) (int, error) {
 	if o.stale.Swap(false) {
 		_ = o.Close() // nothing is buffered
+	}
+	// lumberjack renames whatever it finds at the path if it cannot append to it, and when it rotates.
+	if o.regular {
+		if err := CheckRegular(o.path); err != nil {
+			return 0, err
+		}
 	}
 	if len(p) == 0 {
 		return o.WriteCloser.Write(p)

@@ -6,6 +6,8 @@ import (
 	"io/fs"
 	"log/slog"
 	"os"
+	"regexp"
+	"strings"
 
 	"github.com/dapple-catalogue/dapple/internal/process/halt"
 )
@@ -14,8 +16,8 @@ import (
 const othersBits = 0o077
 
 // secureFolder creates the data folder if it is missing. It removes other users' permissions from the folder
-// and its content, which includes signing seeds and password hashes, and warns if there were any. It returns
-// halt.ErrPermission if the process may not change the permissions.
+// and the node's own entries, which include signing seeds and password hashes, and warns if there were any. It
+// returns halt.ErrPermission if the process may not change the permissions.
 func secureFolder(dir string, logger *slog.Logger) error {
 	narrowed, err := narrowFolder(dir)
 	if err != nil {
@@ -31,29 +33,50 @@ func narrowFolder(dir string) (narrowed int, err error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return 0, err
 	}
+
+	err = walkOwnEntries(dir, func(root *os.Root, name string, info os.FileInfo) error {
+		if info.Mode().Perm()&othersBits == 0 {
+			return nil
+		}
+		narrowed++
+		return root.Chmod(name, info.Mode().Perm()&^othersBits)
+	})
+	return narrowed, err
+}
+
+// ownEntry matches the names that a node creates in its data folder, including those of unfinished files.
+var ownEntry = regexp.MustCompile(`^(state|reserve|last-backup|raft\.(db|journal)|(node|memory|clock)\.json)(\.new|\.\d+)?$`)
+
+// walkOwnEntries calls visit for the data folder itself, and for the node's own files and folders in it.
+// name is relative to root, the data folder.
+func walkOwnEntries(dir string, visit func(root *os.Root, name string, info os.FileInfo) error) (err error) {
 	root, err := os.OpenRoot(dir) // follows no link that leads out of the folder
 	if err != nil {
-		return 0, err
+		return err
 	}
 	defer func() { err = errors.Join(err, root.Close()) }()
-	err = fs.WalkDir(root.FS(), ".", func(path string, entry fs.DirEntry, err error) error {
+
+	return fs.WalkDir(root.FS(), ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil {
 			return unlessGone(err)
 		}
-		if entry.IsDir() && entry.Name() == "lost+found" {
-			return fs.SkipDir // the file system creates lost+found, and root owns it
+
+		top, _, _ := strings.Cut(name, "/")
+		isOwn := name == "." || ownEntry.MatchString(top)
+		if !isOwn && entry.IsDir() {
+			return fs.SkipDir
 		}
+		isFileOrFolder := entry.IsDir() || entry.Type().IsRegular()
+		if !isOwn || !isFileOrFolder {
+			return nil
+		}
+
 		info, err := entry.Info()
 		if err != nil {
 			return unlessGone(err)
 		}
-		if !entry.IsDir() && !info.Mode().IsRegular() || info.Mode().Perm()&othersBits == 0 {
-			return nil
-		}
-		narrowed++
-		return unlessGone(root.Chmod(path, info.Mode().Perm()&^othersBits))
+		return unlessGone(visit(root, name, info))
 	})
-	return narrowed, err
 }
 
 // unlessGone returns nil if err says that a file does not exist, and otherwise err. Another process may be using

@@ -43,9 +43,9 @@ func TestDataFolderIsPrivate(t *testing.T) {
 	var dir string
 	cluster := testcluster.Start(t, 1, func(cfg *node.Config) {
 		dir = cfg.DataDir
-		require.NoError(t, os.MkdirAll(filepath.Join(dir, "kept"), 0o755))
-		require.NoError(t, os.WriteFile(filepath.Join(dir, "kept", "note"), nil, 0o644))
-		require.NoError(t, os.Symlink(outside, filepath.Join(dir, "link")))
+		require.NoError(t, os.MkdirAll(filepath.Join(dir, "state"), 0o755))
+		require.NoError(t, os.WriteFile(filepath.Join(dir, "state", "note"), nil, 0o644))
+		require.NoError(t, os.Symlink(outside, filepath.Join(dir, "state", "link")))
 		cfg.Logger = slog.New(slog.NewTextHandler(&logs, &slog.HandlerOptions{Level: slog.LevelWarn}))
 	})
 	require.Empty(t, open(t, dir))
@@ -75,4 +75,29 @@ func TestLostAndFoundIsLeftAlone(t *testing.T) {
 	info, err := os.Stat(found)
 	require.NoError(t, err)
 	require.Equal(t, fs.FileMode(0o055), info.Mode().Perm())
+}
+
+// A start narrows every entry that an earlier run has created, and nothing else in the folder.
+func TestOnlyOwnEntriesAreNarrowed(t *testing.T) {
+	var dir string
+	cluster := testcluster.Start(t, 1, func(cfg *node.Config) { dir = cfg.DataDir })
+	cluster.StopNode(0)
+	require.NoError(t, filepath.WalkDir(dir, func(path string, _ fs.DirEntry, err error) error {
+		require.NoError(t, err)
+		return os.Chmod(path, 0o755)
+	}))
+
+	require.NoError(t, os.Mkdir(filepath.Join(dir, "photos"), 0o700))
+	for _, name := range []string{"notes.txt", "photos/node.json", "statement"} {
+		require.NoError(t, os.WriteFile(filepath.Join(dir, name), nil, 0o600))
+		require.NoError(t, os.Chmod(filepath.Join(dir, name), 0o644))
+	}
+	require.NoError(t, os.Chmod(filepath.Join(dir, "photos"), 0o755))
+
+	cluster.StartNode(0)
+	cluster.WaitReady()
+	cluster.StopNode(0)
+	require.Equal(t, []string{
+		"-rw-r--r-- " + dir + "/notes.txt", "drwxr-xr-x " + dir + "/photos", "-rw-r--r-- " + dir + "/photos/node.json", "-rw-r--r-- " + dir + "/statement",
+	}, open(t, dir))
 }

@@ -1,7 +1,9 @@
 package members
 
 import (
+	"cmp"
 	"context"
+	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"slices"
@@ -37,55 +39,64 @@ type Change struct {
 // CodeKeyNotFound for an unknown member, CodeVersionMismatch if the membership has changed,
 // CodeUnsupportedOperation if the change would do harm.
 func (m *Members) ChangeMember(ctx context.Context, c Change) error {
+	_, err := m.ChangeMemberWithIndex(ctx, c)
+	return err
+}
+
+// ChangeMemberWithIndex is like ChangeMember, and also returns the index of the log entry that has made the change.
+// If the change needed no entry, it returns the leader's commit index. A leader before 0.11.0 reports no index: 0.
+func (m *Members) ChangeMemberWithIndex(ctx context.Context, c Change) (index uint64, _ error) {
 	ctx, cancel := m.Bounded(ctx)
 	defer cancel()
 	for {
 		if err := m.watch.Unable(); err != nil {
-			return err
+			return 0, err
 		}
 		v := m.Leadership.Get()
 		var err *command.Error
 		switch {
 		case v.Leading:
-			err = m.changeMember(ctx, v, c)
+			index, err = m.changeAsLeader(ctx, v, c)
 		case v.LeaderAddr != "":
-			err = m.callChange(ctx, v, c)
+			index, err = m.callChange(ctx, v, c)
 		default:
 			err = m.watch.NoLeader()
 		}
 		if err == nil {
-			return nil
+			return index, nil
 		}
 		again := err.Code == command.CodeNotLeader || err.Code == command.CodeNoLeader || err.Code == command.CodeNotReady
 		if !again || !m.AwaitView(ctx, v, core.Jitter(join.JoinPause)) {
-			return err
+			return 0, err
 		}
 	}
 }
 
 // callChange forwards a request to change the cluster membership to the leader.
-func (m *Members) callChange(ctx context.Context, v core.View, c Change) *command.Error {
+func (m *Members) callChange(ctx context.Context, v core.View, c Change) (index uint64, _ *command.Error) {
 	body, err := json.Marshal(c)
 	if err != nil {
-		return command.Errorf(command.CodeInternal, "%v", err)
+		return 0, command.Errorf(command.CodeInternal, "%v", err)
 	}
 	code, body, err := m.CallMember(ctx, v.LeaderID, core.MethodChange, body)
 	var lost *transport.CallError
 	switch {
 	case errors.As(err, &lost) && !lost.Sent:
 		m.watch.Suspect(v)
-		return &command.Error{Code: command.CodeNoLeader, Message: "the leader cannot be reached", Err: err}
+		return 0, &command.Error{Code: command.CodeNoLeader, Message: "the leader cannot be reached", Err: err}
 	case err != nil:
-		return &command.Error{
+		return 0, &command.Error{
 			Code: command.CodeUnknownOutcome, Message: "the leader did not answer: look at the members before you repeat it", Err: err,
 		}
 	case code == command.CodeUnknownMethod:
-		return command.Errorf(command.CodeUnsupportedOperation,
+		return 0, command.Errorf(command.CodeUnsupportedOperation,
 			"the leader runs an earlier version: upgrade it, or stop it so that another node leads")
 	case code != command.CodeOK:
-		return command.Errorf(code, "%s", body)
+		return 0, command.Errorf(code, "%s", body)
 	}
-	return nil
+
+	index, _ = binary.Uvarint(body) // 0 for the empty response of an earlier version
+	return index, nil
 }
 
 // HandleChange serves a request to change the cluster membership that another node has forwarded. It makes the
@@ -95,47 +106,58 @@ func (m *Members) HandleChange(ctx context.Context, body []byte) (command.Code, 
 	if err := json.Unmarshal(body, &c); err != nil {
 		return command.CodeInvalidValue, nil
 	}
-	if err := m.changeMember(ctx, m.Leadership.Get(), c); err != nil {
+	index, err := m.changeAsLeader(ctx, m.Leadership.Get(), c)
+	if err != nil {
 		return err.Code, []byte(err.Message)
 	}
-	return command.CodeOK, nil
+	return command.CodeOK, binary.AppendUvarint(nil, index)
+}
+
+// changeAsLeader carries out an operator's change, and returns its position in the log.
+func (m *Members) changeAsLeader(ctx context.Context, v core.View, c Change) (uint64, *command.Error) {
+	index, err := m.changeMember(ctx, v, c)
+	if err != nil {
+		return 0, err
+	}
+	return cmp.Or(index, m.Raft().CommitIndex()), nil
 }
 
 // changeMember checks and carries out an operator's change of the cluster membership. It runs on the leader.
-func (m *Members) changeMember(ctx context.Context, v core.View, c Change) *command.Error {
+// It returns the index of the log entry, or 0 if it has appended none.
+func (m *Members) changeMember(ctx context.Context, v core.View, c Change) (index uint64, _ *command.Error) {
 	if !v.Leading || !v.Ready {
-		return command.Errorf(command.CodeNotLeader, "the leader has just changed")
+		return 0, command.Errorf(command.CodeNotLeader, "the leader has just changed")
 	}
 	if err := m.membership.lock(ctx); err != nil {
-		return err
+		return 0, err
 	}
 	defer m.membership.unlock()
 	m.watch.Probe()
 	all := m.watch.Members()
 	s, found := voters.Find(all, c.Member)
 	if c.Membership != "" && c.Membership != m.MembershipVersion() {
-		return m.ifStillLeader(ctx, checkRepeatedChange(c, s, found))
+		return 0, m.ifStillLeader(ctx, checkRepeatedChange(c, s, found))
 	}
 	if c.Action == Lead && (found || c.Member == "") {
-		return m.MoveLeadership(ctx, s)
+		return 0, m.MoveLeadership(ctx, s)
 	}
 	if !found {
-		return m.ifStillLeader(ctx, command.Errorf(command.CodeKeyNotFound, "the cluster has no member %s", c.Member))
+		return 0, m.ifStillLeader(ctx, command.Errorf(command.CodeKeyNotFound, "the cluster has no member %s", c.Member))
 	}
 	if c.Action == voters.Promote {
 		switch {
 		case s.Voter && s.Stays == "":
-			return m.ifStillLeader(ctx, nil)
+			return 0, m.ifStillLeader(ctx, nil)
 		case s.Stays == watch.StaysByFlag:
-			return refuseByFlag(s)
+			return 0, refuseByFlag(s)
 		// Do not promote a reachable learner until it is known to have caught up with the log. It may lag, or this
 		// leader may not have measured its progress yet.
 		case s.Answers() && !s.CaughtUp:
-			return command.Errorf(command.CodeNotReady, "%s is still catching up: promote it when it has", s.Name)
+			return 0, command.Errorf(command.CodeNotReady, "%s is still catching up: promote it when it has", s.Name)
 		}
 	}
 	if err := voters.Check(all, c.Action, s, c.Force); err != nil {
-		return command.Errorf(command.CodeUnsupportedOperation, "%v", err)
+		return 0, command.Errorf(command.CodeUnsupportedOperation, "%v", err)
 	}
 	return m.changeChecked(ctx, c, s)
 }
@@ -163,14 +185,14 @@ func checkRepeatedChange(c Change, s voters.Server, found bool) *command.Error {
 
 // changeChecked promotes, demotes or removes the member s. The caller must have checked that the change is safe
 // for the cluster (voters.Check).
-func (m *Members) changeChecked(ctx context.Context, c Change, s voters.Server) *command.Error {
+func (m *Members) changeChecked(ctx context.Context, c Change, s voters.Server) (index uint64, _ *command.Error) {
 	// To change the leader itself, transfer leadership first, so that writes continue. The caller then retries
 	// at the next leader.
 	if s.ID == m.ServerID() {
 		if err := m.MoveLeadership(ctx, voters.Server{}); err != nil {
-			return err
+			return 0, err
 		}
-		return command.Errorf(command.CodeNotLeader, "%s has handed over the leadership", s.Name)
+		return 0, command.Errorf(command.CodeNotLeader, "%s has handed over the leadership", s.Name)
 	}
 	stays := ""
 	if c.Action == voters.Demote {
@@ -178,19 +200,19 @@ func (m *Members) changeChecked(ctx context.Context, c Change, s voters.Server) 
 	}
 	if c.Action != voters.Remove {
 		if err := m.TellLearner(ctx, s, stays != ""); err != nil {
-			return err
+			return 0, err
 		}
 	}
-	err := m.commitChange(c.Action, s, "asked by "+c.By)
+	index, err := m.commitChange(c.Action, s, "asked by "+c.By)
 	m.watch.Polls.Doubt(s.ID, stays)
-	return err
+	return index, err
 }
 
-// commitChange passes a membership change to Raft, and waits until it is committed. The caller holds
-// m.membership.
-func (m *Members) commitChange(a voters.Action, s voters.Server, why string) *command.Error {
+// commitChange passes a membership change to Raft, waits until it is committed, and returns its index.
+// The caller holds m.membership.
+func (m *Members) commitChange(a voters.Action, s voters.Server, why string) (index uint64, _ *command.Error) {
 	r, id := m.Raft(), raft.ServerID(s.ID)
-	var f raft.Future
+	var f raft.IndexFuture
 	switch a {
 	case voters.Remove:
 		f = r.RemoveServer(id, 0, core.EnqueueTime)
@@ -199,17 +221,17 @@ func (m *Members) commitChange(a voters.Action, s voters.Server, why string) *co
 	case voters.Demote:
 		f = r.DemoteVoter(id, 0, core.EnqueueTime)
 	default:
-		return command.Errorf(command.CodeInvalidValue, "%q is no change of a member", a)
+		return 0, command.Errorf(command.CodeInvalidValue, "%q is no change of a member", a)
 	}
 	if err := m.Change(f); err != nil {
 		code := command.CodeUnknownOutcome
 		if replication.SurelyNotDone(err) {
 			code = command.CodeNotLeader
 		}
-		return command.Errorf(code, "%v", err)
+		return 0, command.Errorf(code, "%v", err)
 	}
 	m.Log.Info("the membership has changed", "action", a, "member", s.ID, "why", why, "voters", m.Voters())
-	return nil
+	return f.Index(), nil
 }
 
 // FollowRules makes the membership changes that need no operator, such as promoting a learner that has caught up,
@@ -231,7 +253,7 @@ func (m *Members) FollowRules(epoch context.Context) (joining bool) {
 			next, found := voters.Successor(all, s.ID)
 			return found && m.TransferTo(epoch, next.ID) == nil
 		}
-		if err := m.commitChange(action, s, "by the rules"); err != nil {
+		if _, err := m.commitChange(action, s, "by the rules"); err != nil {
 			m.Log.Warn("the membership was not changed", "action", action, "member", s.ID, "error", err)
 			return true
 		}

@@ -61,13 +61,28 @@ func (o *Operator) changeMember(req *edge.Request, body *rucio.Fields, c cluster
 		req.Fail(err)
 		return
 	}
-	err := o.Cluster.ChangeMember(ctx, c)
-	req.Audit("ChangeMember", edge.Outcome(err), 0, auditedChange(c))
+	index, err := o.requestChange(ctx, c)
+	req.Audit("ChangeMember", edge.Outcome(err), index, auditedChange(c))
 	if err != nil {
 		req.Fail(err)
 		return
 	}
 	req.WriteEmpty()
+}
+
+// indexedChanger is a Cluster that also reports the position of a membership change in the log.
+type indexedChanger interface {
+	ChangeMemberWithIndex(ctx context.Context, c cluster.MemberChange) (uint64, error)
+}
+
+var _ indexedChanger = (*cluster.Node)(nil)
+
+// requestChange makes a membership change, and returns its index in the log, or 0 if that is unknown.
+func (o *Operator) requestChange(ctx context.Context, c cluster.MemberChange) (uint64, error) {
+	if indexed, ok := o.Cluster.(indexedChanger); ok {
+		return indexed.ChangeMemberWithIndex(ctx, c)
+	}
+	return 0, o.Cluster.ChangeMember(ctx, c)
 }
 
 // auditedChange holds the fields of a membership change in the audit log.

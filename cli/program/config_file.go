@@ -35,24 +35,43 @@ func (c configFile) BeforeResolve(ctx *kong.Context, trace *kong.Path) error {
 	if err := checkKeys(name, values, ctx.Selected()); err != nil {
 		return err
 	}
-	ctx.AddResolver(kong.ResolverFunc(func(_ *kong.Context, _ *kong.Path, flag *kong.Flag) (any, error) {
-		for _, key := range append([]string{flag.Name}, flag.Aliases...) {
-			value, given := values[key]
-			if !given {
-				continue
-			}
-			variable := overridingVariable(flag)
-			if variable == "" {
-				return flagvalue.FromYAML(flag, &value)
-			}
-			if os.Getenv(variable) == "" {
-				fmt.Fprintf(ctx.Stderr, "dapple: warning: the empty environment variable %s cancels %s in %s; unset the variable to use the file's value\n",
-					variable, key, name)
-			}
-			break
+	ctx.AddResolver(&fileResolver{ctx: ctx, name: name, values: values})
+	return nil
+}
+
+// fileResolver gives kong the values of a configuration file.
+type fileResolver struct {
+	ctx      *kong.Context
+	name     string
+	values   map[string]yaml.Node
+	warnings []string
+}
+
+// Resolve implements kong.Resolver.
+func (r *fileResolver) Resolve(_ *kong.Context, _ *kong.Path, flag *kong.Flag) (any, error) {
+	for _, key := range append([]string{flag.Name}, flag.Aliases...) {
+		value, given := r.values[key]
+		if !given {
+			continue
 		}
-		return nil, nil
-	}))
+		variable := overridingVariable(flag)
+		if variable == "" {
+			return flagvalue.FromYAML(flag, &value)
+		}
+		if os.Getenv(variable) == "" {
+			r.warnings = append(r.warnings,
+				fmt.Sprintf("the empty environment variable %s cancels %s in %s; unset the variable to use the file's value", variable, key, r.name))
+		}
+		break
+	}
+	return nil, nil
+}
+
+// Validate implements kong.Resolver. It prints the warnings, because the format of the log is known only now.
+func (r *fileResolver) Validate(*kong.Application) error {
+	for _, warning := range r.warnings {
+		newMessages(r.ctx.Stderr, r.ctx).warn(warning)
+	}
 	return nil
 }
 
@@ -72,6 +91,12 @@ func checkKeys(name string, values map[string]yaml.Node, command *kong.Node) err
 	var known, all []string
 	for _, group := range command.AllFlags(false) {
 		for _, flag := range group {
+			if flag.Tag.Get("commandline") == "only" {
+				if _, given := values[flag.Name]; given {
+					return fmt.Errorf("%s: %q is not a setting: remove it, and give --%[2]s on the command line", name, flag.Name)
+				}
+				continue
+			}
 			known = append(known, flag.Name)
 			all = append(append(all, flag.Name), flag.Aliases...)
 		}

@@ -102,12 +102,16 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) (code int
 	if done { // help was asked for and printed
 		return code
 	}
+	report := newMessages(stderr, parsed)
+	if wrong, ok := errors.AsType[*kong.ParseError](err); ok {
+		report = newMessages(stderr, wrong.Context)
+	}
 	// An unknown DAPPLE_* environment variable causes only a warning, because other programs also set variables
 	// such as DAPPLE_VERSION. Warn even if parsing failed: a misspelt variable may be why a required flag is
 	// missing.
 	if parsed == nil || parsed.Command() != "version" {
 		for _, line := range variableWarnings(parser) {
-			fmt.Fprintln(stderr, "dapple: warning:", line)
+			report.warn(line)
 		}
 	}
 	if err != nil {
@@ -121,7 +125,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) (code int
 				message += "; write the flags after the folder, and repeat --where for each condition"
 			}
 		}
-		fmt.Fprintf(stderr, "dapple: %s\nRun \"%s --help\" for examples and flags.\n", message, commandOf(err))
+		report.fail(fmt.Sprintf("%s\nRun \"%s --help\" for examples and flags.", message, commandOf(err)))
 		return exitUsage
 	}
 	return runCommand(ctx, parsed, stderr)
@@ -139,7 +143,7 @@ func runCommand(ctx context.Context, parsed *kong.Context, stderr io.Writer) int
 		for i, line := range lines { // escape control characters: errors may contain untrusted names
 			lines[i] = filetree.PrintableLine(line)
 		}
-		fmt.Fprintln(stderr, "dapple:", strings.Join(lines, "\n"))
+		newMessages(stderr, parsed).fail(strings.Join(lines, "\n"))
 		if coded && exit.ExitCode() == cli.ExitLogin && selectsByOwner(parsed) {
 			fmt.Fprintln(stderr, "--account is who asks; to select what belongs to an account, use --owner")
 		}

@@ -127,7 +127,7 @@ func Open(cfg Config) (*Machine, error) {
 func (m *Machine) openStore(name string) (*store, *state, error) {
 	s, err := openStore(m.folder, name, storeOptions{
 		fs: m.disk.ForPebble(m.syncFailed), cache: m.cache, memTable: m.cfg.MemTableBytes, logger: m.cfg.Logger, background: m.backgroundError, fatal: m.stopWrites, corrupt: m.failOnCorruption,
-		maxFiles: m.cfg.OpenFiles,
+		maxFiles: m.cfg.OpenFiles, noCompactions: m.cfg.noCompactions,
 	})
 	if err != nil {
 		return nil, nil, err

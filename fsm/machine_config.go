@@ -34,6 +34,8 @@ type Config struct {
 
 	fs    vfs.FS           // file system that tests substitute; nil means the real disk
 	extra []commandHandler // additional commands that tests register
+	// noCompactions is set for a copy in memory, into which a compaction could write the whole state.
+	noCompactions bool
 	// beforeCommit lets tests examine the writes of each batch.
 	beforeCommit func(*overlay)
 }

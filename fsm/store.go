@@ -56,6 +56,8 @@ type storeOptions struct {
 	// corrupt is called when a read finds a damaged file. It may be called with Pebble's locks held.
 	corrupt  func(path string, err error)
 	readOnly bool
+
+	noCompactions bool
 }
 
 // store is an open Pebble database with a reference count.
@@ -98,6 +100,7 @@ func openStore(f *folder, name string, o storeOptions) (*store, error) {
 		ReadOnly:         o.readOnly,
 		ErrorIfNotExists: o.readOnly || name != firstStore || hasTables,
 	}
+	options.DisableAutomaticCompactions = o.noCompactions
 	// Disable the compactions that Pebble starts for files with many deleted keys. Each file in level 0 spans the
 	// whole key range, so such a compaction would rewrite the whole state.
 	options.Experimental.TombstoneDenseCompactionThreshold = -1

@@ -28,6 +28,8 @@ type folderCommands struct {
 	Restore clusterRestoreCmd `cmd:"" help:"Restore a backup into the data folder of a new cluster's first node."`
 	Recover clusterRecoverCmd `cmd:"" help:"Turn a surviving node into a new one-node cluster. Read docs/operate/disaster-recovery.md first."`
 
+	RootToken clusterRootTokenCmd `cmd:"" help:"Print a short-lived token for root from the data folder of a stopped member, to replace a lost password."`
+
 	CheckUpgrade upgradecmd.Command `cmd:"" help:"List the stored settings that start to delete data or declare replicas bad, or lose their effect, after an upgrade to this version."`
 }
 

@@ -11,10 +11,9 @@ import (
 // configureSecurity fills in c with the authentication between nodes, and with the settings that all nodes must
 // share. It does not report an unusable key or certificate file as a permanent configuration error (ErrSettings),
 // because the file may be replaced before the next start.
-func (n *Node) configureSecurity(c *cluster.Config, cfg Config) error {
-	cfg.logStart() // the node's first log line, except for warnings about the data folder
+func configureSecurity(c *cluster.Config, cfg Config) error {
 	c.Settings = settings.Shared(cfg)
-	c.Insecure, c.JoinToken, c.CheckJoinToken = cfg.ClusterInsecure, cfg.joinToken, n.checkJoinToken
+	c.Insecure, c.JoinToken = cfg.ClusterInsecure, cfg.joinToken
 	switch {
 	case !cfg.isProtected():
 		return nil

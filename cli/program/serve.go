@@ -21,9 +21,10 @@ import (
 )
 
 // serveCmd runs one node. node.Config declares its settings. Every flag is also an environment variable
-// (DAPPLE_NODE_ID for --node-id) and a key in the configuration file.
+// (DAPPLE_NODE_ID for --node-id) and a key in the configuration file, except --check.
 type serveCmd struct {
 	File        configFile `name:"config" help:"YAML file with settings, named like these flags." placeholder:"FILE" env:"DAPPLE_CONFIG"`
+	CheckOnly   bool       `name:"check" env:"-" commandline:"only" help:"Check the settings and the files that they name, and exit: with 0 if they are usable, and otherwise with 2. This changes nothing, and works beside a running node. It has no variable, and no key in the file."`
 	node.Config `embed:""`
 
 	RootPasswordFile string     `help:"File with the password of root's first identity." placeholder:"FILE"`
@@ -33,14 +34,14 @@ type serveCmd struct {
 
 // Run serves until ctx ends or the node fails.
 func (c *serveCmd) Run(ctx context.Context, v *serviceOutput, parsed *kong.Context) error {
+	if c.CheckOnly {
+		return c.check(ctx, v)
+	}
+
 	c.Logger = v.startLog(c.LogLevel, c.LogFormat)
-	password, err := rootPassword(c.RootPasswordFile)
-	if errors.Is(err, os.ErrNotExist) && !c.mustFormCluster() {
-		c.Logger.Info("root's password file is missing, so this node cannot form a new cluster", "file", c.RootPasswordFile)
-	} else if err != nil {
+	if err := c.readSecrets(); err != nil {
 		return cli.WithCode(exitUsage, err)
 	}
-	c.RootPassword, c.JoinToken = password, os.Getenv(joinTokenVariable)
 	c.DiskReserve = true
 	c.Version = version.String()
 	c.fitContainer(parsed)
@@ -56,6 +57,29 @@ func (c *serveCmd) Run(ctx context.Context, v *serviceOutput, parsed *kong.Conte
 	defer stop()
 	go reportReadiness(reporting, os.Getenv("NOTIFY_SOCKET"), n.Ready, c.Logger)
 	return withExitCode(waitAndClose(ctx, n), c.DataDir)
+}
+
+// check reports every problem of the configuration, and starts nothing.
+func (c *serveCmd) check(ctx context.Context, v *serviceOutput) error {
+	c.Logger = v.startLog(slog.LevelWarn, "text")
+	secretsErr := c.readSecrets()
+	if err := errors.Join(secretsErr, node.CheckConfig(ctx, c.Config)); err != nil {
+		return cli.WithCode(exitUsage, err)
+	}
+
+	_, err := fmt.Fprintf(v.out, "The configuration of node %s is valid.\n", c.NodeID)
+	return err
+}
+
+// readSecrets reads the settings that have no flag: root's password and the join token.
+func (c *serveCmd) readSecrets() (err error) {
+	c.JoinToken = os.Getenv(joinTokenVariable)
+	c.RootPassword, err = rootPassword(c.RootPasswordFile)
+	if errors.Is(err, os.ErrNotExist) && !c.mustFormCluster() {
+		c.Logger.Info("root's password file is missing, so this node cannot form a new cluster", "file", c.RootPasswordFile)
+		return nil
+	}
+	return err
 }
 
 // mustFormCluster reports whether the node has neither data nor other nodes to join.

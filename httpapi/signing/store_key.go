@@ -33,18 +33,34 @@ type storeKey struct {
 	TempURLKey string `json:"tempurl_key"`
 }
 
+// CheckKeys returns an error if the key file cannot be read or is malformed. A Signer without a key file passes.
+func (s Signer) CheckKeys() error {
+	if s.Keys == "" {
+		return nil
+	}
+	_, err := s.readKeys()
+	return err
+}
+
+func (s Signer) readKeys() (keys map[string]storeKey, err error) {
+	text, err := textfile.Read(s.Keys)
+	if err != nil {
+		return nil, fmt.Errorf("store-keys: %w", err)
+	}
+	if err := json.Unmarshal(text, &keys); err != nil {
+		return nil, fmt.Errorf("store-keys: %s: %w", s.Keys, err)
+	}
+	return keys, nil
+}
+
 // keyOf returns the credentials of an RSE from the key file, which lists RSEs by id or by name.
 func (s Signer) keyOf(element *rse.RSE) (key storeKey, err error) {
 	if s.Keys == "" {
 		return key, command.Errorf(command.CodeUnsupportedOperation, "this node has no keys of stores: start it with --store-keys")
 	}
-	b, err := textfile.Read(s.Keys)
+	keys, err := s.readKeys()
 	if err != nil {
-		return key, fmt.Errorf("store-keys: %w", err)
-	}
-	var keys map[string]storeKey
-	if err := json.Unmarshal(b, &keys); err != nil {
-		return key, fmt.Errorf("store-keys: %s: %w", s.Keys, err)
+		return key, err
 	}
 	for _, name := range [...]string{element.UUIDString(), element.Name} {
 		if known, found := keys[name]; found {

@@ -61,6 +61,12 @@ func Start(ctx context.Context, cfg Config) (*Tracing, error) {
 	}, nil
 }
 
+// CheckEndpoint returns the error with which Start would refuse a collector's URL.
+func CheckEndpoint(endpoint string) error {
+	_, err := traceURL(endpoint)
+	return err
+}
+
 // traceURL returns the URL to which spans are posted.
 func traceURL(endpoint string) (string, error) {
 	u, err := url.Parse(endpoint)

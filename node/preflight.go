@@ -1,0 +1,223 @@
+package node
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/cluster"
+	"github.com/dapple-catalogue/dapple/httpapi/edge"
+	"github.com/dapple-catalogue/dapple/httpapi/geo"
+	"github.com/dapple-catalogue/dapple/httpapi/server"
+	"github.com/dapple-catalogue/dapple/httpapi/signing"
+	"github.com/dapple-catalogue/dapple/node/internal/tracing"
+	"github.com/dapple-catalogue/dapple/storage"
+)
+
+// CheckConfig returns an error for each setting with which a node would not start, and for each file that a setting
+// names and that the node could not use. It logs warnings to cfg.Logger. It changes nothing, contacts neither nodes nor
+// stores, and works while a node runs with the same ports and data folder.
+func CheckConfig(ctx context.Context, cfg Config) error {
+	cfg, err := cfg.withDefaults()
+	if err != nil {
+		return err
+	}
+
+	warnOfOpenKeys(cfg, cfg.Logger)
+	return errors.Join(
+		cfg.checkDataFolder(), cfg.checkListeners(ctx), cfg.checkCluster(), cfg.checkAPI(), cfg.checkLogs(), cfg.checkBackupPlace(),
+	)
+}
+
+// inSetting adds the name of a setting to an error. It returns nil for nil.
+func inSetting(name string, err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("%s: %w", name, err)
+}
+
+// checkListeners checks that the addresses to listen on belong to this host, and differ.
+func (c Config) checkListeners(ctx context.Context) error {
+	var problems []error
+	taken := map[string]*net.TCPAddr{}
+	for _, setting := range [...]struct{ name, address string }{
+		{"http-addr", c.HTTPAddr}, {"cluster-addr", c.ClusterAddr}, {"admin-addr", c.AdminAddr}, {"debug-addr", c.DebugAddr},
+	} {
+		if setting.address == "" {
+			continue
+		}
+		address, err := localAddress(ctx, setting.address)
+		if err != nil {
+			problems = append(problems, inSetting(setting.name, err))
+			continue
+		}
+
+		for other, otherAddress := range taken {
+			if isSamePort(address, otherAddress) {
+				problems = append(problems, fmt.Errorf("%s and %s have the same port, %d", other, setting.name, address.Port))
+			}
+		}
+		taken[setting.name] = address
+	}
+
+	if debug := taken["debug-addr"]; debug != nil && !debug.IP.IsLoopback() {
+		problems = append(problems, inSetting("debug-addr", errDebugOpen))
+	}
+	return errors.Join(problems...)
+}
+
+// localAddress resolves an address to listen on. It tries the host with a free port, because a running node has the
+// address's own port.
+func localAddress(ctx context.Context, text string) (*net.TCPAddr, error) {
+	address, err := net.ResolveTCPAddr("tcp", text)
+	if err != nil {
+		return nil, err
+	}
+	anyPort := net.TCPAddr{IP: address.IP, Zone: address.Zone}
+	if anyPort.IP == nil || anyPort.IP.IsUnspecified() {
+		return address, nil
+	}
+
+	listener, err := (&net.ListenConfig{}).Listen(ctx, "tcp", anyPort.String())
+	if err != nil {
+		return nil, fmt.Errorf("this host cannot listen on %s: %w", text, err)
+	}
+	return address, listener.Close()
+}
+
+func isSamePort(a, b *net.TCPAddr) bool {
+	isAnyHost := func(ip net.IP) bool { return ip == nil || ip.IsUnspecified() }
+	shareHost := isAnyHost(a.IP) || isAnyHost(b.IP) || a.IP.Equal(b.IP)
+	return shareHost && a.Port == b.Port && a.Port != 0
+}
+
+// checkCluster checks the settings and files for the traffic between nodes.
+func (c Config) checkCluster() error {
+	settings := cluster.Config{
+		NodeID: c.NodeID, Learner: c.Learner, Logger: c.Logger, Timing: c.Timing, Limits: c.ClusterLimits,
+		Port:    cluster.Port{ClusterAddr: c.ClusterAddr, ClusterAdvertise: c.ClusterAdvertise},
+		Joining: cluster.Joining{Join: c.Join, BootstrapExpect: c.BootstrapExpect},
+	}
+	if err := configureSecurity(&settings, c); err != nil {
+		return err
+	}
+	return errors.Join(cluster.CheckConfig(settings), inSetting("cluster-tls-cert", checkCertificate(c.TLSCert, c.TLSKey, c.TLSCA)))
+}
+
+// checkAPI checks the settings and files for serving clients.
+func (c Config) checkAPI() error {
+	_, trustedErr := parsePrefixes("trusted-proxy", c.TrustedProxies)
+	_, certifyingErr := parsePrefixes("certificate-proxy", c.CertificateProxies)
+
+	serverErr := server.CheckConfig(edge.Config{DefaultConsistency: c.DefaultConsistency, TLS: c.httpsFiles(), CORSOrigins: c.CORSOrigins})
+	if serverErr == nil {
+		serverErr = inSetting("http-tls-cert", checkCertificate(c.HTTPTLSCert, c.HTTPTLSKey, ""))
+	}
+
+	var placesErr error
+	if c.GeoIPDatabase != "" {
+		_, placesErr = geo.OpenPlaces(c.GeoIPDatabase)
+	}
+
+	return errors.Join(trustedErr, certifyingErr, serverErr, placesErr, c.Auth.Check(), signing.Signer{Keys: c.StoreKeys}.CheckKeys())
+}
+
+// checkCertificate returns an error if a certificate is not valid now. If authorities names a file, one of them must
+// have signed the certificate for both ends of a connection. A node starts with such a certificate, but peers refuse it.
+func checkCertificate(certFile, keyFile, authorities string) error {
+	if certFile == "" {
+		return nil
+	}
+	pair, err := tls.LoadX509KeyPair(certFile, keyFile)
+	if err != nil {
+		return err
+	}
+
+	if now := time.Now(); now.Before(pair.Leaf.NotBefore) || now.After(pair.Leaf.NotAfter) {
+		return fmt.Errorf("%s has expired, or is not valid yet: it lasts from %s to %s",
+			certFile, pair.Leaf.NotBefore.Format(time.RFC3339), pair.Leaf.NotAfter.Format(time.RFC3339))
+	}
+	if authorities == "" {
+		return nil
+	}
+
+	roots, err := os.ReadFile(authorities)
+	if err != nil {
+		return err
+	}
+	options := x509.VerifyOptions{Roots: x509.NewCertPool(), Intermediates: x509.NewCertPool()}
+	options.Roots.AppendCertsFromPEM(roots)
+	for _, der := range pair.Certificate[1:] {
+		intermediate, err := x509.ParseCertificate(der)
+		if err != nil {
+			return fmt.Errorf("%s: %w", certFile, err)
+		}
+		options.Intermediates.AddCert(intermediate)
+	}
+
+	for _, usage := range [...]x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth} {
+		options.KeyUsages = []x509.ExtKeyUsage{usage}
+		if _, err := pair.Leaf.Verify(options); err != nil {
+			return fmt.Errorf("nodes that trust %s refuse %s: %w", authorities, certFile, err)
+		}
+	}
+	return nil
+}
+
+// checkLogs checks the log files and the address of the collector of traces.
+func (c Config) checkLogs() error {
+	var collectorErr error
+	if c.OTLPEndpoint != "" {
+		collectorErr = inSetting("otlp-endpoint", tracing.CheckEndpoint(c.OTLPEndpoint))
+	}
+
+	return errors.Join(
+		inSetting("audit-log", checkLogFile(c.AuditLog)), inSetting("access-log", checkLogFile(c.AccessLog)),
+		inSetting("trace-file", checkLogFile(c.TraceFile)), collectorErr,
+	)
+}
+
+// checkBackupPlace checks the folder for scheduled backups, or the form of a bucket's address.
+func (c Config) checkBackupPlace() error {
+	place := c.Backups.To
+	if place == "" {
+		return nil
+	}
+	if _, err := storage.Open(place, c.Backups.S3); err != nil {
+		return inSetting("backup-to", err)
+	}
+	if err := storage.CheckFolder(place); err != nil {
+		return inSetting("backup-to", err)
+	}
+	if _, err := os.Stat(place); errors.Is(err, os.ErrNotExist) {
+		return nil // a bucket
+	}
+	return inSetting("backup-to", checkFolderAccess(place))
+}
+
+// checkFirstStart checks what a node needs while it belongs to no cluster: a join token, or root's first identity.
+func (c Config) checkFirstStart() error {
+	token, err := c.joinToken()
+	if err != nil {
+		return inSetting("join-token-file", err)
+	}
+	if token != "" || c.Learner {
+		return nil
+	}
+
+	c.RootPasswordHash = "not needed" // saves the time of hashing
+	_, err = genesisBuilder(c)([16]byte{})
+	hasPeers := c.BootstrapExpect > 1 || slices.ContainsFunc(c.Join, func(address string) bool { return address != c.ClusterAdvertise })
+	if err != nil && hasPeers {
+		c.Logger.Warn("this node can only join a cluster that another node forms", "reason", err)
+		return nil
+	}
+	return err
+}

@@ -1,0 +1,93 @@
+package node
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/dapple-catalogue/dapple/cluster/nodefile"
+	"github.com/dapple-catalogue/dapple/internal/logging/logfile"
+)
+
+// checkDataFolder checks that the node can use or create its data folder, and that the folder is not another node's.
+// It takes no lock, and does not look for damage.
+func (c Config) checkDataFolder() error {
+	if err := checkFolderAccess(c.DataDir); err != nil {
+		return inSetting("data-dir", err)
+	}
+	if err := checkOwnEntries(c.DataDir); err != nil {
+		return inSetting("data-dir", err)
+	}
+
+	own, err := nodefile.LoadIdentity(c.DataDir)
+	switch {
+	case errors.Is(err, nodefile.ErrNoIdentity):
+		return c.checkFirstStart()
+	case err != nil:
+		return inSetting("data-dir", err)
+	case own.Name != c.NodeID:
+		return fmt.Errorf("data-dir: %s belongs to node %q, but node-id is %q", c.DataDir, own.Name, c.NodeID)
+	case own.Cluster == "":
+		return c.checkFirstStart()
+	}
+	return nil
+}
+
+// checkOwnEntries returns an error if the process may not write one of the node's files, or narrow its permissions.
+func checkOwnEntries(dir string) error {
+	err := walkOwnEntries(dir, func(_ *os.Root, name string, info os.FileInfo) error {
+		path := filepath.Join(dir, name)
+		stat, known := info.Sys().(*syscall.Stat_t)
+		mayChangeMode := !known || os.Geteuid() == 0 || int(stat.Uid) == os.Geteuid()
+		if info.Mode().Perm()&othersBits != 0 && !mayChangeMode {
+			return fmt.Errorf("%s belongs to another user, so the node cannot make it private", path)
+		}
+		return checkAccess(path, unix.R_OK|unix.W_OK)
+	})
+	return unlessGone(err)
+}
+
+// checkLogFile returns an error if the process could not append to a log file, or create it. An empty path passes.
+func checkLogFile(path string) error {
+	if path == "" {
+		return nil
+	}
+	if logfile.IsStream(path) {
+		return checkAccess(path, unix.W_OK)
+	}
+	if err := logfile.CheckRegular(path); err != nil {
+		return fmt.Errorf("%s: %w", path, err)
+	}
+
+	err := checkAccess(path, unix.W_OK)
+	if errors.Is(err, os.ErrNotExist) {
+		return checkFolderAccess(filepath.Dir(path))
+	}
+	return err
+}
+
+// checkFolderAccess returns an error if the process could not create files in a folder, which it may have to create.
+func checkFolderAccess(dir string) error {
+	info, err := os.Stat(dir)
+	parent := filepath.Dir(filepath.Clean(dir))
+	switch {
+	case errors.Is(err, os.ErrNotExist) && parent != dir:
+		return checkFolderAccess(parent)
+	case err != nil:
+		return err
+	case !info.IsDir():
+		return fmt.Errorf("%s is not a folder", dir)
+	}
+	return checkAccess(dir, unix.W_OK|unix.X_OK)
+}
+
+func checkAccess(path string, mode uint32) error {
+	if err := unix.Access(path, mode); err != nil {
+		return fmt.Errorf("this user cannot write to %s: %w", path, err)
+	}
+	return nil
+}

@@ -28,7 +28,7 @@ type serveCmd struct {
 	node.Config `embed:""`
 
 	RootPasswordFile string     `help:"File with the password of root's first identity." placeholder:"FILE"`
-	LogLevel         slog.Level `default:"info" help:"debug, info, warn or error."`
+	LogLevel         slog.Level `default:"info" help:"debug, info, warn or error. On SIGHUP, the node reads this setting from --config again."`
 	LogFormat        string     `default:"text" enum:"text,json" help:"text or json."`
 }
 
@@ -38,7 +38,8 @@ func (c *serveCmd) Run(ctx context.Context, v *serviceOutput, parsed *kong.Conte
 		return c.check(ctx, v)
 	}
 
-	c.Logger = v.startLog(c.LogLevel, c.LogFormat)
+	level := newLevelReloader(c.LogLevel, c.File, parsed.Args)
+	c.Logger = v.startLog(level, c.LogFormat, level.reload)
 	if err := c.readSecrets(); err != nil {
 		return cli.WithCode(exitUsage, err)
 	}

@@ -75,9 +75,9 @@ func (v *serviceOutput) queuedStreams() *cli.Streams {
 	return &cli.Streams{Out: v.out, Err: v.err}
 }
 
-// startLog returns the command's logger, and reopens the log files on each SIGHUP from now on.
-// Call it once, before the command opens a log file.
-func (v *serviceOutput) startLog(level slog.Level, format string) *slog.Logger {
+// startLog returns the command's logger, and reopens the log files on each SIGHUP from now on. It then
+// calls each of onHangup. Call it once, before the command opens a log file.
+func (v *serviceOutput) startLog(level slog.Leveler, format string, onHangup ...func(*slog.Logger)) *slog.Logger {
 	options := &slog.HandlerOptions{Level: level}
 	var handler slog.Handler = slog.NewTextHandler(v.stderr, options)
 	if format == "json" {
@@ -95,6 +95,9 @@ func (v *serviceOutput) startLog(level slog.Level, format string) *slog.Logger {
 		for range v.hangups {
 			logger.Info("received SIGHUP: reopening log files")
 			logfile.ReopenAll()
+			for _, reload := range onHangup {
+				reload(logger)
+			}
 		}
 	})
 	return logger

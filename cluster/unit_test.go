@@ -43,12 +43,19 @@ func TestMetricsLint(t *testing.T) {
 	problems, err := promlint.NewWithMetricFamilies(families).Lint()
 	require.NoError(t, err)
 	require.Empty(t, problems)
-	values := map[string]float64{}
+	values, seriesOfProposals := map[string]float64{}, 0
 	for _, m := range families {
-		values[m.GetName()] = m.GetMetric()[0].GetGauge().GetValue() + m.GetMetric()[0].GetCounter().GetValue()
+		values[m.GetName()] = m.GetMetric()[0].GetGauge().GetValue()
+		for _, series := range m.GetMetric() {
+			values[m.GetName()] += series.GetCounter().GetValue()
+		}
+		if m.GetName() == "dapple_cluster_proposals_total" {
+			seriesOfProposals = len(m.GetMetric())
+		}
 	}
 	require.EqualValues(t, 1, values["dapple_raft_is_leader"])
 	require.EqualValues(t, 1, values["dapple_cluster_proposals_total"])
+	require.Equal(t, 10, seriesOfProposals, "each outcome has a series before its first event")
 	require.EqualValues(t, []float64{1, 0, 1, 1}, []float64{
 		values["dapple_cluster_accepts_writes"], values["dapple_cluster_writes_refused"], values["dapple_cluster_voters"], values["dapple_cluster_writing_voters"],
 	})

@@ -26,7 +26,7 @@ func newMetrics() *metrics {
 	counter := func(name, help string) prometheus.Counter {
 		return prometheus.NewCounter(prometheus.CounterOpts{Namespace: "dapple", Subsystem: "cluster", Name: name, Help: help})
 	}
-	return &metrics{
+	m := &metrics{
 		entryBytes: histogram("entry_bytes", "Stored size of the log entries that this node appended as leader.", 128, 4, 8),
 		entryGroup: histogram("entry_commands", "Commands in one log entry that this node appended as leader.", 1, 2, 10),
 		proposals: prometheus.NewCounterVec(prometheus.CounterOpts{
@@ -38,6 +38,12 @@ func newMetrics() *metrics {
 		checkedOut:   counter("unfit_commands_total", "Commands that this node refused as leader because members would be unable to apply them."),
 		NoSpace:      counter("disk_refused_commands_total", "Commands that this node refused as leader because disks were nearly full."),
 	}
+
+	// Prometheus cannot see the events with which a series appears.
+	for _, outcome := range []string{"ok", "refused", "queue_full", "no_leader", "too_large", "unknown", "deadline", "failed", "not_ready", "other"} {
+		m.proposals.WithLabelValues(outcome)
+	}
+	return m
 }
 
 // Collectors returns the Prometheus metrics about the commands that this node proposes, forwards and appends to the

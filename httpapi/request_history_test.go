@@ -68,6 +68,7 @@ func TestTransferReports(t *testing.T) {
 		`dapple_transfer_requests{rse="TWO",state="failed"} 1`, `dapple_transfer_requests{rse="TWO",state="running"} 0`,
 		`dapple_transfer_failures_total{cause="refused",rse="TWO"} 1`, `dapple_transfer_failures_total{cause="stalled",rse="TWO"} 0`,
 		`dapple_transfer_oldest_waiting_seconds{rse="TWO"} `, `dapple_transfer_copies_total{rse="TWO"} 0`,
+		`dapple_transfer_failures_total{cause="refused",rse="ONE"} 0`, // before the first copy to it
 	} {
 		require.Contains(t, page, line)
 	}

@@ -85,30 +85,36 @@ func (m *TransferMetrics) Collect(out chan<- prometheus.Metric) {
 	}
 }
 
-// collectQueues sends the queue metrics of each RSE, at the cost of a few reads per RSE.
+// collectQueues sends the queue metrics of each RSE, at the cost of a few reads per RSE. An RSE that has never had a
+// copy gets only its counters of failures, at 0, so that Prometheus sees the first failure.
 func collectQueues(v kv.View, out chan<- prometheus.Metric) error {
 	now := time.Now().UnixMicro()
-	for counters, err := range rse.AllCounters(v) { // skips RSEs that never had a replica, and so have no transfers
+	for element, err := range rse.AllShared(v) {
 		if err != nil {
 			return err
 		}
-		element, err := rse.SharedByID(v, counters.RSE)
-		if err != nil {
-			return err
+		if element.Deleted != 0 {
+			continue
 		}
+
 		queue, err := transfer.LoadQueueState(v, element.ID, now)
 		if err != nil {
 			return err
 		}
-		if element.Deleted != 0 || queue == (transfer.QueueState{}) {
-			continue
-		}
+
 		gauge := func(d *prometheus.Desc, value float64, labels ...string) {
 			out <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, value, append([]string{element.Name}, labels...)...)
 		}
 		counter := func(d *prometheus.Desc, value uint64, labels ...string) {
 			out <- prometheus.MustNewConstMetric(d, prometheus.CounterValue, float64(value), append([]string{element.Name}, labels...)...)
 		}
+		for cause, n := range queue.Failures.Failed {
+			counter(failedCopies, n, command.FailureCause(cause).String())
+		}
+		if queue == (transfer.QueueState{}) {
+			continue
+		}
+
 		gauge(queuedCopies, float64(queue.Waiting), "waiting")
 		gauge(queuedCopies, float64(queue.Leased), "running")
 		gauge(queuedCopies, float64(queue.Failed), "failed")
@@ -119,9 +125,6 @@ func collectQueues(v kv.View, out chan<- prometheus.Metric) error {
 		gauge(oldestCopy, age)
 		counter(madeCopies, queue.Copied.Tries)
 		counter(copiedBytes, queue.Copied.Bytes)
-		for cause, n := range queue.Failures.Failed {
-			counter(failedCopies, n, command.FailureCause(cause).String())
-		}
 	}
 	return nil
 }

@@ -25,20 +25,29 @@ func TestHistoryIsBoundedAndKeepsPeaks(t *testing.T) {
 	require.Contains(t, day, Sample{Time: 123_600, Lag: 7, Queue: 8, Disk: 9})
 }
 
-func TestLatenciesLeaveOutStreamsAndErrors(t *testing.T) {
+func TestReadSeparatesReadsFromWrites(t *testing.T) {
 	latency := prometheus.NewHistogramVec(
-		prometheus.HistogramOpts{Name: "dapple_http_request_duration_seconds", Buckets: []float64{0.01, 1}}, []string{"route", "status"})
-	latency.WithLabelValues("/rses", "2xx").Observe(0.001)
-	latency.WithLabelValues("/rules", "2xx").Observe(0.5)
-	latency.WithLabelValues("/rules", "2xx").Observe(5)
-	latency.WithLabelValues("/rules", "5xx").Observe(5)
-	latency.WithLabelValues("/changes", "2xx").Observe(3600)
+		prometheus.HistogramOpts{Name: "dapple_http_ok_duration_seconds", Buckets: []float64{0.01, 1}}, []string{"kind"})
+	latency.WithLabelValues("read").Observe(0.001)
+	latency.WithLabelValues("write").Observe(0.5)
+	latency.WithLabelValues("write").Observe(5)
+
+	outcomes := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "dapple_http_outcomes_total"}, []string{"kind", "outcome"})
+	outcomes.WithLabelValues("read", "failed").Add(1)
+	outcomes.WithLabelValues("write", "failed").Add(2)
+	outcomes.WithLabelValues("read", "client_left").Add(3)
+	outcomes.WithLabelValues("write", "client_left").Add(4)
+	outcomes.WithLabelValues("write", "client_error").Add(100)
+
 	registry := prometheus.NewRegistry()
-	registry.MustRegister(latency)
+	registry.MustRegister(latency, outcomes)
 	families, err := registry.Gather()
 	require.NoError(t, err)
+
 	now := Read(families, 3)
 	require.Equal(t, []float64{0.01, 1}, now.Bounds)
-	require.Equal(t, []uint64{1, 2, 3}, now.Samples[0].Latencies)
-	require.InDelta(t, 3, now.Samples[0].Lag, 0)
+	require.Equal(t, Sample{
+		Time: now.Samples[0].Time, Lag: 3, FailedReads: 1, FailedWrites: 2, AbandonedReads: 3, AbandonedWrites: 4,
+		Latencies: []uint64{1, 2, 3}, ReadLatencies: []uint64{1, 1, 1}, WriteLatencies: []uint64{0, 1, 2},
+	}, now.Samples[0])
 }

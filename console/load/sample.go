@@ -7,17 +7,29 @@ import (
 	"time"
 
 	dto "github.com/prometheus/client_model/go"
+
+	"github.com/dapple-catalogue/dapple/command"
 )
 
 // Sample is the node's load at one time. Counts are totals since the node started. The browser computes rates and
 // percentiles from the differences between samples.
 type Sample struct {
-	Time   float64 `json:"time"` // Unix time in seconds
+	Time float64 `json:"time"` // Unix time in seconds
+	// Writes counts the writes of the whole cluster's clients that this node has applied. All other counts are of
+	// the requests to this node, without probes.
 	Writes float64 `json:"writes"`
 	Reads  float64 `json:"reads"`
+	// Failed requests are those that the node has refused or cut short without a fault of the client. The client of an
+	// abandoned request has left before the end of the response.
+	FailedReads     float64 `json:"failed_reads"`
+	FailedWrites    float64 `json:"failed_writes"`
+	AbandonedReads  float64 `json:"abandoned_reads"`
+	AbandonedWrites float64 `json:"abandoned_writes"`
 	// Latencies counts the successful requests within each of Samples.Bounds. Its last element counts all
-	// successful requests.
-	Latencies []uint64 `json:"latencies"`
+	// successful requests. It is the sum of ReadLatencies and WriteLatencies.
+	Latencies      []uint64 `json:"latencies"`
+	ReadLatencies  []uint64 `json:"read_latencies"`
+	WriteLatencies []uint64 `json:"write_latencies"`
 	// Lag is the number of log entries still to be applied, Queue the number of pending commands, and Disk the free disk
 	// space in bytes, or 0 if that is unknown.
 	Lag   float64 `json:"lag"`
@@ -41,7 +53,7 @@ func Read(families []*dto.MetricFamily, followerLag uint64) Samples {
 	s := Sample{Time: float64(time.Now().UnixMilli()) / 1000}
 	var commit, applied float64
 	sums := map[string]*float64{
-		"dapple_fsm_commands_total": &s.Writes, "dapple_raft_commit_index": &commit, "dapple_fsm_applied_index": &applied,
+		"dapple_raft_commit_index": &commit, "dapple_fsm_applied_index": &applied,
 		"dapple_cluster_queued_commands": &s.Queue, "dapple_cluster_disk_free_bytes": &s.Disk, "dapple_cluster_disk_min_free_bytes": &all.LowDisk,
 	}
 	for _, family := range families {
@@ -51,8 +63,12 @@ func Read(families []*dto.MetricFamily, followerLag uint64) Samples {
 				*sums[name] += one.GetCounter().GetValue() + one.GetGauge().GetValue()
 			case name == "dapple_http_reads_total" && labelValue(one, "outcome") == "served":
 				s.Reads += one.GetCounter().GetValue()
-			case name == "dapple_http_request_duration_seconds" && labelValue(one, "status") == "2xx" && !isStream(labelValue(one, "route")):
-				all.Bounds = s.addLatencies(one.GetHistogram())
+			case name == "dapple_fsm_commands_total" && isAppliedWrite(one):
+				s.Writes += one.GetCounter().GetValue()
+			case name == "dapple_http_outcomes_total":
+				s.addOutcome(one)
+			case name == "dapple_http_ok_duration_seconds":
+				all.Bounds = s.addLatencies(one)
 			}
 		}
 	}
@@ -61,20 +77,69 @@ func Read(families []*dto.MetricFamily, followerLag uint64) Samples {
 	return all
 }
 
-// isStream reports whether a route's responses are long-lived by design, so that their duration is not a latency.
-func isStream(route string) bool { return route == "/changes" || route == "/cluster/backup" }
-
-// addLatencies adds the latency histogram of one HTTP route to the sample. It returns the upper bounds of the
-// histogram's buckets, which are the same for all routes.
-func (s *Sample) addLatencies(h *dto.Histogram) (bounds []float64) {
-	if s.Latencies == nil {
-		s.Latencies = make([]uint64, len(h.GetBucket())+1)
+// isAppliedWrite reports whether a series of dapple_fsm_commands_total counts writes of clients that have taken effect.
+func isAppliedWrite(series *dto.Metric) bool {
+	if labelValue(series, "outcome") != "done" {
+		return false
 	}
-	for i, bucket := range h.GetBucket() {
-		s.Latencies[i] += bucket.GetCumulativeCount()
+
+	name := labelValue(series, "command")
+	for _, t := range command.Types() {
+		if t.String() == name {
+			return isWrite(t)
+		}
+	}
+	return false
+}
+
+// isWrite reports whether a command stands for a client's write. Once only wraps a command that has an idempotency key,
+// and is counted beside it. ExpireDIDs is the leader's own work, or completes another command.
+func isWrite(t command.Type) bool {
+	switch t {
+	case command.TypeOnce, command.TypeRegisterSession, command.TypeExpireDIDs:
+		return false
+	default:
+		return !t.LeaderOnly()
+	}
+}
+
+// addOutcome stores a series of dapple_http_outcomes_total, if it counts failed or abandoned requests.
+func (s *Sample) addOutcome(series *dto.Metric) {
+	failed, abandoned := &s.FailedReads, &s.AbandonedReads
+	if labelValue(series, "kind") == "write" {
+		failed, abandoned = &s.FailedWrites, &s.AbandonedWrites
+	}
+
+	switch labelValue(series, "outcome") {
+	case "failed":
+		*failed = series.GetCounter().GetValue()
+	case "client_left":
+		*abandoned = series.GetCounter().GetValue()
+	}
+}
+
+// addLatencies stores the latency histogram of reads or of writes. It returns the upper bounds of the histogram's
+// buckets, which are the same for both.
+func (s *Sample) addLatencies(series *dto.Metric) (bounds []float64) {
+	var counts []uint64
+	for _, bucket := range series.GetHistogram().GetBucket() {
+		counts = append(counts, bucket.GetCumulativeCount())
 		bounds = append(bounds, bucket.GetUpperBound())
 	}
-	s.Latencies[len(bounds)] += h.GetSampleCount()
+	counts = append(counts, series.GetHistogram().GetSampleCount())
+
+	if labelValue(series, "kind") == "write" {
+		s.WriteLatencies = counts
+	} else {
+		s.ReadLatencies = counts
+	}
+
+	if s.Latencies == nil {
+		s.Latencies = make([]uint64, len(counts))
+	}
+	for i, count := range counts {
+		s.Latencies[i] += count
+	}
 	return bounds
 }
 

@@ -183,10 +183,20 @@ groups:
           summary: The leader of {{ $labels.job }} has changed {{ $value }} times without a handover within 15 minutes.
           runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
 
+      # Each window counts with its most free space, which hides compactions. That space must have shrunk twice in a row,
+      # each time fast enough to reach the minimum, so one import is not a trend. The first part looks a day ahead: 27
+      # hours from the start of the last window. The second part notices sooner if the space lasts under 6 hours.
       - alert: DappleDiskFillsUp
         expr: |
-          predict_linear(dapple_cluster_disk_free_bytes[6h], 24 * 3600) < dapple_cluster_disk_min_free_bytes
-          and dapple_cluster_disk_free_bytes < 4 * dapple_cluster_disk_min_free_bytes
+          (
+            max_over_time(dapple_cluster_disk_free_bytes[3h]) - dapple_cluster_disk_min_free_bytes
+              < 9 * (max_over_time(dapple_cluster_disk_free_bytes[3h] offset 3h) - max_over_time(dapple_cluster_disk_free_bytes[3h]))
+              < 9 * (max_over_time(dapple_cluster_disk_free_bytes[3h] offset 6h) - max_over_time(dapple_cluster_disk_free_bytes[3h] offset 3h))
+          ) or (
+            max_over_time(dapple_cluster_disk_free_bytes[1h]) - dapple_cluster_disk_min_free_bytes
+              < 7 * (max_over_time(dapple_cluster_disk_free_bytes[1h] offset 1h) - max_over_time(dapple_cluster_disk_free_bytes[1h]))
+              < 7 * (max_over_time(dapple_cluster_disk_free_bytes[1h] offset 2h) - max_over_time(dapple_cluster_disk_free_bytes[1h] offset 1h))
+          )
         for: 30m
         labels: {severity: warning}
         # See docs/operate/troubleshooting.md#a-disk-is-nearly-full.
@@ -269,17 +279,36 @@ groups:
           summary: "Rules for {{ $labels.rse_expression }} stay stuck."
           runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/use/rules.md#fix-a-stuck-rule
 
+      # Nodes up to version 0.10.0 lack the outcomes, so their statuses count.
       - alert: DappleServerErrors
         expr: |
-          sum by (job) (rate(dapple_http_requests_total{code=~"5..",route!="/readyz"}[5m]))
-            / sum by (job) (rate(dapple_http_requests_total{route!="/readyz"}[5m])) > 0.01
+          sum by (job) (
+            rate(dapple_http_outcomes_total{outcome="failed"}[5m])
+            or rate(dapple_http_requests_total{code=~"5..",route!="/readyz"}[5m]) unless on (job, instance) rate(dapple_http_outcomes_total[5m])
+          ) / sum by (job) (
+            rate(dapple_http_outcomes_total{outcome!="client_left"}[5m])
+            or rate(dapple_http_requests_total{route!="/readyz"}[5m]) unless on (job, instance) rate(dapple_http_outcomes_total[5m])
+          ) > 0.01
         for: 5m
         labels: {severity: warning}
-        # Over 1 % of the requests fail. `dapple_http_errors_total` counts them by route and class. 503 means
-        # overload or no leader.
+        # Over 1 % of the requests fail, without clients' mistakes. Run `dapple cluster status`. 503 means overload or no
+        # leader. See docs/operate/monitoring.md#is-it-up.
         annotations:
           summary: "{{ $value | humanizePercentage }} of the requests to {{ $labels.job }} fail."
           runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
+
+      # A node that hangs for longer than its clients wait has no failed requests.
+      - alert: DappleClientsGiveUp
+        expr: |
+          sum by (job, instance, kind) (rate(dapple_http_outcomes_total{outcome="client_left"}[5m]))
+            / sum by (job, instance, kind) (rate(dapple_http_outcomes_total[5m])) > 0.25
+        for: 10m
+        labels: {severity: warning}
+        # Clients abandon over a quarter of the node's reads or writes. The node hangs, or their timeout is too short. See
+        # docs/operate/monitoring.md#is-it-slow.
+        annotations:
+          summary: "Clients leave before {{ $labels.instance }} has responded to {{ $value | humanizePercentage }} of their {{ $labels.kind }}s."
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/operate/monitoring.md#is-it-slow
 
       - alert: DappleReadsShortOfMemory
         expr: |

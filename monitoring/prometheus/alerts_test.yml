@@ -233,6 +233,44 @@ tests:
               summary: a takes 497.5ms to write its log to disk.
               runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
 
+  - name: clients' mistakes with status 500 are not failures, and a few clients may leave
+    interval: 1m
+    input_series:
+      - {series: 'dapple_http_requests_total{job="dapple",instance="a",code="500",route="/replicas"}', values: "0+60x30"}
+      - {series: 'dapple_http_outcomes_total{job="dapple",instance="a",kind="write",outcome="client_error"}', values: "0+60x30"}
+      - {series: 'dapple_http_outcomes_total{job="dapple",instance="a",kind="write",outcome="failed"}', values: "0x30"}
+      - {series: 'dapple_http_outcomes_total{job="dapple",instance="a",kind="write",outcome="client_left"}', values: "0+6x30"}
+      - {series: 'dapple_http_outcomes_total{job="dapple",instance="a",kind="read",outcome="client_left"}', values: "0x9 20x20"}
+    alert_rule_test:
+      - {alertname: DappleServerErrors, eval_time: 20m}
+      - {alertname: DappleClientsGiveUp, eval_time: 14m}
+      - {alertname: DappleClientsGiveUp, eval_time: 20m}
+
+  - name: a fails half of its reads beside an older node, and the writes of c hang
+    interval: 1m
+    input_series:
+      - {series: 'dapple_http_outcomes_total{job="dapple",instance="a",kind="read",outcome="ok"}', values: "0+60x30"}
+      - {series: 'dapple_http_outcomes_total{job="dapple",instance="a",kind="read",outcome="failed"}', values: "0+60x30"}
+      - {series: 'dapple_http_requests_total{job="dapple",instance="a",code="200",route="/dids"}', values: "0+120x30"}
+      - {series: 'dapple_http_requests_total{job="dapple",instance="b",code="200",route="/dids"}', values: "0+120x30"}
+      - {series: 'dapple_http_outcomes_total{job="dapple",instance="c",kind="read",outcome="ok"}', values: "0+360x30"}
+      - {series: 'dapple_http_outcomes_total{job="dapple",instance="c",kind="write",outcome="client_left"}', values: "0+6x30"}
+    alert_rule_test:
+      - alertname: DappleServerErrors
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: dapple}
+            exp_annotations:
+              summary: 10% of the requests to dapple fail.
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
+      - alertname: DappleClientsGiveUp
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: dapple, instance: c, kind: write}
+            exp_annotations:
+              summary: Clients leave before c has responded to 100% of their writes.
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/operate/monitoring.md#is-it-slow
+
   - name: failing requests and a certificate
     interval: 1m
     input_series:

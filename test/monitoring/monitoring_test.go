@@ -32,7 +32,7 @@ var conditional = map[string]bool{
 	"dapple_archive_gaps_total":              true,
 	"dapple_catalogue_missing_space_bytes":   true, // without RSEs that keep space free
 	"dapple_transfer_oldest_waiting_seconds": true, "dapple_transfer_copies_total": true, "dapple_transfer_requests": true,
-	"dapple_transfer_copied_bytes_total": true, "dapple_transfer_failures_total": true, // without copies
+	"dapple_transfer_copied_bytes_total": true, "dapple_transfer_failures_total": true, // without RSEs or copies
 	"dapple_catalogue_replicas": true, "dapple_catalogue_replica_bytes": true, "dapple_catalogue_storage_away": true,
 	"dapple_catalogue_trash_bytes": true, "dapple_catalogue_trash_kept_bytes": true, "dapple_catalogue_trash_alarm": true, // without files
 	"dapple_catalogue_stuck_rules": true, "dapple_catalogue_lost_files": true, "dapple_catalogue_mover_assigned": true,
@@ -84,15 +84,15 @@ func TestEveryAlertLinksToItsRemedy(t *testing.T) {
 		page, err := os.ReadFile("../../" + path)
 		require.NoError(t, err)
 		if anchor != "" {
-			require.Regexp(t, "(?im)^#+ "+strings.ReplaceAll(anchor, "-", ".")+"$", string(page), rule.Alert)
+			require.Regexp(t, "(?im)^#+ "+strings.ReplaceAll(anchor, "-", ".")+`\??$`, string(page), rule.Alert)
 		}
 	}
 }
 
 type alert struct {
-	Alert, Expr string
-	Labels      struct{ Severity string }
-	Annotations map[string]string
+	Alert, Expr, For string
+	Labels           struct{ Severity string }
+	Annotations      map[string]string
 }
 
 func alerts(t *testing.T) []alert {
@@ -114,15 +114,23 @@ func metricsOfAlerts(t *testing.T) (names []string) {
 	return names
 }
 
-func queriesOfDashboard(t *testing.T) (queries []string) {
+type panel struct {
+	Title   string
+	Targets []struct{ Expr string }
+}
+
+func panelsOfDashboard(t *testing.T) []panel {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(folder, "grafana", "dapple.json"))
 	require.NoError(t, err)
-	var dashboard struct {
-		Panels []struct{ Targets []struct{ Expr string } }
-	}
+	var dashboard struct{ Panels []panel }
 	require.NoError(t, json.Unmarshal(text, &dashboard))
-	for _, panel := range dashboard.Panels {
+	return dashboard.Panels
+}
+
+func queriesOfDashboard(t *testing.T) (queries []string) {
+	t.Helper()
+	for _, panel := range panelsOfDashboard(t) {
 		for _, target := range panel.Targets {
 			queries = append(queries, target.Expr)
 		}
@@ -151,7 +159,7 @@ func startPrometheus(t *testing.T, nodes []string) prometheus {
 	t.Helper()
 	dir, address := t.TempDir(), testcluster.FreeAddress(t)
 	targets := strings.ReplaceAll(strings.Join(nodes, ", "), "http://", "")
-	config := fmt.Sprintf("scrape_configs:\n- {job_name: dapple, scrape_interval: 1s, static_configs: [{targets: [%s]}]}\n", targets)
+	config := fmt.Sprintf("scrape_configs:\n- {job_name: dapple, scrape_interval: 500ms, static_configs: [{targets: [%s]}]}\n", targets)
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "prometheus.yml"), []byte(config), 0o600))
 	run(t, exec.Command("prometheus", "--config.file", filepath.Join(dir, "prometheus.yml"), "--storage.tsdb.path", filepath.Join(dir, "data"),
 		"--web.listen-address", address, "--log.level", "error"))

@@ -1,6 +1,9 @@
 package job
 
 import (
+	"cmp"
+	"math"
+
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/internal/metaindex"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
@@ -52,7 +55,7 @@ func findPresentFile(v kv.View, ref kv.Ref, created int64, effort searchEffort) 
 			return named, nil
 		}
 	}
-	last, err := lastRecords(v, ref, d, created)
+	last, err := lastRecords(v, ref, d, created, effort)
 	if err != nil {
 		return nil, err
 	}
@@ -72,7 +75,7 @@ func findPresentFile(v kv.View, ref kv.Ref, created int64, effort searchEffort) 
 // lastRecords returns the latest known record and metadata of the file that has a name and was created at a log time,
 // or nil. d is the file that has the name now, or nil. An entry from before a rename lacks the GUID, which the entries
 // of the rename have.
-func lastRecords(v kv.View, ref kv.Ref, d *did.DID, created int64) (last *trash.Snapshot, _ error) {
+func lastRecords(v kv.View, ref kv.Ref, d *did.DID, created int64, effort searchEffort) (last *trash.Snapshot, _ error) {
 	if d != nil && d.Created == created {
 		meta, err := did.LoadMetadata(v, ref, d)
 		return &trash.Snapshot{DID: d, Meta: meta}, err
@@ -83,7 +86,11 @@ func lastRecords(v kv.View, ref kv.Ref, d *did.DID, created int64) (last *trash.
 			return nil, err
 		}
 		if looks--; looks < 0 {
-			return last, nil
+			if effort == quickSearch {
+				return last, nil
+			}
+			later, err := lastRecordsFrom(v, ref, e.ID, created)
+			return cmp.Or(later, last), err
 		}
 		if !e.IsReplica() {
 			continue
@@ -97,6 +104,53 @@ func lastRecords(v kv.View, ref kv.Ref, d *did.DID, created int64) (last *trash.
 		}
 	}
 	return last, nil
+}
+
+// lastRecordsFrom is lastRecords for the trash entries from an id on, of which a name can have any number. The files with
+// one name follow each other in the order of their creation, unless a restore has brought an earlier one back. So it
+// tries the name's newest entry, and then the last one before those of later files.
+func lastRecordsFrom(v kv.View, ref kv.Ref, from uint64, created int64) (*trash.Snapshot, error) {
+	for _, createdBy := range [...]int64{math.MaxInt64, created} {
+		s, err := bisectSnapshots(v, ref, from, createdBy)
+		if err != nil {
+			return nil, err
+		}
+		if s != nil && s.DID.Created == created {
+			return s, nil
+		}
+	}
+	return nil, nil
+}
+
+// bisectSnapshots returns the last snapshot, from an id on, of the files with a name that were created by a log time.
+func bisectSnapshots(v kv.View, ref kv.Ref, from uint64, createdBy int64) (last *trash.Snapshot, _ error) {
+	for low, high := from, uint64(math.MaxUint64); low < high; {
+		middle := low + (high-low)/2
+		id, s, err := nextSnapshot(v, ref, middle)
+		if err != nil {
+			return nil, err
+		}
+		if s != nil && s.DID.Created <= createdBy {
+			last, low = s, id+1
+		} else {
+			high = middle
+		}
+	}
+	return last, nil
+}
+
+// nextSnapshot returns the id and the snapshot of a name's first trashed replica from an id on, or a nil snapshot.
+func nextSnapshot(v kv.View, ref kv.Ref, from uint64) (uint64, *trash.Snapshot, error) {
+	for e, err := range trash.Named(v, ref, from) {
+		if err != nil {
+			return 0, nil, err
+		}
+		if e.IsReplica() {
+			s, err := trash.LoadSnapshot(v, e.ID)
+			return e.ID, s, err
+		}
+	}
+	return 0, nil, nil
 }
 
 // findRenamed returns a wanted or lost file with another name than ref, and with the owner and the GUID of old, or nil.

@@ -374,7 +374,7 @@ func (c *didChanges) writeAuthorized(tx changes.Tx) error {
 	// last, because it modifies the datasets' records, which must already be stored.
 	for _, d := range c.order {
 		if d.rejoins {
-			if err := did.Rejoin(tx, c.at, d.ref, d.did, d.did.Bytes); err != nil {
+			if err := followAvailability(tx, c.at, d.ref, d.did); err != nil {
 				return err
 			}
 		}

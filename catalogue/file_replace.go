@@ -287,6 +287,9 @@ func (p *plannedFile) writeNewContent(tx changes.Tx, at kv.Stamp, issuer uint32)
 		}
 	}
 	if rest.Withdrawn {
+		if _, err := trash.ReleaseWithdrawn(tx, at.Time, p.ref, rest.Created); err != nil {
+			return err
+		}
 		if err := supersedeWithdrawnCopies(tx, p.ref, &rest, p.d); err != nil {
 			return err
 		}

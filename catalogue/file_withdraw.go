@@ -19,7 +19,8 @@ import (
 
 // Since feature level 11, the content of a file can be replaced. An administrator first withdraws the file: rules release it,
 // so that its copies can go to the trash. Then one registration or restore replaces the content. The file keeps its
-// metadata and datasets throughout.
+// metadata and datasets throughout. Since feature level 18, the trash holds those copies until the file has content
+// again, so a command may stop between these steps.
 
 // takeAvailability handles an administrator's change of the metadata key "availability". WITHDRAWN releases the file
 // from its rules, so that its content can be replaced, and AVAILABLE undoes that. It returns the other keys.
@@ -44,12 +45,98 @@ func (c *didChanges) takeAvailability(d *changedDID, set map[string]string) (res
 		}
 	}
 	if d.did.Withdrawn != withdraws {
+		if err := c.checkKeepsContent(d); err != nil {
+			return nil, err
+		}
 		d.did.Withdrawn, d.rejoins = withdraws, true
 		c.markChanged(d)
 	}
 	rest = maps.Clone(set)
 	delete(rest, "availability")
 	return rest, nil
+}
+
+// checkKeepsContent refuses to begin or cancel a withdrawal if that could cost the file its content, since feature level
+// 18. The withdrawal of a file without a good copy could not finish. And once a file is available again, the trash does
+// not hold the copies that are still on their way there.
+func (c *didChanges) checkKeepsContent(d *changedDID) error {
+	level18, err := kv.Reached(c.v, kv.Level18)
+	if err != nil {
+		return err
+	}
+	if !level18 || slices.ContainsFunc(d.did.Replicas, func(r did.Replica) bool { return r.IsPresent() }) {
+		return nil
+	}
+
+	isDoomed := slices.ContainsFunc(d.did.Replicas, func(r did.Replica) bool { return r.MustGo() })
+	switch {
+	case d.did.Withdrawn && isDoomed:
+		return command.Errorf(command.CodeUnsupportedOperation, "'%s' stays withdrawn: it has no available copy", d.ref.Name)
+	case !d.did.Withdrawn && d.did.BadSince != 0:
+		return command.Errorf(command.CodeUnsupportedOperation, "'%s' cannot be withdrawn: it has no good copy", d.ref.Name)
+	}
+	return nil
+}
+
+// EndWithdrawal makes a withdrawn file available, like a change of its metadata key "availability".
+func EndWithdrawal(tx changes.Tx, at kv.Stamp, ref kv.Ref) error {
+	d, err := did.MustLoad(tx, ref)
+	if err != nil {
+		return err
+	}
+	d.Withdrawn, d.Updated = false, at.Time
+	did.Put(tx, ref, d)
+	return followAvailability(tx, at, ref, d)
+}
+
+// followAvailability updates the datasets of a stored file whose withdrawal has begun or was cancelled. Since feature
+// level 18, a cancellation also keeps the file's copies.
+func followAvailability(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *did.DID) error {
+	if err := did.Rejoin(tx, at, ref, d, d.Bytes); err != nil {
+		return err
+	}
+	level18, err := kv.Reached(tx, kv.Level18)
+	if err != nil {
+		return err
+	}
+	if !level18 || d.Withdrawn {
+		return nil
+	}
+	return keepCopies(tx, at, ref, d)
+}
+
+// keepCopies cancels the deletion of a file's present replicas. If one of them is a good copy, the copies in the trash
+// may expire. A replica in a catalogued folder does not count, because its stored file may be the edit that the
+// withdrawal was for.
+func keepCopies(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *did.DID) error {
+	edits, hasContent := NewReplicaEdits(tx, at), false
+	for i := range d.Replicas {
+		was := &d.Replicas[i]
+		element, err := rse.SharedByID(tx, was.RSE)
+		if err != nil {
+			return err
+		}
+		if inPlace, _ := element.Attribute(attrname.InPlace); was.IsSource() && inPlace != "true" {
+			hasContent = true
+		}
+		if was.Tombstone != did.Obsolete || !was.IsPresent() {
+			continue
+		}
+
+		r, _, err := edits.FindRef(element, ref)
+		if err != nil {
+			return err
+		}
+		r.Replica.Tombstone, r.Replica.Release = 0, did.Release{}
+		edits.Touch(r)
+	}
+
+	if hasContent {
+		if _, err := trash.ReleaseWithdrawn(tx, at.Time, ref, d.Created); err != nil {
+			return err
+		}
+	}
+	return edits.Write(tx)
 }
 
 // checkWithdrawable returns an error if the content of a file must not change.

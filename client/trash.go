@@ -58,9 +58,12 @@ type TrashEntry struct {
 	// the trash too. Unlike EarlierContent, it also covers a copy that was deleted before the change. It considers the next 1,000
 	// entries of the name. Nodes before 0.10.0 never set it.
 	SupersededBy string `json:"superseded_by,omitempty"`
-	// Held is set if a restore has found equal content at Path. The file then stays until EmptyTrash names it. Nodes
-	// before 0.9.0 never set it.
+	// Held is set if a restore has found equal content at Path, or if Withdrawn is set. The file then does not expire,
+	// but EmptyTrash can name it. Nodes before 0.9.0 never set it.
 	Held bool `json:"held,omitempty"`
+	// Withdrawn is set if the copy went to the trash while its file was withdrawn, and that file has not got content
+	// since. It is never set below feature level 18.
+	Withdrawn bool `json:"withdrawn,omitempty"`
 }
 
 // AttributeKeepLastCopies is the RSE attribute that, if it is true, lets movers destroy a stored file only after

@@ -131,6 +131,7 @@ func Check(v kv.View) error {
 		{kv.TableTrashDue, c.trashIndexCheck(kv.TableTrashDue)},
 		{kv.TableTrashName, c.trashIndexCheck(kv.TableTrashName)},
 		{kv.TableTrashPath, c.trashIndexCheck(kv.TableTrashPath)},
+		{kv.TableTrashWithdrawn, c.checkWithdrawnIndex},
 		{kv.TableTrashSearch, c.trashIndexCheck(kv.TableTrashSearch)},
 		{kv.TableTrashSize, c.checkTrashSize},
 		{kv.TableTrashSnapshot, c.checkTrashSnapshot},

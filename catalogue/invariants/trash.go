@@ -28,6 +28,11 @@ func (c *invariants) checkTrashEntry(key, value []byte) {
 			c.requireValue(index, nil, "the index of the trash by account and rule")
 		}
 	}
+	if e.IsWithdrawn() {
+		require(mustGet(kv.Reached(c.v, kv.Level18)), "it is held for a withdrawn file below feature level 18")
+		require(mustGet(trash.LoadSnapshot(c.v, id)).DID.Withdrawn, "it is held for a file that was not withdrawn")
+		c.requireValue(e.WithdrawnKey(), nil, "the index of withdrawn files")
+	}
 	_, found := mustGet2(c.v.Get(trash.SnapshotKey(id)))
 	require(found == e.IsReplica(), "it has a snapshot: %t, and was a replica: %t", found, e.IsReplica())
 }
@@ -46,6 +51,12 @@ func (c *invariants) trashIndexCheck(table byte) func(key, value []byte) {
 		keys := e.IndexKeys()
 		requireAmong(append(e.SearchKeys(), keys[:]...), table, key, value)
 	}
+}
+
+func (c *invariants) checkWithdrawnIndex(key, value []byte) {
+	e := c.trashEntryOf(key)
+	require(e.IsWithdrawn(), "entry %d is not held for a withdrawn file", e.ID)
+	requireAmong([][]byte{e.WithdrawnKey()}, kv.TableTrashWithdrawn, key, value)
 }
 
 // requireAmong checks an index entry. Its value must be empty, and its key must be among keys, the index keys that

@@ -58,7 +58,7 @@ func LeaseDeletions(tx changes.Tx, at kv.Stamp, c *command.LeaseDeletions) ([]by
 	l := deletionLease{
 		mover: mover, v: tx, now: at.Time, level9: level9, pending: pending, edits: catalogue.NewReplicaEdits(tx, at), names: kv.ScopeNames{},
 		shared: newGoneReplicas(), limit: jobLimit(c.Limit), looks: deletionLooks, leased: newLease(at, c.Seconds),
-		freed: map[uint32]uint64{}, level10: level >= kv.Level10, level11: level >= kv.Level11,
+		freed: map[uint32]uint64{}, level10: level >= kv.Level10, level11: level >= kv.Level11, level18: level >= kv.Level18,
 		copies: did.CopySearch{View: tx, Now: at.Time, Trusts: did.Unsuspected, Looks: otherLooks},
 	}
 	for _, element := range elements {
@@ -108,6 +108,7 @@ type deletionLease struct {
 	// deletion cause recorded for unlocked replicas that are evicted, as from a cache.
 	level10, level11 bool
 	eviction         command.DeletionCause
+	level18          bool // withdrawn files are not evicted
 	pending          *rule.PendingLocks
 	unmet            unmetRules
 	places           []storedCursor
@@ -284,6 +285,9 @@ func (l *deletionLease) mustStay(file kv.Ref, r catalogue.EditedReplica) (bool, 
 		return true, nil
 	case !l.level9:
 		return state == command.StateAvailable && isLastSource(r), nil
+	// A withdrawn file is unlocked only for its way to the trash.
+	case l.level18 && r.File().Withdrawn && !r.Replica.MustGo():
+		return true, nil
 	// The file has no good copy. Keep all of its replicas, because any of them may yet turn out to be intact.
 	case r.File().BadSince != 0:
 		return true, nil

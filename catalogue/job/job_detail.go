@@ -255,6 +255,9 @@ func (d *GuardedDeletion) decidePurge(v kv.View, ref kv.Ref, now int64) error {
 	if level < kv.Level11 && d.Element.TrashDays() != 0 && isWanted(d.File) || !isDueAtOnce(d.Element, d.Replica.Release.Cause) {
 		return nil
 	}
+	if level >= kv.Level18 && d.File.Withdrawn && d.Element.TrashDays() != 0 { // its eviction has begun before the withdrawal
+		return nil
+	}
 	effort := thoroughSearch
 	if cause := d.Replica.Release.Cause; cause == command.DeletedForSpace || cause == command.DeletedFromCache {
 		effort = quickSearch // a rename would have made the replica obsolete

@@ -80,6 +80,9 @@ func AddTrash(tx changes.Tx, at kv.Stamp, c *command.AddTrash) ([]byte, error) {
 	if kept {
 		e.Keep = 0
 	}
+	if level >= kv.Level18 && snapshot != nil && snapshot.DID.Withdrawn {
+		e.Keep = trash.UntilReplaced
+	}
 	folder := trashParent(e, element, mover)
 	e.TrashPath = e.PathIn(folder)
 	if level < kv.Level11 {

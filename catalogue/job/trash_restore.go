@@ -195,7 +195,14 @@ func finishRestore(tx changes.Tx, at kv.Stamp, e *trash.Entry, unmoved bool, wor
 		return trash.Put(tx, e)
 	}
 	if p.snapshot != nil {
+		var before *did.DID
+		if p.file != nil {
+			before = new(*p.file)
+		}
 		if err := p.registerFile(tx, at); err != nil {
+			return err
+		}
+		if err := p.settleWithdrawal(tx, at, before); err != nil {
 			return err
 		}
 	}

@@ -15,7 +15,8 @@ import (
 
 // Since feature level 11, restoring a file from the trash counts as registering it, so the quota of the requesting
 // account applies. Accounts that may empty the trash are exempt. The trash entry keeps a copy of the deleted
-// replica's record, and the requesting account is stored there as the one that registered the replica.
+// replica's record, and the requesting account is stored there as the one that registered the replica. Since
+// feature level 18, an exempt account leaves an application there, whose original the replica then is again.
 
 // admitRestores refuses a request to restore trash entries if the issuer could not register these files, for example
 // for lack of quota. Otherwise it stores whose quota each restored replica will count against.
@@ -44,11 +45,8 @@ func admitRestores(tx changes.Tx, at kv.Stamp, entries []namedEntry) error {
 			return err
 		}
 		delete(bytes, e.RSE)
-		if e.managed {
-			witness.ID = 0
-		}
-		if e.snapshot != nil {
-			e.snapshot.DID.Replicas[0].Registrant = witness.ID
+		if err := e.chooseRegistrant(tx, witness.ID); err != nil {
+			return err
 		}
 	}
 	for _, e := range entries {
@@ -57,6 +55,27 @@ func admitRestores(tx changes.Tx, at kv.Stamp, entries []namedEntry) error {
 		}
 	}
 	return nil
+}
+
+// chooseRegistrant notes in the entry's snapshot, if it has one, whose quota the restored replica will count against.
+func (e *namedEntry) chooseRegistrant(v kv.View, issuer uint32) error {
+	if e.snapshot == nil {
+		return nil
+	}
+	r := &e.snapshot.DID.Replicas[0]
+	if !e.managed {
+		r.Registrant, e.snapshot.Exempt = issuer, false
+		return nil
+	}
+
+	application, err := custody.ApplicationOf(v, r)
+	r.Registrant, e.snapshot.Exempt = application, application != 0
+	return err
+}
+
+// isManaged reports whether an account that may empty the trash has asked for the restore of a replica.
+func (p *restore) isManaged() bool {
+	return p.snapshot.Exempt || p.snapshot.DID.Replicas[0].Registrant == 0
 }
 
 // keepSnapshot keeps the entry's snapshot, which may be nil, for putSnapshot. From feature level 16 on, it keeps only
@@ -79,7 +98,7 @@ func (e *namedEntry) putSnapshot(tx kv.Writer) (err error) {
 		if s, err = trash.LoadSnapshot(tx, e.ID); err != nil {
 			return err
 		}
-		s.DID = e.snapshot.DID
+		s.DID, s.Exempt = e.snapshot.DID, e.snapshot.Exempt
 	}
 	tx.Put(trash.SnapshotKey(e.ID), trash.AppendSnapshot(nil, s))
 	return nil
@@ -106,7 +125,7 @@ func authorizeRestore(v kv.View, name string, element *rse.RSE) error {
 // restore uses quota only when it is done, so several requests that were each accepted can together exceed the quota.
 func (l *trashLease) checkRestore(e *trash.Entry) error {
 	p, err := planRestore(l.tx, l.now, e)
-	if err != nil || l.guard == nil || p.snapshot == nil || p.isPaidByRule() || p.snapshot.DID.Replicas[0].Registrant == 0 {
+	if err != nil || l.guard == nil || p.snapshot == nil || p.isPaidByRule() || p.isManaged() {
 		return err
 	}
 	witness, err := custody.WitnessNumbered(l.tx, p.snapshot.DID.Replicas[0].Registrant, p.element)

@@ -139,10 +139,9 @@ func TestWithdrawnFileIsReinstated(t *testing.T) {
 	l.fails(exitFindings, "availability=AVAILABLE, and restore its copies from the trash", "verify lab:all")
 	l.fails(cli.ExitConflict, "is withdrawn and cannot be attached", "did add lab:other lab:f")
 	l.prints("mover --once --greedy --named-folders")
-	require.Empty(t, l.stored("backup"))
+	require.Equal(t, map[string]string{"f": "1"}, l.stored("backup/lab"), "a withdrawn file is not evicted")
 	require.Equal(t, map[string]string{"f": "1"}, l.disk("data"))
 
-	l.fails(cli.ExitConflict, "has not finished", "trash restore --replace lab:f")
 	l.prints("did meta lab:f availability=AVAILABLE")
 	l.expect("rule wait lab:all", 0, "all 2 copies")
 	require.Equal(t, map[string]string{"f": "1"}, l.stored("backup/lab"))

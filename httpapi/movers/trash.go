@@ -13,6 +13,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
+	"github.com/dapple-catalogue/dapple/internal/text/shell"
 )
 
 func trashRoutes() []edge.Route {
@@ -64,6 +65,7 @@ type trashAnswer struct {
 	LastCopy  bool     `json:"last_copy,omitempty"`
 	Earlier   bool     `json:"earlier_content,omitempty"`
 	Held      bool     `json:"held,omitempty"`
+	Withdrawn bool     `json:"withdrawn,omitempty"`
 
 	SupersededBy string `json:"superseded_by,omitempty"`
 }
@@ -83,7 +85,10 @@ func newTrashAnswer(v kv.View, e *trash.Entry, element *rse.RSE) (a trashAnswer,
 		DeletedAt: rucio.FormatTime(e.Deleted), ExpiresAt: rucio.FormatTime(e.Expires()), DeletedBy: rucio.TextOrNil(by),
 		Cause: e.Release.Cause.String(), Reason: e.Reason(by), RuleID: rucio.TextOrNil(e.RuleID()),
 		Replica: e.IsReplica(), State: e.State(), Error: rucio.TextOrNil(e.Error), Earlier: e.IsEarlierContent(),
-		Held: e.IsHeld(),
+		Held: e.IsHeld(), Withdrawn: e.IsWithdrawn(),
+	}
+	if a.Withdrawn {
+		a.Reason = "the file was withdrawn, and has not got new content; to bring it back, run dapple trash restore --wait " + shell.Quote(scope+":"+e.File.Name)
 	}
 	for _, p := range element.ProtocolsFor(rse.OperationRead, rse.DomainAll) {
 		a.TrashPFNs = append(a.TrashPFNs, p.PFN(e.TrashPath))

@@ -13,6 +13,7 @@ paths:
         - {name: deleted_by, in: query, schema: {type: string}, description: Only the files that this account has deleted.}
         - {name: rule_id, in: query, schema: {type: string}, description: Only the files for which this rule was the last to lock them. The first digits of its id suffice.}
         - {name: since, in: query, schema: {type: string}, description: 'Only files deleted at or after this time, such as 2026-12-31T23:59:59.'}
+        - {name: withdrawn, in: query, schema: {type: boolean}, description: Only the entries that the trash holds for withdrawn files.}
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
         - {$ref: '#/components/parameters/Limit'}
@@ -264,7 +265,8 @@ components:
         last_copy: {type: boolean, description: 'Only in a list: the file may be the last copy of its content. A mover has kept it, or no good replica replaces it at an RSE with `keep_last_copies` or in a catalogued folder without deletions. If its own RSE lacks that attribute, any good replica without a tombstone counts too.'}
         earlier_content: {type: boolean, description: 'The file has got new content since. This content expires, even if it has no other copy.'}
         superseded_by: {type: string, enum: [content, file], description: 'Only in a list: the file later had other content, or another file had its name and is in the trash too. A restore by name skips the entry.'}
-        held: {type: boolean, description: 'A restore has found equal content at `path`. The file stays until an account empties it from the trash.'}
+        held: {type: boolean, description: 'The file does not expire: a restore has found equal content at `path`, or `withdrawn` is set. An account can empty it from the trash.'}
+        withdrawn: {type: boolean, description: 'The copy went to the trash while its file was withdrawn. It is held until that file has content again. Since feature level 18.'}
         extra_seconds: {type: integer, description: 'Only in a lease: the time by which this entry''s lease is longer, so that the mover can read two copies.'}
         lease: {type: integer, format: int64, description: Only in a lease.}
         pfns: {type: array, items: {type: string}, description: 'Only in a lease: the URLs of `path`, in the order of `trash_pfns`.'}

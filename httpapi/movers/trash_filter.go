@@ -3,6 +3,7 @@ package movers
 import (
 	"cmp"
 	"encoding/hex"
+	"errors"
 	"iter"
 	"maps"
 	"slices"
@@ -32,6 +33,7 @@ type trashFilter struct {
 	ids                                   []uint64
 	deleter                               *account.Account
 	since                                 int64
+	withdrawn                             bool
 	// scopeID is the numeric id of the scope that the request filters by, or 0. listCandidates sets it.
 	scopeID uint32
 }
@@ -79,6 +81,9 @@ func (f *trashFilter) readParameters(v kv.View, req *edge.Request) (err error) {
 	case f.prefix != "" && (f.scope == "" || f.name != ""):
 		return command.Errorf(command.CodeInvalidValue, "'prefix' needs 'scope', and does not go with 'name'")
 	}
+	if f.withdrawn, err = req.QueryBool("withdrawn"); err != nil {
+		return err
+	}
 	if list, given := req.GetQuery("id"); given {
 		for text := range strings.SplitSeq(list, ",") {
 			id, err := strconv.ParseUint(text, 10, 64)
@@ -118,7 +123,7 @@ func (f *trashFilter) acceptsEntry(v kv.View, e *trash.Entry) (bool, error) {
 	if f.rule != "" && !strings.HasPrefix(e.RuleID(), f.rule) {
 		return false, nil
 	}
-	if f.rses[e.RSE] == nil {
+	if f.rses[e.RSE] == nil || f.withdrawn && !e.IsWithdrawn() {
 		return false, nil
 	}
 	if f.whole[e.RSE] && (!f.onlyInUse[e.RSE] || e.MayLieAtPath()) {
@@ -156,6 +161,12 @@ func (f *trashFilter) listCandidates(v kv.View) (iter.Seq2[*trash.Entry, error],
 func (f *trashFilter) narrowIDs(v kv.View) (sets []idset.Set, err error) {
 	if f.ids != nil {
 		return []idset.Set{idset.Of(f.ids)}, nil
+	}
+	if seesAll := len(f.whole) == len(f.rses); f.withdrawn && seesAll {
+		ids, err := trash.WithdrawnIDs(v)
+		if !errors.Is(err, kv.ErrConfined) { // the index has the files of all scopes
+			return []idset.Set{idset.Of(ids)}, err
+		}
 	}
 	if f.since != 0 {
 		sets = append(sets, trash.DeletedSince(f.since))

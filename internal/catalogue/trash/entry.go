@@ -159,7 +159,7 @@ func (e *Entry) IsKept() bool { return e.Pause != 0 }
 const UntilEmptied = int64(200 * 365 * 24 * time.Hour / time.Microsecond)
 
 // IsHeld reports whether only an account's request purges the file, whatever other copies and free space there are.
-func (e *Entry) IsHeld() bool { return e.Keep == UntilEmptied }
+func (e *Entry) IsHeld() bool { return e.Keep == UntilEmptied || e.IsWithdrawn() }
 
 // Expires returns the log time from which the file may be purged.
 func (e *Entry) Expires() int64 { return e.Deleted + e.Keep }
@@ -259,6 +259,7 @@ func Replace(tx kv.Writer, was, e *Entry) {
 		}
 		tx.Put(key, nil)
 	}
+	indexWithdrawn(tx, was, e)
 	tx.Put(Key(e.ID), AppendEntry(nil, e))
 }
 
@@ -274,6 +275,7 @@ func Delete(tx kv.Writer, e *Entry) error {
 	for _, key := range e.IndexKeys() {
 		tx.Delete(key)
 	}
+	indexWithdrawn(tx, e, nil)
 	tx.Delete(SnapshotKey(e.ID))
 	tx.Delete(Key(e.ID))
 	return e.changeSearchKeys(tx, tx.Delete)

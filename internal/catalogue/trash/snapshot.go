@@ -18,6 +18,8 @@ type Snapshot struct {
 	DID      *did.DID
 	Meta     []did.MetadataEntry
 	Datasets []kv.Ref
+	// Exempt is set, since feature level 18, if the requested restore needs no quota of the replica's registrant.
+	Exempt bool
 }
 
 // TakeSnapshot returns the catalogue data that is needed to restore a file from the trash: its record, its metadata
@@ -41,14 +43,22 @@ func TakeSnapshot(v kv.View, ref kv.Ref, d *did.DID, i int) (s *Snapshot, err er
 	return s, err
 }
 
-const snapshotFormat = 1
+const (
+	snapshotFormat = 1
+	// snapshotFormatExempt has the same fields, and stands for Snapshot.Exempt.
+	snapshotFormatExempt = 2
+)
 
 // SnapshotKey returns the store key of the Snapshot, the saved catalogue data of a file, for the trash entry id.
 func SnapshotKey(id uint64) []byte { return kv.AppendNumber([]byte{kv.TableTrashSnapshot}, id) }
 
 // AppendSnapshot encodes the saved catalogue data of a file in the trash, and appends it to b.
 func AppendSnapshot(b []byte, s *Snapshot) []byte {
-	b = kv.AppendString(append(b, snapshotFormat), string(did.AppendRecord(nil, s.DID)))
+	format := byte(snapshotFormat)
+	if s.Exempt {
+		format = snapshotFormatExempt
+	}
+	b = kv.AppendString(append(b, format), string(did.AppendRecord(nil, s.DID)))
 	b = kv.AppendString(b, string(did.AppendMetadata(nil, s.Meta)))
 	b = binary.AppendUvarint(b, uint64(len(s.Datasets)))
 	for _, dataset := range s.Datasets {
@@ -59,9 +69,9 @@ func AppendSnapshot(b []byte, s *Snapshot) []byte {
 
 // ParseSnapshot decodes the saved catalogue data of a file in the trash.
 func ParseSnapshot(b []byte) (s *Snapshot, err error) {
-	r := kv.NewRecordReader(b, snapshotFormat)
+	r := kv.NewRecordReader(b, snapshotFormatExempt)
 	record, meta := r.Take(r.Uvarint()), r.Take(r.Uvarint())
-	s = &Snapshot{}
+	s = &Snapshot{Exempt: len(b) > 0 && b[0] == snapshotFormatExempt}
 	for range r.Count(2) {
 		s.Datasets = append(s.Datasets, kv.Ref{Scope: r.Uint32(), Name: r.Text()})
 	}

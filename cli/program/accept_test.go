@@ -108,7 +108,7 @@ func TestAdviceFinishesAnUndo(t *testing.T) {
 	l.prints("rule wait lab:all")
 	old := strings.TrimSpace(l.prints("trash list lab:a -o {{.id}}"))
 	l.prints("did meta lab:a availability=WITHDRAWN") // the first step of a run that is then killed
-	l.expect("trash restore --replace lab:a", cli.ExitConflict, "by their ids")
+	l.expect("trash restore --replace lab:a", cli.ExitConflict, "dapple trash restore --wait")
 	l.prints("did meta lab:a availability=AVAILABLE")
 
 	require.NoError(t, os.Remove("data/a"))

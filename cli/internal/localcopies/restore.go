@@ -55,11 +55,16 @@ func FileOf(e *client.TrashEntry) string {
 
 // ReportFailure prints why an entry is not restored, and counts it.
 func (r *Restore) ReportFailure(e *client.TrashEntry, err error) {
+	r.ReportFileFailure(fmt.Sprintf("entry %d, %q at %s", e.ID, FileOf(e), e.RSE), err)
+}
+
+// ReportFileFailure prints why the file that a text names is not restored, and counts it.
+func (r *Restore) ReportFileFailure(file string, err error) {
 	message := err.Error()
 	if answered := (*client.Error)(nil); errors.As(err, &answered) && answered.Message != "" {
 		message = answered.Message
 	}
-	fmt.Fprintf(r.Err, "dapple: entry %d, %q at %s: %q\n", e.ID, FileOf(e), e.RSE, message)
+	fmt.Fprintf(r.Err, "dapple: %s: %q\n", file, message)
 	r.Failed, r.First = r.Failed+1, cmp.Or(r.First, err)
 }
 

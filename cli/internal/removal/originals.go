@@ -64,7 +64,7 @@ func (p *Plan) restoreOriginals(ctx context.Context) (failures error) {
 
 // WarnOfLastCopies prints a line for each file of which no original outlives the removal.
 func (p *Plan) WarnOfLastCopies() {
-	named, _ := locations.Named(p.API) // Locate has reported an error
+	named, _ := p.namedFolders() // Locate has reported an error
 	for i := range p.Files {
 		f, fate := &p.Files[i], "and no trash keeps a copy"
 		if p.hasOriginal(f, named) {
@@ -85,7 +85,7 @@ func (p *Plan) WarnOfLastCopies() {
 // warnOfRollBack prints a line for each file whose present content will exist only in the trash, because no
 // original moves aside with it.
 func (p *Plan) warnOfRollBack() {
-	named, _ := locations.Named(p.API) // Locate has reported an error
+	named, _ := p.namedFolders() // Locate has reported an error
 	for i := range p.Files {
 		f := &p.Files[i]
 		if len(f.States) == 0 || p.hasOriginal(f, named) {

@@ -3,6 +3,7 @@
 // the disk.
 //
 // plan.go finds what a removal would touch, and refuses it before anything is changed. removal.go carries it out.
+// rollback.go returns files to earlier content, and reinstate.go undoes a withdrawal.
 // originals.go is the only code that moves an original: it puts restored content in its place.
 // last_copies.go warns before the end of a rule or a collection gives up the last copies of files.
 package removal
@@ -33,6 +34,8 @@ var ErrNoKeepers = fmt.Errorf("the node does not say which rules keep a copy: %w
 type Host struct {
 	API *client.Client
 	locations.Servers
+	// Named are local folders that the command may use, besides those that the user has named for all commands.
+	Named []string
 	// Err gets the cause of each deletion that fails.
 	Err io.Writer
 }
@@ -110,8 +113,14 @@ func (h Host) Locate(ctx context.Context, files []client.DIDName) (*Plan, error)
 	return p, p.surveyRSEs(ctx)
 }
 
+// namedFolders returns all local folders that the command may use.
+func (h Host) namedFolders() ([]string, error) {
+	named, err := locations.Named(h.API)
+	return slices.Concat(named, h.Named), err
+}
+
 func (p *Plan) surveyRSEs(ctx context.Context) error {
-	named, err := locations.Named(p.API)
+	named, err := p.namedFolders()
 	if err != nil {
 		return err
 	}

@@ -4,44 +4,155 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"slices"
+	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
+	"github.com/dapple-catalogue/dapple/internal/files/checksum"
+	"github.com/dapple-catalogue/dapple/storage"
 )
 
 // Reinstate undoes Withdraw for the files that have not got other content. It cancels the deletion of their remaining
 // replicas, calls restore for the copies that have gone to the trash, and makes the files available again. It changes
-// nothing if no file is withdrawn or gone.
+// nothing if no file is withdrawn or gone. A file that fails does not stop the others.
 func (p *Plan) Reinstate(ctx context.Context, restore func([]client.TrashEntry) error) (failures error) {
 	now, err := p.listAgain(ctx)
 	if err != nil {
 		return err
 	}
 	var trashed []client.TrashEntry
-	kept := &Plan{Host: p.Host}
+	var kept []client.Replicas
+	failed := map[client.DIDName]bool{}
 	for _, was := range p.Files {
 		f, exists := now[NameOf(&was)]
-		if exists && f.MD5 != was.MD5 {
+		if exists && ContentOf(&f).DiffersFrom(ContentOf(&was)) {
 			continue
 		}
-		if withdrawn, err := locations.HasAvailability(ctx, p.API, NameOf(&was), "WITHDRAWN"); err != nil {
-			return err
-		} else if exists && !withdrawn {
+		withdrawn, err := locations.HasAvailability(ctx, p.API, NameOf(&was), "WITHDRAWN")
+		if err != nil {
+			return errors.Join(failures, err)
+		}
+		if exists && !withdrawn {
 			continue
 		}
+
 		entries, err := p.reinstateReplicas(ctx, &was, &f)
-		trashed, kept.Files, failures = append(trashed, entries...), append(kept.Files, was), errors.Join(failures, err)
+		trashed, kept = append(trashed, entries...), append(kept, was)
+		failures, failed[NameOf(&was)] = errors.Join(failures, err), err != nil
 	}
-	if err := errors.Join(failures, restore(trashed), kept.setAvailability(ctx, "AVAILABLE")); err != nil {
+
+	if err := restore(trashed); err != nil {
+		failures = errors.Join(failures, err)
+		for _, e := range trashed {
+			failed[client.DIDName{Scope: e.Scope, Name: e.Name}] = true
+		}
+	}
+	refused, err := p.makeAvailable(ctx, kept)
+	if err != nil {
+		return errors.Join(failures, err)
+	}
+	for _, f := range kept {
+		name := locations.Quote(f.Scope + ":" + f.Name)
+		if refusal := refused[NameOf(&f)]; refusal != nil {
+			failures = errors.Join(failures, fmt.Errorf("%s: %w", name, refusal))
+		} else if !failed[NameOf(&f)] {
+			fmt.Fprintf(p.Err, "%s keeps its present content\n", name)
+		}
+	}
+	return failures
+}
+
+// CancelWithdrawals makes files available that a stopped command has left withdrawn. It first cancels the deletions that
+// no mover has got on with. It returns the catalogue's refusals by file. It needs feature level 18, from which the
+// catalogue cancels the other deletions, and refuses a file whose last copies are on their way to the trash.
+func (h Host) CancelWithdrawals(ctx context.Context, files []client.Replicas) (map[client.DIDName]error, error) {
+	for i := range files {
+		f := &files[i]
+		for rse, state := range f.States {
+			if state != "BEING_DELETED" {
+				continue
+			}
+			if err := h.cancelUnbegun(ctx, f, rse); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return h.makeAvailable(ctx, files)
+}
+
+// cancelUnbegun cancels the deletion of a replica if its lease has ended, and its stored file is known to be good and in
+// place. A mover makes a trash entry before it moves the file, but an RSE without a trash gets no entries.
+func (h Host) cancelUnbegun(ctx context.Context, f *client.Replicas, rse string) error {
+	for e, err := range h.API.ListTrash(ctx, client.TrashQuery{Scope: f.Scope, Name: f.Name, RSEExpression: rse}) {
+		if err != nil {
+			return err
+		}
+		if e.Withdrawn {
+			return nil
+		}
+	}
+	if !h.liesInPlace(ctx, f, rse) {
+		return nil
+	}
+	if err := h.stopDeleting(ctx, f, rse); !isRefusal(err) {
 		return err
 	}
-	for _, f := range kept.Files {
-		fmt.Fprintf(p.Err, "%s keeps its present content\n", locations.Quote(f.Scope+":"+f.Name))
-	}
 	return nil
+}
+
+// liesInPlace reports whether this host can read the content of a file at the path of its replica at an RSE.
+func (h Host) liesInPlace(ctx context.Context, f *client.Replicas, rse string) bool {
+	folders, err := h.namedFolders()
+	if err != nil {
+		return false
+	}
+	stored, err := storage.OpenReplicas(folders, h.Web)
+	if err != nil {
+		return false
+	}
+	defer stored.Close()
+
+	file, err := stored.Find(slices.DeleteFunc(slices.Clone(f.RSEs[rse]), func(pfn string) bool {
+		return !strings.HasPrefix(pfn, "file://") && len(h.Hosts) > 0 && !storage.AtHosts(pfn, h.Hosts)
+	}))
+	if err != nil {
+		return false
+	}
+	body, err := file.Open(ctx, false)
+	if err != nil {
+		return false
+	}
+	defer body.Close()
+	_, err = io.Copy(io.Discard, checksum.NewReader(body, locations.SumsOf(f), func(*checksum.Mismatch) error { return storage.ErrDamaged }))
+	return err == nil
+}
+
+// makeAvailable ends the withdrawal of files, and returns the catalogue's refusals by file. A node accepts all files of a
+// request or none, so after a refusal, makeAvailable asks for each half separately.
+func (h Host) makeAvailable(ctx context.Context, files []client.Replicas) (map[client.DIDName]error, error) {
+	refused := map[client.DIDName]error{}
+	for batches := slices.Collect(slices.Chunk(files, Batch)); len(batches) > 0; batches = batches[1:] {
+		some := batches[0]
+		switch err := h.setAvailabilityOf(ctx, some, "AVAILABLE"); {
+		case err == nil:
+		case !isRefusal(err):
+			return nil, err
+		case len(some) == 1:
+			refused[NameOf(&some[0])] = err
+		default:
+			batches = append(batches, some[:len(some)/2], some[len(some)/2:])
+		}
+	}
+	return refused, nil
+}
+
+// isRefusal reports whether the catalogue has refused a request because of the state of a file.
+func isRefusal(err error) bool {
+	return errors.Is(err, client.ErrConflict) || errors.Is(err, client.ErrNotFound)
 }
 
 // listAgain returns the present records of those of the plan's files that still exist.
@@ -73,7 +184,7 @@ func (p *Plan) reinstateReplicas(ctx context.Context, was, now *client.Replicas)
 		if err != nil {
 			return nil, err
 		}
-		if e.Replica && e.MD5 == was.MD5 && !e.EarlierContent && e.SupersededBy == "" {
+		if e.Replica && TrashedContentOf(&e).Equals(ContentOf(was)) && !e.EarlierContent && e.SupersededBy == "" {
 			latest[e.RSE] = e
 		}
 	}
@@ -94,11 +205,16 @@ func (p *Plan) reinstateReplicas(ctx context.Context, was, now *client.Replicas)
 // cancelDeletion removes the tombstone of a replica. The catalogue refuses while a mover holds the lease to delete it.
 func (p *Plan) cancelDeletion(ctx context.Context, f *client.Replicas, rse string) error {
 	if f.States[rse] == "BEING_DELETED" {
-		available := client.NewState{Scope: f.Scope, Name: f.Name, State: string(command.StateAvailable), IfVersion: f.Versions[rse]}
-		if err := p.API.UpdateStates(ctx, rse, []client.NewState{available}); err != nil {
+		if err := p.stopDeleting(ctx, f, rse); err != nil {
 			return err
 		}
 	}
 	body := map[string]any{"replicas": []map[string]any{{"rse": rse, "scope": f.Scope, "name": f.Name, "tombstone": nil}}}
 	return whenUnlocked(func() error { return p.API.Call(ctx, http.MethodPut, []string{"replicas", "tombstone"}, body, nil) })
+}
+
+// stopDeleting sets a replica that is being deleted to AVAILABLE. Its tombstone stays.
+func (h Host) stopDeleting(ctx context.Context, f *client.Replicas, rse string) error {
+	available := client.NewState{Scope: f.Scope, Name: f.Name, State: string(command.StateAvailable), IfVersion: f.Versions[rse]}
+	return h.API.UpdateStates(ctx, rse, []client.NewState{available})
 }

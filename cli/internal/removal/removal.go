@@ -55,62 +55,38 @@ func (p *Plan) Remove(ctx context.Context) (left []string, err error) {
 // availability to WITHDRAWN, so that no rule applies to them, and moves their copies to the trash. The caller then
 // registers or restores the new content. The files keep their metadata and datasets, so that a second run can finish
 // after a failure.
-func (p *Plan) Withdraw(ctx context.Context) error {
+func (p *Plan) Withdraw(ctx context.Context) error { return p.withdraw(ctx, ctx.Err) }
+
+// withdraw is Withdraw. It stops between two steps if interrupted returns an error.
+func (p *Plan) withdraw(ctx context.Context, interrupted func() error) error {
 	if err := p.setAvailability(ctx, "WITHDRAWN"); err != nil {
 		return err
 	}
+	if err := interrupted(); err != nil {
+		return err
+	}
+
 	// Mark the originals (the user's own files, registered where they lie) for deletion, and not only their copies.
 	// Otherwise the catalogue would protect the last good copy of each file from deletion.
 	if err := errors.Join(p.markObsolete(ctx, p.originals), p.markObsolete(ctx, p.copies)); err != nil {
 		return err
 	}
-	return p.trashAll(ctx)
-}
-
-// RollBack returns files to an earlier version. It moves their present copies to the trash (Withdraw), and calls
-// restore to bring the earlier version back from the trash. It then writes that version over the user's original
-// files, in the folders from which they were registered. It returns an error, and changes nothing, if such a folder
-// is out of reach or not writable, or if no trash would keep the present copies.
-func (p *Plan) RollBack(ctx context.Context, restore func(context.Context) error) error {
-	for _, err := range p.Unreached {
-		return Refusal("%v", err)
-	}
-	for rse := range p.originals {
-		if place := p.places[rse]; place.Folder != "" && (!place.Writable || !isWritable(place.Folder)) {
-			return Refusal("%s is closed for writing, or you cannot write to %s", rse, place.Folder)
-		}
-	}
-	for _, f := range p.Files {
-		copies := slices.DeleteFunc(slices.Collect(maps.Keys(f.States)), func(rse string) bool { return p.IsInPlace(rse) || f.States[rse] != "AVAILABLE" })
-		if len(copies) > 0 && !slices.ContainsFunc(copies, func(rse string) bool { return p.TrashDays[rse] > 0 || p.keepsLastCopies[rse] }) {
-			return Refusal("no trash would have the present content of %s:%s. To keep it: dapple rse attribute %s trash_days=7", f.Scope, f.Name, slices.Min(copies))
-		}
-	}
-	p.warnOfRollBack()
-	if err := p.Withdraw(ctx); err != nil {
-		return err
-	}
-	if err := restore(ctx); err != nil {
-		return err
-	}
-	// Write the restored version over the user's original files before making the files available again. Otherwise a
-	// rule could request a copy at a path that still holds the replaced version.
-	err := errors.Join(p.restoreOriginals(ctx), p.setAvailability(ctx, "AVAILABLE"))
-	// Attach the files to the datasets that they were in before this call. Moving all replicas of a file to the
-	// trash has removed it from the catalogue, unless it has an original in a user's folder. Restoring it has
-	// attached it only to the datasets that the earlier version was in.
-	return errors.Join(err, inBatches(p.members, func(dataset client.DIDName, files []client.DIDName) error { return p.attachFiles(ctx, dataset, files) }))
+	return p.trashAll(ctx, interrupted)
 }
 
 func (p *Plan) setAvailability(ctx context.Context, value string) (err error) {
 	for some := range slices.Chunk(p.Files, Batch) {
-		var all []client.DIDMetadata
-		for _, f := range some {
-			all = append(all, client.DIDMetadata{Scope: f.Scope, Name: f.Name, Meta: map[string]any{"availability": value}})
-		}
-		err = errors.Join(err, p.API.SetMetadataOfMany(ctx, all))
+		err = errors.Join(err, p.setAvailabilityOf(ctx, some, value))
 	}
 	return err
+}
+
+func (h Host) setAvailabilityOf(ctx context.Context, files []client.Replicas, value string) error {
+	var all []client.DIDMetadata
+	for _, f := range files {
+		all = append(all, client.DIDMetadata{Scope: f.Scope, Name: f.Name, Meta: map[string]any{"availability": value}})
+	}
+	return h.API.SetMetadataOfMany(ctx, all)
 }
 
 // attachFiles attaches files to a dataset. If some files do not exist, it attaches the others and returns an error.
@@ -211,8 +187,11 @@ func (p *Plan) findCopies(ctx context.Context) ([]string, error) {
 }
 
 // trashAll moves all copies of the files to the trash, and waits until the catalogue no longer lists them.
-func (p *Plan) trashAll(ctx context.Context) error {
+func (p *Plan) trashAll(ctx context.Context, interrupted func() error) error {
 	for left, began := slices.Sorted(maps.Keys(p.copies)), time.Now(); ; time.Sleep(pause) {
+		if err := interrupted(); err != nil {
+			return err
+		}
 		failed, err := p.runMover(ctx, left)
 		if err == nil {
 			left, err = p.findCopies(ctx)

@@ -32,7 +32,7 @@ func (c *listCmd) Run(ctx context.Context, s *cli.Streams) error {
 	c.IfEmpty("the trash has no such files")
 	return c.Do(s, func(api *client.Client) error {
 		var last lastCopies
-		if err := printEntries(s, &c.Format, last.counting(c.Selection.listEntries(ctx, api, false))); err != nil {
+		if err := printEntries(s, &c.Format, last.counting(c.Selection.listEntries(ctx, api))); err != nil {
 			return err
 		}
 		last.printKeptSpace(ctx, api, s.Err)

@@ -121,21 +121,23 @@ func (s *selection) passesFlags(e *client.TrashEntry, now time.Time) bool {
 		(s.By == "" || e.DeletedBy == s.By) && strings.HasPrefix(e.RuleID, s.Rule)
 }
 
-// listEntries lists the selected entries. If mustMatch is set, it ends with an error if an argument matches no entry.
-func (s *selection) listEntries(ctx context.Context, api *client.Client, mustMatch bool) iter.Seq2[client.TrashEntry, error] {
+// listEntries lists the selected entries.
+func (s *selection) listEntries(ctx context.Context, api *client.Client) iter.Seq2[client.TrashEntry, error] {
 	return func(yield func(client.TrashEntry, error) bool) {
-		if err := s.visitEntries(ctx, api, mustMatch, func(e client.TrashEntry) bool { return yield(e, nil) }); err != nil {
+		if err := s.visitEntries(ctx, api, func(*target) bool { return false }, func(e client.TrashEntry) bool { return yield(e, nil) }); err != nil {
 			yield(client.TrashEntry{}, err)
 		}
 	}
 }
 
-func (s *selection) visitEntries(ctx context.Context, api *client.Client, mustMatch bool, visit func(client.TrashEntry) bool) (err error) {
+// visitEntries visits the selected entries. It ends with an error if an argument that needs an entry matches none.
+func (s *selection) visitEntries(ctx context.Context, api *client.Client, needsEntry func(*target) bool, visit func(client.TrashEntry) bool) (err error) {
 	targets, matched, now := make([]target, len(s.Files)), map[string]bool{}, time.Now()
 	for i, text := range s.Files {
 		if targets[i], err = parseTarget(text); err != nil {
 			return err
 		}
+		matched[text] = !needsEntry(&targets[i])
 	}
 	entries, err := s.listCandidates(ctx, api, targets)
 	if err != nil {
@@ -158,7 +160,7 @@ func (s *selection) visitEntries(ctx context.Context, api *client.Client, mustMa
 			return nil
 		}
 	}
-	if unmatched := slices.DeleteFunc(slices.Clone(s.Files), func(text string) bool { return matched[text] }); mustMatch && len(unmatched) > 0 {
+	if unmatched := slices.DeleteFunc(slices.Clone(s.Files), func(text string) bool { return matched[text] }); len(unmatched) > 0 {
 		return cli.WithCode(cli.ExitNotFound, fmt.Errorf("the trash has no entry for %s that you may see; nothing was changed", strings.Join(unmatched, ", ")))
 	}
 	return nil
@@ -181,7 +183,7 @@ func (s *selection) checkKnown(ctx context.Context, api *client.Client) error {
 	if len(doubtful.Files) == 0 {
 		return nil
 	}
-	return doubtful.visitEntries(ctx, api, true, func(client.TrashEntry) bool { return true })
+	return doubtful.visitEntries(ctx, api, func(*target) bool { return true }, func(client.TrashEntry) bool { return true })
 }
 
 // explainOldNode replaces a "not found" error with advice if the cause is a node whose version has no trash.
@@ -196,11 +198,19 @@ func explainOldNode(ctx context.Context, api *client.Client, err error) error {
 
 // collectEntries returns the entries that dapple trash restore or dapple trash empty should change. all is the
 // flag --all. The user must give either that flag or a selection, but not both.
-func (s *selection) collectEntries(ctx context.Context, api *client.Client, all bool) ([]client.TrashEntry, error) {
+// An argument must match an entry, or one of the files in others.
+func (s *selection) collectEntries(ctx context.Context, api *client.Client, all bool, others ...client.DIDName) (found []client.TrashEntry, _ error) {
 	if s.isEverything() != all {
 		return nil, usageError("either select entries, by name or with --rse, --since, --by or --rule, or give --all")
 	}
-	return client.Collect(s.listEntries(ctx, api, true))
+	needsEntry := func(t *target) bool {
+		return !slices.ContainsFunc(others, func(f client.DIDName) bool { return t.matches(&client.TrashEntry{Scope: f.Scope, Name: f.Name}) })
+	}
+	err := s.visitEntries(ctx, api, needsEntry, func(e client.TrashEntry) bool {
+		found = append(found, e)
+		return true
+	})
+	return found, err
 }
 
 // namesID reports whether one of the command-line arguments is the id of the trash entry e.

@@ -1,0 +1,163 @@
+package trashcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/dapple-catalogue/dapple/cli/internal/localcopies"
+	"github.com/dapple-catalogue/dapple/cli/internal/removal"
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
+)
+
+// A rollback that is killed leaves its files withdrawn, with some or all copies in the trash. An administrator's plain
+// restore undoes that. A file may not have a trash entry yet, so the command also looks in the catalogue.
+
+// holdLevel is the feature level from which the trash holds a withdrawn file's copies, and making the file available
+// keeps the others.
+const holdLevel = 18
+
+func holdsWithdrawnFiles(ctx context.Context, api *client.Client) (bool, error) {
+	level, _, err := api.FeatureLevel(ctx)
+	return level >= holdLevel, err
+}
+
+// findWithdrawn returns the withdrawn files that the names and patterns of a plain restore select, if the account may
+// make them available. --rse, --by and --rule describe entries, so with them it returns none.
+func (c *restoreCmd) findWithdrawn(ctx context.Context, api *client.Client) (files []client.DIDName, _ error) {
+	s := &c.Selection
+	if c.Replace || len(s.Files) == 0 || s.RSE != "" || s.By != "" || s.Rule != "" {
+		return nil, nil
+	}
+	holds, err := holdsWithdrawnFiles(ctx, api)
+	if err != nil {
+		return nil, err
+	}
+	if !holds {
+		return nil, nil
+	}
+	// Only an administrator may end a withdrawal, and only an administrator may read the cluster's status.
+	if _, err := api.ClusterStatus(ctx); errors.Is(err, client.ErrDenied) {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+
+	seen := map[client.DIDName]bool{}
+	for _, text := range s.Files {
+		t, err := parseTarget(text)
+		if err != nil {
+			return nil, err
+		}
+		matching, err := t.listWithdrawn(ctx, api)
+		if err != nil {
+			return nil, err
+		}
+		for _, file := range matching {
+			if !seen[file] {
+				seen[file] = true
+				files = append(files, file)
+			}
+		}
+	}
+	return files, nil
+}
+
+// listWithdrawn returns the withdrawn files that have the target's name or prefix.
+func (t *target) listWithdrawn(ctx context.Context, api *client.Client) (files []client.DIDName, _ error) {
+	if t.id != 0 {
+		return nil, nil
+	}
+	if !t.isPrefix {
+		file := client.DIDName{Scope: t.scope, Name: t.name}
+		withdrawn, err := locations.HasAvailability(ctx, api, file, "WITHDRAWN")
+		if withdrawn {
+			files = append(files, file)
+		}
+		return files, err
+	}
+
+	search := client.DIDSearch{Scope: t.scope, Name: t.name + "*", Type: "file", Conditions: map[string]string{"availability": "WITHDRAWN"}}
+	for d, err := range api.SearchDIDs(ctx, search) {
+		if errors.Is(err, client.ErrNotFound) { // the list of entries reports an unknown scope
+			break
+		}
+		if err != nil {
+			return nil, err
+		}
+		if t.matches(&client.TrashEntry{Scope: t.scope, Name: d.Name}) {
+			files = append(files, client.DIDName{Scope: t.scope, Name: d.Name})
+		}
+	}
+	return files, nil
+}
+
+// undoWithdrawals makes withdrawn files available. It returns the held entries that these files need, and the entries
+// of all other files. If the catalogue refuses a file whose copies are held, their restore makes it available. A file of
+// which the user has chosen an entry by its id counts as another file.
+func (c *restoreCmd) undoWithdrawals(
+	ctx context.Context, r *localcopies.Restore, found []client.TrashEntry, withdrawn []client.DIDName,
+) (held, others []client.TrashEntry, _ error) {
+	entries, chosen := map[client.DIDName][]client.TrashEntry{}, map[client.DIDName]bool{}
+	for _, e := range found {
+		entries[nameOf(&e)] = append(entries[nameOf(&e)], e)
+		chosen[nameOf(&e)] = chosen[nameOf(&e)] || c.Selection.namesID(&e)
+	}
+	withdrawn = slices.DeleteFunc(slices.Clone(withdrawn), func(file client.DIDName) bool { return chosen[file] })
+	if len(withdrawn) == 0 {
+		return nil, found, nil
+	}
+
+	host, err := c.newHost(r)
+	if err != nil {
+		return nil, nil, err
+	}
+	located, err := host.Locate(ctx, withdrawn)
+	if err != nil {
+		return nil, nil, err
+	}
+	refused, err := host.CancelWithdrawals(ctx, located.Files)
+	if err != nil {
+		return nil, nil, err
+	}
+
+	handled := map[client.DIDName]bool{}
+	for i := range located.Files {
+		f := &located.Files[i]
+		name, text := removal.NameOf(f), locations.Quote(f.Scope+":"+f.Name)
+		needed := slices.DeleteFunc(entries[name], func(e client.TrashEntry) bool { return !isMissingCopy(&e, f) })
+		held, handled[name] = append(held, needed...), true
+		switch {
+		case refused[name] == nil:
+			fmt.Fprintf(r.Err, "%s was withdrawn by a command that has not finished, and is available again\n", text)
+		case len(needed) == 0:
+			r.ReportFileFailure(text, refused[name])
+		}
+	}
+	return held, slices.DeleteFunc(found, func(e client.TrashEntry) bool { return handled[nameOf(&e)] }), nil
+}
+
+// isMissingCopy reports whether an entry holds the content of the withdrawn file f, for an RSE that lacks it.
+func isMissingCopy(e *client.TrashEntry, f *client.Replicas) bool {
+	isOther := removal.TrashedContentOf(e).DiffersFrom(removal.ContentOf(f))
+	return e.Withdrawn && e.Cause != "bad" && !isOther && f.States[e.RSE] != "AVAILABLE"
+}
+
+// preferPending leaves a rollback to finish if its file has left the catalogue, and its restore was already accepted. The
+// two contents would otherwise race for the name. It adds the ids of those restores to the selection, and drops the
+// file's other entries.
+func (c *restoreCmd) preferPending(found []client.TrashEntry) []client.TrashEntry {
+	isHeld, isPending := map[client.DIDName]bool{}, map[client.DIDName]bool{}
+	for _, e := range found {
+		isHeld[nameOf(&e)] = isHeld[nameOf(&e)] || e.Withdrawn
+	}
+	for _, e := range found {
+		if isHeld[nameOf(&e)] && e.Replica && !e.Withdrawn && e.State == client.TrashRestoring {
+			isPending[nameOf(&e)] = true
+			c.Selection.Files = append(c.Selection.Files, fmt.Sprint(e.ID))
+		}
+	}
+	return slices.DeleteFunc(found, func(e client.TrashEntry) bool { return isPending[nameOf(&e)] && !c.Selection.namesID(&e) })
+}

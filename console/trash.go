@@ -35,8 +35,12 @@ func (l trashList) Restore() string {
 	return actionPath("restore-trash", "entries", strings.Join(l.Restorable(), " "))
 }
 
-// Stays reports whether an entry outlasts its expiry time, because it may be a last copy and its RSE keeps those.
+// Stays reports whether an entry outlasts its expiry time, because its file is withdrawn, or because it may be a last
+// copy and its RSE keeps those.
 func (l trashList) Stays(e client.TrashEntry) bool {
+	if e.Withdrawn {
+		return e.State == client.TrashKept
+	}
 	return e.LastCopy && e.State == client.TrashKept &&
 		slices.ContainsFunc(l.Usages, func(u client.TrashUsage) bool { return u.RSE == e.RSE && u.KeepsLastCopies })
 }

@@ -1,0 +1,54 @@
+package console
+
+import (
+	"net/url"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/client"
+)
+
+const (
+	// lateWithdrawal is the time in the trash after which a withdrawn file needs attention. Until then, the command
+	// that has withdrawn it may still be running.
+	lateWithdrawal = time.Hour
+	// countedWithdrawals is the maximum number of held trash entries that the overview reads, the oldest first.
+	countedWithdrawals = 100
+)
+
+// addWithdrawn adds the withdrawn files that wait in the trash to the urgent concerns. Such a file may have left the
+// catalogue and its datasets, so that nothing else shows it.
+func (o *overview) addWithdrawn(p *page) error {
+	query := url.Values{"withdrawn": {"true"}, "page_size": {strconv.Itoa(countedWithdrawals)}}
+	held, _, err := readList[client.TrashEntry](p, "/trash", query)
+	if err != nil {
+		return err
+	}
+
+	after := slices.IndexFunc(o.Concerns, func(c concern) bool { return c.Tone != toneNow })
+	if after < 0 {
+		after = len(o.Concerns)
+	}
+	o.Concerns = slices.Insert(o.Concerns, after, limitConcerns(o, withdrawnConcerns(held, time.Now()))...)
+	return nil
+}
+
+// withdrawnConcerns returns a concern per file of which the trash has held a copy for too long.
+func withdrawnConcerns(held []client.TrashEntry, now time.Time) (found []concern) {
+	for _, e := range held {
+		file := e.Scope + ":" + e.Name
+		deleted, err := time.Parse(time.RFC1123, e.DeletedAt)
+		isRecent := err == nil && now.Sub(deleted) < lateWithdrawal
+		isListed := slices.ContainsFunc(found, func(c concern) bool { return c.Where == file })
+		if !e.Withdrawn || isRecent || isListed {
+			continue
+		}
+		found = append(found, concern{
+			Tone: toneNow, Label: "File withdrawn", Where: file, Text: "is held in the trash, because a change of its content has not finished",
+			Why: "To bring it back, run " + dappleCommand("trash", "restore", "--wait", file), Since: e.DeletedAt,
+			Path: Root + "trash?file=" + url.QueryEscape(file), Link: "Show trash",
+		})
+	}
+	return found
+}

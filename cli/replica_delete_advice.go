@@ -32,7 +32,8 @@ func (d *replicaDeleteCmd) adviseDetaching(ctx context.Context, api *client.Clie
 				dataset = locations.Quote(collection)
 			}
 			locked.Message = fmt.Sprintf("Replica %s on RSE %s is locked by rule %s of %s. Ending that rule releases all its files. "+
-				"To remove only this file, run dapple did detach %s %s, and then dapple replica delete at every RSE that has the file",
+				"To remove only this file, run dapple did detach %s %s, and then repeat the command. "+
+				"The rule then keeps no copy of the file at any RSE, so first add a rule for the copies that are to stay",
 				file, d.RSE, rule.ID, collection, dataset, locations.Quote(file))
 			break
 		}

@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/httpapi/internal/traffic"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 )
 
@@ -113,6 +114,7 @@ func (req *Request) receiveBody(limit int64) ([]byte, error) {
 	body, err := req.growBody(nil, min(expected, first))
 	deadline := http.NewResponseController(req.Writer)
 	progress := newBodyProgress(req.Node.limits)
+	timer := traffic.TimerOf(req.Writer)
 	for err == nil {
 		if len(body) == cap(body) {
 			if int64(len(body)) >= expected {
@@ -128,7 +130,9 @@ func (req *Request) receiveBody(limit int64) ([]byte, error) {
 		}
 		_ = deadline.SetReadDeadline(until)
 		var n int
+		timer.Pause()
 		n, err = req.Request.Body.Read(body[len(body):cap(body)])
+		timer.Resume()
 		body = body[:len(body)+n]
 		if int64(len(body)) > limit {
 			err = req.bodyTooLarge(limit)

@@ -102,6 +102,9 @@ func (req *Request) sourceAddress() netip.Addr {
 	return address
 }
 
+// ClientAddress returns the client's address, for logs. It uses X-Forwarded-For only from trusted proxies.
+func (req *Request) ClientAddress() netip.Addr { return req.sourceAddress() }
+
 // ClientNetwork returns the key of per-client limits: the client's IPv4 address, or the /64 network of
 // its IPv6 address. It uses X-Forwarded-For only from trusted proxies.
 func (req *Request) ClientNetwork() string { return NetworkOf(req.sourceAddress()) }

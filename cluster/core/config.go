@@ -17,6 +17,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/replication"
 	"github.com/dapple-catalogue/dapple/cluster/voters"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/diagnosis"
 	"github.com/dapple-catalogue/dapple/internal/process/settings"
 	"github.com/dapple-catalogue/dapple/transport"
 )
@@ -92,6 +93,9 @@ type Config struct {
 	// Digests provides hashes of the state, which members compare to detect divergence. Nil disables the
 	// comparison.
 	Digests Digests
+	// Report returns this node's report on a topic, when any member collects reports for an operator. It must be safe
+	// for concurrent use. If it is nil, the node has no reports.
+	Report func(ctx context.Context, topic diagnosis.Topic) ([]byte, error)
 	// Rules returns the rules by which the leader changes the membership; nil is voters.Defaults.
 	Rules func() voters.Rules
 	// Replaced reports whether this cluster was recovered from the cluster with that id. Members of the old

@@ -18,7 +18,7 @@ var anyKeyRoutes = map[string]string{
 		/accounts/:account/usage/:rse /accounts/:account/usage/global /accounts/:account/usage/global/:expression
 		/accounts/:account/usage/history/:rse /accounts/:account/usage/local /accounts/:account/usage/local/:rse /accounts/whoami
 		/archives/:scope/*name/files /auth/oidc_refresh /auth/renew /auth/validate /changes /cluster/feature-level /cluster/settings
-		/cluster/settings/*setting /cluster/status /cluster/upgrade /completeness /config /config/:section /config/:section/:option
+		/cluster/settings/*setting /cluster/status /cluster/top /cluster/upgrade /completeness /config /config/:section /config/:section/:option
 		/credentials/signurl /deletions/storages /dids/:guid/guid /dids/:scope /dids/:scope/*name /dids/:scope/*name/associated_rules
 		/dids/:scope/*name/dids /dids/:scope/*name/dids/history /dids/:scope/*name/files /dids/:scope/*name/meta /dids/:scope/*name/parents
 		/dids/:scope/*name/rules /dids/:scope/*name/status /dids/:scope/dids/search /dids/new /dumps/files /dumps/replicas /export

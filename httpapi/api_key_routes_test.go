@@ -16,7 +16,7 @@ import (
 
 // Root's keys send the requests of the role rows, which succeed for root.
 func TestKeysOfRootOnEveryRoute(t *testing.T) {
-	administers := regexp.MustCompile(`^GET /cluster/(backup|digest|signing-keys)|` +
+	administers := regexp.MustCompile(`^GET /cluster/(backup|debug|digest|signing-keys)|` +
 		`^(POST|PUT|DELETE) /(account|auth|cluster|config|identities|import|requests|rses|scopes|subscriptions)`)
 	ts := newRoleServer(t)
 	ts.Store.Time = time.Now().UnixMicro()

@@ -63,6 +63,7 @@ func TestFallbackNeverSaysThatANamedItemDoesNotExist(t *testing.T) {
 func TestFreshnessOfRoutes(t *testing.T) {
 	special := map[string]edge.Freshness{
 		"/auth/validate": edge.FreshIfPossible, "/cluster/backup": edge.FreshWithLeader, "/cluster/status": edge.FreshNever,
+		"/cluster/top": edge.FreshNever, "/cluster/debug": edge.FreshNever,
 	}
 	for _, r := range newTestServer(t).api.routes() {
 		if r.Method != "GET" {

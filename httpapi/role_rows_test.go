@@ -42,6 +42,8 @@ var roleRows = []roleRow{
 	{"GET", "/docs", "/docs", "", everybody, ownRoute + "a description"},
 	{"GET", "/docs/:file", "/docs/page.js", "", everybody, ownRoute + "a part of that page"},
 	{"GET", "/cluster/status", "/cluster/status", "", adminsOnly, ownRoute + "shows addresses"},
+	{"GET", "/cluster/top", "/cluster/top", "", adminsOnly, ownRoute + "shows what other accounts do"},
+	{"GET", "/cluster/debug", "/cluster/debug", "", adminsOnly, ownRoute + "shows settings and warnings, which name accounts and files"},
 	{"GET", "/cluster/digest", "/cluster/digest?index=7", "", adminsOnly, ownRoute + "costs a scan on each node"},
 	{"GET", "/cluster/backup", "/cluster/backup", "", adminsOnly, ownRoute + "holds everything, also what signs tokens; admins could act as root anyway"},
 	{"GET", "/dumps/files", "/dumps/files", "", adminsOnly, ownRoute + "costs a scan of the whole catalogue"},

@@ -16,6 +16,8 @@ type OperatorCommands struct {
 // cluster.
 type ClusterCommands struct {
 	Status         clusterStatusCmd  `cmd:"" help:"Show the members, and how many failed voters the cluster tolerates."`
+	Top            clusterTopCmd     `cmd:"" help:"Show the accounts and routes that have caused the most load in the last minute."`
+	Debug          clusterDebugCmd   `cmd:"" help:"Write an archive for a bug report, with the state of every member and no secrets."`
 	Members        clusterMembersCmd `cmd:"" help:"List the members with their ids and addresses."`
 	Join           joinCmd           `cmd:"" help:"Create a join token, and print the command that starts a new node."`
 	Remove         clusterRemoveCmd  `cmd:"" help:"Remove a member."`

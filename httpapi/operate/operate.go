@@ -59,5 +59,5 @@ func New(cfg Config, node *edge.Node, name, version string) (*Operator, error) {
 
 // Routes returns the routes of the package.
 func (o *Operator) Routes() []edge.Route {
-	return slices.Concat(o.probeRoutes(), o.statusRoutes(), o.memberRoutes(), o.timeRoutes(), o.joinTokenRoutes(), o.backupRoutes(), settingRoutes(), configRoutes(), upgradeRoutes())
+	return slices.Concat(o.probeRoutes(), o.statusRoutes(), o.reportRoutes(), o.memberRoutes(), o.timeRoutes(), o.joinTokenRoutes(), o.backupRoutes(), settingRoutes(), configRoutes(), upgradeRoutes())
 }

@@ -91,6 +91,7 @@ var notMeasured = joinReasons(map[string][]string{
 		"GET /auth/x509/webui", "GET /auth/x509_proxy", "dapple login", "dapple logout",
 	},
 	"it copies the whole state":                   {"GET /cluster/backup", "GET /cluster/digest", "GET /ui/backup", "dapple cluster backup"},
+	"it reports on the nodes, and reads no list":  {"GET /cluster/top", "GET /cluster/debug", "GET /ui/top", "dapple cluster top", "dapple cluster debug"},
 	"it only refuses":                             {"GET /dids/new", "GET /replicas/{scope}", "GET /rules/{rule}/history"},
 	"it reads a file, and no list":                {"GET /docs/{file}", "GET /credentials/signurl"},
 	"it sends no request":                         commands("context list, context use, context delete, cluster-key, tls init, tls node, completion, man, version, cluster verify"),
@@ -103,7 +104,7 @@ var notMeasured = joinReasons(map[string][]string{
 		"rse add, rse mark, rse update, rse delete, rse attribute, rse protocol, rse limit, rse distance, rse transfers, rse shares, " +
 		"rse set-protocol, rse delete-protocol, rse import, rse release, " +
 		"account add-application, account remove-application, account add-reader, account grant, account api-key add, account api-key revoke, " +
-		"account add, account delete, account add-mover, account add-identity, account delete-identity, account limit, account set-password, " +
+		"account add, account delete, account suspend, account resume, account add-mover, account add-identity, account delete-identity, account limit, account set-password, " +
 		"cluster join, cluster remove, cluster promote, cluster demote, cluster transfer-leader, cluster confirm-time, " +
 		"token revoke, token rotate-key, token delete-key"),
 })

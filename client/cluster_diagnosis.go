@@ -1,0 +1,78 @@
+package client
+
+import (
+	"context"
+	"errors"
+	"io"
+	"net/http"
+)
+
+// ClusterTop is the load of the last minute on all members that have responded. Each list has the most time first.
+type ClusterTop struct {
+	Accounts []Load `json:"accounts"`
+	Routes   []Load `json:"routes"`
+	Members  []Load `json:"members"`
+	// Missed lists the members whose requests the lists lack.
+	Missed []MissedMember `json:"missed"`
+}
+
+// Load sums up the requests of one account, route or member.
+type Load struct {
+	// Name is the account, the method and path template of the route, or the member. The account "(no login)" has
+	// the requests without a valid login, and "(others)" sums up the least busy of very many accounts.
+	Name string `json:"name"`
+	// Requests counts the finished requests. Of these, Failed are the fault of the cluster, and ClientErrors are
+	// mistakes of clients, or were refused because a client exceeded its share.
+	Requests     int64 `json:"requests"`
+	Failed       int64 `json:"failed"`
+	ClientErrors int64 `json:"client_errors"`
+	// Running counts the requests that have not finished.
+	Running int64 `json:"running"`
+	// Seconds is the time of all these requests, without their waits for clients and for events.
+	Seconds float64 `json:"seconds"`
+	// Busiest is the route on which an account has spent the most time. For a route or a member, it is the account
+	// with the most time.
+	Busiest string `json:"busiest"`
+}
+
+// MissedMember is a member that has sent no report.
+type MissedMember struct {
+	Name   string `json:"name"`
+	Reason string `json:"reason"`
+}
+
+// ClusterTop returns the busiest accounts and routes. It requires root or an admin, and needs no leader. It returns
+// ErrNeedsUpgrade if all of the client's nodes are too old.
+func (c *Client) ClusterTop(ctx context.Context) (top ClusterTop, err error) {
+	err = c.atUpgradedNode("'dapple cluster top'", func() error {
+		return c.callJSON(ctx, request{method: http.MethodGet, path: "/cluster/top"}, &top)
+	})
+	return top, err
+}
+
+// DebugArchive returns a gzipped tar archive for a bug report, with the state of every member that responds. It takes
+// several seconds. It requires the login of root or an admin, and needs no leader. It returns ErrNeedsUpgrade if all of
+// the client's nodes are too old.
+func (c *Client) DebugArchive(ctx context.Context) (archive []byte, err error) {
+	err = c.atUpgradedNode("'dapple cluster debug'", func() error {
+		response, err := c.sendWithRetries(ctx, request{method: http.MethodGet, path: "/cluster/debug", whole: true})
+		if err != nil {
+			return err
+		}
+		defer response.Body.Close()
+		archive, err = io.ReadAll(response.Body)
+		return err
+	})
+	return archive, err
+}
+
+// atUpgradedNode repeats a read at the next node while nodes lack its route, as some do during a rolling upgrade.
+func (c *Client) atUpgradedNode(feature string, read func() error) (err error) {
+	for range c.nodes {
+		if err = needsUpgrade(read(), feature); !errors.Is(err, ErrNeedsUpgrade) {
+			return err
+		}
+		c.next.Add(1)
+	}
+	return err
+}

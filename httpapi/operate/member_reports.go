@@ -1,0 +1,59 @@
+package operate
+
+import (
+	"context"
+	"encoding/json"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/httpapi/edge"
+	"github.com/dapple-catalogue/dapple/httpapi/internal/traffic"
+	"github.com/dapple-catalogue/dapple/internal/diagnosis"
+)
+
+// reportCollector is an optional extension of Cluster, which *cluster.Node implements.
+type reportCollector interface {
+	CollectReports(ctx context.Context, topic diagnosis.Topic, wait time.Duration) []diagnosis.Report
+}
+
+func (o *Operator) reportRoutes() []edge.Route {
+	// Operators need both most when no leader responds.
+	return []edge.Route{
+		edge.Get("/cluster/top", o.showTop).Fresh(edge.FreshNever),
+		edge.Get("/cluster/debug", o.sendDebugArchive).Fresh(edge.FreshNever),
+	}
+}
+
+// memberReport is the decoded report of a member.
+type memberReport[T any] struct {
+	member  string
+	content T
+}
+
+// collectReports asks all members for a report. It returns the reports, and the members that have sent none.
+func collectReports[T any](o *Operator, req *edge.Request, topic diagnosis.Topic, wait time.Duration) ([]memberReport[T], []client.MissedMember) {
+	collector, canAsk := o.Cluster.(reportCollector)
+	if !canAsk {
+		return nil, []client.MissedMember{{Name: o.node, Reason: "this server cannot ask members for reports"}}
+	}
+
+	timer := traffic.TimerOf(req.Writer) // the wait for the members is not load, and not slowness of this node
+	timer.Pause()
+	defer timer.Resume()
+
+	var reports []memberReport[T]
+	missed := []client.MissedMember{}
+	for _, report := range collector.CollectReports(req.Context(), topic, wait) {
+		if report.Missed != "" {
+			missed = append(missed, client.MissedMember{Name: report.Member, Reason: report.Missed})
+			continue
+		}
+		decoded := memberReport[T]{member: report.Member}
+		if err := json.Unmarshal(report.Body, &decoded.content); err != nil {
+			missed = append(missed, client.MissedMember{Name: report.Member, Reason: "its report cannot be read: " + err.Error()})
+			continue
+		}
+		reports = append(reports, decoded)
+	}
+	return reports, missed
+}

@@ -5,16 +5,24 @@ import (
 	"os"
 )
 
-// warnOfOpenKeys warns of secrets that every user of the host can read.
-func warnOfOpenKeys(cfg Config, logger *slog.Logger) {
-	for _, secret := range [...]struct{ setting, file string }{
+// secretFile is a setting that names a file with secrets. file is "" if it is not set.
+type secretFile struct{ setting, file string }
+
+// secretFiles lists the files whose contents other users must not read, and that a bug report must not repeat.
+func secretFiles(cfg *Config) []secretFile {
+	return []secretFile{
 		{"cluster-key-file", cfg.ClusterKeyFile},
 		{"cluster-tls-key", cfg.TLSKey},
 		{"http-tls-key", cfg.HTTPTLSKey},
 		{"join-token-file", cfg.JoinTokenFile},
 		{"oidc-client-file", cfg.Auth.OIDCClients},
 		{"store-keys", cfg.StoreKeys},
-	} {
+	}
+}
+
+// warnOfOpenKeys warns of secrets that every user of the host can read.
+func warnOfOpenKeys(cfg Config, logger *slog.Logger) {
+	for _, secret := range secretFiles(&cfg) {
 		if secret.file == "" {
 			continue
 		}

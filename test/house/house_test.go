@@ -116,7 +116,7 @@ var imports = map[string][]string{
 	"cluster/nodefile":    {"cluster/raftlog", "cluster/replication", "transport", "internal/process/halt"},
 	"cluster/recovery":    {"cluster/internal/clock", "cluster/nodefile", "cluster/raftlog", "cluster/replication", "internal/process/halt"},
 	"cluster/core": {
-		"cluster/internal/addressbook",
+		"internal/diagnosis", "cluster/internal/addressbook",
 		"cluster/alarm", "cluster/health", "cluster/logging", "cluster/nodefile", "cluster/raftlog", "cluster/replication",
 		"cluster/voters", "transport", "command", "internal/process/halt", "internal/process/settings",
 	},
@@ -138,7 +138,7 @@ var imports = map[string][]string{
 		"cluster/logging", "cluster/nodefile", "cluster/replication", "cluster/voters", "transport", "command",
 	},
 	"cluster": {
-		"cluster/internal/clock", "cluster/raftlog",
+		"internal/diagnosis", "cluster/internal/clock", "cluster/raftlog",
 		"cluster/core", "cluster/join", "cluster/watch", "cluster/read", "cluster/write", "cluster/members", "cluster/alarm",
 		"cluster/health", "cluster/voters", "transport", "command",
 	},
@@ -146,11 +146,11 @@ var imports = map[string][]string{
 	"httpapi/state":  {"catalogue/kv", "command"},
 	"httpapi/rucio":  {"catalogue", "catalogue/query", "catalogue/kv", "catalogue/names", "catalogue/rse", "catalogue/did", "command"},
 	"httpapi/geo":    {"httpapi/rucio", "catalogue/query", "catalogue/kv", "catalogue/rse", "command"},
-	"httpapi/edge":   {"internal/catalogue/apikey", "internal/catalogue/confine", "internal/security/login", "httpapi/rucio", "httpapi/state", "catalogue/kv", "catalogue/names", "catalogue/account", "command", "internal/process/settings", "internal/catalogue/share", "internal/limits/heapgate", "internal/limits/slots", "internal/process/timing"},
-	"httpapi/server": {"internal/catalogue/apikey", "httpapi/edge", "httpapi/state", "internal/process/timing", "httpapi/rucio", "command", "internal/limits/connlimit", "httpapi/internal/plainhttp"},
+	"httpapi/edge":   {"httpapi/internal/traffic", "internal/catalogue/apikey", "internal/catalogue/confine", "internal/security/login", "httpapi/rucio", "httpapi/state", "catalogue/kv", "catalogue/names", "catalogue/account", "command", "internal/process/settings", "internal/catalogue/share", "internal/limits/heapgate", "internal/limits/slots", "internal/process/timing"},
+	"httpapi/server": {"internal/diagnosis", "httpapi/internal/traffic", "internal/catalogue/apikey", "httpapi/edge", "httpapi/state", "internal/process/timing", "httpapi/rucio", "command", "internal/limits/connlimit", "httpapi/internal/plainhttp"},
 	"httpapi/auth":   {"internal/catalogue/apikey", "internal/files/textfile", "httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue/kv", "catalogue/account", "command", "internal/limits/slots", "internal/security/password", "internal/process/settings"},
 	"httpapi/operate": {
-		"httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue", "catalogue/kv", "catalogue/names", "catalogue/account", "catalogue/rse",
+		"internal/diagnosis", "httpapi/internal/traffic", "httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue", "catalogue/kv", "catalogue/names", "catalogue/account", "catalogue/rse",
 		"client", "cluster", "cluster/members", "cluster/voters", "command", "internal/catalogue/upgrade", "internal/catalogue/indexes",
 	},
 	"httpapi/rules": {
@@ -175,7 +175,7 @@ var imports = map[string][]string{
 	"httpapi/signing": {"internal/files/textfile", "httpapi/edge", "catalogue/kv", "catalogue/account", "catalogue/rse", "command"},
 	"httpapi/traces":  {"httpapi/edge", "httpapi/rucio", "httpapi/state", "command", "internal/logging/logfile"},
 	"httpapi": {
-		"internal/catalogue/rangetime",
+		"httpapi/internal/traffic", "internal/catalogue/rangetime",
 		"internal/catalogue/confine", "catalogue/names",
 		"internal/catalogue/trash", "internal/catalogue/storedpath", "httpapi/accounts", "httpapi/auth", "httpapi/dumps", "httpapi/edge", "httpapi/geo", "httpapi/movers", "httpapi/operate", "httpapi/reports",
 		"httpapi/rses", "httpapi/rucio", "httpapi/rules", "internal/catalogue/rseattr",
@@ -188,7 +188,7 @@ var imports = map[string][]string{
 	"console/load": {},
 
 	"node": {
-		"internal/catalogue/indexes",
+		"internal/diagnosis", "node/internal/redact", "node/internal/warnings", "internal/catalogue/indexes",
 		"internal/files/textfile", "console", "backup", "backup/segment", "storage", "cluster", "cluster/health", "cluster/nodefile", "cluster/raftlog", "cluster/recovery", "cluster/voters", "fsm", "httpapi", "httpapi/auth", "httpapi/edge", "httpapi/operate", "httpapi/server", "httpapi/signing", "httpapi/state", "httpapi/traces", "transport",
 		"catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/damage", "catalogue/invariants", "catalogue/subscription",
 		"command", "internal/limits/connlimit", "internal/limits/heapgate", "internal/process/halt", "internal/logging/logfile", "internal/logging/logqueue", "internal/limits/openfiles", "internal/security/password", "internal/process/settings", "node/internal/tracing", "internal/catalogue/upgrade", "internal/process/timing",
@@ -201,6 +201,11 @@ var imports = map[string][]string{
 	"migration": {"internal/catalogue/rseattr", "client", "internal/process/timing", "internal/catalogue/attrname"},
 	"mover":     {"internal/files/marker", "internal/inuse", "client", "command", "dump", "storage", "internal/files/checksum", "internal/files/watchdog", "internal/freshpath", "internal/process/timing", "internal/catalogue/storedtext", "internal/catalogue/attrname"},
 
+	"internal/diagnosis":       {},
+	"httpapi/internal/traffic": {"internal/diagnosis"},
+	"node/internal/redact":     {"internal/catalogue/apikey"},
+	"node/internal/warnings":   {},
+
 	"internal/freshpath": {},
 	"internal/inuse":     {"client"},
 
@@ -210,7 +215,7 @@ var imports = map[string][]string{
 	"shadow":       {"internal/text/jsondiff", "internal/process/timing"},
 
 	"cli":         {"internal/catalogue/apikey", "internal/catalogue/rangetime", "catalogue/did", "internal/files/textfile", "internal/text/where", "client", "cli/internal/keeping", "internal/catalogue/rseattr", "cli/internal/columns", "cli/internal/renaming", "cli/internal/undo", "internal/files/filetree", "internal/files/durable", "internal/text/severity", "internal/text/typo", "internal/security/password", "internal/text/units", "cli/internal/localcopies", "internal/cmdline/locations", "cli/internal/removal", "cli/internal/storageflags", "cli/internal/version", "internal/process/timing", "internal/catalogue/attrname", "internal/catalogue/storedtext"},
-	"cli/operate": {"internal/catalogue/apikey", "internal/text/shell", "internal/files/textfile", "cli", "client", "internal/text/units", "internal/process/timing"},
+	"cli/operate": {"internal/diagnosis", "internal/catalogue/apikey", "internal/text/shell", "internal/files/textfile", "cli", "client", "internal/text/units", "internal/process/timing"},
 
 	"cli/internal/flagvalue":     {"internal/text/units"},
 	"importer/internal/workbook": {"internal/files/xmlstream"},

@@ -1,0 +1,119 @@
+package node
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"reflect"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/internal/files/textfile"
+	"github.com/dapple-catalogue/dapple/node/internal/redact"
+	"github.com/dapple-catalogue/dapple/node/internal/warnings"
+)
+
+// describeSettings returns the settings in effect by their flags' names, and the node's secrets. The settings lack the
+// secrets of URLs. Fields that are not flags, such as root's password, are never among them.
+func describeSettings(ctx context.Context, cfg *Config) (map[string]any, *redact.Secrets) {
+	secrets := collectSecrets(cfg)
+	described := map[string]any{}
+	describeFlags(described, reflect.ValueOf(cfg).Elem(), secrets)
+
+	described["log-level"] = strings.ToLower(warnings.Level(ctx, cfg.Logger).String())
+	described["memory-limit"] = cfg.MemoryLimit
+	return described, secrets
+}
+
+func describeFlags(into map[string]any, v reflect.Value, secrets *redact.Secrets) {
+	for i := range v.NumField() {
+		field := v.Type().Field(i)
+		if _, embeds := field.Tag.Lookup("embed"); embeds {
+			describeFlags(into, v.Field(i), secrets)
+		}
+		if _, isFlag := field.Tag.Lookup("help"); isFlag {
+			name := flagName(field)
+			into[name] = describeValue(name, v.Field(i).Interface(), secrets)
+		}
+	}
+}
+
+// wordStart matches the border between two words of a Go name.
+var wordStart = regexp.MustCompile(`([a-z])([A-Z])`)
+
+func flagName(field reflect.StructField) string {
+	if name := field.Tag.Get("name"); name != "" {
+		return name
+	}
+	return strings.ToLower(wordStart.ReplaceAllString(field.Name, "$1-$2"))
+}
+
+func describeValue(flag string, value any, secrets *redact.Secrets) any {
+	hide := func(text string) string {
+		return secrets.AddAddress(text, strings.HasSuffix(flag, "-endpoint")) // some services have a token in the path
+	}
+
+	texts := []string{}
+	switch value := value.(type) {
+	case string:
+		return hide(value)
+	case []string:
+		for _, text := range value {
+			texts = append(texts, hide(text))
+		}
+		return texts
+	case map[string]string:
+		for _, key := range slices.Sorted(maps.Keys(value)) {
+			// Hide the pair as one text: the flag is split at its first =, which may be within the query of a URL.
+			texts = append(texts, hide(key+"="+value[key]))
+		}
+		return texts
+	case fmt.Stringer:
+		return value.String()
+	}
+	return value
+}
+
+// collectSecrets reads the secrets that the node has from its files and its environment. Other servers may repeat
+// them in error messages.
+func collectSecrets(cfg *Config) *redact.Secrets {
+	secrets := &redact.Secrets{}
+	for _, secret := range []string{cfg.RootPassword, cfg.RootPasswordHash, cfg.JoinToken} {
+		secrets.Add(secret)
+	}
+
+	home, _ := os.UserHomeDir()
+	files := []string{os.Getenv("AWS_SHARED_CREDENTIALS_FILE"), filepath.Join(home, ".aws", "credentials")}
+	for _, secret := range secretFiles(cfg) {
+		files = append(files, secret.file)
+	}
+	for _, file := range files {
+		if info, err := os.Stat(file); err == nil && info.Mode().IsRegular() { // reading a pipe would block
+			content, _ := textfile.Read(file) // the node cannot have a secret that it cannot read
+			secrets.AddFile(content)
+		}
+	}
+
+	for _, variable := range os.Environ() {
+		name, value, _ := strings.Cut(variable, "=")
+		switch {
+		case headerVariable.MatchString(name):
+			secrets.AddHeaders(value)
+		case secretVariable.MatchString(name):
+			secrets.Add(value)
+		case addressVariable.MatchString(name):
+			secrets.AddAddress(value, false)
+		}
+	}
+	return secrets
+}
+
+// The environment variables from which the node's libraries take secrets.
+var (
+	headerVariable  = regexp.MustCompile(`^OTEL_.*_HEADERS$`)
+	secretVariable  = regexp.MustCompile(`^AWS_.*(KEY|KEY_ID|TOKEN)$`)
+	addressVariable = regexp.MustCompile(`(?i)^(https?_proxy|OTEL_.*_ENDPOINT)$`)
+)

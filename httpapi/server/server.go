@@ -18,6 +18,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/internal/plainhttp"
+	"github.com/dapple-catalogue/dapple/httpapi/internal/traffic"
 	"github.com/dapple-catalogue/dapple/internal/limits/connlimit"
 )
 
@@ -40,6 +41,8 @@ type Server struct {
 		off       bool
 	}
 	spans requestSpans
+	load  *traffic.Window
+	slow  slowLog
 	// defaultLevel is the level of reads that name none: levelFresh, levelLinearizable or levelSession.
 	defaultLevel consistencyLevel
 	fresh        *freshReads
@@ -53,6 +56,8 @@ func New(cfg edge.Config) (*Server, error) {
 		return nil, err
 	}
 	s := &Server{Node: node, name: cfg.Node, accessLog: cfg.AccessLog, spans: requestSpans{cfg.Tracer, cfg.TraceRatio}}
+	s.load, s.slow.log = traffic.NewWindow(), node.Logger()
+	s.AfterLast(s.slow.reportOmitted)
 	if s.defaultLevel, err = parseDefaultLevel(cfg.DefaultConsistency); err != nil {
 		return nil, err
 	}

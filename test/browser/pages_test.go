@@ -92,6 +92,7 @@ func TestEveryPage(t *testing.T) {
 		{"key-new", "/ui/actions/add-api-key?account=root"},
 		{"subscriptions", "/ui/subscriptions"},
 		{"settings", "/ui/settings"},
+		{"top", "/ui/top"},
 		{"node-new", "/ui/actions/add-node"},
 		{"reports", "/ui/reports"},
 		{"growth", "/ui/reports?show=growth"},

@@ -7,21 +7,26 @@ const charts = document.getElementById("charts"), day = "day" in charts.dataset;
 const { interval, span, longestStep } = day ? { interval: 300, span: 86_400, longestStep: 900 } : { interval: 2, span: 3600, longestStep: 30 };
 let samples = [], bounds = [], lowDisk = 0;
 
-const rate = (key) => (now, last) => (now[key] - last[key]) / (now.time - last.time);
+// A node of an earlier release lacks some counts.
+const rate = (key) => (now, last) => (key in now && key in last ? (now[key] - last[key]) / (now.time - last.time) : null);
 
 // The time in ms within which a share of the requests was answered. Within a bucket, they count as evenly spread.
-const percentile = (share) => (now, last) => {
-  const counts = (now.latencies ?? []).map((n, i) => n - (last.latencies?.[i] ?? 0)), rank = share * counts.at(-1);
+const percentile = (key, share) => (now, last) => {
+  const counts = (now[key] ?? []).map((n, i) => n - (last[key]?.[i] ?? 0)), rank = share * counts.at(-1);
   if (!(rank > 0)) return null;
   const i = counts.findIndex((n) => n >= rank), from = bounds[i - 1] ?? 0, below = counts[i - 1] ?? 0;
   return 1000 * (i < bounds.length ? from + (bounds[i] - from) * (rank - below) / (counts[i] - below) : from);
 };
 
 // Each line of a chart is a function of two consecutive samples. It returns null if it has no value.
+// A chart of failures magnifies values below 1, so that a single failure shows.
 const kinds = {
   writes: { unit: "/s", lines: [rate("writes")] },
   reads: { unit: "/s", lines: [rate("reads")] },
-  latency: { unit: "ms", lines: [percentile(0.5), percentile(0.99)] },
+  "write-latency": { unit: "ms", lines: [percentile("write_latencies", 0.5), percentile("write_latencies", 0.99)] },
+  "read-latency": { unit: "ms", lines: [percentile("read_latencies", 0.5), percentile("read_latencies", 0.99)] },
+  "failed-writes": { unit: "/s", lines: [rate("failed_writes"), rate("abandoned_writes")], magnifies: true },
+  "failed-reads": { unit: "/s", lines: [rate("failed_reads"), rate("abandoned_reads")], magnifies: true },
   lag: { unit: "entries", lines: [(now) => now.lag] },
   queue: { unit: "", lines: [(now) => now.queue] },
   disk: { unit: "GB", lines: [(now) => now.disk / 1e9 || null], limit: () => lowDisk / 1e9 },
@@ -33,7 +38,8 @@ function seriesOf(line) {
   return samples.slice(1).map((now, i) => {
     const last = samples[i], step = now.time - last.time;
     const gap = step <= 0 || step > longestStep || now.writes < last.writes || now.reads < last.reads;
-    return gap ? null : line(now, last);
+    const value = gap ? null : line(now, last);
+    return value < 0 ? null : value; // only a restart lowers a count
   });
 }
 
@@ -43,9 +49,10 @@ const plot = { left: 44, top: 8, bottom: 92, rightMargin: 24, height: 112 };
 const timeSteps = [10, 15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 10_800, 21_600, 43_200], timeLabelWidth = 70;
 
 // scaleOf returns the ranges of both axes, and the functions that turn a time and a value into pixels.
-function scaleOf(width, values) {
+function scaleOf(width, values, magnifies) {
   const to = Math.max(Date.now() / 1000, samples.at(-1)?.time ?? 0), from = Math.min(samples[0]?.time ?? to, to - 60);
-  const highest = 1.05 * Math.max(1, ...values), right = width - plot.rightMargin;
+  const peak = Math.max(0, ...values), least = magnifies && peak > 0 ? 0.01 : 1;
+  const highest = 1.05 * Math.max(least, peak), right = width - plot.rightMargin;
   const x = (time) => plot.left + (right - plot.left) * (time - from) / (to - from);
   const y = (value) => plot.bottom - (plot.bottom - plot.top) * value / highest;
   return { from, to, highest, right, x, y };
@@ -121,13 +128,13 @@ class Chart {
     const limit = this.kind.limit?.() ?? 0;
     this.times = samples.slice(1).map((sample) => sample.time);
     this.series = this.kind.lines.map(seriesOf);
-    this.scale = scaleOf(this.element.clientWidth, [limit, ...this.series.flat()]);
+    this.scale = scaleOf(this.element.clientWidth, [limit, ...this.series.flat()], this.kind.magnifies);
     const lines = this.series.map((series) => segmentsOf(series, this.times, this.scale));
     this.picture.replaceChildren(
       ...drawValueAxis(this.scale),
       ...drawTimeAxis(this.scale),
       svg("path", { class: "tint", d: areaPath(lines[0]) }),
-      ...lines.map((segments, i) => svg("path", { class: `curve series${i}`, d: curvePath(segments) })),
+      ...lines.map((segments, i) => svg("path", { class: `curve series${i}`, d: curvePath(segments) })).reverse(), // the first on top
     );
     if (limit) this.picture.append(svg("path", { class: "limit", d: `M${plot.left} ${this.scale.y(limit)}H${this.scale.right}` }));
     this.showValues();
@@ -151,7 +158,8 @@ class Chart {
   }
 
   describeValues(index) {
-    const format = (value) => (value == null ? "–" : value.toLocaleString("en", { maximumFractionDigits: value < 10 ? 1 : 0 }));
+    const digits = (value) => (value < 1 ? { maximumSignificantDigits: 1 } : { maximumFractionDigits: value < 10 ? 1 : 0 });
+    const format = (value) => (value == null ? "–" : value.toLocaleString("en", digits(value)));
     const text = `${this.series.map((series) => format(series[index])).join(" and ")} ${this.kind.unit}`.trim();
     return text === "1 entries" ? "1 entry" : text;
   }

@@ -116,7 +116,9 @@ func TestEveryPage(t *testing.T) {
 		caption := func(chart string) string {
 			return "document.querySelector('[data-chart=" + chart + "]').parentElement.querySelector('strong').textContent"
 		}
-		overview.await(`/^[\d.,]+ and [\d.,]+ ms$/.test(`+caption("latency")+")", "the latency has no percentiles")
+		for _, chart := range []string{"read-latency", "write-latency"} {
+			overview.await(`/^[\d.,]+ and [\d.,]+ ms$/.test(`+caption(chart)+")", chart+" has no percentiles")
+		}
 		overview.await(`/^[\d.,]+ GB$/.test(`+caption("disk")+")", "the free disk is not known")
 		overview.inspect("overview", "")
 		overview.open("/ui/?span=day")

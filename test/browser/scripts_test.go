@@ -47,10 +47,11 @@ func testParts(t *testing.T, s *site) {
 }
 
 // dayOfSamples makes the page receive one sample per 5 minutes for 12 hours. The node handles 10 writes per
-// second, restarts halfway, and then handles 20.
+// second, restarts halfway, and then handles 20. One write fails in the last step.
 const dayOfSamples = `(() => {
 	const samples = Array.from({length: 145}, (_, i) => ({
 		time: Date.now() / 1000 - 300 * (144 - i), writes: i < 72 ? 3000 * i : 6000 * (i - 72), reads: 0, lag: 1, queue: 0, disk: 50e9,
+		failed_writes: i === 144 ? 1 : 0, abandoned_writes: 0,
 	}));
 	window.fetch = async (address) => (String(address).includes("/ui/samples") ? Response.json({samples, low_disk: 5e9}) : Response.error());
 	document.dispatchEvent(new Event("visibilitychange"));
@@ -70,6 +71,10 @@ func testCharts(t *testing.T, s *site) {
 	for _, shape := range []string{"curve", "tint"} {
 		require.Regexp(t, "^M[^M]+M[^M]+$", ask[string](b, writes+".querySelector('."+shape+"').getAttribute('d')"), "the restart must leave one gap")
 	}
+	const failures = "document.querySelector('[data-chart=failed-writes]')"
+	require.Equal(t, "0.003 and 0 /s", ask[string](b, failures+".parentElement.querySelector('strong').textContent"))
+	require.Greater(t, ask[float64](b, failures+".querySelector('.curve.series0').getBBox().height"), 10.0, "one failure must show")
+	require.NotContains(t, ask[string](b, "document.getElementById('charts').innerHTML"), "NaN", "samples may lack some counts")
 	require.Positive(t, ask[float64](b, "document.querySelector('[data-chart=disk] .limit').getBBox().width"))
 
 	point := func(event string, share float64) {

@@ -30,6 +30,10 @@ func (c *didRenameCmd) Run(ctx context.Context, s *Streams) error {
 		return usageError("%w", err)
 	}
 	return c.Do(s, func(api *client.Client) error {
+		if err := locations.RefuseReadOnlyKey(ctx, api); err != nil {
+			return err
+		}
+
 		host := freshHost(s, api)
 		host.Servers = locations.Servers{Web: web, Hosts: c.Storage.Hosts}
 		if err := c.checkNewNames(ctx, host.API); err != nil {

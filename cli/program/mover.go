@@ -79,10 +79,14 @@ func (m *moverCmd) Run(ctx context.Context, s *cli.Streams, v *serviceOutput) er
 	return m.Login.withClient(s, func(catalogue *client.Client) error { return m.runMover(ctx, v, log, catalogue, web) })
 }
 
-// checkAtStart refuses a confined account, and warns if deletions are paused. If the nodes are unavailable, the mover
-// starts and reports that. They give a confined account no jobs in any case.
+// checkAtStart refuses a confined account and a read-only key, and warns if deletions are paused. If the nodes are
+// unavailable, the mover starts and reports that. They give no jobs to such a login in any case.
 func (m *moverCmd) checkAtStart(ctx context.Context, catalogue *client.Client, log *slog.Logger) error {
 	err := catalogue.RefuseConfined(ctx, "a mover")
+	changesStorage := m.Copy || m.Delete || m.Dark > 0
+	if err == nil && changesStorage {
+		err = locations.RefuseReadOnlyKey(ctx, catalogue)
+	}
 	if errors.Is(err, client.ErrDenied) {
 		return err
 	}

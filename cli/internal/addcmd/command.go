@@ -64,6 +64,12 @@ func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 		if err := api.RefuseConfined(ctx, "dapple add"); err != nil {
 			return err
 		}
+		if c.Accept && !c.DryRun {
+			if err := locations.RefuseReadOnlyKey(ctx, api); err != nil {
+				return err
+			}
+		}
+
 		r.api = api
 		level, _, err := r.api.FeatureLevel(ctx)
 		if err != nil {

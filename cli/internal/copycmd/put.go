@@ -99,6 +99,10 @@ func (c *Put) Run(ctx context.Context, s *cli.Streams) error {
 	}
 	// A node that lags behind might not show a file that another run of put has already uploaded.
 	return c.DoFresh(s, func(api *client.Client) (err error) {
+		if err := locations.RefuseReadOnlyKey(ctx, api); err != nil {
+			return err
+		}
+
 		u.api = api
 		if u.level, _, err = api.FeatureLevel(ctx); err != nil {
 			return err

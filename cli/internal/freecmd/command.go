@@ -139,6 +139,10 @@ const neededLevel = 11
 
 // checkAllowed returns an error if the catalogue would refuse to forget a replica after its file is gone.
 func (r *run) checkAllowed(ctx context.Context) error {
+	if err := locations.RefuseReadOnlyKey(ctx, r.API); err != nil {
+		return err
+	}
+
 	me, err := r.API.Whoami(ctx)
 	if err != nil {
 		return err

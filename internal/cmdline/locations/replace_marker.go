@@ -36,6 +36,10 @@ type Marking struct {
 // Mark writes a new marker file to the storage, and records it in the catalogue. It changes no stored file. If
 // files of the RSE are missing, Mark only records that doubt, unless DeclareLost is set.
 func (m Marking) Mark(ctx context.Context, api *client.Client, say func(string)) error {
+	if err := refuseAnyKey(ctx, api); err != nil {
+		return err
+	}
+
 	p, err := getPlace(ctx, api, m.RSE)
 	if err != nil {
 		return err

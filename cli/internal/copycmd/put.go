@@ -65,6 +65,7 @@ type upload struct {
 	// ruled has the dataset's active, non-expiring rules, by the RSEs that they may use.
 	ruled       map[string][]client.Rule
 	sources     sourceSearch
+	trash       trashSum
 	reportFault faultReporter
 	level       uint64 // the cluster's feature level
 

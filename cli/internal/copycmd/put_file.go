@@ -37,7 +37,24 @@ func (u *upload) inspectDestination(ctx context.Context, f *localFile) error {
 	if f.stored = err == nil; errors.Is(err, storage.ErrMissing) {
 		return u.checkOutsideInputs(f)
 	}
+	if errors.Is(err, f.inTheWay()) {
+		return u.explainObstacle(ctx, f)
+	}
 	return err
+}
+
+// explainObstacle returns the error for other content at the path of a file. If that is an earlier content of the file,
+// which can stay in the trash for good, the error names its entry.
+func (u *upload) explainObstacle(ctx context.Context, f *localFile) error {
+	explained := f.inTheWay()
+	query := client.TrashQuery{Scope: f.did.Scope, Name: f.did.Name}
+	_ = inuse.EachEntry(ctx, u.api, query, func(e *client.TrashEntry) error { // without the list, the plain error is still true
+		if e.TrashPath == e.Path && u.isEntryAt(e, signedurl.Strip(f.pfn)) {
+			explained = fmt.Errorf("%w; that file is in the trash, so an administrator can also destroy it with dapple trash empty %d", f.inTheWay(), e.ID)
+		}
+		return nil
+	})
+	return explained
 }
 
 // inspectAgain checks a file that the storage had before its registration. Until then, a mover could remove it.

@@ -153,6 +153,7 @@ func (u *upload) noteSwitch(f *localFile, result client.Added) error {
 		u.report.printNote("another writer has stored the same content as %s, so the upload stays unregistered at %s", didText(f.did), f.pfn)
 	case len(f.known.States) > 1 || !isUnfinished(f.known.States[u.to.RSE.RSE]):
 		u.report.updateSummary(func(s *summary) { s.Replaced++ })
+		u.trash.bytes += f.known.Bytes
 	}
 	f.hasMeta = u.metaToSet() != nil
 	return nil

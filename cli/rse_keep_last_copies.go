@@ -10,10 +10,8 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cli/internal/keeping"
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/rseattr"
 )
-
-// keepingLevel is the feature level from which an RSE can keep last copies.
-const keepingLevel = 14
 
 // checkKeeping refuses --keep-last-copies before anything is created, if the RSE could not keep that promise.
 // A node of an earlier release would store the attribute, and ignore it.
@@ -21,7 +19,7 @@ func (a *rseAddCmd) checkKeeping(ctx context.Context, api *client.Client) error 
 	if !a.KeepLastCopies {
 		return nil
 	}
-	return api.RequireFeatureLevel(ctx, keepingLevel, "--keep-last-copies")
+	return api.RequireFeatureLevel(ctx, rseattr.KeepingLevel, "--keep-last-copies")
 }
 
 // setKeeping gives the added RSE the attribute keep_last_copies, if the flag asks for it.
@@ -30,7 +28,7 @@ func (a *rseAddCmd) setKeeping(ctx context.Context, api *client.Client) error {
 		return nil
 	}
 	if err := api.SetRSEAttribute(ctx, a.RSE, client.AttributeKeepLastCopies, true); err != nil {
-		return fmt.Errorf("%s exists, but might not keep last copies until an administrator runs %s: %w", a.RSE, a.keepingCommand(), err)
+		return fmt.Errorf("%s exists, but might not keep last copies until an administrator runs %s: %w", a.RSE, keeping.LastCopiesCommand(a.RSE), err)
 	}
 	return nil
 }
@@ -38,17 +36,13 @@ func (a *rseAddCmd) setKeeping(ctx context.Context, api *client.Client) error {
 // hintAtKeeping prints how to set the attribute, if the RSE could have it and nobody has chosen its value. It prints
 // nothing if a request fails, because a hint must not fail the command.
 func (a *rseAddCmd) hintAtKeeping(ctx context.Context, s *Streams, api *client.Client) {
-	if a.KeepLastCopies || a.Volatile || api.RequireFeatureLevel(ctx, keepingLevel, "") != nil {
+	added, err := api.GetRSE(ctx, a.RSE)
+	if err != nil {
 		return
 	}
-	if attributes, err := api.RSEAttributes(ctx, a.RSE); err == nil && attributes[client.AttributeKeepLastCopies] == nil {
-		fmt.Fprintf(s.Err, "hint: without --keep-last-copies, movers may destroy the last copy of a deleted file at %s; to prevent that: %s\n",
-			a.RSE, a.keepingCommand())
+	if attributes, err := api.RSEAttributes(ctx, a.RSE); err == nil {
+		keeping.Hint(ctx, s.Err, api, &added, attributes)
 	}
-}
-
-func (a *rseAddCmd) keepingCommand() string {
-	return fmt.Sprintf("dapple rse attribute %s %s=true", a.RSE, client.AttributeKeepLastCopies)
 }
 
 // warnOfMove warns if files move from an RSE that keeps last copies to an expression with RSEs that do not. A copy

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dapple-catalogue/dapple/cli/internal/keeping"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/catalogue/rseattr"
 	"github.com/dustin/go-humanize"
@@ -181,7 +182,14 @@ func (c *rseShowCmd) Run(ctx context.Context, s *Streams) error {
 		if err != nil {
 			return err
 		}
-		return printItem(s, &c.Format, r, append(fields, more...)...)
+		if err := printItem(s, &c.Format, r, append(fields, more...)...); err != nil {
+			return err
+		}
+
+		if isTerminal(s.Out) && !c.ForPrograms() {
+			keeping.HintInTerminal(ctx, s.Err, api, &details, r.Attributes)
+		}
+		return nil
 	})
 }
 

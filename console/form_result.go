@@ -9,6 +9,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/console/form"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/rseattr"
 )
 
 // resultReaders check the response body for the actions that can fail even though the API responds with success, or
@@ -24,19 +25,22 @@ var actionGuards = map[string]func(*page, url.Values) error{
 	"delete-protocol": keepOtherAddresses, "delete-identity": keepWayToRoot, "add-rse": checkKeepingLevel,
 }
 
-// keepingLevel is the feature level from which an RSE can keep last copies.
-const keepingLevel = 14
+// readFeatureLevel returns the cluster's feature level.
+func (p *page) readFeatureLevel() (int, error) {
+	cluster, err := getJSON[struct {
+		Level int `json:"feature_level"`
+	}](p, "/cluster/feature-level")
+	return cluster.Level, err
+}
 
 // checkKeepingLevel refuses an RSE that is to keep last copies during an upgrade, when it would be added without that.
 func checkKeepingLevel(p *page, values url.Values) error {
 	if !form.KeepsLastCopies(values) {
 		return nil
 	}
-	cluster, err := getJSON[struct {
-		Level int `json:"feature_level"`
-	}](p, "/cluster/feature-level")
-	if err == nil && cluster.Level < keepingLevel {
-		return form.Wrong("keep", "This needs feature level %d, and the cluster has %d. Finish its upgrade, or turn this off.", keepingLevel, cluster.Level)
+	level, err := p.readFeatureLevel()
+	if err == nil && level < rseattr.KeepingLevel {
+		return form.Wrong("keep", "This needs feature level %d, and the cluster has %d. Finish its upgrade, or turn this off.", rseattr.KeepingLevel, level)
 	}
 	return err
 }

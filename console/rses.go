@@ -240,6 +240,22 @@ type rsePage struct {
 	// Trash is the size of the RSE's trash. It is empty until the cluster's feature level supports the trash.
 	Trash        []client.TrashUsage
 	Verification verification
+	// RisksLastCopies is set if the page gives a hint at the attribute keep_last_copies.
+	RisksLastCopies bool
+}
+
+// risksLastCopies reports whether the RSE could keep last copies, and nobody has decided on that.
+func (r *rsePage) risksLastCopies(p *page) (bool, error) {
+	deletions := rseattr.Deletions{Volatile: r.Settings.Volatile, Allowed: r.Settings.Delete}
+	for _, a := range r.Settings.Protocols {
+		deletions.ByProtocol = append(deletions.ByProtocol, a.Domains.WAN.Delete > 0 || a.Domains.LAN.Delete > 0)
+	}
+	if !rseattr.RisksLastCopies(r.Attributes, deletions) {
+		return false, nil
+	}
+
+	level, err := p.readFeatureLevel()
+	return level >= rseattr.KeepingLevel, err
 }
 
 // Ignored names the RSE's attributes that have an effect in Rucio but none in Dapple.
@@ -274,7 +290,8 @@ func (r *rsePage) readDistances(p *page) (err error) {
 
 // rseSettings holds the type of an RSE and the settings for accessing it.
 type rseSettings struct {
-	Type string `json:"rse_type"`
+	Type     string `json:"rse_type"`
+	Volatile bool
 	rseUse
 	Protocols []rseAddress
 }
@@ -283,6 +300,8 @@ type rseSettings struct {
 type rseAddress struct {
 	Scheme, Hostname, Prefix string
 	Port                     int
+	// Domains has the protocol's priorities for deletions, which are 0 if it is not used for them.
+	Domains struct{ LAN, WAN struct{ Delete int } }
 }
 
 // Origin returns the scheme, host and port, which identify the protocol within its RSE.
@@ -348,6 +367,9 @@ func showRSE(p *page) (err error) {
 		return err
 	}
 	delete(page.Attributes, name) // every RSE has its own name as an attribute
+	if page.RisksLastCopies, err = page.risksLastCopies(p); err != nil {
+		return err
+	}
 	if page.Usage, err = getAll[usage](p, apiPath("rses", name, "usage"), nil); err != nil {
 		return err
 	}

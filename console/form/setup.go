@@ -50,10 +50,8 @@ var setupActions = map[string]Action{
 			return Request{http.MethodPost, Path("rses", v.Get("name")), map[string]any{"rse_type": v.Get("type"), "deterministic": v.Get("paths") != "own"}}, nil
 		},
 		Then: func(v url.Values) []Request {
-			if !KeepsLastCopies(v) {
-				return nil
-			}
-			return []Request{{http.MethodPost, Path("rses", v.Get("name"), "attr", attrname.KeepLastCopies), map[string]any{"value": true}}}
+			// The value false records the choice, so that no hint asks again.
+			return []Request{{http.MethodPost, Path("rses", v.Get("name"), "attr", attrname.KeepLastCopies), map[string]any{"value": KeepsLastCopies(v)}}}
 		},
 	},
 	"add-protocol": {

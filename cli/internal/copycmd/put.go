@@ -16,6 +16,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/cli"
+	"github.com/dapple-catalogue/dapple/cli/internal/keeping"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
 	"github.com/dapple-catalogue/dapple/internal/files/filetree"
@@ -125,6 +126,8 @@ func (c *Put) Run(ctx context.Context, s *cli.Streams) error {
 		for _, cause := range u.passedOver {
 			fmt.Fprintln(s.Err, "warning:", filetree.PrintableLine(cause.Error()))
 		}
+		keeping.HintInTerminal(ctx, s.Err, api, &u.to.RSEDetails, u.to.attributes)
+
 		var release func()
 		u.writer, release = takeWriter()
 		defer release()

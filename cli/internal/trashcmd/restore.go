@@ -36,6 +36,10 @@ func (c *restoreCmd) Validate() error {
 // that is refused does not stop the others.
 func (c *restoreCmd) Run(ctx context.Context, s *cli.Streams) error {
 	return c.DoFresh(s, func(api *client.Client) error {
+		if err := locations.RefuseReadOnlyKey(ctx, api); err != nil {
+			return err
+		}
+
 		withdrawn, err := c.findWithdrawn(ctx, api)
 		if err != nil {
 			return err

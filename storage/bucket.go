@@ -92,16 +92,13 @@ func (b *bucket) Put(ctx context.Context, name string, write func(w io.Writer) e
 		err := write(to)
 		written <- err
 		if err != nil {
-			// Wrap the error: the S3 client treats a bare io.ErrUnexpectedEOF, as from a broken connection, as the end of the
-			// data, and would store a truncated object.
+			// Wrap the error: a bare io.EOF would look like the end of the data, and a truncated object would be stored.
 			err = fmt.Errorf("upload: %w", err)
 		}
 		_ = to.CloseWithError(err)
 	}()
-	options := objectOptions(false)
-	options.PartSize = b.part
-	options.SendContentMd5 = true // a bucket with Object Lock refuses a part without a checksum
-	_, err := b.client.PutObject(ctx, b.name, b.prefix+name, from, -1, options)
+	object := &bucketReplica{bucket: b, key: b.prefix + name}
+	err := object.putStream(ctx, from, int(b.part))
 	_ = from.CloseWithError(errors.Join(err, io.ErrClosedPipe))
 	if failed := <-written; failed != nil && !errors.Is(failed, io.ErrClosedPipe) {
 		return failed

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 
 	"github.com/minio/minio-go/v7"
 )
@@ -65,9 +66,50 @@ func (r *bucketReplica) putWhole(ctx context.Context, c *Content, parts *partRea
 	if err := parts.readNextPart(); err != nil {
 		return err
 	}
+	return r.sendOnlyPart(ctx, c, parts)
+}
+
+// sendOnlyPart stores the current part as the whole object.
+func (r *bucketReplica) sendOnlyPart(ctx context.Context, c *Content, parts *partReader) error {
 	return r.publishObject(ctx, c, func(exclusive bool) error {
-		_, err := r.coreClient().PutObject(ctx, r.name, r.key, parts.partBody(), c.Size, parts.md5, "", objectOptions(exclusive))
+		_, err := r.coreClient().PutObject(ctx, r.name, r.key, parts.partBody(), int64(len(parts.buffer)), parts.md5, "", objectOptions(exclusive))
 		return err
+	})
+}
+
+// sendPart uploads the current part, and appends it to the parts that were sent before. A bucket with Object Lock
+// requires the part's checksum.
+func (r *bucketReplica) sendPart(ctx context.Context, upload string, parts *partReader, sent []minio.CompletePart) ([]minio.CompletePart, error) {
+	number := len(sent) + 1
+	part, err := r.coreClient().PutObjectPart(ctx, r.name, r.key, upload, number, parts.partBody(), int64(len(parts.buffer)),
+		minio.PutObjectPartOptions{Md5Base64: parts.md5, DisableContentSha256: true})
+	if err != nil {
+		return nil, err
+	}
+	return append(sent, minio.CompletePart{PartNumber: number, ETag: part.ETag}), nil
+}
+
+// putStream uploads data of an unknown length in parts of size bytes, and replaces an existing object.
+func (r *bucketReplica) putStream(ctx context.Context, source io.Reader, size int) error {
+	parts := &partReader{source: source, progress: func(int64) error { return nil }}
+	isFull, err := parts.readUpTo(size)
+	if err != nil {
+		return err
+	}
+	if !isFull {
+		return r.sendOnlyPart(ctx, &Content{}, parts)
+	}
+
+	return r.inParts(ctx, &Content{}, objectOptions(false), func(upload string) (all []minio.CompletePart, err error) {
+		for len(parts.buffer) > 0 {
+			if all, err = r.sendPart(ctx, upload, parts, all); err != nil {
+				return nil, err
+			}
+			if _, err = parts.readUpTo(size); err != nil {
+				return nil, err
+			}
+		}
+		return all, nil
 	})
 }
 
@@ -77,12 +119,9 @@ func (r *bucketReplica) putParts(ctx context.Context, c *Content, parts *partRea
 			if err := parts.readNextPart(); err != nil {
 				return nil, err
 			}
-			part, err := r.coreClient().PutObjectPart(ctx, r.name, r.key, upload, len(all)+1, parts.partBody(), int64(len(parts.buffer)),
-				minio.PutObjectPartOptions{Md5Base64: parts.md5, DisableContentSha256: true})
-			if err != nil {
+			if all, err = r.sendPart(ctx, upload, parts, all); err != nil {
 				return nil, err
 			}
-			all = append(all, minio.CompletePart{PartNumber: len(all) + 1, ETag: part.ETag})
 		}
 		return all, nil
 	})
@@ -143,7 +182,7 @@ func (r *bucketReplica) publishObject(ctx context.Context, c *Content, create fu
 	})
 }
 
-// partReader reads a file of a known size part by part.
+// partReader reads a file part by part.
 type partReader struct {
 	source   io.Reader
 	left     int64
@@ -158,8 +197,7 @@ func (p *partReader) readNextPart() error {
 	if _, err := io.ReadFull(p.source, p.buffer); err != nil {
 		return fmt.Errorf("read the source: %w", err)
 	}
-	sum := md5.Sum(p.buffer)
-	p.md5 = base64.StdEncoding.EncodeToString(sum[:])
+	p.sumPart()
 	if p.left -= int64(len(p.buffer)); p.left > 0 {
 		return nil
 	}
@@ -170,6 +208,37 @@ func (p *partReader) readNextPart() error {
 		return fmt.Errorf("read the source: %w", err)
 	}
 	return nil
+}
+
+// smallPart is the size of the first buffer for data of an unknown length. Most files of the archive fit into it.
+const smallPart = 256 << 10
+
+// readUpTo reads the next part of a source of an unknown length. It reports whether the part has the full size.
+func (p *partReader) readUpTo(size int) (isFull bool, err error) {
+	p.buffer = p.buffer[:0]
+	for len(p.buffer) < size && err == nil {
+		switch len(p.buffer) {
+		case 0:
+			p.buffer = slices.Grow(p.buffer, smallPart)
+		case cap(p.buffer):
+			p.buffer = slices.Grow(p.buffer, size-len(p.buffer))
+		}
+
+		var n int
+		n, err = p.source.Read(p.buffer[len(p.buffer):min(cap(p.buffer), size)])
+		p.buffer = p.buffer[:len(p.buffer)+n]
+	}
+	if err != nil && err != io.EOF { //nolint:errorlint // a wrapped io.EOF is a failure of the writer
+		return false, err
+	}
+
+	p.sumPart()
+	return len(p.buffer) == size, nil
+}
+
+func (p *partReader) sumPart() {
+	sum := md5.Sum(p.buffer)
+	p.md5 = base64.StdEncoding.EncodeToString(sum[:])
 }
 
 // partBody returns a reader for the current part. Reading it reports progress, because sending one part may take

@@ -104,6 +104,7 @@ spec:
           readinessProbe:
             httpGet: {path: /readyz, port: http}
             periodSeconds: 5
+            timeoutSeconds: 3 # /readyz may wait 2 s for the leader
           resources:
             requests: {cpu: "1", memory: 2Gi}
             limits: {memory: 4Gi}

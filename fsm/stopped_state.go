@@ -189,7 +189,7 @@ func (s *Stopped) tablePaths() (paths []string, err error) {
 func (s *Stopped) verifyTable(ctx context.Context, path string) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			err = fmt.Errorf("pebble: %v", p)
+			err = pebbleError("%v", p)
 		}
 	}()
 	file, err := s.folder.fs.Open(path, vfs.SequentialReadsOption)

@@ -132,7 +132,7 @@ func openStore(f *folder, name string, o storeOptions) (*store, error) {
 func openPebble(path string, options *pebble.Options) (db *pebble.DB, err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			db, err = nil, fmt.Errorf("pebble: %v", p)
+			db, err = nil, pebbleError("%v", p)
 		}
 	}()
 	return pebble.Open(path, options)
@@ -209,7 +209,19 @@ func (l *pebbleLogger) Errorf(format string, args ...any) {
 }
 
 func (l *pebbleLogger) Fatalf(format string, args ...any) {
-	l.fatal(fmt.Errorf("pebble: "+format, args...))
+	l.fatal(pebbleError(format, args...))
+}
+
+// pebbleError formats a fatal message or a panic of Pebble. If an argument is a shortage of the system, the result
+// wraps it, so that it is not taken for damage.
+func pebbleError(format string, args ...any) error {
+	message := "pebble: " + fmt.Sprintf(format, args...)
+	for _, arg := range args {
+		if cause, ok := arg.(error); ok && halt.IsShortage(cause) {
+			return fmt.Errorf("%w (%s)", cause, message)
+		}
+	}
+	return errors.New(message)
 }
 
 // storeHolder owns the live store, and replaced ones that still have readers.

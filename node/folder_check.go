@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/catalogue/invariants"
@@ -53,7 +54,7 @@ type folderChecker struct {
 
 // CheckFolder verifies every file in the data folder of a node that does not run, and that the files
 // belong together. It changes nothing. It returns an error only if it could not read the folder: halt.ErrInUse if a
-// node runs on the folder, halt.ErrPermission, ErrNoDataFolder, or the context's error.
+// node runs on the folder, halt.ErrPermission, ErrNoDataFolder, a lack of descriptors or memory, or the context's error.
 func CheckFolder(ctx context.Context, dataDir string, o FolderCheckOptions) (FolderCheck, error) {
 	c := &folderChecker{FolderCheckOptions: o, dir: dataDir}
 	own, err := nodefile.LoadIdentity(dataDir)
@@ -90,6 +91,9 @@ func CheckFolder(ctx context.Context, dataDir string, o FolderCheckOptions) (Fol
 	}
 	if err == nil && len(c.Damage) == 0 {
 		err = c.checkParts(own, memory, log, state)
+	}
+	if i := slices.IndexFunc(c.Damage, halt.IsShortage); i >= 0 {
+		return FolderCheck{}, c.Damage[i]
 	}
 	return c.FolderCheck, err
 }

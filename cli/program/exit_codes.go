@@ -22,6 +22,7 @@ const (
 	// A node exits with 1 if a write to its Raft log fails, or
 	// if `raft.journal` is deleted while it runs. So does a node whose cluster key or certificates are
 	// unreadable or do not match. Unless it is the only voter, a node also exits with 1 if its disk hangs for 10 s.
+	// A node that runs out of file descriptors or kernel memory exits with 1 too, and nothing is damaged.
 	//
 	// Read the message. Under systemd, a node keeps restarting until its files are usable. Docker Compose does not restart it.
 	exitFailure = 1
@@ -120,6 +121,9 @@ const adviceDiverged = `The cluster went on without entries that this node has, 
 DATA_DIR still has these entries, and may have their only copy. Keep it, and do not start it with the other nodes again.
 If the other nodes are ready, move DATA_DIR aside and start this node again: it rejoins with an empty folder, if need be with a join token. Then register again what is missing there.`
 
+const adviceShortage = `Nothing is damaged: the process or the host has run out of file descriptors or kernel memory. Keep DATA_DIR, and start the node again.
+If this happens again, check the limit on open files (ulimit -n, LimitNOFILE), fs.file-max, and the host's memory.`
+
 // exitRows lists the causes for which a node refuses to start or stops. The first row whose cause is in the
 // error's chain applies. If one error can wrap several causes, list the cause that should win first.
 var exitRows = [...]exitRow{
@@ -165,14 +169,23 @@ func (row exitRow) adviceFor(dataDir string) string {
 
 // withExitCode adds to a node's error the exit code and the advice that exitRows has for its cause, if any.
 func withExitCode(err error, dataDir string) error {
+	// A shortage comes first, because it can look like any other cause. The next start finds real damage again.
+	if halt.IsShortage(err) {
+		return exitRow{code: exitFailure, advice: adviceShortage}.explain(err, dataDir)
+	}
 	for _, row := range exitRows {
 		if errors.Is(err, row.cause) {
-			advice := strings.ReplaceAll(row.adviceFor(dataDir), "DATA_DIR", dataDir)
-			return cli.WithCode(row.code, fmt.Errorf("%w\n%s\nSee \"Exit codes\" in docs/reference/exit-codes.md, code %d", err, advice, row.code))
+			return row.explain(err, dataDir)
 		}
 	}
 	if errors.Is(err, node.ErrSettings) || errors.Is(err, transport.ErrOpen) {
 		return cli.WithCode(exitUsage, err)
 	}
 	return err
+}
+
+// explain adds the row's exit code and advice to an error.
+func (row exitRow) explain(err error, dataDir string) error {
+	advice := strings.ReplaceAll(row.adviceFor(dataDir), "DATA_DIR", dataDir)
+	return cli.WithCode(row.code, fmt.Errorf("%w\n%s\nSee \"Exit codes\" in docs/reference/exit-codes.md, code %d", err, advice, row.code))
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cli/operate"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/files/filetree"
+	"github.com/dapple-catalogue/dapple/internal/process/halt"
 
 	"github.com/alecthomas/kong"
 )
@@ -113,6 +114,10 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) (code int
 		for _, line := range variableWarnings(parser) {
 			report.warn(line)
 		}
+	}
+	if halt.IsShortage(err) { // the configuration file could not be opened, but is not wrong
+		report.fail(err.Error())
+		return exitFailure
 	}
 	if err != nil {
 		// Remove "" from the allowed values that kong lists: it only stands for an unset flag.

@@ -17,6 +17,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/cli/internal/version"
+	"github.com/dapple-catalogue/dapple/internal/process/halt"
 	"github.com/dapple-catalogue/dapple/node"
 )
 
@@ -40,7 +41,10 @@ func (c *serveCmd) Run(ctx context.Context, v *serviceOutput, parsed *kong.Conte
 
 	level := newLevelReloader(c.LogLevel, c.File, parsed.Args)
 	c.Logger = v.startLog(level, c.LogFormat, level.reload)
-	if err := c.readSecrets(); err != nil {
+	switch err := c.readSecrets(); {
+	case halt.IsShortage(err):
+		return withExitCode(err, c.DataDir)
+	case err != nil:
 		return cli.WithCode(exitUsage, err)
 	}
 	c.DiskReserve = true

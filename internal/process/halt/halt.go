@@ -56,6 +56,12 @@ func Classify(err error) error {
 	return err
 }
 
+// IsShortage reports whether err comes from a lack of file descriptors or kernel memory. Such an error says nothing
+// about the data or the settings, and a later attempt can succeed.
+func IsShortage(err error) bool {
+	return errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) || errors.Is(err, syscall.ENOMEM) || errors.Is(err, syscall.ENOBUFS)
+}
+
 // Damaged marks err as data corruption by wrapping it in damage, a sentinel such as ErrLogDamaged. It does not do
 // so if the operating system's error shows another cause, such as a full disk or too many open files. A missing
 // file and an I/O error count as damage.

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -124,7 +125,7 @@ func (j *Joiner) actOnHellos(responses []helloMessage, silence string, listenUnt
 	case j.Config.Learner:
 		j.reportWaiting("waiting for a cluster to join: a node with --learner forms none" + silence)
 	case len(known)+1 < expect:
-		j.reportWaiting(fmt.Sprintf("forming: %d of %d nodes are there%s", len(known)+1, expect, silence))
+		j.reportWaiting(fmt.Sprintf("forming: %d of %d nodes are there%s%s", len(known)+1, expect, silence, j.ownAddressHint()))
 	case lowest.Name != own.Name:
 		j.reportWaiting("forming: waiting for node " + lowest.Name)
 	case j.mayBeFirstNode() && time.Now().Before(listenUntil):
@@ -133,6 +134,17 @@ func (j *Joiner) actOnHellos(responses []helloMessage, silence string, listenUnt
 		return j.formCluster(known)
 	}
 	return false, nil
+}
+
+// ownAddressHint explains that a node counts itself in addition to the addresses to join, if they lack its own or
+// spell it differently. It returns "" otherwise.
+func (j *Joiner) ownAddressHint() string {
+	own := j.Config.ClusterAdvertise
+	if len(j.Config.Join) == 0 || j.book.UsesDNS() || slices.Contains(j.Config.Join, own) {
+		return ""
+	}
+	return fmt.Sprintf("; this node's address %s is not in --join, so it counts as a further node: "+
+		"if --join has it in another spelling, set --cluster-advertise to that, or set --bootstrap-expect to the number of nodes", own)
 }
 
 // mayBeFirstNode reports whether this node's settings fit both a new single server and the first node of a cluster

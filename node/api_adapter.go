@@ -2,7 +2,9 @@ package node
 
 import (
 	"fmt"
+	"slices"
 
+	"github.com/dapple-catalogue/dapple/cluster"
 	"github.com/dapple-catalogue/dapple/fsm"
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 )
@@ -24,3 +26,12 @@ type view struct{ *fsm.View }
 // Close implements state.View. It ignores the error, because any fault found while closing a read has
 // already stopped the state machine.
 func (v view) Close() { _ = v.View.Close() }
+
+// operatedCluster is the cluster as the routes for operators see it.
+type operatedCluster struct {
+	*cluster.Node
+	moreFlags []string
+}
+
+// JoinFlags returns the flags that a new node needs, and those with which it behaves like this node.
+func (c operatedCluster) JoinFlags() []string { return slices.Concat(c.Node.JoinFlags(), c.moreFlags) }

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -45,7 +46,7 @@ type joinCmd struct {
 	cli.Format  `embed:""`
 }
 
-// Run prints the command that starts the new node, including the flags that it must share with the
+// Run prints the command that starts the new node, including the flags with which it behaves like the
 // other nodes.
 func (j *joinCmd) Run(ctx context.Context, s *cli.Streams) error {
 	if err := checkLifetime(j.Lifetime); err != nil {
@@ -81,8 +82,34 @@ func (j *joinCmd) Run(ctx context.Context, s *cli.Streams) error {
 		if err == nil && strings.Contains(strings.Join(flags, " "), "--cluster-key-file") {
 			_, err = fmt.Fprint(s.Out, keyHelp)
 		}
+		if err == nil {
+			_, err = fmt.Fprint(s.Out, hostNotes(flags))
+		}
 		return cli.Done(s, err, packageHelp, token, strings.Join(settingLines(addresses, flags), "\n  "))
 	})
+}
+
+// copiedFiles are the flags that name a file with the same content on all nodes, except for the cluster key.
+var copiedFiles = []string{"--cluster-tls-ca", "--geoip-database", "--http-client-ca", "--oidc-client-file", "--store-keys"}
+
+// hostNotes tells what the printed command cannot bring to the new host: its addresses, files and credentials.
+func hostNotes(flags []string) string {
+	notes := addressHelp
+	var files []string
+	for _, flag := range flags {
+		name, value, _ := strings.Cut(flag, "=")
+		if slices.Contains(copiedFiles, name) {
+			files = append(files, shell.Quote(value))
+		}
+		if name == "--otlp-endpoint" {
+			notes += collectorHelp
+		}
+	}
+
+	if len(files) > 0 {
+		notes += "Copy these files from a member to the same paths on the new host: " + strings.Join(files, " ") + "\n"
+	}
+	return notes
 }
 
 // settingLines returns the dapple.yml lines that are equivalent to the given join addresses and flags.
@@ -122,6 +149,9 @@ With the Debian package, store the token instead:
 Then set these in /etc/dapple/dapple.yml, besides the node's own addresses, and start the service:
 
   %s`
+	addressHelp = "If others do not reach the new host by its own host name, or its certificate has another name, " +
+		"add --cluster-advertise and --http-advertise.\n"
+	collectorHelp   = "If the members' --otlp-endpoint has a user name, a password or a query, add those yourself.\n"
 	keyHelp         = "First copy the cluster key from a member to the new host, to the file that --cluster-key-file names.\n"
 	certificateHelp = "If you have no certificate for it, make one where the authority's key is: dapple tls node NAME --host HOST\n"
 )

@@ -47,6 +47,7 @@ func (c *serveCmd) Run(ctx context.Context, v *serviceOutput, parsed *kong.Conte
 	case err != nil:
 		return cli.WithCode(exitUsage, err)
 	}
+	c.FlagsForNewNodes = printedFlags(parsed)
 	c.DiskReserve = true
 	c.Version = version.String()
 	c.fitContainer(parsed)

@@ -95,7 +95,7 @@ var notMeasured = joinReasons(map[string][]string{
 	"it only refuses":                             {"GET /dids/new", "GET /replicas/{scope}", "GET /rules/{rule}/history"},
 	"it reads a file, and no list":                {"GET /docs/{file}", "GET /credentials/signurl"},
 	"it sends no request":                         commands("context list, context use, context delete, cluster-key, tls init, tls node, completion, man, version, cluster verify"),
-	"it runs a service or works on a data folder": commands("serve, dev, notify, mover, shadow, skip-entry, cluster restore, cluster recover"),
+	"it runs a service or works on a data folder": commands("serve, dev, notify, mover, shadow, skip-entry, cluster restore, cluster recover, cluster root-token"),
 	"it changes the catalogue or the cluster": commands("put, add, free, import, migrate, bench, join-token, trash empty, scope add, " +
 		"did add, did attach, did detach, did close, did reopen, did rename, did delete, " +
 		"replica add, replica state, replica delete, replica bad, replica suspicious, " +

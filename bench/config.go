@@ -61,7 +61,7 @@ func (c Config) withDefaults() (Config, workload, error) {
 	for i, target := range c.Targets {
 		u, err := url.Parse(target)
 		if err != nil || u.Host == "" || (u.Scheme != "http" && u.Scheme != "https") {
-			return c, w, fmt.Errorf("target %q is no base URL", target)
+			return c, w, fmt.Errorf("target %q is not a base URL", target)
 		}
 		c.Targets[i] = strings.TrimRight(target, "/")
 	}

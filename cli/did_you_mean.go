@@ -121,7 +121,7 @@ func noRSEMatches(err error, expression string) error {
 	case errors.Is(err, client.ErrNoRSE):
 		return explainError(&rewordedError{fmt.Sprintf("no RSE matches %q", expression), err})
 	case errors.As(err, &answered) && answered.Class == "InvalidRSEExpression":
-		return explainError(&rewordedError{fmt.Sprintf("%q is no RSE expression: write it like tier=2&country=DE or CERN_DISK|DESY_DISK", expression), err})
+		return explainError(&rewordedError{fmt.Sprintf("%q is not an RSE expression: write it like tier=2&country=DE or CERN_DISK|DESY_DISK", expression), err})
 	}
 	return err
 }

@@ -313,7 +313,7 @@ func readDocument(file string) (json.RawMessage, error) {
 	}
 	document = textfile.Decode(document)
 	if wrong, ok := errors.AsType[*json.SyntaxError](json.Unmarshal(document, new(json.RawMessage))); ok {
-		return nil, fmt.Errorf("%s is no JSON document: line %d: %w", file, 1+bytes.Count(document[:wrong.Offset], []byte("\n")), wrong)
+		return nil, fmt.Errorf("%s is not a JSON document: line %d: %w", file, 1+bytes.Count(document[:wrong.Offset], []byte("\n")), wrong)
 	}
 	return document, nil
 }

@@ -94,7 +94,7 @@ func New(cfg Config) (*Client, error) {
 	for _, text := range cfg.URLs {
 		u, err := url.Parse(text)
 		if err != nil || u.Host == "" || (u.Scheme != "http" && u.Scheme != "https") {
-			return nil, fmt.Errorf("%q is no base URL of a node: it must be like http://HOST:PORT", text)
+			return nil, fmt.Errorf("%q is not a base URL of a node: it must be like http://HOST:PORT", text)
 		}
 		c.nodes = append(c.nodes, strings.TrimSuffix(text, "/"))
 	}

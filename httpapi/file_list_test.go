@@ -58,7 +58,7 @@ func TestFileListRefusesWhatItWouldIgnore(t *testing.T) {
 		"fewer_copies_than=0": "at least 1", "fewer_copies_than=two": "at least 1", "fewer_copies_than=": "at least 1",
 		"rse=NONE": "an existing RSE", "rse=": "an existing RSE", "created_after=yesterday": "'created_after'", "created_before=": "'created_before'",
 		"md5=abcd": "32 hexadecimal digits", "md5=": "32 hexadecimal digits", "sha256=" + strings.Repeat("x", 64): "64 hexadecimal digits",
-		"page_size=0": "'page_size'", "after=x": "no cursor", "not_rse=NONE": "'not_rse' must be", "updated_after=": "'updated_after'",
+		"page_size=0": "'page_size'", "after=x": "not a cursor", "not_rse=NONE": "'not_rse' must be", "updated_after=": "'updated_after'",
 		"with=": "'with' must be", "with=pfns,urls": "'with' must be", "sort=name&page_size=1": "omit it", "sort=--bytes&page_size=1": "'sort' must be",
 		"sort=bytes": "needs a page_size", "sort=bytes&page_size=1001": "from 1 to 1000",
 	} {

@@ -94,10 +94,10 @@ func openCheckpoint(cfg Config, sources []Source, refused func() int64) (*checkp
 		return nil, fmt.Errorf("checkpoint: %w", err)
 	}
 	if err := json.Unmarshal(text, &c.saved); err != nil {
-		return nil, fmt.Errorf("%w: %s is no checkpoint of an import: %w", ErrConfig, file, err)
+		return nil, fmt.Errorf("%w: %s is not a checkpoint of an import: %w", ErrConfig, file, err)
 	}
 	if n := c.saved.Source; n < 0 || n >= len(c.saved.Sources) {
-		return nil, fmt.Errorf("%w: %s is no checkpoint of an import: its position is in none of its sources", ErrConfig, file)
+		return nil, fmt.Errorf("%w: %s is not a checkpoint of an import: its position is in none of its sources", ErrConfig, file)
 	}
 	if c.saved.Options != cfg.formatOptions() {
 		return nil, fmt.Errorf("%w: the checkpoint %s is of an import with %q, not %q; remove it to start at the beginning", ErrConfig, file, c.saved.Options, cfg.formatOptions())

@@ -76,7 +76,7 @@ func parseChecksum(kind, text string) (adler32, md5 string, err error) {
 			kind = kindAdler32
 		}
 		if kind != kindAdler32 && kind != kindMD5 {
-			return "", "", fmt.Errorf("%q is no adler32, md5 or sha256", text)
+			return "", "", fmt.Errorf("%q is not an adler32, md5 or sha256", text)
 		}
 	}
 	switch {
@@ -85,7 +85,7 @@ func parseChecksum(kind, text string) (adler32, md5 string, err error) {
 	case !hexadecimal.MatchString(digits) && severalChecksums.MatchString(digits):
 		return "", "", fmt.Errorf("%q has several checksums: write one row for each file", text)
 	case !hexadecimal.MatchString(digits):
-		return "", "", fmt.Errorf("%q is no Adler-32 or MD5 in hexadecimal digits; in a spreadsheet, format the column as text", text)
+		return "", "", fmt.Errorf("%q is not an Adler-32 or MD5 in hexadecimal digits; in a spreadsheet, format the column as text", text)
 	case kind != kindMD5 && len(digits) <= adler32Digits:
 		return digits, "", nil
 	case kind != kindAdler32 && len(digits) == md5Digits:

@@ -476,11 +476,11 @@ func TestFailureEndsImport(t *testing.T) {
 func TestWrongSettings(t *testing.T) {
 	t.Parallel()
 	for want, cfg := range map[string]Config{
-		"clients":     {Targets: []string{"http://h"}, Clients: 65},
-		"batch":       {Targets: []string{"http://h"}, Batch: -1},
-		"no target":   {},
-		"no base URL": {Targets: []string{"h:1"}},
-		"dataset":     {Targets: []string{"http://h"}, Dataset: client.DIDName{Scope: "a"}},
+		"clients":        {Targets: []string{"http://h"}, Clients: 65},
+		"batch":          {Targets: []string{"http://h"}, Batch: -1},
+		"no target":      {},
+		"not a base URL": {Targets: []string{"h:1"}},
+		"dataset":        {Targets: []string{"http://h"}, Dataset: client.DIDName{Scope: "a"}},
 	} {
 		_, err := Run(t.Context(), cfg)
 		require.ErrorIs(t, err, ErrConfig)

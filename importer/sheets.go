@@ -25,7 +25,7 @@ func IsWorkbook(file io.ReaderAt) bool {
 type sheetContent struct{ *workbook.Sheet }
 
 func (sheetContent) Read([]byte) (int, error) {
-	return 0, errors.New("a sheet is no text: pass its Source to the import unchanged")
+	return 0, errors.New("a sheet is not text: pass its Source to the import unchanged")
 }
 
 // OpenSheets returns an import source for each visible sheet of an .xlsx workbook that has a table, and calls warn

@@ -72,7 +72,7 @@ func (o parseOptions) newListingReader(f listing.Form, head []byte) listReader {
 func (o parseOptions) listedItem(f listing.Form, number int, line string, e *listing.Entry) (*item, error) {
 	const noHeader = "the list has no header, so its columns are read as path, size, time and checksum, but "
 	if e.PathIsChecksum {
-		return nil, errors.New(noHeader + "the path is only a checksum, and the third column is no time: add a header that names the columns, such as sha256, size and path")
+		return nil, errors.New(noHeader + "the path is only a checksum, and the third column is not a time: add a header that names the columns, such as sha256, size and path")
 	}
 	if e.Doubt != "" {
 		o.warn(number, noHeader+e.Doubt+": if they mean something else, add a header")

@@ -121,8 +121,8 @@ func TestValuesThatCannotBeWhatTheirColumnMeans(t *testing.T) {
 		{"name,size,md5\na,5," + md5 + ";" + md5 + "\n", "", "one row for each file", 0},
 		{"lab.v1 | /data/t.nc | 1000 | mod_time=1700000000.0\n", "", "the path contains a |", 1},
 		{"v1|t.nc|1000\n", "", "the path contains a |", 1},
-		{"a.raw\t1000\t0cc737eb\n", "", "is no time", 1},
-		{"a.raw|1767225600|1000\n", "", "is no time", 1},
+		{"a.raw\t1000\t0cc737eb\n", "", "is not a time", 1},
+		{"a.raw|1767225600|1000\n", "", "is not a time", 1},
 		{"a.raw|1000|1767225600|644\n", "", "too small for a checksum", 1},
 	} {
 		got := importFile(t, c.text, Config{Columns: strings.Fields(c.column), PathNames: true})

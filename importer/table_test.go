@@ -120,7 +120,7 @@ func TestRefusedRows(t *testing.T) {
 		`s,f,1,crc32:1a2b3c4d,R`: "the checksum is a crc32",
 		`s,f,12 GB,1,R`:          `"12 GB" is rounded: give the size in bytes`,
 		`s,f,1e30,1,R`:           `"1e30" is too large`,
-		`s,f,1,1.2E+45,R`:        `column Checksum: "1.2E+45" is no Adler-32 or MD5`,
+		`s,f,1,1.2E+45,R`:        `column Checksum: "1.2E+45" is not an Adler-32 or MD5`,
 		`s,f,,1,R`:               "in:2: bytes is required",
 		`s,f,1,1,`:               "no replicas",
 		`s,"f" x,1,1,R`:          "the quotation mark at character 5 is in the middle of a text",

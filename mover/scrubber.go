@@ -135,7 +135,7 @@ func (scr *scrubber) scrubEachRSE(ctx context.Context, reading *scrubs) error {
 var errElsewhere = errors.New("not within reach of this mover")
 
 // errOtherSite is the error for an RSE whose progress the account may not even read.
-var errOtherSite = errors.New("the account is no mover of this RSE")
+var errOtherSite = errors.New("the account is not a mover of this RSE")
 
 // scrubRSE reads the files at an RSE that are due, unless another mover is scrubbing the RSE. It stops early after
 // the RSE's last file or, without Config.Once, after scrubInterval.

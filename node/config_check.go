@@ -133,7 +133,7 @@ func parsePrefixes(setting string, texts []string) ([]netip.Prefix, error) {
 		}
 		prefix, err := netip.ParsePrefix(text)
 		if err != nil {
-			return nil, fmt.Errorf("%s: %q is no address and no network: %w", setting, text, err)
+			return nil, fmt.Errorf("%s: %q is not an address or a network: %w", setting, text, err)
 		}
 		all[i] = prefix
 	}

@@ -18,7 +18,7 @@ import (
 )
 
 // ErrNoDataFolder is returned by CheckFolder for a folder that no node has used.
-var ErrNoDataFolder = errors.New("it is no data folder of a node")
+var ErrNoDataFolder = errors.New("it is not the data folder of a node")
 
 // FolderCheck holds the findings of CheckFolder. Fields that could not be read are zero.
 type FolderCheck struct {

@@ -21,7 +21,7 @@ func TestWrongSettings(t *testing.T) {
 	require.NoError(t, os.WriteFile(clients, []byte(`{"lab": {"issuer": "https://issuer.test", "client_id": "catalogue"}}`), 0o600))
 	for want, change := range map[string]func(*node.Config){
 		"--cluster-tls-key": func(c *node.Config) { c.TLSCert, c.TLSCA = files.Cert, files.CA },
-		`"[" is no pattern`: func(c *node.Config) {
+		`"[" is not a pattern`: func(c *node.Config) {
 			c.TLSCert, c.TLSKey, c.TLSCA, c.TLSNames = files.Cert, files.Key, files.CA, []string{"["}
 		},
 		"needs a URL and an audience": func(c *node.Config) { c.Auth.OIDC = map[string]string{"https://issuer.test": ""} },

@@ -62,7 +62,7 @@ func (p *cursors) readStateFile() error {
 		return err
 	}
 	if err := json.Unmarshal(text, &p.of); err != nil || p.of == nil {
-		return fmt.Errorf("%s is no state file of dapple notify, which has the revision of each target: "+
+		return fmt.Errorf("%s is not a state file of dapple notify, which has the revision of each target: "+
 			"restore it, or remove it to continue with new events only", p.path)
 	}
 	return nil

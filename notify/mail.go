@@ -35,7 +35,7 @@ func NewMailer(a Address, from string) (*Mailer, error) {
 		return nil, err
 	}
 	if _, err := mail.ParseAddress(from); err != nil {
-		return nil, fmt.Errorf("%w: the sender %q is no mail address", ErrConfig, from)
+		return nil, fmt.Errorf("%w: the sender %q is not a mail address", ErrConfig, from)
 	}
 	port, policy, login := "25", gomail.NoTLS, gomail.SMTPAuthPlainNoEnc
 	options := []gomail.Option{gomail.WithTimeout(cmp.Or(a.Timeout, sendTimeout)), gomail.WithTLSConfig(a.tlsConfig())}

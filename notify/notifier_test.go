@@ -174,7 +174,7 @@ func TestConfigurationsThatCannotWork(t *testing.T) {
 		require.NoError(t, os.WriteFile(s.state, []byte(content), 0o600))
 		_, err := notify.New(notify.Config{Client: s.Client, Targets: []notify.Target{hook.target()}, State: s.state})
 		require.ErrorIs(t, err, notify.ErrConfig, name)
-		require.ErrorContains(t, err, "is no state file")
+		require.ErrorContains(t, err, "is not a state file")
 	}
 	for _, state := range []string{"", t.TempDir()} {
 		_, err := notify.New(notify.Config{Client: s.Client, Targets: []notify.Target{hook.target()}, State: state})
@@ -197,7 +197,7 @@ func TestConfigurationsThatCannotWork(t *testing.T) {
 		{"tcp://host", "", newBrokerAt, "must be like stomp://HOST"},
 		{"stomp://host", "", newBrokerAt, "needs a destination"},
 		{"http://host", "", newMailerAt, "must be like smtp://HOST"},
-		{"smtp://host", "", newMailerAt, "is no mail address"},
+		{"smtp://host", "", newMailerAt, "is not a mail address"},
 	} {
 		a := address(t, c.url)
 		a.Password = c.password

@@ -73,7 +73,7 @@ func (c *stompConn) readFrame() (f frame, err error) {
 	}
 	f.command, f.headers = line, map[string]string{}
 	if f.command != "CONNECTED" && f.command != "RECEIPT" && f.command != "ERROR" && f.command != "MESSAGE" {
-		return f, fmt.Errorf("this is no STOMP broker: it answered %.80q", f.command)
+		return f, fmt.Errorf("this is not a STOMP broker: it answered %.80q", f.command)
 	}
 	for {
 		if line, err = c.readLine(&left); err != nil {

@@ -240,7 +240,7 @@ func TestBrokerThatIsNone(t *testing.T) {
 	b := newBroker(t)
 	one := []notify.Message{{Type: "open", Payload: map[string]any{}}}
 	for garbled, want := range map[string]string{
-		"HTTP/1.1 400 Bad Request\r\n\r\n":            "this is no STOMP broker: it answered \"HTTP/1.1 400 Bad Request\"",
+		"HTTP/1.1 400 Bad Request\r\n\r\n":            "this is not a STOMP broker: it answered \"HTTP/1.1 400 Bad Request\"",
 		"\n":                                          "the broker ended the connection",
 		"CONNECTED\ncontent-length:5\n\nab":           "the broker ended the connection",
 		"CONNECTED\ncontent-length:1\n\nab":           "too long or damaged",

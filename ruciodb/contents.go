@@ -99,7 +99,7 @@ func (d *Database) listFiles(r *http.Request, out io.Writer) error {
 	lines := json.NewEncoder(out)
 	return d.eachChild(r.Context(), body.DIDs, func(parent did, c *child) error {
 		if c.Parent != "D" {
-			return newUnsupportedError("%s:%s is no dataset, and the files below a container are not read from a database", parent.Scope, parent.Name)
+			return newUnsupportedError("%s:%s is not a dataset, and the files below a container are not read from a database", parent.Scope, parent.Name)
 		}
 		return lines.Encode(struct {
 			did

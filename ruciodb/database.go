@@ -134,7 +134,7 @@ func addAdvice(ctx context.Context, conn *pgx.Conn, err error) error {
 			return fmt.Errorf("%w; Rucio's tables are in the schema %s: name it in the URL, as in ?search_path=%s",
 				err, strings.Join(schemas, " or "), schemas[0])
 		}
-		return fmt.Errorf("%w; this is no database of Rucio", err)
+		return fmt.Errorf("%w; this is not Rucio's database", err)
 	case "42703": // undefined_column
 		version := "of unknown revision"
 		var revision string

@@ -70,7 +70,7 @@ func (d *Database) listReplicas(r *http.Request, out io.Writer) error {
 	lines := json.NewEncoder(out)
 	for len(rows) > 0 {
 		if !rows[0].IsFile {
-			return newUnsupportedError("%s:%s is no file, and replicas of the files below a collection are not read from a database", rows[0].Scope, rows[0].Name)
+			return newUnsupportedError("%s:%s is not a file, and replicas of the files below a collection are not read from a database", rows[0].Scope, rows[0].Name)
 		}
 		file := &fileReplicas{
 			Scope: rows[0].Scope, Name: rows[0].Name, Bytes: rows[0].Bytes, Adler32: rows[0].Adler32, MD5: rows[0].MD5,

@@ -166,7 +166,7 @@ func testReads(t *testing.T, c *client.Client) {
 	require.ErrorContains(t, err, "UnsupportedOperation")
 	query.DIDs[0].Name = "set"
 	_, err = all(c.ListReplicas(t.Context(), query))
-	require.ErrorContains(t, err, "data:set is no file")
+	require.ErrorContains(t, err, "data:set is not a file")
 
 	type details struct {
 		Replicas []struct{ RSE, State, Path string }
@@ -198,7 +198,7 @@ func testReads(t *testing.T, c *client.Client) {
 	_, err = all(c.MetadataOfMany(t.Context(), set, "MONGO"))
 	require.ErrorContains(t, err, "UnsupportedOperation")
 	_, err = all(c.FilesOfMany(t.Context(), []client.DIDName{{Scope: "data", Name: "all"}}))
-	require.ErrorContains(t, err, "data:all is no dataset")
+	require.ErrorContains(t, err, "data:all is not a dataset")
 }
 
 // The rows of each table are counted, with those that no read returns.
@@ -315,7 +315,7 @@ func testRefusals(t *testing.T, url string, admin *pgx.Conn) {
 	execute(`CREATE TABLE alembic_version AS SELECT 'a1b2' AS version_num; ALTER TABLE rses DROP COLUMN availability_read`)
 	refuses(url, "at revision a1b2")
 	execute(`CREATE DATABASE other`)
-	refuses(strings.Replace(url, "/postgres?", "/other?", 1), "no database of Rucio")
+	refuses(strings.Replace(url, "/postgres?", "/other?", 1), "not Rucio's database")
 }
 
 // documentedRole returns the statements of docs/tools/moving-from-rucio.md that make a role.

@@ -70,7 +70,7 @@ func parseURL(text string) (*url.URL, error) {
 		return nil, err
 	}
 	if parsed.Scheme != "http" && parsed.Scheme != "https" || parsed.Host == "" {
-		return nil, fmt.Errorf("%q is no URL such as https://rucio.example.org", text)
+		return nil, fmt.Errorf("%q is not a URL such as https://rucio.example.org", text)
 	}
 	return parsed, nil
 }

@@ -59,7 +59,7 @@ func (s S3) openBucket(name, prefix string) (*bucket, error) {
 func (s S3) newClient() (*minio.Client, error) {
 	endpoint, err := url.Parse(cmp.Or(s.Endpoint, amazon))
 	if err != nil || endpoint.Host == "" || endpoint.Scheme != "http" && endpoint.Scheme != "https" {
-		return nil, fmt.Errorf("s3-endpoint: %q is no URL such as https://s3.example.org", s.Endpoint)
+		return nil, fmt.Errorf("s3-endpoint: %q is not a URL such as https://s3.example.org", s.Endpoint)
 	}
 	client, err := minio.New(endpoint.Host, &minio.Options{
 		Secure: endpoint.Scheme == "https", Region: s.Region, Transport: s.transport,

@@ -92,7 +92,7 @@ func (f *TLSFiles) readCredentials() (*credentials, error) {
 func CheckNames(patterns []string) error {
 	for _, pattern := range patterns {
 		if _, err := matchName(pattern, "a", "a"); err != nil || pattern == "" {
-			return fmt.Errorf("names of certificates: %q is no pattern", pattern)
+			return fmt.Errorf("names of certificates: %q is not a pattern", pattern)
 		}
 	}
 	return nil

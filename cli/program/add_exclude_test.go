@@ -23,7 +23,7 @@ func TestAddAndPutLeaveOutWhatIsNotData(t *testing.T) {
 	require.Empty(t, found, "a nightly job is quiet")
 	require.Subset(t, numbers, map[string]any{"added": 1.0, "unchanged": 2.0, "excluded": 5.0})
 	require.Equal(t, []string{"a.dat", "b.dat", "old.tmp"}, l.names("lab:all"))
-	l.fails(cli.ExitUsage, "no valid pattern", "add data lab:all --exclude [")
+	l.fails(cli.ExitUsage, "not a valid pattern", "add data lab:all --exclude [")
 
 	l.prints("rse add DISK2 backup")
 	l.write("run", map[string]string{"c.dat": "c", "c.tmp": "x", "Thumbs.db": "x"})

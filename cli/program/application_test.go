@@ -101,7 +101,7 @@ func TestApplicationChangesOnlyItsOwnReplicas(t *testing.T) {
 	s.prints("account remove-application app *")
 	s.denied("no application at NORTH", s.send(deleteReplica, "NORTH", "app", "own"))
 	s.denied("no quota", s.send(registerReplica, "NORTH", "app", "new"))
-	s.fails(cli.ExitNotFound, "no application", "account remove-application app *")
+	s.fails(cli.ExitNotFound, "not an application", "account remove-application app *")
 }
 
 func TestApplicationDumpsItsOwnScopes(t *testing.T) {

@@ -19,7 +19,7 @@ type benchCmd struct {
 	Batch    int           `help:"Items per request of register-bulk, state, delete and exists; 0 is 1000."`
 	Duration time.Duration `default:"30s" help:"How long to measure."`
 	Warmup   time.Duration `default:"2s" help:"How long to run before measuring."`
-	Requests int64         `help:"Stop after this many requests, including those of the warm-up; 0 is no limit."`
+	Requests int64         `help:"Stop after this many requests, including those of the warm-up; 0 means no limit."`
 	Rate     float64       `help:"Requests per second of all clients together. Latency counts from when each request was due. With 0, each client sends its next request when it has a response."`
 	Files    int           `help:"Number of files to register before the run. 0 means 10000, or 100000 for the workloads delete and rules, which stop when no file is left."`
 	RSEs     int           `name:"rses" default:"10" help:"Number of storage elements to spread the files over."`

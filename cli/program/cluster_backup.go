@@ -19,7 +19,7 @@ import (
 func openBackup(ctx context.Context, store storage.S3, location string) (io.ReadCloser, error) {
 	at, name := storage.Split(location)
 	if name == "" {
-		return nil, cli.WithCode(exitUsage, fmt.Errorf("%s is no file; name a backup in it", location))
+		return nil, cli.WithCode(exitUsage, fmt.Errorf("%s is not a file; name a backup in it", location))
 	}
 	place, err := storage.Open(at, store)
 	if err != nil {

@@ -50,7 +50,7 @@ func TestRestoreToATime(t *testing.T) {
 
 	for want, args := range map[string][]string{
 		"it ends at index":       {"--to-index", "999999"},
-		"is no file":             nil,
+		"is not a file":          nil,
 		"can't be used together": {"--to-index", "5", "--to-time", "2026-03-01T09:12:00Z"},
 	} {
 		out, code = restore(args...)

@@ -52,7 +52,7 @@ func TestCheckUpgrade(t *testing.T) {
 	require.Contains(t, u.prints("cluster check-upgrade"), "ONE MinFreeSpace=1000 1 3.0 kB movers delete replicas without a rule")
 	cluster.StopNode(0)
 	require.Equal(t, want, u.prints("cluster check-upgrade "+folder+shown))
-	u.fails(cli.ExitFailure, "is no data folder of a node", "cluster check-upgrade "+t.TempDir())
+	u.fails(cli.ExitFailure, "is not the data folder of a node", "cluster check-upgrade "+t.TempDir())
 }
 
 func TestCheckUpgradeNamesWhatLosesItsEffect(t *testing.T) {

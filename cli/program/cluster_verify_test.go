@@ -129,7 +129,7 @@ func TestVerifyRestoredFolder(t *testing.T) {
 	require.Contains(t, problem, table)
 
 	for want, args := range map[string][]string{
-		"no data folder of a node": {dir}, "for data folders": {file, "--invariants"}, "for backups": {restored, "--state", dir},
+		"not the data folder of a node": {dir}, "for data folders": {file, "--invariants"}, "for backups": {restored, "--state", dir},
 	} {
 		code, _, problem = verify(t, args...)
 		require.NotZero(t, code)

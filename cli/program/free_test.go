@@ -61,7 +61,7 @@ func TestFreeRefusesWrongPathsAndAccounts(t *testing.T) {
 	l.fails(cli.ExitUsage, "is a symbolic link", "free link --yes")
 	l.fails(cli.ExitUsage, "is in no catalogued folder", "free . --yes")
 	l.fails(cli.ExitUsage, "once for each", "free data backup --yes")
-	l.fails(cli.ExitConflict, "DISK2 is no catalogued folder", "free backup --yes")
+	l.fails(cli.ExitConflict, "DISK2 is not a catalogued folder", "free backup --yes")
 	l.becomeJoe()
 	l.fails(cli.ExitDenied, "delete_replicas", "free data --yes")
 	require.Equal(t, files, l.disk("data"))

@@ -21,7 +21,7 @@ type migrateCmd struct {
 	Source      migrationSource `embed:""`
 
 	Scope           []string `help:"Copy only the DIDs and rules of these scopes." placeholder:"SCOPE"`
-	Rate            *float64 `help:"Maximum number of requests per second to the source; 0 is no limit. The default is 20, or no limit for a database."`
+	Rate            *float64 `help:"Maximum number of requests per second to the source; 0 means no limit. The default is 20, or no limit for a database."`
 	Clients         int      `default:"4" help:"Number of batches that are compared at a time."`
 	MaxDelete       int      `default:"1000" help:"Remove nothing from the target if more items than this are gone from the source, or if a target Rucio's reaper would delete more files than this."`
 	FixedMetadata   bool     `help:"Copy only the built-in metadata keys of files. Reading custom keys from Rucio takes a second per 1,000 files."`

@@ -103,7 +103,7 @@ func (c *notifyCmd) openTargets() (all []notify.Target, err error) {
 		address := notify.Address{User: t.access.User, Plain: c.PlainLogin}
 		if address.URL, err = url.Parse(t.url); err != nil {
 			// Do not wrap the parse error: it quotes the URL, which may contain a secret.
-			return nil, fmt.Errorf("--%s is no URL", t.flag)
+			return nil, fmt.Errorf("--%s is not a URL", t.flag)
 		}
 		if t.access.PasswordFile != "" {
 			if address.Password, err = cli.ReadSecret(t.access.PasswordFile); err != nil {

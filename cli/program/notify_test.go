@@ -66,7 +66,7 @@ func TestNotifyUsage(t *testing.T) {
 	state := filepath.Join(t.TempDir(), "state")
 	for want, args := range map[string][]string{
 		"give --webhook, --stomp or --smtp":  {},
-		"--webhook is no URL":                {"--webhook", "http://secret host"},
+		"--webhook is not a URL":             {"--webhook", "http://secret host"},
 		"--stomp: notify: the broker":        {"--stomp", "stomp://localhost"},
 		"--smtp: notify: the sender":         {"--smtp", "smtp://localhost"},
 		"--smtp-password-file: open /no/":    {"--smtp", "smtp://localhost", "--smtp-password-file", "/no/such"},

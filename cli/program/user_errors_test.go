@@ -52,7 +52,7 @@ func TestErrorsNameTheWayOut(t *testing.T) {
 		"replica bad BNL --reason x":  {cli.ExitUsage, "name the files at BNL too"},
 		"rule list --account jdoe":    {cli.ExitLogin, "to select what belongs to an account, use --owner"},
 		"rule list --owner jdo":       {0, ""}, // as in f97131b; people on a terminal get a hint
-		"rse list tier=1&&":           {cli.ExitFailure, `"tier=1&&" is no RSE expression: write it like`},
+		"rse list tier=1&&":           {cli.ExitFailure, `"tier=1&&" is not an RSE expression: write it like`},
 		"did show s:run001":           {cli.ExitNotFound, "'s:run001' not found; did you mean s:run0001?"},
 		"rule show ffffffff":          {cli.ExitNotFound, "no rule has an id that begins with ffffffff"},
 	} {

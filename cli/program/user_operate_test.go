@@ -108,7 +108,7 @@ func TestRSEDocuments(t *testing.T) {
 	u.prints("rse show TWO")
 
 	require.NoError(t, os.WriteFile(file, []byte(`{"rses": `), 0o600))
-	u.fails(1, "is no JSON document", "rse import "+file)
+	u.fails(1, "is not a JSON document", "rse import "+file)
 }
 
 func TestSubscriptionCommands(t *testing.T) {

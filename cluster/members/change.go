@@ -221,7 +221,7 @@ func (m *Members) commitChange(a voters.Action, s voters.Server, why string) (in
 	case voters.Demote:
 		f = r.DemoteVoter(id, 0, core.EnqueueTime)
 	default:
-		return 0, command.Errorf(command.CodeInvalidValue, "%q is no change of a member", a)
+		return 0, command.Errorf(command.CodeInvalidValue, "%q is not a change of a member", a)
 	}
 	if err := m.Change(f); err != nil {
 		code := command.CodeUnknownOutcome

@@ -74,7 +74,7 @@ func SkipEntry(dataDir string, index uint64, digest string) error {
 func withLog(dataDir string, do func(*Store) error) error {
 	if _, err := os.Stat(filepath.Join(dataDir, FileName)); err != nil {
 		if errors.Is(err, fs.ErrNotExist) {
-			return fmt.Errorf("%s has no %s: it is no data folder of a node", dataDir, FileName)
+			return fmt.Errorf("%s has no %s: it is not the data folder of a node", dataDir, FileName)
 		}
 		return err
 	}

@@ -72,7 +72,7 @@ func (t *Transport) Abdicate() (raft.ServerID, error) {
 func (t *Transport) AbdicateTo(choose func(able []raft.Server) (raft.Server, error)) (raft.ServerID, error) {
 	responding, majority := t.respondingVoters()
 	if len(responding) < majority {
-		return "", errors.New("the other voters that respond are no majority")
+		return "", errors.New("the other voters that respond do not form a majority")
 	}
 	lastLog := map[raft.ServerID]uint64{}
 	for _, v := range responding {

@@ -57,7 +57,7 @@ func (t *Term) returnToPreferred() {
 	t.transferWithBackoff(forPreferred, next.ID, 2*stable)
 }
 
-// warnUnknownPreferred warns once about preferred leaders that can never lead: they are no members, or stay learners. It
+// warnUnknownPreferred warns once about preferred leaders that can never lead: they are not members, or stay learners. It
 // gives nodes that are still joining some time.
 func (t *Term) warnUnknownPreferred(all []voters.Server) {
 	if time.Since(t.began) < t.w.pollIntervals(preferredStablePolls) {
@@ -68,7 +68,7 @@ func (t *Term) warnUnknownPreferred(all []voters.Server) {
 		return found && s.Stays == ""
 	}), ",")
 	if names != "" && names != t.seen.unknownPreferred {
-		t.w.Log.Warn("--preferred-leaders names nodes that are no members, or have no vote", "names", names)
+		t.w.Log.Warn("--preferred-leaders names nodes that are not members, or have no vote", "names", names)
 	}
 	t.seen.unknownPreferred = names
 }

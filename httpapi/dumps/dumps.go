@@ -131,7 +131,7 @@ func scopesOfApplication(v state.View, name, expression string, refusal error) (
 			return nil, err
 		} else if !application {
 			return nil, command.Errorf(command.CodeAccessDenied, "%sAn application may dump its own replicas if rse_expression "+
-				"selects only its RSEs, but it is no application at %s. ", refusal.Error(), element.Name)
+				"selects only its RSEs, but it is not an application at %s. ", refusal.Error(), element.Name)
 		}
 	}
 	owned, err := account.Scopes(v, name)

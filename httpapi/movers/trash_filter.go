@@ -88,7 +88,7 @@ func (f *trashFilter) readParameters(v kv.View, req *edge.Request) (err error) {
 		for text := range strings.SplitSeq(list, ",") {
 			id, err := strconv.ParseUint(text, 10, 64)
 			if err != nil {
-				return command.Errorf(command.CodeInvalidValue, "'id' is a list of numbers with commas between them; '%.64s' is no id", text)
+				return command.Errorf(command.CodeInvalidValue, "'id' is a list of numbers with commas between them; '%.64s' is not an id", text)
 			}
 			f.ids = append(f.ids, id)
 		}

@@ -46,7 +46,7 @@ func (r *importReader) readDocument(document rucio.Object) error {
 		case "accounts":
 			err = r.readAccounts(document)
 		default:
-			err = command.Errorf(command.CodeInvalidObject, "this is no part of a document: its parts are rses, distances and accounts")
+			err = command.Errorf(command.CodeInvalidObject, "this is not a part of a document: its parts are rses, distances and accounts")
 		}
 		if err := r.mistakes.Add(err, key); err != nil {
 			return err

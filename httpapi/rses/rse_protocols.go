@@ -163,7 +163,7 @@ func protocolAddress(req *edge.Request) (hostname *string, port *int32, err erro
 	if text, found := req.Params.Get("port"); found {
 		n, err := strconv.ParseInt(text, 10, 32)
 		if err != nil {
-			return nil, nil, command.Errorf(command.CodeInvalidValue, "'%.64s' is no port", text)
+			return nil, nil, command.Errorf(command.CodeInvalidValue, "'%.64s' is not a port", text)
 		}
 		port = new(int32(n))
 	}
@@ -208,7 +208,7 @@ func portOf(body rucio.Object) (int32, error) {
 	if text, err := body.RequiredString("port"); err == nil {
 		port, err := strconv.ParseUint(text, 10, 16)
 		if err != nil {
-			return 0, command.Errorf(command.CodeInvalidObject, "'%.64s' is no port", text)
+			return 0, command.Errorf(command.CodeInvalidObject, "'%.64s' is not a port", text)
 		}
 		return int32(port), nil
 	}

@@ -23,7 +23,7 @@ func CheckBody(body []byte, maxKeys int) error {
 		return command.Errorf(command.CodeInvalidJSON, "the body is not valid UTF-8")
 	}
 	if hasLoneSurrogate(body) {
-		return command.Errorf(command.CodeInvalidJSON, "the body has half of a surrogate pair, which is no character")
+		return command.Errorf(command.CodeInvalidJSON, "the body has half of a surrogate pair, which is not a character")
 	}
 	return nil
 }

@@ -280,7 +280,7 @@ func checkChildType(item Object) error {
 		return nil
 	}
 	return command.Errorf(command.CodeInvalidObject,
-		"Problem validating dids: '%.40s' is no type of DIDs: the types are %s", t, strings.Join(didTypes, ", "))
+		"Problem validating dids: '%.40s' is not a DID type: the types are %s", t, strings.Join(didTypes, ", "))
 }
 
 func knownChildType(t string) bool { return t == "" || slices.Contains(didTypes, t) }
@@ -314,7 +314,7 @@ func readChildState(item Object) (uint32, error) {
 	state, known := command.ParseReplicaState(text)
 	if !known {
 		return 0, command.Errorf(command.CodeInvalidObject,
-			"Problem validating dids: '%.40s' is no state of replicas: the states are %s", text, strings.Join(stateLetters, ", "))
+			"Problem validating dids: '%.40s' is not a replica state: the states are %s", text, strings.Join(stateLetters, ", "))
 	}
 	return uint32(state), nil
 }

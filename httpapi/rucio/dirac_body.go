@@ -80,7 +80,7 @@ func newPathFile(item *Fields) (*command.NewFile, error) {
 	}
 	segments := strings.Split(f.Name, "/")
 	if len(segments) < 4 || segments[0] != "" || strings.Contains(f.Name, "//") || strings.HasSuffix(f.Name, "/") {
-		return nil, command.Errorf(command.CodeInvalidPath, "lfn '%.256s' is no path like /vo/scope/dataset/file", f.Name)
+		return nil, command.Errorf(command.CodeInvalidPath, "lfn '%.256s' is not a path like /vo/scope/dataset/file", f.Name)
 	}
 	f.Scope = scopeOfPath(f.Name)
 	if err := validateDID(f.Scope, f.Name); err != nil {

@@ -144,7 +144,7 @@ func (s *itemScanner) readField(i int, item *fileItem, key []byte) error {
 	case "bytes":
 		n, ok := s.readUint()
 		if !ok || n > did.MaxFileBytes {
-			return s.invalidItemError(i, "'bytes' is no whole number from 0 to 9223372036854775807")
+			return s.invalidItemError(i, "'bytes' is not a whole number from 0 to 9223372036854775807")
 		}
 		item.Bytes = n
 		item.given |= fieldBytes
@@ -269,7 +269,7 @@ func (s *itemScanner) typeField(i int) error {
 	}
 	b, err := s.readString()
 	if err == nil && !knownChildType(string(b)) {
-		err = s.invalidItemError(i, "'"+Abridge(b)+"' is no type of DIDs: the types are "+strings.Join(didTypes, ", "))
+		err = s.invalidItemError(i, "'"+Abridge(b)+"' is not a DID type: the types are "+strings.Join(didTypes, ", "))
 	}
 	return err
 }
@@ -280,7 +280,7 @@ func (s *itemScanner) versionField(i int, item *fileItem) error {
 	}
 	n, ok := s.readUint()
 	if !ok || n == 0 {
-		return s.invalidItemError(i, "'if_version' is no whole number from 1 on")
+		return s.invalidItemError(i, "'if_version' is not a positive whole number")
 	}
 	item.version = n
 	item.given |= fieldVersion
@@ -340,7 +340,7 @@ func (s *itemScanner) tombstoneField(i int, item *fileItem) error {
 	}
 	var text string
 	if json.Unmarshal(raw, &text) != nil {
-		return s.invalidItemError(i, "'tombstone' is no time")
+		return s.invalidItemError(i, "'tombstone' is not a time")
 	}
 	// A stored 0 means no tombstone, so a time at or before the Unix epoch is stored as 1 microsecond.
 	micros, err := ParseTime("tombstone", text)

@@ -60,7 +60,7 @@ func (w *ReplicaWrite) use(item *fileItem, used itemFields) {
 // filesAtRSE returns the required fields "rse" and "files".
 func filesAtRSE(fields *Fields) (rse string, files json.RawMessage, err error) {
 	if fields.Has("keep_copies") {
-		return "", nil, command.Errorf(command.CodeInvalidValue, "'keep_copies' is no key of the body: send DELETE /replicas?keep_copies=N")
+		return "", nil, command.Errorf(command.CodeInvalidValue, "'keep_copies' is not a key of the body: send DELETE /replicas?keep_copies=N")
 	}
 	if rse = fields.RequiredString("rse"); fields.Err != nil {
 		return "", nil, fields.Err

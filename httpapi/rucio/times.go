@@ -39,5 +39,5 @@ func ParseTime(key, text string) (int64, error) {
 			return t.UnixMicro(), nil
 		}
 	}
-	return 0, command.Errorf(command.CodeInvalidDate, "'%s': '%.64s' is no time of the form 2006-01-02T15:04:05", key, text)
+	return 0, command.Errorf(command.CodeInvalidDate, "'%s': '%.64s' is not a time of the form 2006-01-02T15:04:05", key, text)
 }

@@ -99,7 +99,7 @@ func newOptions(body *rucio.Fields) (*command.RuleOptions, error) {
 	}
 	if _, ok := rule.ParseID(o.Subscription); !ok && body.Has("subscription_id") {
 		return nil, command.Errorf(command.CodeInvalidObject,
-			"Problem validating rule: '%.64s' is no id of a subscription", o.Subscription)
+			"Problem validating rule: '%.64s' is not the id of a subscription", o.Subscription)
 	}
 	if o.Meta != "" {
 		o.Meta = quoteJSON(o.Meta) // as in Rucio, which stores the text as a JSON string
@@ -198,7 +198,7 @@ func readLetter(body *rucio.Fields, key string, letters map[string]byte) (byte, 
 	}
 	found, known := letters[value]
 	if !known {
-		return 0, command.Errorf(command.CodeInvalidObject, "Problem validating rule: '%.40s' is no %s", value, key)
+		return 0, command.Errorf(command.CodeInvalidObject, "Problem validating rule: '%.40s' is not a valid %s", value, key)
 	}
 	return found, nil
 }

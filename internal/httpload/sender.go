@@ -39,7 +39,7 @@ var errShort = errors.New("the answer has another number of lines")
 
 // errRefused is the error for a response that has a successful HTTP status, but fails the caller's own validation
 // (the callback Client.Check).
-var errRefused = errors.New("the answer is no success")
+var errRefused = errors.New("the answer is not a success")
 
 // sender sends the requests of one client to its target, and reuses its memory.
 type sender struct {

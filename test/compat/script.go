@@ -77,7 +77,7 @@ var stepSyntax = regexp.MustCompile(`^(?:(\w+) = )?(?:(await|vary) )?(?:as (\w+)
 func parseStep(step string) (parsedStep, error) {
 	m := stepSyntax.FindStringSubmatch(step)
 	if m == nil {
-		return parsedStep{}, fmt.Errorf("%q is no step", step)
+		return parsedStep{}, fmt.Errorf("%q is not a step", step)
 	}
 	return parsedStep{m[1], m[2], m[3], m[4], m[5], m[6], m[7]}, nil
 }

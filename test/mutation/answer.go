@@ -22,7 +22,7 @@ func (m *mutated) check(got *reply) error {
 	case strings.HasPrefix(got.header.Get("Content-Type"), "application/x-json-stream"):
 		for line := range bytes.Lines(got.body) {
 			if !json.Valid(line) {
-				return fmt.Errorf("a line is no JSON: %.300q", line)
+				return fmt.Errorf("a line is not JSON: %.300q", line)
 			}
 		}
 	}
@@ -46,7 +46,7 @@ func (m *mutated) mayFail(got *reply) bool {
 func checkError(got *reply) error {
 	var body struct{ ExceptionClass, ExceptionMessage string }
 	if err := json.Unmarshal(got.body, &body); err != nil {
-		return fmt.Errorf("an error that is no JSON: %d %.300q", got.status, got.body)
+		return fmt.Errorf("an error that is not JSON: %d %.300q", got.status, got.body)
 	}
 	class := got.header.Get("ExceptionClass")
 	if body.ExceptionClass == "" || body.ExceptionMessage == "" || class != body.ExceptionClass {

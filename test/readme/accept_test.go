@@ -78,7 +78,7 @@ leave sub/c: it has no other good copy; ...
 exit 21
 a:A
 $ try nothing $accept typo; try accept add data lab:all b
-dapple: nothing was changed, because "typo" is no changed or missing file of the folder
+dapple: nothing was changed, because "typo" is not a changed or missing file of the folder
 exit ...
 dapple: --yes and further paths go with --accept
 exit 2

@@ -295,9 +295,9 @@ func TestCursorsThatDoNotFit(t *testing.T) {
 	}{
 		"another list":     {list{"GET", "/scopes", nil, true}, url.Values{"after": {next}}, "another request"},
 		"another filter":   {list{"GET", "/accounts?account=r*", nil, true}, url.Values{"after": {next}}, "another request"},
-		"garbage":          {accounts, url.Values{"after": {"no cursor!"}}, "no cursor"},
+		"garbage":          {accounts, url.Values{"after": {"no cursor!"}}, "not a cursor"},
 		"cut":              {accounts, url.Values{"after": {next[:len(next)/2]}}, ""},
-		"empty":            {accounts, url.Values{"after": {""}}, "no cursor"},
+		"empty":            {accounts, url.Values{"after": {""}}, "not a cursor"},
 		"no number":        {accounts, url.Values{"limit": {"many"}}, "1 to 10000"},
 		"none":             {accounts, url.Values{"page_size": {"0"}}, "1 to 10000"},
 		"too many":         {accounts, url.Values{"page_size": {"10001"}}, "1 to 10000"},

@@ -67,7 +67,7 @@ func (d *differences) keepOnly(below string, paths []string) error {
 		delete(named, f.Path)
 	}
 	for one := range named {
-		return cli.WithCode(cli.ExitNotFound, fmt.Errorf("nothing was changed, because %q is no changed or missing file of the folder", one))
+		return cli.WithCode(cli.ExitNotFound, fmt.Errorf("nothing was changed, because %q is not a changed or missing file of the folder", one))
 	}
 	return nil
 }

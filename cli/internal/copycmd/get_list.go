@@ -157,7 +157,7 @@ func targetPath(name string) (string, error) {
 	}
 	clean := path.Clean("/" + name)[1:]
 	if _, err := filepath.Localize(clean); err != nil {
-		return "", errors.New("it is not downloaded, because its name is no path on this system")
+		return "", errors.New("it is not downloaded, because its name is not a valid path on this system")
 	}
 	return clean, nil
 }

@@ -76,7 +76,7 @@ func (r *run) findFolder(ctx context.Context, arguments []string) (paths []strin
 		return nil, err
 	}
 	if attributes[locations.InPlace] != true {
-		return nil, cli.WithCode(cli.ExitConflict, fmt.Errorf("the RSE %s is no catalogued folder: movers delete its files once no rule keeps them", r.place.Name))
+		return nil, cli.WithCode(cli.ExitConflict, fmt.Errorf("the RSE %s is not a catalogued folder: movers delete its files once no rule keeps them", r.place.Name))
 	}
 	return paths, r.place.CheckMounted(ctx, r.API)
 }

@@ -237,7 +237,7 @@ func (p *Plan) checkGone(old *client.Replicas, rse string) error {
 	}
 	i := slices.IndexFunc(old.RSEs[rse], func(pfn string) bool { return marker.LocalPath(pfn) != "" })
 	if i < 0 {
-		return fmt.Errorf("%s is no local folder", rse)
+		return fmt.Errorf("%s is not a local folder", rse)
 	}
 	path := marker.LocalPath(old.RSEs[rse][i])
 	switch info, err := os.Lstat(path); {

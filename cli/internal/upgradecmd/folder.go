@@ -25,7 +25,7 @@ import (
 // them to a scratch copy of the state.
 func planOfFolder(ctx context.Context, dir string) (plan upgrade.Plan, err error) {
 	if _, err := os.Stat(filepath.Join(dir, raftlog.FileName)); err != nil {
-		return plan, fmt.Errorf("%s is no data folder of a node: %w", dir, err)
+		return plan, fmt.Errorf("%s is not the data folder of a node: %w", dir, err)
 	}
 	log, err := raftlog.OpenStopped(dir) // its lock keeps a node from starting meanwhile
 	if err != nil {

@@ -123,7 +123,7 @@ func readMeta(r io.ReaderAt, id uint64, offset, size int64) (meta, error) {
 	}
 	switch {
 	case order.Uint64(b[:]) != id || order.Uint16(b[8:]) != metaPage:
-		return meta{}, newDamageError("page %d is no meta page", id)
+		return meta{}, newDamageError("page %d is not a meta page", id)
 	case order.Uint32(m) != metaMagic || order.Uint32(m[4:]) != metaVersion || order.Uint64(m[sumOffset:]) != sum.Sum64():
 		return meta{}, newDamageError("checksum of meta page %d", id)
 	case read.pageSize < minPageSize || read.pageSize > maxPageSize || read.pageSize&(read.pageSize-1) != 0:
@@ -257,14 +257,14 @@ func (f *file) verifyBucket(id uint64, name, value []byte) error {
 	}
 	inline := value[bucketBytes:]
 	if len(inline) < headerBytes || order.Uint16(inline[8:]) != leafPage {
-		return newDamageError("a bucket in page %d is no page", id)
+		return newDamageError("a bucket in page %d is not a page", id)
 	}
 	count := int(order.Uint16(inline[10:]))
 	// Reject nested buckets. bbolt never nests one in an inline bucket, and verifying them could double the
 	// work at each level.
 	for i := range count {
 		if at := headerBytes + i*elementBytes; at+elementBytes > len(inline) || order.Uint32(inline[at:])&bucketEntry != 0 {
-			return newDamageError("element %d of a bucket in page %d is no value", i, id)
+			return newDamageError("element %d of a bucket in page %d is not a value", i, id)
 		}
 	}
 	return f.verifyElements(id, inline, leafPage, count, nil, nil)

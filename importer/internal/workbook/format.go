@@ -110,7 +110,7 @@ func (b *Book) numberCell(stored, style string) (Cell, error) {
 	// Format the number with the fewest digits: a workbook may store 0.1 as 0.10000000000000001.
 	shortest, notFinite := json.Marshal(n)
 	if err != nil || notFinite != nil {
-		return invalidCell("%.40q is no number", stored), nil
+		return invalidCell("%.40q is not a number", stored), nil
 	}
 	var f format
 	if index, err := strconv.Atoi(style); err == nil && index >= 0 && index < len(b.formats) {

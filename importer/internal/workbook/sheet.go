@@ -190,7 +190,7 @@ func (r *sheetReader) addMerge(cells string) error {
 	_, last := parseReference(to)
 	switch {
 	case column == 0 || first == 0:
-		return fmt.Errorf("%.40q is no range of cells", cells)
+		return fmt.Errorf("%.40q is not a range of cells", cells)
 	case len(r.found) == maxMerges:
 		return fmt.Errorf("the sheet has more than %d merged cells", maxMerges)
 	case last > first:

@@ -85,7 +85,7 @@ func TestTypesOfCells(t *testing.T) {
 	book.Settings = `<calcPr fullCalcOnLoad="1"/>`
 	for cell, cause := range map[string]string{
 		`<c><f>1+1</f><v/></c>`: "no result", `<c t="str"><f>A9</f></c>`: "no result", `<c><f>1+1</f><v>0</v></c>`: "no result",
-		`<c t="e"><v>#N/A</v></c>`: "#N/A", xlsx.Number("NaN", 0): "no number", xlsx.Number("1,5", 0): "no number",
+		`<c t="e"><v>#N/A</v></c>`: "#N/A", xlsx.Number("NaN", 0): "not a number", xlsx.Number("1,5", 0): "not a number",
 		xlsx.Number("60", 1): "no day", xlsx.Number("1e300", 1): "no day",
 	} {
 		got := readCell(t, book, cell)
@@ -156,7 +156,7 @@ func TestBrokenAndCostlyWorkbooksGiveNoRow(t *testing.T) {
 		"next row has":          {Sheets: []string{`<sheetData><row r="2"/><row r="2"/></sheetData>`}},
 		"outside a row":         {Sheets: []string{`<sheetData><c><v>1</v></c></sheetData>`}},
 		"contains another row":  after("<row/>"),
-		"no range":              {Sheets: []string{`<mergeCell ref="x"/>`}},
+		"not a range":           {Sheets: []string{`<mergeCell ref="x"/>`}},
 		"no sheets":             {},
 		"more than 1000 sheets": {Sheets: make([]string, maxSheets+1)},
 		"unexpected EOF":        with("xl/worksheets/S1.xml", "<worksheet><sheetData>"),

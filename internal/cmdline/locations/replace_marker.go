@@ -91,7 +91,7 @@ func (m Marking) replaceMarker(ctx context.Context, api *client.Client, s *marke
 		if err := reportSuspects(ctx, api, name, edited); err != nil {
 			return err
 		}
-		say(fmt.Sprintf("%d files have another size, and are no good copies; if they were edited, run dapple add with --accept", len(edited)))
+		say(fmt.Sprintf("%d files have another size, and are not good copies; if they were edited, run dapple add with --accept", len(edited)))
 	}
 	id, err := filetree.Ask(s.Location(), func() (string, error) { return s.Replace(ctx) })
 	if err == nil {

@@ -37,7 +37,7 @@ func (p Patterns) Check() error {
 		_, err := path.Match(pattern, "")
 		switch {
 		case err != nil:
-			return fmt.Errorf(`--exclude %q is no valid pattern: put \ before a [ or \ that is part of a name`, pattern)
+			return fmt.Errorf(`--exclude %q is not a valid pattern: put \ before a [ or \ that is part of a name`, pattern)
 		case strings.Contains(pattern, "**"):
 			return fmt.Errorf("--exclude %q: ** is not supported; a pattern without a slash, such as '*.tmp', matches at any depth", pattern)
 		case path.Clean("/"+pattern) == "/" || slices.Contains(strings.Split(pattern, "/"), ".."):

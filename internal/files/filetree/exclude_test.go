@@ -28,7 +28,7 @@ func TestWalkLeavesOutWhatIsNotData(t *testing.T) {
 }
 
 func TestPatternsThatCannotWorkAreRefused(t *testing.T) {
-	for pattern, cause := range map[string]string{"a[": "no valid", "**/tmp": "not supported", "": "nothing", "./": "nothing", "../x": "nothing"} {
+	for pattern, cause := range map[string]string{"a[": "not a valid", "**/tmp": "not supported", "": "nothing", "./": "nothing", "../x": "nothing"} {
 		require.ErrorContains(t, Patterns{pattern}.Check(), cause, pattern)
 	}
 }

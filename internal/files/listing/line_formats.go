@@ -98,7 +98,7 @@ var (
 func checkColumns(e *Entry, group func(string) string) {
 	if at := strings.TrimSpace(group("time")); !IsUnknown(at) {
 		if !anyTime.MatchString(at) {
-			e.Doubt = "the third column is no time"
+			e.Doubt = "the third column is not a time"
 		}
 		isTime := anyTime.MatchString(at) && onlyTime.MatchString(at)
 		e.PathIsChecksum = !isTime && onlyChecksum.MatchString(e.Path) && !decimalName.MatchString(e.Path)

@@ -47,8 +47,8 @@ func TestForms(t *testing.T) {
 		{Path: "a", SHA256: md5 + md5, CalledSHA256: true}: {
 			"SHA256 (a) = " + md5 + md5, "SHA2-256(a)= " + md5 + md5 + " ", `{"Path":"a","Hashes":{"sha256":"` + md5 + md5 + `"}}`,
 		},
-		{Path: "a,b", Bytes: 7, Sized: true, MD5: md5}:                                                 {"%%%% HASHDEEP-1.0\n%%%% size,md5,tiger,filename\n## \n7," + md5 + ",00,a,b\n"},
-		{Path: md5, Bytes: 7, Sized: true, Doubt: "the third column is no time", PathIsChecksum: true}: {md5 + "\t7\ta"},
+		{Path: "a,b", Bytes: 7, Sized: true, MD5: md5}:                                                    {"%%%% HASHDEEP-1.0\n%%%% size,md5,tiger,filename\n## \n7," + md5 + ",00,a,b\n"},
+		{Path: md5, Bytes: 7, Sized: true, Doubt: "the third column is not a time", PathIsChecksum: true}: {md5 + "\t7\ta"},
 		{Path: "é"}:                   {"<?xml version=\"1.0\" encoding=\"ISO-8859-1\"?><dump><entry name=\"\xe9\"/></dump>"},
 		{Path: "2024 report.txt"}:     {"2024 report.txt"},
 		{Path: "[draft] {notes}.txt"}: {"[draft] {notes}.txt"},

@@ -14,15 +14,15 @@ import (
 	"github.com/dapple-catalogue/dapple/transport"
 )
 
-// historian is a state machine that can compare its applied entries with those of another node.
-type historian interface {
+// Historian is a state machine that can compare its applied entries with those of another node.
+type Historian interface {
 	History() []byte
 	ForkFrom(history []byte) (index uint64, found bool)
 }
 
 // History describes the entries that this node has applied, for ForkFrom at another node.
 func (c *Core) History() []byte {
-	if machine, ok := c.Config.Machine.(historian); ok {
+	if machine, ok := c.Config.Machine.(Historian); ok {
 		return machine.History()
 	}
 	return nil
@@ -32,7 +32,7 @@ func (c *Core) History() []byte {
 // index. If so, it returns the index from which they differ. Applied entries are committed, so neither lag nor an
 // uncommitted tail is a fork.
 func (c *Core) ForkFrom(history []byte) (index uint64, found bool) {
-	if machine, ok := c.Config.Machine.(historian); ok {
+	if machine, ok := c.Config.Machine.(Historian); ok {
 		return machine.ForkFrom(history)
 	}
 	return 0, false

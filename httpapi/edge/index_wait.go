@@ -5,6 +5,7 @@ import (
 	"net/http"
 
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/httpapi/state"
 )
 
 // WaitApplied waits until this node has applied the Raft log up to index, for at most the timeout Limits.Wait. It
@@ -70,15 +71,9 @@ func (req *Request) awaitIndex(ctx context.Context, index uint64) error {
 	return err
 }
 
-// stallable is an optional extension of state.Freshness, for a node that notices a stall of its disk.
-type stallable interface {
-	CheckStall() error
-	AwaitUnlessStalled(ctx context.Context, index uint64) error
-}
-
 // AwaitUnlessStalled waits until this node has applied index. It fails if ctx ends, or as soon as CheckStall would.
 func (n *Node) AwaitUnlessStalled(ctx context.Context, index uint64) error {
-	if member, ok := n.freshness.(stallable); ok {
+	if member, ok := n.freshness.(state.StallDetector); ok {
 		return member.AwaitUnlessStalled(ctx, index)
 	}
 	return n.reader.WaitApplied(ctx, index)
@@ -86,7 +81,7 @@ func (n *Node) AwaitUnlessStalled(ctx context.Context, index uint64) error {
 
 // CheckStall returns an error while this node applies nothing because its disk has stalled, and another node leads.
 func (n *Node) CheckStall() error {
-	if member, ok := n.freshness.(stallable); ok {
+	if member, ok := n.freshness.(state.StallDetector); ok {
 		return member.CheckStall()
 	}
 	return nil

@@ -81,6 +81,14 @@ type Member interface {
 	ReportReads(state string)
 }
 
+// StallDetector is an optional extension of Freshness, for a node that notices a stall of its disk.
+type StallDetector interface {
+	// CheckStall returns an error while this node applies nothing because its disk has stalled.
+	CheckStall() error
+	// AwaitUnlessStalled waits until this node has applied index. It fails as soon as CheckStall would.
+	AwaitUnlessStalled(ctx context.Context, index uint64) error
+}
+
 // Clock provides the time that the cluster agrees on. It is optional: the API uses it if its implementation of the
 // interface Freshness also implements Clock, and otherwise uses the node's own clock.
 type Clock interface {

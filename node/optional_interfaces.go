@@ -1,0 +1,14 @@
+package node
+
+import (
+	"github.com/dapple-catalogue/dapple/cluster"
+	"github.com/dapple-catalogue/dapple/httpapi/state"
+)
+
+// The cluster and the API look for these interfaces at run time. If a type lost one of their methods,
+// the checks of history, stalls and clocks would stop without an error.
+var (
+	_ cluster.Historian   = machine{}
+	_ state.StallDetector = (*cluster.Node)(nil)
+	_ state.Clock         = (*cluster.Node)(nil)
+)

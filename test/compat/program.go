@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"github.com/dapple-catalogue/dapple/internal/testkit/environ"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 //go:embed testdata/*/offers.txt
@@ -36,21 +37,46 @@ func Releases() (commits []string) {
 // Each build takes about a minute of processor time. The tests of what a release has recorded run all the same.
 const SkipVariable = "DAPPLE_SKIP_RELEASES"
 
-// IsSkipped reports whether SkipVariable lists a commit.
-func IsSkipped(commit string) bool {
-	return slices.Contains(strings.Split(os.Getenv(SkipVariable), ","), commit)
+// IsSkipped reports whether the tests do without the program of a release: if SkipVariable lists its commit, or if
+// the git history is missing, as in a source archive. At full size, a missing history fails the tests instead.
+func IsSkipped(commit string) bool { return skipReason(commit) != "" }
+
+func skipReason(commit string) string {
+	if slices.Contains(strings.Split(os.Getenv(SkipVariable), ","), commit) {
+		return SkipVariable + " lists " + commit
+	}
+	if testrun.Long() {
+		return ""
+	}
+
+	if err := checkCommit(context.Background(), commit); err != nil {
+		return err.Error()
+	}
+
+	return ""
 }
 
-// ProgramOf returns the program of a release for a test. It skips the test if SkipVariable lists the release.
+// checkCommit returns an error if git does not have a commit.
+func checkCommit(ctx context.Context, commit string) error {
+	if _, err := output(exec.CommandContext(ctx, "git", "cat-file", "-e", commit+"^{commit}")); err != nil {
+		return fmt.Errorf("commit %s is not here: a source archive or a shallow clone lacks the git history", commit)
+	}
+
+	return nil
+}
+
+// ProgramOf returns the program of a release for a test. It skips the test if IsSkipped reports the release.
 func ProgramOf(t *testing.T, commit string) string {
 	t.Helper()
-	if IsSkipped(commit) {
-		t.Skipf("%s lists %s", SkipVariable, commit)
+	if reason := skipReason(commit); reason != "" {
+		t.Skip(reason)
 	}
+
 	_, program, err := Release(t.Context(), commit)
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	return program
 }
 
@@ -111,13 +137,15 @@ const withoutInlining = "-gcflags=github.com/dapple-catalogue/dapple/...=-l -dwa
 
 // build unpacks a commit into a folder, and builds its program there.
 func build(ctx context.Context, commit, dir string) error {
+	if err := checkCommit(ctx, commit); err != nil {
+		return err
+	}
+
 	const unpack = `git -C "$(git rev-parse --show-toplevel)" archive "$0" | tar -x -C "$1"`
 	if _, err := output(exec.CommandContext(ctx, "sh", "-c", unpack, commit, dir)); err != nil {
 		return err
 	}
-	if _, err := os.Stat(filepath.Join(dir, "go.mod")); err != nil {
-		return fmt.Errorf("commit %s is not here; a shallow clone lacks the history: %w", commit, err)
-	}
+
 	cmd := exec.CommandContext(ctx, "go", "build", "-trimpath", "-buildvcs=false", withoutInlining, "-ldflags=-s -w", "-o", releaseProgram, "./cmd/dapple")
 	cmd.Dir = dir
 	_, err := output(cmd)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testproxy"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/test/compat"
 )
 
@@ -32,7 +33,8 @@ func TestHistoryAcrossLeaderKills(t *testing.T) {
 		t.Run(fmt.Sprintf("%d nodes, %d of 0.7.0", kind.nodes, kind.earlier), func(t *testing.T) {
 			c := newCluster(t, kind.nodes)
 			for _, p := range c.nodes[:kind.earlier] {
-				p.program, p.extra = compat.ProgramOf(t, "3c958973"), []string{"--min-free-disk", "0"}
+				p.extra = []string{"--min-free-disk", "0"}
+				p.runReleaseIfBuilt("3c958973")
 			}
 			c.failLeaders(min(each, *historyKills-i*each), killUntilRepair)
 		})
@@ -54,11 +56,22 @@ func TestHistoryAcrossSilentLeaders(t *testing.T) {
 		t.Run(fmt.Sprintf("%s, %d nodes, %d of 0.8.0", fault.name, kind.nodes, kind.earlier), func(t *testing.T) {
 			c, fail := fault.prepare(t, kind.nodes)
 			for _, p := range c.nodes[:kind.earlier] {
-				p.program = compat.ProgramOf(t, "e597a4f4")
+				p.runReleaseIfBuilt("e597a4f4")
 			}
 			c.failLeaders(min(each, *silentLeaders-i*each), fail)
 		})
 	}
+}
+
+// runReleaseIfBuilt lets a node run a release if this run of the tests builds that release. Otherwise the node keeps
+// today's program, so that the test's faults happen all the same.
+func (p *process) runReleaseIfBuilt(commit string) {
+	if !testrun.Long() || compat.IsSkipped(commit) {
+		p.t.Logf("%s runs today's program instead of %s", p.name, commit)
+		return
+	}
+
+	p.program = compat.ProgramOf(p.t, commit)
 }
 
 // leaderFault makes a leader fail until repair is called.

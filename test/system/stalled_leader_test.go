@@ -17,10 +17,9 @@ import (
 
 	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/node"
-	"github.com/dapple-catalogue/dapple/test/compat"
 )
 
-var historyStalls = flag.Int("stalls", 3, "number of stalls of TestHistoryAcrossStalls")
+var historyStalls = flag.Int("stalls", stallScenes, "number of stalls of TestHistoryAcrossStalls")
 
 // A leader whose log hangs forwards its clients' writes, and refuses the requests that would wait for its disk. No
 // timeout could end their wait.
@@ -89,7 +88,7 @@ func TestHistoryAcrossStalls(t *testing.T) {
 			s := &stallingCluster{freeze: map[*process]func(){}, thaw: map[*process]func(){}}
 			s.cluster, s.cutOff = cutOffHosts(t, kind.nodes)
 			for _, p := range s.nodes[:kind.earlier] {
-				p.program = compat.ProgramOf(t, "79abfedb")
+				p.runReleaseIfBuilt("79abfedb")
 			}
 			for _, p := range s.nodes {
 				s.freeze[p], s.thaw[p] = p.freezable()

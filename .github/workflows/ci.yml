@@ -38,6 +38,12 @@ jobs:
           check-latest: true
       - name: let git work in a folder of another user
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - name: let child cgroups have a memory limit
+        if: matrix.group == 'release'
+        run: | # only a cgroup without processes can hand a controller down
+          mkdir /sys/fs/cgroup/job
+          for pid in $(cat /sys/fs/cgroup/cgroup.procs); do echo "$pid" >/sys/fs/cgroup/job/cgroup.procs || true; done
+          echo +memory >/sys/fs/cgroup/cgroup.subtree_control
       - run: bash .ci/run ${{ matrix.group }}
 
   containers:

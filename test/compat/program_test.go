@@ -30,13 +30,14 @@ func TestGoProgramsOfReleases(t *testing.T) {
 	require.NoError(t, err)
 	module, rest, _ := strings.Cut(strings.TrimPrefix(string(manifest), "module "), "\n")
 	for _, release := range Releases() {
+		source, err := os.ReadFile(filepath.Join("testdata", release, "program.go.txt"))
+		if os.IsNotExist(err) { // only some releases have a program
+			continue
+		}
+		require.NoError(t, err)
+
 		t.Run(release, func(t *testing.T) {
 			t.Parallel()
-			source, err := os.ReadFile(filepath.Join("testdata", release, "program.go.txt"))
-			if os.IsNotExist(err) {
-				t.Skip("there is none for it")
-			}
-			require.NoError(t, err)
 			imported := module
 			if strings.Contains(string(source), `"`+formerModule+`/client"`) {
 				imported = formerModule

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 var (
@@ -37,9 +39,7 @@ func TestSpareNode(t *testing.T) { runSeeds(t, "-spare") }
 func runSeeds(t *testing.T, flags ...string) {
 	t.Helper()
 	test := t.Name()
-	if testing.Short() {
-		t.Skip("takes minutes with the race detector")
-	}
+	testrun.Slow(t)
 	first := *seedFlag
 	if first == 0 {
 		first = uint64(time.Now().UnixMicro())

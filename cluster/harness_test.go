@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
-	"os"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -18,6 +17,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/voters"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/testkit/ports"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testlog"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/transport/transporttest"
 )
@@ -37,6 +37,7 @@ type fleet struct {
 	names []string
 	tweak func(*Config)
 	wide  *wideNetwork // takes the place of the ports and of net, if set
+	log   testlog.Buffer
 }
 
 type member struct {
@@ -55,6 +56,9 @@ func newFleet(t testing.TB, names ...string) *fleet {
 	t.Cleanup(func() {
 		for _, m := range f.nodes {
 			f.close(m)
+		}
+		if t.Failed() {
+			t.Logf("the log of the nodes:\n%s", &f.log)
 		}
 	})
 	return f
@@ -102,9 +106,7 @@ func (f *fleet) config(name string) Config {
 		},
 		Limits: core.Limits{MinFreeDisk: -1}, // the disk of the machine is no matter of the tests
 	}
-	if os.Getenv("DAPPLE_TEST_LOG") != "" {
-		cfg.Logger = slog.New(slog.NewTextHandler(os.Stderr, nil)).With("node", name)
-	}
+	cfg.Logger = slog.New(slog.NewTextHandler(&f.log, nil)).With("node", name)
 	if f.wide != nil {
 		cfg.Hook, cfg.Listener = f.wide, f.wide.listen(cfg.ClusterAddr)
 	}

@@ -211,20 +211,23 @@ func TestStuckLeaderGivesWay(t *testing.T) {
 // A leader whose state machine hangs does not answer clients, so another node takes over.
 func TestLeaderWhoseMachineHangsGivesWay(t *testing.T) {
 	t.Parallel()
-	f := newFleet(t, "a", "b", "c")
-	f.tweak = func(c *Config) { c.ApplyLimit = time.Second }
-	f.startAll()
-	f.voters(3)
-	hung := f.leader()
-	goOn := sync.OnceFunc(f.nodes[hung].machine.hold())
-	defer goOn()
-	_, err := proposeFor(f.nodes[hung], 100*time.Millisecond, "x")
-	require.Error(t, err)
-	others := f.followers()
-	eventually(t, func() bool { return f.nodes[others[0]].core.IsLeader() || f.nodes[others[1]].core.IsLeader() }, "no other node leads")
-	f.add(others[0], "after")
-	goOn()
-	f.counted(hung, "after", 1)
+	simulate(t, func(t *testing.T) {
+		f := newFleet(t, "a", "b", "c")
+		f.wide = &wideNetwork{roundTrip: time.Millisecond}
+		f.tweak = func(c *Config) { c.ApplyLimit = time.Second }
+		f.startAll()
+		f.voters(3)
+		hung := f.leader()
+		goOn := sync.OnceFunc(f.nodes[hung].machine.hold())
+		defer goOn()
+		_, err := proposeFor(f.nodes[hung], 100*time.Millisecond, "x")
+		require.Error(t, err)
+		others := f.followers()
+		eventually(t, func() bool { return f.nodes[others[0]].core.IsLeader() || f.nodes[others[1]].core.IsLeader() }, "no other node leads")
+		f.add(others[0], "after")
+		goOn()
+		f.counted(hung, "after", 1)
+	})
 }
 
 // A write of the log that hangs for long ends the node: it would never answer again.

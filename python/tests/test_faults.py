@@ -1,8 +1,11 @@
 """One client, shared by threads and processes, while real nodes fail."""
 
+import faulthandler
 import itertools
 import multiprocessing
 import pickle
+import signal
+import sys
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -101,6 +104,10 @@ def test_majority_is_lost(cluster, app, scope):
 @https
 def test_fork_while_threads_write(cluster, app, scope):
     def child(number):
+        # A child that hangs prints its stacks, and dies.
+        signal.signal(signal.SIGALRM, signal.SIG_DFL)
+        faulthandler.register(signal.SIGALRM, sys.__stderr__, chain=True)
+        signal.alarm(PATIENCE // 2)
         for name in (f"child{number}-{i}" for i in range(20)):
             assert add_dataset(app, scope, name) == "done"
             assert app.request("GET", f"/dids/{scope}/{name}").data["name"] == name

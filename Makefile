@@ -18,10 +18,13 @@ PER_PROCESSOR = 2
 GO_TEST = . scripts/go-env && GOGC=$${GOGC:-400} go test -p $$(($(PER_PROCESSOR) * $$(nproc 2>/dev/null || echo 2))) -timeout 30m
 SHORT = $(if $(DAPPLE_LONG),,-short)
 UNIT_PACKAGES = $$(go list ./... | grep -v /dapple/test/) ./test/conformance ./test/house
+# All tests of these packages are slow, so a short run does not link them.
+SLOW_PACKAGES = balancer|browser|migration|monitoring|openapi|sites|world
+PACKAGES = $(if $(SHORT),$$(go list ./... | grep -vE '/dapple/test/($(SLOW_PACKAGES))$$'),./...)
 OTHER_PACKAGES = $$(go list ./test/... | grep -vE '/test/(conformance|house)$$')
 
 test: ## run the short tests, with a real cluster that loses its leader (TEST has more flags; DAPPLE_LONG=1 runs all at full size)
-	$(GO_TEST) $(SHORT) $(TEST) ./...
+	$(GO_TEST) $(SHORT) $(TEST) $(PACKAGES)
 
 test-unit:
 	$(GO_TEST) $(SHORT) $(TEST) $(UNIT_PACKAGES)

@@ -42,7 +42,7 @@ func (o overview) Vitals(m client.Member) []vital {
 
 	logSync := vital{Label: "Log sync", IsNumber: true}
 	if m.LogSyncSeconds != nil {
-		logSync.Text = fmt.Sprintf("%.1f ms", *m.LogSyncSeconds*1000)
+		logSync.Text = formatMilliseconds(*m.LogSyncSeconds * 1000)
 	}
 	if o.hasWarning(m.Name, warningSlowDisk) {
 		logSync.Class = "text-amber"
@@ -57,6 +57,13 @@ func (o overview) Vitals(m client.Member) []vital {
 	return cells
 }
 
+func formatMilliseconds(ms float64) string {
+	if ms < 10 {
+		return fmt.Sprintf("%.1f ms", ms)
+	}
+	return fmt.Sprintf("%.0f ms", ms)
+}
+
 func certificateVital(m client.Member) vital {
 	const label = "Certificate ends"
 	end := m.CertificateEnd()
@@ -66,7 +73,7 @@ func certificateVital(m client.Member) vital {
 	case end.IsZero():
 		return vital{Label: "Certificate", Text: "none", Class: "soft"}
 	case end.Unix() == 0:
-		return vital{Label: "Certificate", Text: "cannot be used", Class: "text-red"}
+		return vital{Label: "Certificate", Text: "unusable", Class: "text-red"}
 	case left <= 0:
 		return vital{Label: "Certificate", Text: "expired", Class: "text-red"}
 	case left < certificateWarning:

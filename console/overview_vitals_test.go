@@ -39,7 +39,7 @@ func TestOverviewKnowsEveryMember(t *testing.T) {
 	}
 	require.Equal(t, [][]string{
 		{"2 h|", "76 GB|", "1.2 ms|", "in 5 days|text-amber"},
-		{"5 s|", "3.0 MB|", "300.0 ms|text-amber", "in 30 days|"},
+		{"5 s|", "3.0 MB|", "300 ms|text-amber", "in 30 days|"},
 		{"unknown|soft", "unknown|soft", "unknown|soft", "unknown|soft"},
 	}, rows)
 	require.Equal(t, &freeDisk{Node: "n2", Free: 3e6, IsLeast: true}, o.FullestDisk())

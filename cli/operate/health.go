@@ -28,7 +28,7 @@ type healthCmd struct {
 func (h *healthCmd) Run(ctx context.Context, s *cli.Streams) error {
 	s = h.Text(s)
 	if len(h.URL) == 0 {
-		return cli.WithCode(cli.ExitUsage, errors.New("--url or DAPPLE_URL is empty: name at least one node"))
+		return errors.New("--url or DAPPLE_URL is empty: name at least one node")
 	}
 
 	web, err := h.httpClient()

@@ -127,5 +127,5 @@ func TestHealthOfSeveralNodes(t *testing.T) {
 	}}, result)
 
 	t.Setenv("DAPPLE_URL", "")
-	require.Empty(t, health(exitUsage), "an empty list is not healthy")
+	require.Empty(t, health(exitFailure), "an empty list is not healthy")
 }

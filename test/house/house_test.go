@@ -85,6 +85,7 @@ var imports = map[string][]string{
 
 	"cluster/internal/clock":        {},
 	"cluster/internal/addressbook":  {},
+	"cluster/internal/vitals":       {},
 	"internal/catalogue/storedpath": {"internal/catalogue/trash", "catalogue/kv", "catalogue/names", "catalogue/account", "catalogue/rse", "catalogue/did", "command"},
 	"internal/catalogue/rangetime":  {"catalogue/did", "internal/text/units"},
 	"internal/catalogue/storedtext": {"command"},
@@ -107,7 +108,7 @@ var imports = map[string][]string{
 	"cluster/admission":   {"transport", "command"},
 	"cluster/alarm":       {},
 	"cluster/discovery":   {},
-	"cluster/health":      {"cluster/alarm", "internal/files/diskspace"},
+	"cluster/health":      {"cluster/alarm", "cluster/internal/vitals", "internal/files/diskspace"},
 	"cluster/logging":     {},
 	"cluster/overload":    {},
 	"cluster/replication": {"transport", "internal/process/timing"},
@@ -116,7 +117,7 @@ var imports = map[string][]string{
 	"cluster/nodefile":    {"cluster/raftlog", "cluster/replication", "transport", "internal/process/halt"},
 	"cluster/recovery":    {"cluster/internal/clock", "cluster/nodefile", "cluster/raftlog", "cluster/replication", "internal/process/halt"},
 	"cluster/core": {
-		"internal/diagnosis", "cluster/internal/addressbook",
+		"internal/diagnosis", "cluster/internal/addressbook", "cluster/internal/vitals",
 		"cluster/alarm", "cluster/health", "cluster/logging", "cluster/nodefile", "cluster/raftlog", "cluster/replication",
 		"cluster/voters", "transport", "command", "internal/process/halt", "internal/process/settings",
 	},
@@ -138,7 +139,7 @@ var imports = map[string][]string{
 		"cluster/logging", "cluster/nodefile", "cluster/replication", "cluster/voters", "transport", "command",
 	},
 	"cluster": {
-		"internal/diagnosis", "cluster/internal/clock", "cluster/raftlog",
+		"internal/diagnosis", "cluster/internal/clock", "cluster/internal/vitals", "cluster/raftlog", "internal/process/timing",
 		"cluster/core", "cluster/join", "cluster/watch", "cluster/read", "cluster/write", "cluster/members", "cluster/alarm",
 		"cluster/health", "cluster/voters", "transport", "command",
 	},

@@ -62,6 +62,9 @@ func (c *Command) acceptDifferences(ctx context.Context, s *cli.Streams, r *run)
 		err = removal.Refusal("a part of the folder cannot be read")
 	}
 	if err == nil {
+		err = a.resumeReplacements(ctx, found)
+	}
+	if err == nil {
 		err = found.keepOnly(r.below, c.Paths)
 	}
 	if err == nil {

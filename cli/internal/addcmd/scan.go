@@ -73,6 +73,8 @@ type file struct {
 	Available, InDataset bool
 	// Awaited is set if the replica is still COPYING or UNAVAILABLE.
 	Awaited bool
+	// BeingDeleted is set if a mover has begun to delete the replica, or has failed to.
+	BeingDeleted bool
 	// Doubted is set if the catalogue has recorded the replica as damaged, missing or changed.
 	Doubted bool
 	// Copied is set if the file is not in the dataset, and is in the folder only as the copy of a file from another RSE.
@@ -190,9 +192,10 @@ func (r *run) listReplicas(ctx context.Context, dids []client.DIDName) iter.Seq2
 			path, within := r.pathOf(one.RSEs[r.place.Name])
 			f := file{
 				Path: path, DID: client.DIDName{Scope: one.Scope, Name: one.Name}, Available: one.States[r.place.Name] == "AVAILABLE",
-				Awaited: slices.Contains([]string{"COPYING", "UNAVAILABLE"}, one.States[r.place.Name]),
-				Doubted: slices.Contains([]client.Verdict{client.VerdictSuspect, client.VerdictChanged}, one.Verdicts[r.place.Name]),
-				Sums:    filetree.Sums{Bytes: one.Bytes, Adler32: strings.ToLower(one.Adler32), MD5: strings.ToLower(one.MD5), SHA256: strings.ToLower(one.SHA256)},
+				Awaited:      slices.Contains([]string{"COPYING", "UNAVAILABLE"}, one.States[r.place.Name]),
+				BeingDeleted: one.States[r.place.Name] == "BEING_DELETED",
+				Doubted:      slices.Contains([]client.Verdict{client.VerdictSuspect, client.VerdictChanged}, one.Verdicts[r.place.Name]),
+				Sums:         filetree.Sums{Bytes: one.Bytes, Adler32: strings.ToLower(one.Adler32), MD5: strings.ToLower(one.MD5), SHA256: strings.ToLower(one.SHA256)},
 			}
 			if (within || err != nil) && !yield(f, err) {
 				return
@@ -378,7 +381,9 @@ func (r *run) compareFile(ctx context.Context, f *file) (content filetree.File, 
 // difference.
 func (r *run) reportDifference(f *file, how string) {
 	if r.differences != nil {
-		r.differences.add(f, changed)
+		found := *f
+		found.Available = f.Available || f.BeingDeleted // see resumeReplacements
+		r.differences.add(&found, changed)
 	} else if f.Awaited {
 		r.addFinding(notAdded, f.Path, fmt.Sprintf("a copy of %s:%s, which differs, is to get this path; to keep your file, rename it", f.DID.Scope, f.DID.Name))
 	} else {

@@ -1,0 +1,135 @@
+//go:build !windows
+
+package kills
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+)
+
+// row is a command in a scene.
+type row struct {
+	name  string
+	scene func(*site)
+	// command is killed. recovery is the command that the manual gives for that case, or "" if that is the same one.
+	command, recovery string
+	// needsMover is set if the command waits for a mover.
+	needsMover bool
+	// isExtra is set if the command is killed only with -all, because another row has nearly the same steps.
+	// With onlyCompletes, it is never killed.
+	isExtra, onlyCompletes bool
+
+	// survivors are the contents of which an RSE must keep one after a kill. If protectedFrom names a write, that holds
+	// only once the catalogue has received it.
+	survivors     []string
+	protectedFrom string
+
+	// finished describes the file after a complete run. If mayBeUndone is set, the recovery may give it any of the survivors.
+	finished    usable
+	mayBeUndone bool
+	// expires is content that must leave the disks after a complete run, and oldName a name that must leave the catalogue.
+	expires, oldName string
+}
+
+var (
+	onlyOld, onlyNew = []string{oldContent}, []string{newContent}
+	oldOrNew         = []string{oldContent, newContent}
+)
+
+// annotated describes the file f with its metadata and both datasets.
+func annotated(contents []string, at ...string) usable {
+	return usable{name: "f", contents: contents, at: at, datasets: bothDatasets, hasColour: true}
+}
+
+func (u usable) without(rse string) usable {
+	u.notAt = []string{rse}
+	return u
+}
+
+func (u usable) named(name string) usable {
+	u.name = name
+	return u
+}
+
+// rollback returns a row whose recovery selects the file by a name or a pattern.
+func rollback(name string, scene func(*site), selection, expires string) row {
+	return row{
+		name: name, scene: scene, command: "trash restore --replace lab:f", recovery: "trash restore --wait " + selection,
+		survivors: oldOrNew, finished: annotated(onlyOld), mayBeUndone: true, expires: expires,
+	}
+}
+
+var rollbackOfTwoCopies = rollback("rollback of two copies", replacedAndCopied, "lab:f", newContent)
+
+var rollbacks = []row{
+	rollback("rollback of the only copy", replaced, "lab:*", newContent),
+	rollbackOfTwoCopies,
+	rollback("rollback of an accepted edit", accepted, "lab:f", ""), // the edit stays aside in the catalogued folder
+}
+
+var rows = slices.Concat(rollbacks, []row{
+	{
+		name: "trash restore", scene: deleted, command: "trash restore --wait lab:f",
+		survivors: onlyOld, protectedFrom: "POST.trash.restore.1",
+		finished: usable{name: "f", contents: onlyOld, hasColour: true}, // did delete has detached it for good
+	},
+	{
+		name: "put", scene: beforeUpload, command: "put source lab:all --rse MAIN",
+		finished: usable{name: "f", contents: onlyOld, at: []string{mainRSE}, datasets: []string{"all"}},
+	},
+	{
+		name: "put from a catalogued folder", scene: catalogued, command: "put rses/data lab:all",
+		survivors: onlyOld, finished: annotated(onlyOld, dataRSE, backupRSE),
+	},
+	{
+		name: "put --replace", scene: uploadedAndCopied, command: putReplace,
+		survivors: oldOrNew, finished: annotated(onlyNew, mainRSE), expires: oldContent,
+	},
+	{
+		name: "add --accept of an edit", scene: edited, command: accept,
+		survivors: onlyNew, finished: annotated(onlyNew, dataRSE, backupRSE), expires: oldContent,
+	},
+	{
+		name: "add --accept where movers delete", scene: editedWithDeletions, command: accept,
+		survivors: onlyNew, finished: annotated(onlyNew, dataRSE, backupRSE), expires: oldContent,
+	},
+	{
+		name: "add --accept of a removal", scene: removedFromFolder, command: accept,
+		survivors: onlyOld, finished: annotated(onlyOld, backupRSE).without(dataRSE),
+	},
+	{
+		name: "free", scene: cataloguedAndCopied, command: "free rses/data/f --yes",
+		survivors: onlyOld, finished: annotated(onlyOld, backupRSE).without(dataRSE),
+	},
+	{
+		name: "did rename", scene: renamed, command: "did rename lab:f lab:g --yes",
+		survivors: onlyOld, finished: annotated(onlyOld, dataRSE, backupRSE).named("g"), oldName: "f",
+	},
+	{
+		name: "did rename of a freed file", scene: renamedAndFreed, command: "did rename lab:f lab:g --yes", isExtra: true,
+		survivors: onlyOld, finished: annotated(onlyOld, backupRSE).named("g"), oldName: "f",
+	},
+	{
+		name: "rse drain", scene: closedForWriting, command: "rse drain MAIN --to BACKUP --interval 100ms", needsMover: true,
+		survivors: onlyOld, finished: annotated(onlyOld, backupRSE),
+	},
+})
+
+// checkOutcome returns an error unless the row's file is as wanted, and the bystander is intact.
+func (r *row) checkOutcome(s *site, want usable) error {
+	bystander := usable{name: "bystander", contents: []string{bystanderContent}, datasets: []string{"all"}}
+	err := errors.Join(s.checkUsable(want), s.checkUsable(bystander))
+	if r.oldName != "" {
+		err = errors.Join(err, s.checkUnknown(r.oldName))
+	}
+	return err
+}
+
+// checkExpired returns an error if the content that a complete run has given up is still stored.
+func (r *row) checkExpired(s *site) error {
+	if r.expires != "" && s.isStored(r.expires) {
+		return fmt.Errorf("%q has not expired", r.expires)
+	}
+	return nil
+}

@@ -1,0 +1,239 @@
+//go:build !windows
+
+package kills
+
+import (
+	"bytes"
+	"context"
+	"log/slog"
+	"net/http/httptest"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/testkit/environ"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testproxy"
+	"github.com/dapple-catalogue/dapple/internal/testkit/teststorage"
+	"github.com/dapple-catalogue/dapple/mover"
+	"github.com/dapple-catalogue/dapple/node"
+)
+
+const (
+	day = 24 * time.Hour
+	// patience bounds the wait for what must happen. It is much longer than that takes, also on a busy machine.
+	patience = time.Minute
+)
+
+// setting says in which surroundings a row runs.
+type setting struct {
+	// onNginx puts the RSEs on nginx, except for a catalogued folder.
+	onNginx bool
+	// release, if set, is the program that runs the command under test and the movers. The node and the manual's command are today's.
+	release string
+	// level, if set, is the feature level of the cluster.
+	level uint64
+}
+
+// site is a node with its storage and one administrator. Commands run in the folder top:
+//
+//	rses/NAME/   the files of the RSE with that name, in lower case
+//	source/      files to upload, which belong to no RSE
+type site struct {
+	setting
+	t   *testing.T
+	top string
+	// api goes to the node, and the commands go to front, which serves proxy.
+	api   *client.Client
+	front *httptest.Server
+	proxy *proxy
+	clock clock
+	// webRoot is the URL of the folder rses on nginx, or "".
+	webRoot string
+}
+
+func newSite(t *testing.T, in setting) *site {
+	t.Helper()
+	top, err := filepath.EvalSymlinks(t.TempDir())
+	require.NoError(t, err)
+	s := &site{setting: in, t: t, top: top}
+	require.NoError(t, os.Mkdir(s.path("rses"), 0o755))
+	if in.onNginx {
+		s.webRoot = teststorage.StartNginx(t, s.path("rses"), "")
+	}
+
+	urls := testcluster.Start(t, 1, s.configure).URLs()
+	s.api, err = client.New(client.Config{URLs: urls, User: testcluster.User, Password: testcluster.Password, Account: "root", Transport: &s.clock})
+	require.NoError(t, err)
+	t.Cleanup(s.clock.toNode.CloseIdleConnections)
+
+	address, err := url.Parse(urls[0])
+	require.NoError(t, err)
+	forward := testproxy.To(address)
+	forward.Transport = &s.clock
+	forward.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, slog.LevelError) // a killed command leaves requests unfinished
+	s.proxy = &proxy{node: forward}
+	s.front = httptest.NewServer(s.proxy)
+	t.Cleanup(s.front.Close)
+	return s
+}
+
+func (s *site) configure(cfg *node.Config) {
+	cfg.Now = s.clock.now
+	cfg.Logins.TokenLifetime = 100 * day
+	cfg.Console = false
+	cfg.RuleInterval = 10 * time.Millisecond
+	if s.level != 0 {
+		cfg.FeatureLevel = &s.level
+	}
+}
+
+func (s *site) path(below string) string { return filepath.Join(s.top, below) }
+
+// write writes a file, and dates it relative to now.
+func (s *site) write(name, content string, fromNow time.Duration) {
+	s.t.Helper()
+	require.NoError(s.t, os.MkdirAll(filepath.Dir(s.path(name)), 0o755))
+	require.NoError(s.t, os.WriteFile(s.path(name), []byte(content), 0o644))
+	require.NoError(s.t, os.Chtimes(s.path(name), time.Time{}, time.Now().Add(fromNow)))
+}
+
+// newFolder makes an empty folder for an RSE, and returns its path, or its URL on nginx.
+func (s *site) newFolder(rse string) string {
+	s.t.Helper()
+	folder := strings.ToLower(rse)
+	require.NoError(s.t, os.Mkdir(s.path("rses/"+folder), 0o755))
+	if s.onNginx {
+		return s.webRoot + folder
+	}
+	return s.path("rses/" + folder)
+}
+
+func (s *site) addBackup() {
+	s.t.Helper()
+	s.must("rse add " + backupRSE + " " + s.newFolder(backupRSE))
+	s.makeGreedy(backupRSE)
+}
+
+// addMain adds an RSE that is not deterministic, as put --replace needs it.
+func (s *site) addMain() {
+	s.t.Helper()
+	place, add := s.newFolder(mainRSE), "rse add "+mainRSE+" "
+	if s.onNginx {
+		s.must(add + "--non-deterministic --protocol " + place)
+	} else {
+		s.must(add + "--non-deterministic --protocol file://" + place)
+		s.must(add + place) // commands may then write there
+	}
+	require.NoError(s.t, s.api.SetAccountLimit(s.t.Context(), "root", mainRSE, -1))
+	s.makeGreedy(mainRSE)
+}
+
+// makeGreedy lets movers evict each replica that no rule locks, without the trash.
+func (s *site) makeGreedy(rse string) {
+	s.t.Helper()
+	require.NoError(s.t, s.api.SetRSEAttribute(s.t.Context(), rse, "greedyDeletion", "true"))
+}
+
+// result is the outcome of a command. The code of a killed one is -1.
+type result struct {
+	code   int
+	output string
+}
+
+// run runs a command to its end. If w is not nil, the proxy follows the command with it.
+func (s *site) run(program, words string, w *watch) result {
+	s.t.Helper()
+	ctx, cancel := context.WithTimeout(s.t.Context(), patience)
+	defer cancel()
+
+	var output bytes.Buffer
+	cmd := exec.CommandContext(ctx, program, strings.Fields(words)...)
+	cmd.Dir, cmd.Stdout, cmd.Stderr = s.top, &output, &output
+	cmd.Env = environ.Dapple("DAPPLE_URL="+s.front.URL, "DAPPLE_USER="+testcluster.User, "DAPPLE_PASSWORD="+testcluster.Password,
+		"XDG_CONFIG_HOME="+s.path("config"), "XDG_CACHE_HOME="+s.path("cache"), "GOMAXPROCS=1")
+
+	if w != nil {
+		s.proxy.setWatch(w)
+		defer s.proxy.setWatch(nil)
+		defer s.front.CloseClientConnections()
+	}
+	require.NoError(s.t, cmd.Start())
+	if w != nil {
+		w.started <- cmd.Process
+	}
+	_ = cmd.Wait() // the caller judges the exit code
+
+	r := result{cmd.ProcessState.ExitCode(), strings.TrimSpace(output.String())}
+	s.t.Logf("dapple %s -> %d\n%s", words, r.code, r.output)
+	require.NoError(s.t, ctx.Err(), "dapple %s does not end", words)
+	return r
+}
+
+// must runs a command of today's program that has to succeed.
+func (s *site) must(words string) {
+	s.t.Helper()
+	require.Zero(s.t, s.run(*programFlag, words, nil).code, "dapple %s", words)
+}
+
+// runMover lets a mover do all that is due, with greedy deletion. Its jobs may fail, because the oracle judges the outcome.
+func (s *site) runMover() {
+	s.t.Helper()
+	if s.release != "" {
+		r := s.run(s.release, "mover --once --greedy --folder "+s.path("rses"), nil)
+		require.Regexp(s.t, `\d+ copied, \d+ deleted`, r.output)
+		return
+	}
+
+	m, err := mover.New(mover.Config{
+		Client: s.api, Copy: true, Delete: true, Greedy: true, Once: true, Parallel: 2, Folders: []string{s.path("rses")},
+		Logger: slog.New(slog.NewTextHandler(s.t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn})),
+	})
+	require.NoError(s.t, err)
+	require.NoError(s.t, m.Run(s.t.Context()))
+}
+
+// pass sets the node's clock ahead, by less than the week after which a node distrusts its clock.
+func (s *site) pass(d time.Duration) {
+	s.t.Helper()
+	s.t.Logf("%s pass", d)
+	s.clock.ahead.Add(int64(d))
+
+	// The node accepts the new time before it dates a write, and looks for due rules after it.
+	require.NoError(s.t, s.api.SetRSEAttribute(s.t.Context(), backupRSE, "ahead", s.clock.offset().String()))
+}
+
+// endLeases runs movers before and after the end of a killed command's leases.
+func (s *site) endLeases() {
+	s.t.Helper()
+	s.runMover()
+	s.pass(15 * time.Minute)
+	s.runMover()
+}
+
+// expireTrash lets the default of trash_days pass, and runs a mover.
+func (s *site) expireTrash() {
+	s.t.Helper()
+	s.pass(4 * day)
+	s.pass(4 * day)
+	s.runMover()
+}
+
+// await runs movers until fault returns nil. One run may be too early, because the node carries out rules in the background.
+func (s *site) await(fault func() error) {
+	s.t.Helper()
+	err := fault()
+	for pause := 10 * time.Millisecond; err != nil && pause < patience/8; pause *= 2 {
+		time.Sleep(pause)
+		s.runMover()
+		err = fault()
+	}
+	require.NoError(s.t, err, "the disks have %v", s.readDisks())
+}

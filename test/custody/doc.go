@@ -12,7 +12,8 @@
 // TestPutReplace runs dapple put --replace, and movers work between its requests. With -runs or DAPPLE_LONG, a mover of 0.10.0 takes part.
 //
 // In TestUpkeep, two teams replace and delete files. Every seed runs check with the quarantine, restores by name, a rollback and
-// free (upkeep_test.go). With -runs or DAPPLE_LONG, a mover of 0.10.0 takes part in every third seed.
+// free (upkeep_test.go). It also has a rollback beside a mover and a killed one (rollback_test.go), and a put of files that a mover
+// is deleting (put_beside_mover_test.go). With -runs or DAPPLE_LONG, a mover of 0.10.0 takes part in every third seed.
 //
 // TestTeams has two confined teams, and an admin who puts the files of each into the collections of the other (teams_test.go).
 //

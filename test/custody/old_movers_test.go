@@ -44,6 +44,8 @@ type bridge struct {
 	ends     chan string // the output of the program
 	calls    chan call
 	closed   chan struct{}
+	// beforeAnswer, if set, is called before a request reaches its server.
+	beforeAnswer func(*http.Request)
 }
 
 // call is a request of an old mover, to the node or to a WebDAV server.
@@ -176,18 +178,24 @@ func (r *run) serveProgramWith(cmd *exec.Cmd, meanwhile func(call)) string {
 		case output := <-r.bridge.ends:
 			return output
 		case c := <-r.bridge.calls:
-			if err := r.answer(c); err != nil {
-				http.Error(c.answer, err.Error(), http.StatusBadGateway)
-			}
-			if cmd.Args[1] != "free" { // FUSE would give its original a new inode number, which free takes for a new file
-				r.dropCache()
-			}
-			func() {
-				defer close(c.done) // also if a check ends the run
-				meanwhile(c)
-			}()
+			r.serveCall(cmd, c, meanwhile)
 		}
 	}
+}
+
+func (r *run) serveCall(cmd *exec.Cmd, c call, meanwhile func(call)) {
+	defer close(c.done) // also if a check ends the run
+
+	if r.bridge.beforeAnswer != nil {
+		r.bridge.beforeAnswer(c.request)
+	}
+	if err := r.answer(c); err != nil {
+		http.Error(c.answer, err.Error(), http.StatusBadGateway)
+	}
+	if cmd.Args[1] != "free" { // FUSE would give its original a new inode number, which free takes for a new file
+		r.dropCache()
+	}
+	meanwhile(c)
 }
 
 var clockReading = regexp.MustCompile(`("mover_time"|"clock_us"):\d+`)

@@ -142,6 +142,11 @@ func (w *rewriter) put(o *output, data string) {
 // letMoversWork runs before put gets a response. If put waits for a lease, that lease ends.
 func (w *rewriter) letMoversWork(c call) {
 	w.advance(w.rand.IntN(6))
+	w.endAwaitedLeases(c)
+}
+
+// endAwaitedLeases lets the movers finish if a response says that a command must wait for one of them.
+func (w *rewriter) endAwaitedLeases(c call) {
 	if bytes.Contains(c.answer.Body.Bytes(), []byte("ReplicaIsLocked")) {
 		w.finishMovers()
 		time.Sleep(lease)

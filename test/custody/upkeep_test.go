@@ -22,6 +22,7 @@ type upkeep struct {
 	out, backup *rse
 	results     []*result
 	originals   []*original
+	inputs      []input
 	// unknown has the places of the stored files that neither a replica nor a trash entry has.
 	unknown map[string]bool
 	// earlier has the time from which a place of the RSE out has held an outdated copy.
@@ -60,7 +61,10 @@ func TestUpkeep(t *testing.T) {
 		}
 		u.play()
 	})
-	for _, what := range []string{"upkeep: checks beside outdated copies", "upkeep: restores by name", "upkeep: attempts to free"} {
+	for _, what := range []string{
+		"upkeep: checks beside outdated copies", "upkeep: restores by name", "upkeep: attempts to free",
+		"upkeep: rollbacks beside a mover", "upkeep: killed rollbacks", "upkeep: uploads beside a deletion",
+	} {
 		if !t.Failed() {
 			require.GreaterOrEqual(t, total[what], runs, what)
 		}
@@ -72,9 +76,10 @@ func (u *upkeep) play() {
 	actions := []func(*result){
 		u.replace, u.replace, u.replace, u.replace, u.toggleCopy, u.toggleCopy, u.moveFiles, u.moveFiles, u.passDays,
 		u.checkStorage, u.deleteAndRestore, u.deleteAndRestore, u.rollBack, u.freeOriginal, u.endForeignDataset,
+		u.killRollback, u.putBesideDeletion,
 	}
 	// Every seed has each of the commands, at a random step.
-	plan := []func(*result){u.checkStorage, u.deleteAndRestore, u.rollBack, u.freeOriginal}
+	plan := []func(*result){u.checkStorage, u.deleteAndRestore, u.rollBack, u.freeOriginal, u.rollBackBesideMovers, u.killRollback, u.putBesideDeletion}
 	for len(plan) < steps/4 {
 		plan = append(plan, pick(u.run, actions...))
 	}
@@ -121,10 +126,15 @@ func (u *upkeep) buildSite() {
 
 // command runs dapple as an account, while the running movers work between its requests.
 func (u *upkeep) command(account string, args ...string) (said string, ok bool) {
+	return u.commandWith(u.letMoversWork, account, args...)
+}
+
+// commandWith runs dapple as an account, and calls meanwhile before it delivers each response.
+func (u *upkeep) commandWith(meanwhile func(call), account string, args ...string) (said string, ok bool) {
 	u.observe()
 	u.scan()
 	cmd := u.newCommand(root, append(args, "--account", account)...)
-	said = u.serveProgramWith(cmd, u.letMoversWork)
+	said = u.serveProgramWith(cmd, meanwhile)
 	code := cmd.ProcessState.ExitCode()
 	u.note("%s: dapple %s -> %d %.1500s", account, strings.Join(args, " "), code, said)
 	if code < 0 || code == 2 || strings.Contains(said, "panic:") {
@@ -208,13 +218,14 @@ func (u *upkeep) versionOf(f *result) (found version) {
 }
 
 // checkDisks fails the run unless each file has its present version, each outdated copy lies at its path until it is due,
-// and each original or a copy of it exists.
+// each input is stored, and each original or a copy of it exists.
 func (u *upkeep) checkDisks() {
 	for _, f := range u.results {
 		if found := u.versionOf(f); found != f.present {
 			u.fail("content", "%s has %v instead of %v", f, found, f.present)
 		}
 	}
+	u.checkInputs()
 	for place, since := range u.earlier {
 		if u.onDisks[place] == "" && time.Since(since) < 7*day {
 			u.fail("dark", "the outdated copy %s has left its path before it was due", place)
@@ -267,9 +278,7 @@ func (u *upkeep) moveAll() {
 	if u.wait(); u.released != "" && u.oneIn(2) {
 		u.runMoverOfRelease()
 	}
-	cfg := u.duties()
-	cfg.Greedy = true
-	u.startMover(cfg)
+	u.startGreedyMover()
 	u.finishMovers()
 	u.scan()
 }
@@ -411,10 +420,7 @@ func (u *upkeep) rollBack(f *result) {
 		u.fail("restore", "after a rollback, %s has %v instead of %v: %s", f, found, want, said)
 	}
 	u.count(fmt.Sprint("upkeep: rollbacks, earlier content lost: ", lost), 1)
-	delete(u.earlier, outdated)
-	delete(u.successors, want.data)
-	f.present, f.place = want, u.placesOf(f)[u.out]
-	u.wait()
+	u.noteRollback(f, want, outdated)
 }
 
 // original is a team's file in a catalogued folder. Root's rule on a dataset of the other team keeps a copy.

@@ -164,7 +164,7 @@ var imports = map[string][]string{
 		"httpapi/auth", "httpapi/edge", "httpapi/rucio", "httpapi/rules", "httpapi/state", "catalogue/kv", "catalogue/names", "catalogue/account",
 		"catalogue/rse", "catalogue/did", "catalogue/exchange", "command",
 	},
-	"httpapi/movers": {"internal/catalogue/confine", "internal/catalogue/idset", "internal/catalogue/trash", "internal/catalogue/storedpath", "catalogue/kv", "catalogue/account", "catalogue/rse", "httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue/did", "catalogue/query", "catalogue/job", "catalogue/transfer", "command"},
+	"httpapi/movers": {"internal/text/shell", "internal/catalogue/confine", "internal/catalogue/idset", "internal/catalogue/trash", "internal/catalogue/storedpath", "catalogue/kv", "catalogue/account", "catalogue/rse", "httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue/did", "catalogue/query", "catalogue/job", "catalogue/transfer", "command"},
 	"httpapi/dumps": {
 		"httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue", "catalogue/query", "catalogue/kv", "catalogue/account", "catalogue/rse",
 		"catalogue/did", "command", "dump",

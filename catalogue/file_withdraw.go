@@ -119,7 +119,9 @@ func keepCopies(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *did.DID) error {
 		if inPlace, _ := element.Attribute(attrname.InPlace); was.IsSource() && inPlace != "true" {
 			hasContent = true
 		}
-		if was.Tombstone != did.Obsolete || !was.IsPresent() {
+		// A deletion that was leased and then stopped has left the end of its lease as the tombstone.
+		isMarked := was.Tombstone == did.Obsolete || was.Tombstone != 0 && was.Release.Cause == command.DeletedByTombstone
+		if !isMarked || !was.IsPresent() {
 			continue
 		}
 

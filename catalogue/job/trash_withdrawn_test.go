@@ -75,6 +75,19 @@ func TestWithdrawalLastsWhileTheLastCopyIsLeased(t *testing.T) {
 	require.NotNil(t, s.replica("a", "HERE"))
 }
 
+func TestAvailabilityCancelsADeletionThatWasLeased(t *testing.T) {
+	s := newTrashStore(t, "a")
+	s.mustSetAvailability("a", did.Withdrawn)
+	s.obsolete("HERE", "a")
+	s.doomed(&command.LeaseDeletions{})
+	s.now += day
+	available := &command.ReplicaChange{Scope: "s", Name: "a", State: uint32(command.StateAvailable)}
+	done(s, catalogue.UpdateReplicaStates, &command.UpdateReplicaStates{Rse: "HERE", Files: []*command.ReplicaChange{available}})
+
+	s.mustSetAvailability("a", "AVAILABLE")
+	require.Empty(t, s.doomed(&command.LeaseDeletions{Greedy: true}))
+}
+
 func TestRestoreOfAHeldCopyEndsTheWithdrawal(t *testing.T) {
 	for issuer, ends := range map[string]bool{"root": true, "joe": false} {
 		s, _ := newJoesTrash(t)
@@ -97,7 +110,7 @@ func TestRestoreOfAHeldCopyEndsTheWithdrawal(t *testing.T) {
 	}
 }
 
-func TestHoldEndsBehindManyOlderEntries(t *testing.T) {
+func TestRestoreOfAnEarlierFileEndsTheHold(t *testing.T) {
 	s := newTrashStore(t)
 	var earliest uint64
 	for i := range 25 {
@@ -115,7 +128,7 @@ func TestHoldEndsBehindManyOlderEntries(t *testing.T) {
 	require.Equal(t, s.now+7*day, s.entry(held).Expires(), "the days in the trash count from the restore")
 }
 
-// In any order of these steps, the content of a file that was withdrawn, and was never made available again, survives.
+// In any order of these steps, a file that only a withdrawal has marked for deletion keeps its content.
 func TestWithdrawnContentSurvivesAnyOrder(t *testing.T) {
 	base := newTrashStore(t, "a")
 	rapid.Check(t, func(t *rapid.T) {

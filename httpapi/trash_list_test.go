@@ -157,3 +157,30 @@ func TestTrashListsAgreeWithModel(t *testing.T) {
 	}
 	s.Do("GET", "/trash?since=2020-01-01&scope=unknown", "").Want(t, 404, "ScopeNotFound")
 }
+
+func TestListOfWithdrawnFilesReadsNoOtherEntry(t *testing.T) {
+	s := &trashStory{testServer: newTestServer(t)}
+	s.Command(command.TypeGenesis, &command.Genesis{
+		Schema: kv.SchemaVersion, Features: kv.Level18, ClusterId: apitest.ClusterID[:], RootIdentity: "ddmlab", RootPassword: "$hash", KeyId: "k", KeySeed: make([]byte, 32),
+	})
+	s.Command(command.TypeAddAccount, &command.AddAccount{Name: "joe", Type: "USER"})
+	for _, target := range []string{"/rses/ONE", "/accounts/root/scopes/s"} {
+		s.Do("POST", target, "{}").Want(t, 201, "")
+	}
+	scope, err := account.GetScope(s.Store.Tx, "s")
+	require.NoError(t, err)
+
+	keeps := []int64{1, trash.UntilReplaced, trash.UntilEmptied}
+	for id := range uint64(18) {
+		e := &trash.Entry{ID: id + 1, RSE: 1, File: kv.Ref{Scope: scope.ID, Name: fmt.Sprint("f", 99-id)}, Path: "/p", Keep: keeps[id%3]}
+		e.Release.Cause = command.DeletedByRepair
+		require.NoError(t, trash.Put(s.Store.Tx, e))
+	}
+	require.Empty(t, s.listIDs("joe", "withdrawn=true"))
+	require.Equal(t, []uint64{17, 14, 11, 8, 5, 2}, s.listIDs("root", "withdrawn=true&scope=s"))
+	s.Do("GET", "/trash?withdrawn=perhaps", "").Want(t, 400, "TypeError")
+
+	s.Store.Tx.Put(trash.Key(1), []byte("unreadable"))
+	s.Store.Tx.Put(trash.Key(9), []byte("unreadable"))
+	require.Equal(t, []uint64{2, 5, 8, 11, 14, 17}, s.listIDs("root", "withdrawn=true"))
+}

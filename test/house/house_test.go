@@ -186,7 +186,7 @@ var imports = map[string][]string{
 
 	"console":      {"internal/catalogue/apikey", "internal/text/shell", "internal/text/where", "internal/catalogue/rseattr", "client", "console/form", "console/internal/nametext", "console/load", "internal/text/severity", "internal/text/typo", "internal/limits/heapgate", "internal/limits/slots", "internal/catalogue/attrname", "internal/catalogue/storedtext"},
 	"console/form": {"internal/catalogue/apikey", "internal/text/units", "internal/catalogue/attrname", "client", "internal/catalogue/storedtext"},
-	"console/load": {},
+	"console/load": {"command"},
 
 	"node": {
 		"internal/diagnosis", "node/internal/redact", "node/internal/warnings", "internal/catalogue/indexes",

@@ -220,3 +220,14 @@ func TestFullHeapStopsOnlyLongReads(t *testing.T) {
 		require.NotEmpty(t, got.Header().Get("Retry-After"))
 	})
 }
+
+// The list sends its first 64 KiB long before it has read a step's worth of records.
+func TestFullHeapRefusesAListBeforeItBegins(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newRouteServer(t, nil, func(c *Config) { c.Heap = heapgate.New(heapgate.Config{Heap: fullHeap{}, Logger: c.Logger}) })
+		s.route(Get("/list", func(req *Request) {
+			req.StreamLines(func(_ state.View, st *Stream) error { return st.Line(append(st.Open(), make([]byte, streamBuffer)...)) })
+		}))
+		s.Do("GET", "/list", "", apitest.As("ann")).Want(t, 503, "ResourceTemporaryUnavailable")
+	})
+}

@@ -1,0 +1,52 @@
+package edge
+
+import (
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/httpapi/state"
+	"github.com/dapple-catalogue/dapple/internal/limits/heapgate"
+	"github.com/dapple-catalogue/dapple/internal/testkit/apitest"
+)
+
+func TestFewListsStartAtOnce(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newRouteServer(t, nil, func(c *Config) {
+			c.Heap = heapgate.New(heapgate.Config{MemoryLimit: 256 << 20, StoreBytes: 64 << 20, Heap: emptyHeap{}})
+		})
+		s.reader = manyReader{s.reader}
+		var started atomic.Int64
+		send, end := make(chan struct{}), make(chan struct{})
+		held := func(_ state.View, st *Stream) error {
+			started.Add(1)
+			<-send
+			err := st.Line(append(st.Open(), make([]byte, streamBuffer)...))
+			<-end
+			return err
+		}
+		short := func(req *Request) { req.StreamLines(listOf(0)) }
+		s.route(Get("/held", func(req *Request) { req.StreamLines(held) }), Get("/short", short), Get("/lookup", short).Long())
+
+		var lists sync.WaitGroup
+		for range 50 {
+			lists.Go(func() { assert.Equal(t, 200, s.Do("GET", "/held", "", apitest.As("ann")).Code) })
+		}
+		synctest.Wait()
+		require.EqualValues(t, 8, started.Load())
+		s.Do("GET", "/lookup", "", apitest.As("ann")).Want(t, 200, "")
+		for range 50 {
+			s.Do("GET", "/short", "", apitest.As("bob")).Want(t, 200, "")
+		}
+
+		close(send)
+		synctest.Wait()
+		require.EqualValues(t, 50, started.Load(), "a list that has begun holds up no other")
+		close(end)
+		lists.Wait()
+	})
+}

@@ -111,20 +111,29 @@ const evictDivisor = 64
 // evictIdle closes idle connections of the source that has the most, the longest idle first. It returns
 // false if no connection is idle.
 func (l *limitedListener) evictIdle() bool {
-	idle := map[string][]*limitedConn{}
-	var most []*limitedConn
+	type idleConn struct {
+		*limitedConn
+		since int64
+	}
+	idle := map[string][]idleConn{}
+	var most []idleConn
 	for c := range l.open {
-		if c.idleSince.Load() != 0 {
-			all := append(idle[c.source], c)
-			if idle[c.source] = all; len(all) > len(most) {
-				most = all
-			}
+		since := c.idleSince.Load()
+		if since == 0 {
+			continue
+		}
+		idle[c.source] = append(idle[c.source], idleConn{c, since})
+		if len(idle[c.source]) > len(most) {
+			most = idle[c.source]
 		}
 	}
-	slices.SortFunc(most, func(a, b *limitedConn) int { return cmp.Compare(a.idleSince.Load(), b.idleSince.Load()) })
+
+	slices.SortFunc(most, func(a, b idleConn) int { return cmp.Compare(a.since, b.since) })
 	for _, c := range most[:min(len(most), max(1, l.cfg.Max/evictDivisor))] {
-		l.releaseConn(c)
-		_ = c.Conn.Close()
+		if c.idleSince.Load() == c.since { // otherwise, a request has begun meanwhile
+			l.releaseConn(c.limitedConn)
+			_ = c.Conn.Close()
+		}
 	}
 	return len(most) > 0
 }

@@ -269,16 +269,23 @@ func (c *conn) callHandler(r *http.Request) (again bool) {
 	}
 	c.body.Reset(nil)
 	c.watch.keepSpare(c)
-	if c.from == c.to && len(c.buffer) == maxPlain {
-		largeBuffers.Put((*[maxPlain]byte)(c.buffer))
-		c.buffer, c.from, c.to = c.small[:], 0, 0
-	}
+	c.releaseLargeBuffer()
 	if c.tls != nil {
 		c.writeBy.setTimeout(0) // clear the write deadline, because TLS may also write while it reads the next request
 	}
 	c.state.Store(idle)
 	c.reportState(http.StateIdle)
 	return !c.listener.isClosed()
+}
+
+// releaseLargeBuffer moves the unread bytes to the small buffer, if they fit.
+func (c *conn) releaseLargeBuffer() {
+	if len(c.buffer) != maxPlain || c.to-c.from >= smallBuffer {
+		return
+	}
+	unread := copy(c.small[:], c.buffer[c.from:c.to])
+	largeBuffers.Put((*[maxPlain]byte)(c.buffer))
+	c.buffer, c.from, c.to = c.small[:], 0, unread
 }
 
 func (c *conn) reportState(state http.ConnState) {
@@ -325,6 +332,9 @@ func (c *readConn) Read(p []byte) (int, error) {
 	}
 	n := copy(p, c.read)
 	c.read = c.read[n:]
+	if len(c.read) == 0 {
+		c.read = nil // even an empty slice keeps its array in memory
+	}
 	return n, nil
 }
 

@@ -30,9 +30,9 @@ type head struct {
 	request *http.Request
 }
 
-// maxKnown is the maximum size in bytes of an HTTP request header, including its request line, that a connection
-// caches in parsed form.
-const maxKnown = 2 << 10
+// maxKnown and maxKnownLines bound the bytes and the lines of an HTTP request header, including its request line, that
+// a connection caches in parsed form. A parsed line takes about 100 bytes, however short it is.
+const maxKnown, maxKnownLines = 2 << 10, 40
 
 // heads caches the last two distinct HTTP request headers of a connection in parsed form, so that a client that
 // repeats its header is served without parsing it again.
@@ -183,7 +183,7 @@ func (h *heads) parseHead(text []byte, line int) *head {
 	}
 	// Drop the body, because it reads from a buffered reader that returns to a pool and is reused.
 	r.Body = nil
-	if len(text) > maxKnown {
+	if len(text) > maxKnown || bytes.Count(text, lineEnd) > maxKnownLines {
 		return &head{text: string(text[line:]), request: r}
 	}
 	h.next = (h.next + 1) % len(h.known)

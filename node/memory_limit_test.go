@@ -45,3 +45,28 @@ func TestSizesFitTheMemoryLimit(t *testing.T) {
 	require.Greater(t, c.Limits.BodiesInFlight, given.Limits.Body)
 	require.Contains(t, log.String(), "--cache-bytes takes over half")
 }
+
+func TestConnectionsFitTheMemoryLimit(t *testing.T) {
+	for _, c := range []struct {
+		mib int64
+		// Both have the total, and the connections per source.
+		given, want [2]int
+	}{
+		{mib: 128, want: [2]int{2048, 1024}},
+		{mib: 256, want: [2]int{2048, 1024}},
+		{mib: 384, want: [2]int{3072, 1024}},
+		{mib: 768, want: [2]int{4096, 1024}},
+		{mib: 0, want: [2]int{4096, 1024}},
+		{mib: 256, given: [2]int{8000, 0}, want: [2]int{8000, 2000}},
+		{mib: 256, given: [2]int{400, 0}, want: [2]int{400, 100}},
+		{mib: 256, given: [2]int{0, 50}, want: [2]int{2048, 50}},
+	} {
+		config := Config{NodeID: "n", DataDir: "d", HTTPAddr: "127.0.0.1:1", ClusterAddr: "127.0.0.1:2", MemoryLimit: c.mib << 20}
+		config.Limits.Connections, config.Limits.ConnectionsPerSource = c.given[0], c.given[1]
+		config, err := config.withDefaults()
+		require.NoError(t, err)
+
+		config.limitConnections(65536)
+		require.Equal(t, c.want, [2]int{config.Limits.Connections, config.Limits.ConnectionsPerSource}, "%+v", c)
+	}
+}

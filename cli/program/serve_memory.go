@@ -59,6 +59,9 @@ func (c *serveCmd) setMemoryLimit(parsed *kong.Context, limit int64) {
 		if size := sizes[flag.Name]; size != nil && !isFlagGiven(parsed, flag) {
 			*size = 0
 		}
+		if flag.Name == "max-connections" && !isFlagGiven(parsed, flag) {
+			c.Limits.Connections = 0
+		}
 	}
 }
 

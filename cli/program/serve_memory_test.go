@@ -29,6 +29,24 @@ func TestGivenSizesWinOverMemoryLimit(t *testing.T) {
 	require.EqualValues(t, 256<<20, cacheWith())
 }
 
+func TestGivenConnectionsWinOverMemoryLimit(t *testing.T) {
+	connectionsWith := func(flags ...string) int {
+		var c commandLine
+		args := append([]string{"serve", "--node-id", "a", "--data-dir", "d"}, flags...)
+		parser, err := newParser(&c, buildOnlyNamedCommand(args))
+		require.NoError(t, err)
+		parsed, err := parser.Parse(args)
+		require.NoError(t, err)
+		c.Serve.setMemoryLimit(parsed, 256<<20)
+		return c.Serve.Limits.Connections
+	}
+	require.Zero(t, connectionsWith())
+	require.Equal(t, 4096, connectionsWith("--max-connections", "4096"))
+	require.Equal(t, 4096, connectionsWith("--config", writeFile(t, "max-connections: 4096\n")))
+	t.Setenv("DAPPLE_MAX_CONNECTIONS", "4096")
+	require.Equal(t, 4096, connectionsWith())
+}
+
 func TestHeapFloorNeedsAmpleMemoryAndAnUntunedCollector(t *testing.T) {
 	const small, ample = 2<<30 - 1, 2 << 30
 	t.Setenv("GOGC", "")

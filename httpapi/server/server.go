@@ -20,6 +20,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/internal/plainhttp"
 	"github.com/dapple-catalogue/dapple/httpapi/internal/traffic"
 	"github.com/dapple-catalogue/dapple/internal/limits/connlimit"
+	"github.com/dapple-catalogue/dapple/internal/limits/heapgate"
 )
 
 // Server serves the HTTP interface of one node. Create it with New, add its routes with Mount, then call Serve,
@@ -46,6 +47,8 @@ type Server struct {
 	// defaultLevel is the level of reads that name none: levelFresh, levelLinearizable or levelSession.
 	defaultLevel consistencyLevel
 	fresh        *freshReads
+	// heap is nil unless the server is part of a node.
+	heap *heapgate.Gate
 }
 
 // New makes a server without routes; Mount adds them. It fails if a required field of cfg is missing, a file that
@@ -78,7 +81,7 @@ func New(cfg edge.Config) (*Server, error) {
 	if s.crossOrigin, err = newCrossOrigin(cfg.CORSOrigins); err != nil {
 		return nil, err
 	}
-	s.plain.off = cfg.NetHTTP
+	s.plain.off, s.heap = cfg.NetHTTP, cfg.Heap
 	s.engine = s.newEngine()
 	s.http = &http.Server{
 		Handler:           s.Handler(),
@@ -89,6 +92,7 @@ func New(cfg edge.Config) (*Server, error) {
 		ConnState:         connlimit.NoteState,
 		ConnContext:       edge.WithConn,
 		Protocols:         httpVersions(cfg.HTTP2),
+		HTTP2:             http2Limits(),
 		ErrorLog:          slog.NewLogLogger(node.Logger().Handler(), slog.LevelDebug),
 	}
 	return s, nil
@@ -138,10 +142,12 @@ func (s *Server) Handle(path string, handler http.Handler) {
 	api := s.http.Handler
 	s.http.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasPrefix(r.URL.Path, path) {
+			s.closeIfCostly(w, r)
 			s.serveNonAPI(handler, w, r)
 			return
 		}
 		if r.URL.Path+"/" == path {
+			s.closeIfCostly(w, r)
 			http.Redirect(w, r, path, http.StatusSeeOther)
 			return
 		}
@@ -159,7 +165,10 @@ func (s *Server) AfterLast(f func()) { s.afterLast = append(s.afterLast, f) }
 // Handler returns the HTTP handler, for use without Serve.
 func (s *Server) Handler() http.Handler {
 	// Look up the gin engine for each request, because mounting the routes later replaces it.
-	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.engine.ServeHTTP(w, r) })
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		s.closeIfCostly(w, r)
+		s.engine.ServeHTTP(w, r)
+	})
 }
 
 // Serve serves requests on the listener until Shutdown, and then returns nil. It closes the listener.

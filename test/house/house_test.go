@@ -263,7 +263,7 @@ var imports = map[string][]string{
 	"cli/internal/spool":         {},
 
 	"cli/internal/findings": {"internal/files/filetree", "cli/internal/progress"},
-	"cli/internal/keeping":  {"client", "importer", "internal/cmdline/locations"},
+	"cli/internal/keeping":  {"client", "importer", "internal/catalogue/rseattr", "internal/cmdline/locations"},
 	"cli/internal/addcmd": {
 		"mover", "cli/internal/removal", "cli/internal/storageflags", "cli/internal/originals",
 		"internal/files/marker", "cli/internal/keeping", "cli", "client", "cli/internal/findings", "internal/text/units", "internal/files/filetree", "internal/cmdline/locations", "cli/internal/progress", "cli/internal/spool",
@@ -303,7 +303,7 @@ var imports = map[string][]string{
 	"internal/text/severity":      {},
 	"internal/text/shell":         {},
 	"internal/text/typo":          {},
-	"internal/catalogue/rseattr":  {},
+	"internal/catalogue/rseattr":  {"internal/catalogue/attrname"},
 	"internal/catalogue/attrname": {},
 	"internal/text/units":         {},
 	"node/internal/tracing":       {},

@@ -32,6 +32,7 @@ func (c *restoreCmd) replaceFiles(ctx context.Context, r *localcopies.Restore, f
 	if err != nil {
 		return err
 	}
+	found = withoutRepeatedContent(found, c.Selection.namesID)
 	entries := localcopies.LatestEntries(c.preferOtherContent(r, found, present), c.Selection.namesID)
 
 	var successors []client.DIDName

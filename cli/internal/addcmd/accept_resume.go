@@ -6,7 +6,6 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cli/internal/removal"
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
 )
 
@@ -45,7 +44,7 @@ func (a *acceptance) resumeReplacements(ctx context.Context, found *differences)
 			continue
 		}
 
-		available := client.NewState{Scope: f.DID.Scope, Name: f.DID.Name, State: string(command.StateAvailable), IfVersion: listed.Versions[a.place.Name]}
+		available := client.NewState{Scope: f.DID.Scope, Name: f.DID.Name, State: "AVAILABLE", IfVersion: listed.Versions[a.place.Name]}
 		if err := a.api.UpdateStates(ctx, a.place.Name, []client.NewState{available}); err != nil {
 			return fmt.Errorf("cancel the deletion of %s at %s: %w", f.Path, a.place.Name, err)
 		}

@@ -116,7 +116,11 @@ func (n *Node) metricsText(secrets *redact.Secrets) ([]byte, error) {
 			return text.Bytes(), err
 		}
 	}
-	return text.Bytes(), gatherErr
+
+	if gatherErr != nil {
+		return text.Bytes(), errors.New(secrets.Hide(gatherErr.Error())) // it may quote labels
+	}
+	return text.Bytes(), nil
 }
 
 // clusterSettingsJSON returns the replicated settings that differ from their defaults.

@@ -5,7 +5,7 @@ paths:
       summary: Get the accounts and routes that have caused the most load in the last minute, on all members. Requires root or an admin.
       description: >-
         The node asks every member, and needs no leader. The lists have the most time first, and omit probes. The account `(no login)` has the
-        requests without a valid login. If a member has seen over 1,000 pairs of account and route, it sums up the least busy as the account `(others)`.
+        logins, and the requests without a valid token. If a member has seen over 1,000 pairs of account and route, it sums up the least busy as the account `(others)`.
       parameters: [{$ref: '#/components/parameters/Consistency'}, {$ref: '#/components/parameters/ConsistencyHeader'},
         {$ref: '#/components/parameters/MaxStale'}, {$ref: '#/components/parameters/MaxStaleHeader'}, {$ref: '#/components/parameters/MinIndex'}]
       responses:

@@ -7,6 +7,7 @@ import (
 	"crypto/rand"
 	"encoding/base64"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -52,7 +53,7 @@ func (s *site) unpack(name string) map[string]string {
 	files, archive := map[string]string{}, tar.NewReader(bytes.NewReader(gunzip(s.t, packed)))
 	for {
 		header, err := archive.Next()
-		if err == io.EOF {
+		if errors.Is(err, io.EOF) {
 			return files
 		}
 		require.NoError(s.t, err)
@@ -208,7 +209,7 @@ func TestArchiveHasNoSecret(t *testing.T) {
 		s.send(node, made.Key, "GET /accounts/whoami?access_token="+s.root, "", "X-Request-Id", made.Key)
 		s.send(node, foreign, "GET /accounts/whoami", "")
 		s.awaitLog(node, "an OIDC issuer does not answer")
-		s.awaitLog(node, "collector")
+		s.awaitLog(node, storeKey) // the log itself has the secrets, which the collector has echoed
 	}
 	require.Eventually(t, func() bool { return strings.Contains(s.must("GET /cluster/status", ""), "backup_failed") }, patience, poll)
 

@@ -97,8 +97,15 @@ func (s *site) logIn(account, user string) string {
 // addAccount adds an account with a login and a scope of its name, and returns its token.
 func (s *site) addAccount(name string) string {
 	s.t.Helper()
-	s.must("POST /accounts/"+name, `{"type": "USER", "email": "a@example.org"}`)
+	token := s.addLogin(name, "USER")
 	s.must("POST /accounts/"+name+"/scopes/"+name, "")
+	return token
+}
+
+// addLogin adds an account of a type with a login of its name, and returns its token.
+func (s *site) addLogin(name, kind string) string {
+	s.t.Helper()
+	s.must("POST /accounts/"+name, `{"type": "`+kind+`", "email": "a@example.org"}`)
 	s.must("POST /accounts/"+name+"/identities",
 		fmt.Sprintf(`{"identity": %q, "authtype": "USERPASS", "email": "a@example.org", "password": %q}`, name, testnode.Password))
 	return s.logIn(name, name)

@@ -130,4 +130,13 @@ func TestCommandsRefuseWrongUse(t *testing.T) {
 		require.Contains(t, output, "ann can not", line)
 	}
 	require.NoFileExists(t, s.home+"/refused.tar.gz")
+
+	for name, kind := range map[string]string{"guest": "CONFINED", "portal": "READER"} {
+		token := s.addLogin(name, kind)
+		for _, line := range []string{"GET /cluster/top", "GET /cluster/debug"} {
+			status, text := s.send(0, token, line, "")
+			require.Equal(t, 401, status, "%s as %s", line, name)
+			require.Contains(t, text, "AccessDenied")
+		}
+	}
 }

@@ -47,9 +47,10 @@ func (c *cluster) joined() *process {
 // A healthy cluster logs nothing above INFO on any node, with or without TLS between the nodes,
 // while it forms, admits a fourth node, restarts each node in turn, and stops and starts as a
 // whole. Clients write throughout. The leader may be silent for longer than by default: on a busy
-// machine, a node may get no processor for half a second, and its warning would be right.
+// machine, a node may get no processor for half a second, and its warning would be right. So would
+// a warning about a slow request.
 func TestHealthyClusterIsQuiet(t *testing.T) {
-	patient := []string{"--heartbeat-timeout", "2s", "--election-timeout", "2s"}
+	patient := []string{"--heartbeat-timeout", "2s", "--election-timeout", "2s", "--slow-request", "1m"}
 	t.Run("plain", func(t *testing.T) {
 		t.Parallel()
 		requireQuietLife(t, newCluster(t, 3, patient...))

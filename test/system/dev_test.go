@@ -32,7 +32,8 @@ func TestDev(t *testing.T) {
 	}
 	binary, err := buildBinary()
 	require.NoError(t, err)
-	cmd := exec.Command(binary, "dev", "--http-port", "0", "--log-level", "info", "--password", "it's secret")
+	cmd := exec.Command(binary, "dev", "--http-port", "0", "--log-level", "info", "--password", "it's secret",
+		"--slow-request", "1m") // on a busy machine, a login can take over a second
 	cmd.Env = environ.Dapple()
 	var logged bytes.Buffer
 	cmd.Stderr = &logged

@@ -130,13 +130,13 @@ func (p *process) logText() string {
 }
 
 // leaveFree fills the file system of a process until it has so many MiB left.
-func (p *process) leaveFree(mib int64) (free func()) {
+func (p *process) leaveFree(mib uint64) (free func()) {
 	p.t.Helper()
 	var space syscall.Statfs_t
 	require.NoError(p.t, syscall.Statfs(p.dir, &space))
 
 	ballast := filepath.Join(p.dir, "ballast")
-	require.NoError(p.t, os.WriteFile(ballast, make([]byte, int64(space.Bavail)*int64(space.Bsize)-mib<<20), 0o600))
+	require.NoError(p.t, os.WriteFile(ballast, make([]byte, space.Bavail*uint64(space.Bsize)-mib<<20), 0o600))
 	return func() { require.NoError(p.t, os.Remove(ballast)) }
 }
 

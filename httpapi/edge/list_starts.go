@@ -1,6 +1,7 @@
 package edge
 
 import (
+	"sync/atomic"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/internal/limits/slots"
@@ -11,26 +12,44 @@ const (
 	roomPerStart = 16 << 20
 	// startingAccounts is the number of accounts that can use all their starts at once.
 	startingAccounts = 4
+	// roomPerLookup is the part of the heap's room for which one list may start without queueing, on a route with slots.
+	// Most of these lists are short lookups, for which the queue would cost time.
+	roomPerLookup = 2 << 20
 )
 
-// newListStarts returns the limit on lists that have not sent anything yet, for routes without slots of long reads.
-// Such a list fills its buffer and reads its first records before it meets the heap's gate. Without the limit, a crowd
-// of lists would share the processors, and all would hold that memory at once.
-func newListStarts(room int64) *slots.Slots {
-	perAccount := int(max(room/roomPerStart, 2))
-	return slots.New(perAccount, startingAccounts*perAccount)
+// listStarts limits the lists that have neither sent anything nor asked for a slot yet. Such a list fills its buffer
+// and reads its first records before it meets the heap's gate. Without the limit, a crowd of lists would share the
+// processors, and all would hold that memory at once. listStarts is safe for concurrent use.
+type listStarts struct {
+	queue *slots.Slots
+	// lookups counts the lists that have skipped the queue, up to maxLookups. endLookup subtracts one.
+	lookups    atomic.Int64
+	maxLookups int64
+	endLookup  func()
 }
 
-// awaitStart waits until the query's list may start. It refuses none, because the lists ahead wait for neither their
-// clients nor the gate: endTurn frees their starts first. If the client leaves, awaitStart sets v.err.
+func newListStarts(room int64) *listStarts {
+	perAccount := int(max(room/roomPerStart, 2))
+	s := &listStarts{queue: slots.New(perAccount, startingAccounts*perAccount), maxLookups: room / roomPerLookup}
+	s.endLookup = func() { s.lookups.Add(-1) }
+	return s
+}
+
+// awaitStart waits until the query's list may start. It refuses none, because the lists ahead wait for no client, slot
+// or gate: they call endStart first. If the client leaves, awaitStart sets v.err.
 func (v *QueryView) awaitStart() {
 	req := v.req
-	if req == nil || req.Route.MayBeLong || req.skipsGate() {
+	if req == nil || req.skipsGate() {
+		return
+	}
+	starts := req.Node.listStarts
+	if req.Route.MayBeLong && countUpTo(&starts.lookups, starts.maxLookups) {
+		v.freeStart = starts.endLookup
 		return
 	}
 
 	began := time.Now()
-	free, err := req.Node.listStarts.Take(v.ctx, req.Issuer())
+	free, err := starts.queue.Take(v.ctx, req.Issuer())
 	v.extendDeadline(time.Since(began))
 	if err != nil {
 		v.err = v.ctx.Err()

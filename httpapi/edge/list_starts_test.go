@@ -30,7 +30,8 @@ func TestFewListsStartAtOnce(t *testing.T) {
 			return err
 		}
 		short := func(req *Request) { req.StreamLines(listOf(0)) }
-		s.route(Get("/held", func(req *Request) { req.StreamLines(held) }), Get("/short", short), Get("/lookup", short).Long())
+		hold := func(req *Request) { req.StreamLines(held) }
+		s.route(Get("/held", hold), Get("/held-lookup", hold).Long(), Get("/short", short), Get("/lookup", short).Long())
 
 		var lists sync.WaitGroup
 		for range 50 {
@@ -43,9 +44,16 @@ func TestFewListsStartAtOnce(t *testing.T) {
 			s.Do("GET", "/short", "", apitest.As("bob")).Want(t, 200, "")
 		}
 
+		for range 100 {
+			lists.Go(func() { s.Do("GET", "/held-lookup", "", apitest.As("eve")) })
+		}
+		synctest.Wait()
+		require.EqualValues(t, 8+64+8, started.Load(), "the first lookups skip the queue")
+		s.Do("GET", "/lookup", "", apitest.As("bob")).Want(t, 200, "")
+
 		close(send)
 		synctest.Wait()
-		require.EqualValues(t, 50, started.Load(), "a list that has begun holds up no other")
+		require.EqualValues(t, 150, started.Load(), "a list that has begun, or waits for a slot, holds up no other")
 		close(end)
 		lists.Wait()
 	})

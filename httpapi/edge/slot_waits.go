@@ -14,6 +14,8 @@ func newSlotWaits(room int64) slotWaits {
 
 // takeSlot waits for the query's slot and its first turn. If too many reads wait already, it refuses at once.
 func (v *QueryView) takeSlot() (*longRead, error) {
+	v.endStart()
+
 	waits := v.req.Node.slotWaits
 	if !waits.accounts.Take(v.account, 1) {
 		return nil, v.longReads.refuseRead(v.ctx, limitLongShare, v.account)

@@ -75,14 +75,7 @@ func AddTrash(tx changes.Tx, at kv.Stamp, c *command.AddTrash) ([]byte, error) {
 	if element.TrashDays() == 0 && c.Path == "" && !kept {
 		return nil, nil
 	}
-	// The file is due for immediate deletion, but is still needed and has no other good copy. Such a file is not
-	// purged from the trash whatever its retention time, so the entry needs none.
-	if kept {
-		e.Keep = 0
-	}
-	if level >= kv.Level18 && snapshot != nil && snapshot.DID.Withdrawn {
-		e.Keep = trash.UntilReplaced
-	}
+	e.Keep = keepOf(e, level, snapshot, kept)
 	folder := trashParent(e, element, mover)
 	e.TrashPath = e.PathIn(folder)
 	if level < kv.Level11 {
@@ -95,6 +88,19 @@ func AddTrash(tx changes.Tx, at kv.Stamp, c *command.AddTrash) ([]byte, error) {
 		return nil, err
 	}
 	return proto.MarshalOptions{Deterministic: true}.Marshal(&command.TrashJobs{Ids: []uint64{e.ID}, Lease: e.Lease, Until: e.Until})
+}
+
+// keepOf returns for how long the file of a new entry stays in the trash. kept is the result of waitsForCopy.
+func keepOf(e *trash.Entry, level uint64, snapshot *trash.Snapshot, kept bool) int64 {
+	switch {
+	case level >= kv.Level18 && snapshot != nil && snapshot.DID.Withdrawn:
+		return trash.UntilReplaced
+	// The file is due for immediate deletion, but is still needed and has no other good copy. Such a file is not
+	// purged from the trash whatever its retention time, so the entry needs none.
+	case kept:
+		return 0
+	}
+	return e.Keep
 }
 
 // waitsForCopy reports whether the file of a new entry would be purged at once, if another copy of it were good.

@@ -341,9 +341,9 @@ func TestRollbackKeepsAnApplicationsOriginal(t *testing.T) {
 		s.write("data", map[string]string{"f": version, "beside": "beside"})
 		s.prints("put data team:all --rse MAIN --replace" + asTeam)
 	}
-	s.prints("account limit team MAIN 1")
 
 	s.prints("trash restore --replace team:f")
+	s.prints("rule wait team:all")
 	rule := strings.TrimSpace(s.prints("rule list --did team:all -o {{.id}}"))
 	s.prints("rule update --lifetime 1s " + rule)
 	require.Eventually(t, func() bool { return strings.TrimSpace(s.prints("rule list --did team:all -o {{.id}}")) == "" }, time.Minute, 50*time.Millisecond)

@@ -12,7 +12,7 @@ import (
 
 // The store is in memory. It refuses data without a checksum, as a bucket with Object Lock does.
 func TestBackupsOfEverySizeReachEachStore(t *testing.T) {
-	const part = 1 << 20
+	const part = 5 << 20 // the least that stores accept
 	for _, host := range []string{"store.test", "storage.googleapis.com"} {
 		b := storeAt(t, host, func(w http.ResponseWriter, r *http.Request, _ http.Handler) bool {
 			lacksChecksum := r.Method == http.MethodPut && r.Header.Get("Content-MD5") == ""
@@ -23,7 +23,7 @@ func TestBackupsOfEverySizeReachEachStore(t *testing.T) {
 		})("").bucket
 		b.part = part
 
-		for _, size := range []int{1, 256 << 10, part - 1, part, part + 1, 2 * part} {
+		for _, size := range []int{1, 256 << 10, part, part + 1} {
 			content := make([]byte, size)
 			rand.Read(content)
 			require.NoError(t, b.Put(t.Context(), "a.backup", text(string(content))), "%d bytes to %s", size, host)

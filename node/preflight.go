@@ -12,9 +12,8 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/cluster"
+	"github.com/dapple-catalogue/dapple/httpapi"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
-	"github.com/dapple-catalogue/dapple/httpapi/geo"
-	"github.com/dapple-catalogue/dapple/httpapi/server"
 	"github.com/dapple-catalogue/dapple/httpapi/signing"
 	"github.com/dapple-catalogue/dapple/node/internal/tracing"
 	"github.com/dapple-catalogue/dapple/storage"
@@ -116,17 +115,15 @@ func (c Config) checkAPI() error {
 	_, trustedErr := parsePrefixes("trusted-proxy", c.TrustedProxies)
 	_, certifyingErr := parsePrefixes("certificate-proxy", c.CertificateProxies)
 
-	serverErr := server.CheckConfig(edge.Config{DefaultConsistency: c.DefaultConsistency, TLS: c.httpsFiles(), CORSOrigins: c.CORSOrigins})
-	if serverErr == nil {
-		serverErr = inSetting("http-tls-cert", checkCertificate(c.HTTPTLSCert, c.HTTPTLSKey, ""))
+	apiErr := httpapi.CheckConfig(httpapi.Config{
+		Config: edge.Config{DefaultConsistency: c.DefaultConsistency, TLS: c.httpsFiles(), CORSOrigins: c.CORSOrigins},
+		Auth:   c.Auth, GeoIPDatabase: c.GeoIPDatabase, Signer: signing.Signer{Keys: c.StoreKeys},
+	})
+	if apiErr == nil { // otherwise an unusable certificate would be reported twice
+		apiErr = inSetting("http-tls-cert", checkCertificate(c.HTTPTLSCert, c.HTTPTLSKey, ""))
 	}
 
-	var placesErr error
-	if c.GeoIPDatabase != "" {
-		_, placesErr = geo.OpenPlaces(c.GeoIPDatabase)
-	}
-
-	return errors.Join(trustedErr, certifyingErr, serverErr, placesErr, c.Auth.Check(), signing.Signer{Keys: c.StoreKeys}.CheckKeys())
+	return errors.Join(trustedErr, certifyingErr, apiErr)
 }
 
 // checkCertificate returns an error if a certificate is not valid now. If authorities names a file, one of them must

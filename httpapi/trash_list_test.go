@@ -170,17 +170,25 @@ func TestListOfWithdrawnFilesReadsNoOtherEntry(t *testing.T) {
 	scope, err := account.GetScope(s.Store.Tx, "s")
 	require.NoError(t, err)
 
+	joe, err := account.Get(s.Store.Tx, "joe")
+	require.NoError(t, err)
+	s.Command(command.TypeAddAccount, &command.AddAccount{Name: "ann", Type: "USER"})
+
 	keeps := []int64{1, trash.UntilReplaced, trash.UntilEmptied}
 	for id := range uint64(18) {
 		e := &trash.Entry{ID: id + 1, RSE: 1, File: kv.Ref{Scope: scope.ID, Name: fmt.Sprint("f", 99-id)}, Path: "/p", Keep: keeps[id%3]}
 		e.Release.Cause = command.DeletedByRepair
+		if id < 6 {
+			e.Owner = joe.ID
+		}
 		require.NoError(t, trash.Put(s.Store.Tx, e))
 	}
-	require.Empty(t, s.listIDs("joe", "withdrawn=true"))
+	require.Empty(t, s.listIDs("ann", "withdrawn=true"))
 	require.Equal(t, []uint64{17, 14, 11, 8, 5, 2}, s.listIDs("root", "withdrawn=true&scope=s"))
 	s.Do("GET", "/trash?withdrawn=perhaps", "").Want(t, 400, "TypeError")
 
 	s.Store.Tx.Put(trash.Key(1), []byte("unreadable"))
 	s.Store.Tx.Put(trash.Key(9), []byte("unreadable"))
 	require.Equal(t, []uint64{2, 5, 8, 11, 14, 17}, s.listIDs("root", "withdrawn=true"))
+	require.Equal(t, []uint64{2, 5}, s.listIDs("joe", "withdrawn=true"))
 }

@@ -162,10 +162,12 @@ func (f *trashFilter) narrowIDs(v kv.View) (sets []idset.Set, err error) {
 	if f.ids != nil {
 		return []idset.Set{idset.Of(f.ids)}, nil
 	}
-	if seesAll := len(f.whole) == len(f.rses); f.withdrawn && seesAll {
-		ids, err := trash.WithdrawnIDs(v)
-		if !errors.Is(err, kv.ErrConfined) { // the index has the files of all scopes
-			return []idset.Set{idset.Of(ids)}, err
+	if f.withdrawn {
+		switch ids, err := trash.WithdrawnIDs(v); {
+		case err == nil:
+			sets = append(sets, idset.Of(ids))
+		case !errors.Is(err, kv.ErrConfined): // the index has the files of all scopes
+			return nil, err
 		}
 	}
 	if f.since != 0 {

@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net/http"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/catalogue/apikey"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
 )
 
 type apiKeyCmd struct {
@@ -58,7 +58,7 @@ func (c *apiKeyAddCmd) Run(ctx context.Context, s *Streams) error {
 		if err != nil {
 			return err
 		}
-		if isAdmin(ctx, api, me.Account) {
+		if isAdmin, _ := locations.IsAdmin(ctx, api, me.Account); isAdmin { // the key exists, so a failure must not hide it
 			c.warnOfRights(s, me.Account)
 		}
 		if !c.JSON {
@@ -66,16 +66,6 @@ func (c *apiKeyAddCmd) Run(ctx context.Context, s *Streams) error {
 		}
 		return c.Print(err, map[string]any{"account": me.Account, "name": c.Name, "key": key})
 	})
-}
-
-// isAdmin reports whether an account is known to be root or an admin.
-func isAdmin(ctx context.Context, api *client.Client, account string) bool {
-	if account == "root" {
-		return true
-	}
-	var attribute struct{ Value any }
-	err := api.Call(ctx, http.MethodGet, []string{"accounts", account, "attr", "admin"}, nil, &attribute)
-	return err == nil && attribute.Value != false
 }
 
 // warnOfRights says what the key of an admin can do, although it does not administer.

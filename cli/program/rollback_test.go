@@ -247,6 +247,20 @@ func TestOtherAccountLeavesAFileWithdrawn(t *testing.T) {
 	require.Contains(t, s.prints("did meta lab:f"), "WITHDRAWN")
 }
 
+// The permission operate does not let an account end a withdrawal, so such a file must not stop its other restores.
+func TestOperatorRestoresBesideAWithdrawnFile(t *testing.T) {
+	s := newRollbackScene(t)
+	s.prints("rse attribute MAIN trash_days=7")
+	s.putTwice("deleted", "withdrawn")
+	s.prints("did delete lab:deleted --yes")
+	s.killAt("/replicas/tombstone", "trash restore --replace lab:withdrawn")
+	s.prints("cluster setting permission/operate=anyone permission/delete_replicas=anyone")
+
+	s.becomeJoe()
+	require.Contains(t, s.prints("trash restore lab:*"), "lab:deleted")
+	require.Contains(t, s.prints("did meta lab:withdrawn"), "WITHDRAWN")
+}
+
 func TestRepeatedRollbackFinishes(t *testing.T) {
 	s := newRollbackScene(t)
 	s.putTwice("f")

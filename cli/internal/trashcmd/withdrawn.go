@@ -38,11 +38,17 @@ func (c *restoreCmd) findWithdrawn(ctx context.Context, api *client.Client) (fil
 	if !holds {
 		return nil, nil
 	}
-	// Only an administrator may end a withdrawal, and only an administrator may read the cluster's status.
-	if _, err := api.ClusterStatus(ctx); errors.Is(err, client.ErrDenied) {
-		return nil, nil
-	} else if err != nil {
+
+	me, err := api.LogIn(ctx)
+	if err != nil {
 		return nil, err
+	}
+	isAdmin, err := locations.IsAdmin(ctx, api, me.Account)
+	if err != nil {
+		return nil, err
+	}
+	if !isAdmin {
+		return nil, nil
 	}
 
 	seen := map[client.DIDName]bool{}

@@ -40,6 +40,7 @@ func limitConcerns[T any](o *overview, all []T) []T {
 // findConcerns fills o.Concerns, the most urgent first.
 func (o *overview) findConcerns() {
 	o.Concerns = slices.Concat(o.alarmConcerns(), o.warningConcerns(), o.pausedDeletions(), o.lostFiles(), o.badReplicas(), o.stuckRules(), o.awayRSEs(), o.crowdedRSEs(), o.failedCopies(), o.lateCopies(), o.overdueMaintenance())
+	o.Concerns = append(o.Concerns, limitConcerns(o, withdrawnConcerns(o.Withdrawn, time.Now()))...)
 	slices.SortStableFunc(o.Concerns, func(a, b concern) int { return cmp.Compare(b.Tone, a.Tone) })
 }
 

@@ -17,21 +17,12 @@ const (
 	countedWithdrawals = 100
 )
 
-// addWithdrawn adds the withdrawn files that wait in the trash to the urgent concerns. Such a file may have left the
+// readWithdrawn returns the oldest entries that the trash holds for withdrawn files. Such a file may have left the
 // catalogue and its datasets, so that nothing else shows it.
-func (o *overview) addWithdrawn(p *page) error {
+func readWithdrawn(p *page) ([]client.TrashEntry, error) {
 	query := url.Values{"withdrawn": {"true"}, "page_size": {strconv.Itoa(countedWithdrawals)}}
 	held, _, err := readList[client.TrashEntry](p, "/trash", query)
-	if err != nil {
-		return err
-	}
-
-	after := slices.IndexFunc(o.Concerns, func(c concern) bool { return c.Tone != toneNow })
-	if after < 0 {
-		after = len(o.Concerns)
-	}
-	o.Concerns = slices.Insert(o.Concerns, after, limitConcerns(o, withdrawnConcerns(held, time.Now()))...)
-	return nil
+	return held, err
 }
 
 // withdrawnConcerns returns a concern per file of which the trash has held a copy for too long.

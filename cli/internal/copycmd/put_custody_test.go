@@ -45,26 +45,31 @@ func (l *lab) endRules(did client.DIDName, account string) {
 	}
 }
 
-// beforeRegistration returns a lab whose commands wait for act before they first register a replica.
-func (l *lab) beforeRegistration(act func()) *lab {
-	var once sync.Once
-	return l.through(func(_ http.ResponseWriter, r *http.Request) bool {
-		if r.Method == http.MethodPost && strings.TrimSuffix(r.URL.Path, "/") == "/replicas" {
-			once.Do(act)
-		}
-		return false
-	})
-}
+func TestPutWritesAStoredFileThatVanishes(t *testing.T) {
+	for moment, method := range map[string]string{"before its registration": http.MethodPost, "before it is available": http.MethodPut} {
+		t.Run(moment, func(t *testing.T) {
+			l := newLab(t)
+			server, all := l.addDAV("WEB"), tree{"gone": "1", "stays": "2"}
+			all.write(t, server.disk+"/lab")
+			remove := sync.OnceFunc(func() { assert.NoError(t, os.Remove(server.disk+"/lab/gone")) })
+			racing := l.through(func(_ http.ResponseWriter, r *http.Request) bool {
+				if strings.TrimSuffix(r.URL.Path, "/") != "/replicas" {
+					return false
+				}
+				if r.Method == http.MethodPut { // a kill at this point must not leave an available replica without a file
+					assert.FileExists(t, server.disk+"/lab/gone")
+				}
+				if r.Method == method {
+					remove()
+				}
+				return false
+			})
 
-func TestPutWritesAFileThatVanishesBeforeItsRegistration(t *testing.T) {
-	l := newLab(t)
-	server, all := l.addDAV("WEB"), tree{"gone": "1", "stays": "2"}
-	all.write(t, server.disk+"/lab")
-	racing := l.beforeRegistration(func() { assert.NoError(t, os.Remove(server.disk+"/lab/gone")) })
-
-	said := racing.dapple(0, "put", all.write(t, t.TempDir()), "lab:all")
-	all.requireOnDisk(t, server.disk+"/lab")
-	require.Contains(t, said, "uploaded 1 file (1 B) to WEB, 1 already there")
+			said := racing.dapple(0, "put", all.write(t, t.TempDir()), "lab:all")
+			all.requireOnDisk(t, server.disk+"/lab")
+			require.Contains(t, said, "uploaded 1 file (1 B) to WEB, 1 already there")
+		})
+	}
 }
 
 // A mover has leased the eviction of a file before put starts. It deletes the file before each request of put in turn.
@@ -307,4 +312,33 @@ func TestPutReliesOnTheRuleOfAnAdministrator(t *testing.T) {
 
 	l.dapple(0, "put", tree{"a": "1"}.write(t, t.TempDir()), "lab:all")
 	require.Zero(t, l.rulesOfRoot())
+}
+
+// The account is an application of FREE, where its replicas get no tombstone. At FIXED, it is an ordinary account.
+func TestPutUsesAQuotaBesideAStrangersRuleOnlyIfItMust(t *testing.T) {
+	for rse, c := range map[string]struct {
+		folder string
+		rules  int
+	}{"FREE": {"/free/app", 0}, "FIXED": {"/app", 1}} {
+		t.Run(rse, func(t *testing.T) {
+			o := newOutputs(t).asApplication()
+			ctx, dataset := t.Context(), client.DIDName{Scope: "app", Name: "all"}
+			require.NoError(t, o.SetAccountLimit(ctx, "app", rse, 11))
+			require.NoError(t, o.SetRSEAttribute(ctx, rse, "tombstone_delay", "-1"))
+			require.NoError(t, o.AddDID(ctx, dataset, "DATASET"))
+			require.NoError(t, o.AddAccount(ctx, "joe", "USER", "joe@example.org"))
+			require.NoError(t, o.SetAccountLimit(ctx, "joe", rse, -1))
+			_, err := o.AddRules(ctx, []client.DIDName{dataset}, client.NewRule{Copies: 1, RSEExpression: rse, Account: "joe"})
+			require.NoError(t, err)
+
+			require.NotContains(t, o.put(0, "0123456789", "app:all", "--rse", rse), "only the rule") // the quota suffices only if the file counts once
+			o.endRules(dataset, "joe")
+			o.evict()
+			tree{"out.csv": "0123456789"}.requireOnDisk(t, o.server.disk+c.folder)
+
+			own, err := client.Collect(o.ListRules(ctx, map[string]string{"account": "app"}))
+			require.NoError(t, err)
+			require.Len(t, own, c.rules)
+		})
+	}
 }

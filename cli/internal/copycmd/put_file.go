@@ -69,7 +69,7 @@ func (u *upload) inspectAgain(ctx context.Context, f *localFile) error {
 }
 
 // writeIfRemoved uploads a file that the storage had, if it is gone now that its replica is available. The registration
-// does not stop a mover that has already leased the deletion, and a rule keeps the replica's record beyond that deletion.
+// does not stop a mover that has already leased the deletion, and that mover may die before it reports the deletion.
 func (u *upload) writeIfRemoved(ctx context.Context, f *localFile) error {
 	if !f.stored {
 		return nil

@@ -148,7 +148,7 @@ var imports = map[string][]string{
 	"httpapi/rucio":  {"catalogue", "catalogue/query", "catalogue/kv", "catalogue/names", "catalogue/rse", "catalogue/did", "command"},
 	"httpapi/geo":    {"httpapi/rucio", "catalogue/query", "catalogue/kv", "catalogue/rse", "command"},
 	"httpapi/edge":   {"httpapi/internal/traffic", "internal/catalogue/apikey", "internal/catalogue/confine", "internal/security/login", "httpapi/rucio", "httpapi/state", "catalogue/kv", "catalogue/names", "catalogue/account", "command", "internal/process/settings", "internal/catalogue/share", "internal/limits/heapgate", "internal/limits/slots", "internal/process/timing"},
-	"httpapi/server": {"internal/diagnosis", "httpapi/internal/traffic", "internal/catalogue/apikey", "httpapi/edge", "httpapi/state", "internal/process/timing", "httpapi/rucio", "command", "internal/limits/connlimit", "httpapi/internal/plainhttp"},
+	"httpapi/server": {"internal/diagnosis", "httpapi/internal/traffic", "internal/catalogue/apikey", "httpapi/edge", "httpapi/state", "internal/process/timing", "httpapi/rucio", "command", "internal/limits/connlimit", "internal/limits/heapgate", "httpapi/internal/plainhttp"},
 	"httpapi/auth":   {"internal/catalogue/apikey", "internal/files/textfile", "httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue/kv", "catalogue/account", "command", "internal/limits/slots", "internal/security/password", "internal/process/settings"},
 	"httpapi/operate": {
 		"internal/diagnosis", "httpapi/internal/traffic", "httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue", "catalogue/kv", "catalogue/names", "catalogue/account", "catalogue/rse",

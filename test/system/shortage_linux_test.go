@@ -27,10 +27,15 @@ func TestLackOfDescriptorsIsNotDamage(t *testing.T) {
 	c := newCluster(t, 1, "--stop-delay", "0", "--min-free-disk", "0")
 	c.start()
 	p := c.nodes[0]
-	require.NoError(t, p.asRoot().AddScope(t.Context(), "root", "kept"))
+	root := p.asRoot()
+	require.NoError(t, root.AddScope(t.Context(), "root", "kept"))
 
 	require.NoError(t, unix.Prlimit(p.cmd.Process.Pid, unix.RLIMIT_NOFILE, &unix.Rlimit{Cur: 3, Max: 3}, nil))
-	p.terminate() // the last flush needs a new file
+	if backup, err := root.Backup(t.Context()); err == nil { // on the open connection; its flush needs a new file
+		backup.Close()
+	}
+	awaitText(t, fileText(p.dir+".log"), "the node stops")
+	<-p.exited
 	requireNoHarmfulAdvice(t, p)
 	require.Contains(t, fileText(p.dir+".log")(), "Nothing is damaged")
 

@@ -42,6 +42,10 @@ func (v *QueryView) awaitStart() {
 	if req == nil || req.skipsGate() {
 		return
 	}
+	if v.long != nil { // its slot bounds it, and it holds a turn for which the lists ahead may be waiting
+		return
+	}
+
 	starts := req.Node.listStarts
 	if req.Route.MayBeLong && countUpTo(&starts.lookups, starts.maxLookups) {
 		v.freeStart = starts.endLookup

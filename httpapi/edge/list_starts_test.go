@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
@@ -55,6 +56,35 @@ func TestFewListsStartAtOnce(t *testing.T) {
 		synctest.Wait()
 		require.EqualValues(t, 150, started.Load(), "a list that has begun, or waits for a slot, holds up no other")
 		close(end)
+		lists.Wait()
+	})
+}
+
+// A list of replicas reads all RSEs before its stream begins, if it names an unusual scheme.
+func TestListsThatTakeTheirSlotsEarlyDoNotBlockEachOther(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newRouteServer(t, nil, func(c *Config) {
+			c.Heap = heapgate.New(heapgate.Config{MemoryLimit: 256 << 20, StoreBytes: 64 << 20, Heap: emptyHeap{}})
+		})
+		s.reader = manyReader{s.reader}
+		s.route(Get("/list", func(req *Request) {
+			v, _ := req.View()
+			defer v.Close()
+			for range queryCheck {
+				_, _, _ = v.Get(nil) // the list gets the error too
+			}
+			time.Sleep(time.Millisecond) // the other lists queue for their turns
+
+			st := req.StreamQuery(TypeLines, v, nil)
+			st.Finish(listOf(queryCheck)(v, st))
+		}).Long())
+
+		var lists sync.WaitGroup
+		for range 60 {
+			for _, account := range []string{"ann", "bob"} {
+				lists.Go(func() { assert.Equal(t, 200, s.Do("GET", "/list", "", apitest.As(account)).Code) })
+			}
+		}
 		lists.Wait()
 	})
 }

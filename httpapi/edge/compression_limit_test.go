@@ -3,6 +3,7 @@ package edge
 import (
 	"io"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
@@ -104,5 +105,21 @@ func TestBrokenStreamsReturnTheirCompressors(t *testing.T) {
 
 	require.NoError(t, conn.Close())
 	<-released
+	require.Zero(t, ts.compressors.inUse.Load())
+}
+
+func TestPanickingStreamReturnsItsCompressor(t *testing.T) {
+	ts := newRouteServer(t, nil)
+	ts.route(Get("/list", func(req *Request) {
+		req.StreamLines(func(_ state.View, st *Stream) error {
+			require.NoError(t, st.Put(append(st.Open(), make([]byte, streamBuffer)...)))
+			require.EqualValues(t, 1, ts.compressors.inUse.Load())
+			panic("a fault in the query")
+		})
+	}).Public())
+
+	request := httptest.NewRequest(http.MethodGet, "/list", nil)
+	request.Header.Set("Accept-Encoding", "gzip")
+	require.PanicsWithValue(t, "a fault in the query", func() { ts.Handler().ServeHTTP(httptest.NewRecorder(), request) })
 	require.Zero(t, ts.compressors.inUse.Load())
 }

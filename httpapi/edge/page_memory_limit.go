@@ -180,8 +180,10 @@ func (m *pageMemory) shrinkTo(bytes int64) {
 	}
 }
 
-// ReleasePage releases the memory of the request's page. Call it once the response is sent.
+// ReleasePage releases the memory of the request's page, and the compressor of a stream that a panic has left
+// unfinished. Call it once the handler has ended.
 func (req *Request) ReleasePage() {
+	req.releaseEncoder()
 	if req.wanted != nil {
 		req.wanted.memory.shrinkTo(0)
 	}

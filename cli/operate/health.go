@@ -18,7 +18,7 @@ import (
 // with it.
 type healthCmd struct {
 	cli.Result `embed:""`
-	URL        []string      `name:"url" default:"http://127.0.0.1:${http_port}" help:"Base URLs of the nodes. With several, print a line for each, and exit with 4 unless all are ready."`
+	URL        string        `name:"url" type:"comma-list" default:"http://127.0.0.1:${http_port}" help:"Base URLs of the nodes, separated by commas. With several, print a line for each, and exit with 4 unless all are ready."`
 	Alive      bool          `help:"Check only whether the process responds, not whether the node is ready."`
 	CA         string        `name:"ca" help:"CA certificates that must have signed the node's certificate (PEM); by default those of the system." placeholder:"FILE"`
 	Timeout    time.Duration `default:"2s" help:"How long to wait for the responses."`
@@ -27,7 +27,7 @@ type healthCmd struct {
 // Run exits with ExitUnhealthy if a node responds but is not ready. In a list, so does a node that does not respond.
 func (h *healthCmd) Run(ctx context.Context, s *cli.Streams) error {
 	s = h.Text(s)
-	if len(h.URL) == 0 {
+	if h.URL == "" {
 		return errors.New("--url or DAPPLE_URL is empty: name at least one node")
 	}
 
@@ -39,11 +39,11 @@ func (h *healthCmd) Run(ctx context.Context, s *cli.Streams) error {
 
 	ctx, cancel := context.WithTimeout(ctx, h.Timeout)
 	defer cancel()
-	if len(h.URL) > 1 {
+	if strings.Contains(h.URL, ",") {
 		return h.checkAll(ctx, s, web)
 	}
 
-	status, err := h.ask(ctx, web, h.URL[0])
+	status, err := h.ask(ctx, web, h.URL)
 	if err != nil {
 		return err
 	}
@@ -101,7 +101,7 @@ type nodeHealth struct {
 
 // checkAll asks all nodes at once, and prints their results in the order of the list, also if some are not ready.
 func (h *healthCmd) checkAll(ctx context.Context, s *cli.Streams, web *http.Client) error {
-	nodes, err := parseNodeURLs(h.URL)
+	nodes, err := parseNodeURLs(strings.Split(strings.TrimSuffix(h.URL, ","), ","))
 	if err != nil {
 		return err
 	}

@@ -48,7 +48,7 @@ func (v *QueryView) awaitStart() {
 
 	starts := req.Node.listStarts
 	if req.Route.MayBeLong && countUpTo(&starts.lookups, starts.maxLookups) {
-		v.freeStart = starts.endLookup
+		v.freeStart = &starts.endLookup
 		return
 	}
 
@@ -59,12 +59,12 @@ func (v *QueryView) awaitStart() {
 		v.err = v.ctx.Err()
 		return
 	}
-	v.freeStart = free
+	v.freeStart = &free
 }
 
 func (v *QueryView) endStart() {
 	if v.freeStart != nil {
-		v.freeStart()
+		(*v.freeStart)()
 		v.freeStart = nil
 	}
 }

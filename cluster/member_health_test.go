@@ -194,6 +194,23 @@ func TestStoppingLeaderIsNotAskedAgain(t *testing.T) {
 	require.Equal(t, second, d.leader())
 }
 
+// A member that has announced its stop is down for the status, although it has responded to the latest poll.
+func TestStoppedMemberIsUnreachableBeforeTheNextPoll(t *testing.T) {
+	t.Parallel()
+	d := newDisks(t, "a", "b", "c")
+	leader, id := d.nodes[d.leader()], d.nodes[d.followers()[0]].core.ServerID()
+
+	var stopped Member
+	eventually(t, func() bool { // the member still runs, so each poll cancels the notice
+		wasPolled := leader.watch.Polls.Get(id).OK
+		leader.watch.Announced(id, true)
+		all := leader.Status(t.Context()).Members
+		stopped = all[slices.IndexFunc(all, func(m Member) bool { return m.ID == id })]
+		return wasPolled && strings.HasSuffix(stopped.Fault, "cannot be reached")
+	}, "the status does not show the stop of %s", id)
+	require.False(t, stopped.Reachable)
+}
+
 // A full disk stays full if its voter misses a poll, and no voter with a full disk has to lead because the replication
 // to another one stands still.
 func TestFullFollowers(t *testing.T) {

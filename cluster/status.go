@@ -295,6 +295,7 @@ func (n *Node) describeMember(s raft.Server, v core.View, commit uint64) Member 
 		applied, reachable, m.UnreachableSince = p.Applied, p.Answered, p.Failing
 	}
 	h := n.watch.HealthOf(m.ID)
+	reachable = reachable && h.Answers() // the member may have announced its stop after the latest poll
 	m.Reachable, m.Writes, m.Fault = reachable, reachable && h.Writes(), h.Fault
 	if reachable {
 		m.Reads = n.watch.ReadsOf(m.ID)

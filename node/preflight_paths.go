@@ -75,6 +75,8 @@ func checkFolderAccess(dir string) error {
 	info, err := os.Stat(dir)
 	parent := filepath.Dir(filepath.Clean(dir))
 	switch {
+	case errors.Is(err, os.ErrNotExist) && isLink(dir):
+		return fmt.Errorf("%s is a link whose target is missing", dir)
 	case errors.Is(err, os.ErrNotExist) && parent != dir:
 		return checkFolderAccess(parent)
 	case err != nil:
@@ -83,6 +85,11 @@ func checkFolderAccess(dir string) error {
 		return fmt.Errorf("%s is not a folder", dir)
 	}
 	return checkAccess(dir, unix.W_OK|unix.X_OK)
+}
+
+func isLink(path string) bool {
+	_, err := os.Readlink(filepath.Clean(path))
+	return err == nil
 }
 
 func checkAccess(path string, mode uint32) error {

@@ -51,6 +51,8 @@ func TestCheckFindsMistakes(t *testing.T) {
 		code, _, messages := runQuietly(t, slices.Concat([]string{"tls"}, args, []string{"--dir", certs})...)
 		require.Zero(t, code, messages)
 	}
+	brokenLink := filepath.Join(t.TempDir(), "link")
+	require.NoError(t, os.Symlink(filepath.Join(missing, "disk"), brokenLink))
 	between := []string{"--cluster-tls-cert", files.Cert, "--cluster-tls-key", files.Key, "--cluster-tls-ca"}
 
 	for name, c := range map[string]struct {
@@ -60,6 +62,8 @@ func TestCheckFindsMistakes(t *testing.T) {
 	}{
 		"node id":        {args: []string{"--node-id", "a b"}, want: `"a b"`},
 		"data folder":    {args: []string{"--data-dir", garbage}, want: "not a folder"},
+		"broken link":    {args: []string{"--data-dir", brokenLink}, want: "whose target is missing"},
+		"log below link": {args: []string{"--audit-log", filepath.Join(brokenLink, "audit")}, want: "whose target is missing"},
 		"no port":        {args: []string{"--admin-addr", "127.0.0.1"}, want: "admin-addr"},
 		"port too high":  {args: []string{"--admin-addr", "127.0.0.1:70000"}, want: "admin-addr"},
 		"one port twice": {args: []string{"--admin-addr", "127.0.0.1:7", "--debug-addr", "127.0.0.1:7"}, want: "same port"},

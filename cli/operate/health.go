@@ -1,7 +1,9 @@
 package operate
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -87,9 +89,23 @@ func (h *healthCmd) ask(ctx context.Context, web *http.Client, node string) (str
 
 	status := strings.TrimSpace(string(body))
 	if response.StatusCode != http.StatusOK {
-		return "", cli.WithCode(cli.ExitUnhealthy, fmt.Errorf("not ready: %s", status))
+		return "", cli.WithCode(cli.ExitUnhealthy, notReadyError{body: status})
 	}
 	return status, nil
+}
+
+// notReadyError is the response of a node that is not ready.
+type notReadyError struct{ body string }
+
+func (e notReadyError) Error() string { return "not ready: " + e.body }
+
+// summary is Error without the JSON around the node's message. A proxy's response may have any form.
+func (e notReadyError) summary() string {
+	var response struct {
+		Message string `json:"ExceptionMessage"`
+	}
+	_ = json.Unmarshal([]byte(e.body), &response) // any other body leaves the message empty
+	return "not ready: " + strings.TrimPrefix(cmp.Or(response.Message, e.body), "not ready: ")
 }
 
 // nodeHealth is the result for one node of a list.
@@ -134,6 +150,8 @@ func (h *healthCmd) checkOne(ctx context.Context, web *http.Client, node *url.UR
 	status, err := h.ask(ctx, web, node.String())
 	if unreachable, is := errors.AsType[*url.Error](err); is {
 		status = "cannot be reached: " + unreachable.Err.Error()
+	} else if notReady, is := errors.AsType[notReadyError](err); is {
+		status = notReady.summary()
 	} else if err != nil {
 		status = err.Error()
 	}

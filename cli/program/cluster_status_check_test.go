@@ -114,6 +114,8 @@ func TestHealthOfSeveralNodes(t *testing.T) {
 
 	require.Equal(t, a+": ready\n"+b+": ready\n", health(0, "--url", a, "--url", b))
 	require.Equal(t, behind+": not ready: no leader\n"+a+": ready\n", health(cli.ExitUnhealthy, "--url", behind+","+a))
+	alone := node(http.StatusServiceUnavailable, `{"ExceptionClass": "ResourceTemporaryUnavailable", "ExceptionMessage": "not ready: no majority"}`).URL
+	require.Equal(t, alone+": not ready: no majority\n"+a+": ready\n", health(cli.ExitUnhealthy, "--url", alone+","+a))
 	require.Equal(t, behind+": ok\n"+a+": ok\n", health(0, "--url", behind+","+a, "--alive"))
 	require.Contains(t, health(cli.ExitUnhealthy, "--url", a+","+cutting.URL), cutting.URL+": cannot be reached: ")
 	require.Empty(t, health(exitUsage, "--url", a+",n2:8080"))

@@ -18,6 +18,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
@@ -233,6 +234,29 @@ func TestArchiveHasNoSecret(t *testing.T) {
 	assert.Contains(t, files["members/n1/status.json"], "echoed")
 	assert.Contains(t, files["members/n1/settings.json"], "http://***@"+host+"/realm=dapple")
 	requireEveryFlag(t, files["members/n1/settings.json"])
+}
+
+// The main log gets the lines that the audit log does not accept, with the new values of options.
+func TestArchiveHasNoSecretOfAMissingAuditLine(t *testing.T) {
+	s, p := newSite(t, 1), planted{}
+	audit := filepath.Join(s.home, "audit")
+	require.NoError(t, syscall.Mkfifo(audit, 0o600)) // it never gets a reader
+	s.Members[0].Flags = []string{"--audit-log", audit}
+	s.start()
+
+	s.must("POST /config", `{"site": {"password": "`+p.secret("option in a body")+`"}}`)
+	s.must("PUT /config/site/token/"+p.secret("option in a path"), "")
+	for secret := range p {
+		s.awaitLog(0, secret)
+	}
+
+	s.mustDapple(0, "cluster", "debug", "debug.tar.gz")
+	warnings := s.unpack("debug.tar.gz")["members/n1/warnings.log"]
+	assert.Contains(t, warnings, "the audit log lacks a line")
+	assert.NotContains(t, warnings, "change=", "it would be a list of bytes, in which no search finds a secret")
+	for secret, purpose := range p {
+		assert.NotContains(t, warnings, secret, purpose)
+	}
 }
 
 // requireEveryFlag checks that the settings have the names that the manual gives to the flags of serve.

@@ -125,10 +125,15 @@ func (h *handler) Handle(ctx context.Context, record slog.Record) error {
 	return h.to.Handle(ctx, record)
 }
 
+// newLine omits groups of fields, in which callers put the values that are only for the log.
 func (h *handler) newLine(record slog.Record) line {
 	l := line{time: record.Time, level: record.Level, message: shorten(record.Message, lineBytes)}
 	room := lineBytes - len(l.message)
 	for _, a := range slices.AppendSeq(slices.Clone(h.attrs), record.Attrs) {
+		if a.Value.Kind() == slog.KindGroup {
+			continue
+		}
+
 		value := shorten(a.Value.Resolve().String(), room)
 		room = max(room-len(value), 0)
 		l.attrs = append(l.attrs, slog.String(a.Key, value))

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/http/httptest"
+	"os"
 	"regexp"
 	"runtime"
 	"runtime/debug"
@@ -230,4 +232,33 @@ func TestFullHeapRefusesAListBeforeItBegins(t *testing.T) {
 		}))
 		s.Do("GET", "/list", "", apitest.As("ann")).Want(t, 503, "ResourceTemporaryUnavailable")
 	})
+}
+
+// brokenConnection fails each write of a response's body.
+type brokenConnection struct {
+	*httptest.ResponseRecorder
+	err error
+}
+
+func (c brokenConnection) Write([]byte) (int, error) { return 0, c.err }
+
+func TestUnsentResponseAtTheGateIsNotASuccess(t *testing.T) {
+	for cause, want := range map[error]RequestOutcome{os.ErrDeadlineExceeded: OutcomeClientError, io.ErrClosedPipe: OutcomeClientLeft} {
+		var got RequestOutcome
+		ts := newRouteServer(t, nil)
+		ts.route(Get("/large", func(req *Request) {
+			v, _ := req.View()
+			defer v.Close()
+			v.passGate()
+
+			req.Write(http.StatusOK, TypeBytes, make([]byte, 1<<20))
+			got = req.Outcome()
+		}))
+
+		request := httptest.NewRequest(http.MethodGet, "/large", nil)
+		request.Header.Set(rucio.HeaderToken, "as-root")
+		ts.Handler().ServeHTTP(brokenConnection{httptest.NewRecorder(), cause}, request)
+
+		assert.Equal(t, want, got, cause)
+	}
 }

@@ -43,7 +43,7 @@ func (m *Metrics) countOutcome(req *Request, elapsed time.Duration) {
 	}
 
 	kind := &m.ofReads
-	if req.IsWrite() {
+	if req.countsAsWrite() {
 		kind = &m.ofWrites
 	}
 

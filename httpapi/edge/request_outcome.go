@@ -28,9 +28,6 @@ var outcomeLabels = [...]string{
 	OutcomeOK: "ok", OutcomeClientError: "client_error", OutcomeFailed: "failed", OutcomeClientLeft: "client_left",
 }
 
-// String returns the outcome's label in dapple_http_outcomes_total.
-func (o RequestOutcome) String() string { return outcomeLabels[o] }
-
 // StatusClientLeft is the status that nginx logs for a client that has left. It is recorded, but never sent.
 const StatusClientLeft = 499
 
@@ -69,8 +66,8 @@ func (req *Request) RecordedStatus() int {
 	return req.Writer.Status()
 }
 
-// IsWrite reports whether the request counts as a write. Logins, and POSTs that change nothing, count as reads.
-func (req *Request) IsWrite() bool {
+// countsAsWrite reports whether the request counts as a write. Logins, and POSTs that change nothing, count as reads.
+func (req *Request) countsAsWrite() bool {
 	switch req.Request.Method {
 	case http.MethodGet, http.MethodHead, http.MethodOptions:
 		return false

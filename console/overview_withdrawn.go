@@ -37,7 +37,7 @@ func withdrawnConcerns(held []client.TrashEntry, now time.Time) (found []concern
 		}
 		found = append(found, concern{
 			Tone: toneNow, Label: "File withdrawn", Where: file, Text: "is held in the trash, because a change of its content has not finished",
-			Why: "To bring it back, run " + dappleCommand("trash", "restore", "--wait", file), Since: e.DeletedAt,
+			Why: "Reason: " + e.Reason, Since: e.DeletedAt,
 			Path: Root + "trash?file=" + url.QueryEscape(file), Link: "Show trash",
 		})
 	}

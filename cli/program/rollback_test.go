@@ -197,6 +197,43 @@ func TestHeldEntryNamesTheWayBack(t *testing.T) {
 	s.requireServes(map[string]string{"a file": "new a file"})
 }
 
+func TestHeldEntryNamesTheWayBackIfItsNameIsTaken(t *testing.T) {
+	const put, remove = "put data lab:all --rse MAIN --replace", "did delete lab:f --yes"
+	for name, c := range map[string]struct {
+		content      string
+		steps        []string
+		needsRemoval bool
+	}{
+		"by another file":        {"another file", []string{put}, false},
+		"by a file in the trash": {"another file", []string{put, remove, "mover --once --named-folders"}, false},
+		"by an equal file":       {"new f", []string{put}, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newRollbackScene(t)
+			s.prints("rse attribute MAIN trash_days=7")
+			s.putTwice("f")
+			s.killAt("/trash/restore", "trash restore --replace lab:f")
+			s.write("data", map[string]string{"f": c.content})
+			for _, step := range c.steps {
+				s.prints(step)
+			}
+
+			before, after, found := strings.Cut(s.prints("trash list -o {{.reason}}"), "run dapple ")
+			require.True(t, found)
+			require.Equal(t, c.needsRemoval, strings.Contains(before, "delete what has the name"))
+			if c.needsRemoval {
+				s.prints(remove)
+				s.moveOnce()
+			}
+
+			advice, _, _ := strings.Cut(after, "\n")
+			s.paste(advice)
+			s.requireServes(map[string]string{"f": "new f"})
+			require.NotContains(t, s.prints("trash list -o {{.reason}}"), "withdrawn")
+		})
+	}
+}
+
 func TestNewFileLeavesTheHoldOnItsName(t *testing.T) {
 	s := newRollbackScene(t)
 	s.putTwice("f")

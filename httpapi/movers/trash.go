@@ -13,7 +13,6 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
-	"github.com/dapple-catalogue/dapple/internal/text/shell"
 )
 
 func trashRoutes() []edge.Route {
@@ -87,8 +86,8 @@ func newTrashAnswer(v kv.View, e *trash.Entry, element *rse.RSE) (a trashAnswer,
 		Replica: e.IsReplica(), State: e.State(), Error: rucio.TextOrNil(e.Error), Earlier: e.IsEarlierContent(),
 		Held: e.IsHeld(), Withdrawn: e.IsWithdrawn(),
 	}
-	if a.Withdrawn {
-		a.Reason = "the file was withdrawn, and has not got new content; to bring it back, run dapple trash restore --wait " + shell.Quote(scope+":"+e.File.Name)
+	if err == nil && a.Withdrawn {
+		a.Reason, err = withdrawnReason(v, e, scope+":"+e.File.Name)
 	}
 	for _, p := range element.ProtocolsFor(rse.OperationRead, rse.DomainAll) {
 		a.TrashPFNs = append(a.TrashPFNs, p.PFN(e.TrashPath))

@@ -43,8 +43,8 @@ func Create(dir string, lifetime time.Duration) error {
 	// Look for both files first. An operator may keep the key elsewhere, and a new one would not match the certificate.
 	for _, name := range [...]string{CertFile, KeyFile} {
 		if _, err := os.Lstat(filepath.Join(dir, name)); err == nil {
-			return fmt.Errorf("%s already has an authority (%s), so nothing was changed: "+
-				"make or renew a node's certificate with dapple tls node, or name another folder with --dir", dir, name)
+			return fmt.Errorf("%s already has an authority (%s: %w), so nothing was changed: "+
+				"make or renew a node's certificate with dapple tls node, or name another folder with --dir", dir, name, os.ErrExist)
 		}
 	}
 

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/dapple-catalogue/dapple/httpapi/internal/traffic"
 )
 
 // latencyBounds are the upper bounds of the buckets of requests' durations, in seconds.
@@ -20,7 +22,7 @@ type kindMetrics struct {
 func (k *kindMetrics) newCollectors(kind string) []prometheus.Collector {
 	k.latency = prometheus.NewHistogram(prometheus.HistogramOpts{
 		Namespace: namespace, Subsystem: subsystem, Name: "ok_duration_seconds",
-		Help:        "Duration of requests with the outcome ok, by kind: read or write. Probes, the change feed, dumps and the routes under /cluster do not count.",
+		Help:        "Duration of requests with the outcome ok, without waits for the client, by kind: read or write. Probes, the change feed, dumps and the routes under /cluster do not count.",
 		ConstLabels: prometheus.Labels{"kind": kind},
 		Buckets:     latencyBounds,
 	})
@@ -49,9 +51,14 @@ func (m *Metrics) countOutcome(req *Request, elapsed time.Duration) {
 
 	outcome := req.Outcome()
 	kind.outcomes[outcome].Add(1)
-	if outcome == OutcomeOK && req.hasLatency() {
-		kind.latency.Observe(elapsed.Seconds())
+	if outcome != OutcomeOK || !req.hasLatency() {
+		return
 	}
+
+	if timer := traffic.TimerOf(req.Writer); timer != nil {
+		elapsed = timer.Active(elapsed) // a slow client does not make the node slow
+	}
+	kind.latency.Observe(elapsed.Seconds())
 }
 
 // Responses returns the number of responses since the server's start, and how many of them were failures. Probes do

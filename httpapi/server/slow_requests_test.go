@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/command"
@@ -112,9 +113,27 @@ func TestWaitingForTheClientIsNotSlow(t *testing.T) {
 				require.Greater(t, time.Since(began), 2*time.Second, name)
 				require.Equal(t, nodeTime > time.Second, strings.Contains(ts.Logs.String(), slowLine), name)
 				require.InDelta(t, nodeTime.Seconds(), ts.RecentLoad()[0].Time.Seconds(), 1e-6, name)
+				require.InDelta(t, nodeTime.Seconds(), sumOfLatencies(t, ts.Registry()), 1e-6, name)
 			})
 		}
 	}
+}
+
+func sumOfLatencies(t *testing.T, registry prometheus.Gatherer) (seconds float64) {
+	t.Helper()
+	families, err := registry.Gather()
+	require.NoError(t, err)
+
+	for _, family := range families {
+		if family.GetName() != "dapple_http_ok_duration_seconds" {
+			continue
+		}
+		for _, series := range family.GetMetric() {
+			seconds += series.GetHistogram().GetSampleSum()
+		}
+	}
+
+	return seconds
 }
 
 func TestDumpIsSlowOnlyIfItIsRefused(t *testing.T) {

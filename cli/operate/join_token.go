@@ -151,7 +151,7 @@ Then set these in /etc/dapple/dapple.yml, besides the node's own addresses, and 
   %s`
 	addressHelp = "If others do not reach the new host by its own host name, or its certificate has another name, " +
 		"add --cluster-advertise and --http-advertise.\n"
-	collectorHelp   = "If the members' --otlp-endpoint has a user name, a password or a query, add those yourself.\n"
+	collectorHelp   = "If the members' --otlp-endpoint has a user name, a password, a query or a path of its own, add those yourself.\n"
 	keyHelp         = "First copy the cluster key from a member to the new host, to the file that --cluster-key-file names.\n"
 	certificateHelp = "If you have no certificate for it, make one where the authority's key is: dapple tls node NAME --host HOST\n"
 )

@@ -63,11 +63,18 @@ func hasDefault(flag *kong.Flag) bool {
 	return fallback.Equal(flag.Target)
 }
 
-// withoutCredentials returns a URL without the parts that may hold a secret: the user, the query and the fragment.
+// withoutCredentials returns a URL without the parts that may hold a secret: the user, the query, the fragment,
+// and any path but OTLP's usual one.
 func withoutCredentials(address string) string {
 	u, err := url.Parse(address)
 	if err != nil {
 		return "" // the node refuses to start
 	}
-	return (&url.URL{Scheme: u.Scheme, Host: u.Host, Path: u.Path, RawPath: u.RawPath}).String()
+
+	public := url.URL{Scheme: u.Scheme, Host: u.Host}
+	if u.Path == "/v1/traces" {
+		public.Path = u.Path
+	}
+
+	return public.String()
 }

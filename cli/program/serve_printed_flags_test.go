@@ -50,10 +50,11 @@ func TestPrintedFlags(t *testing.T) {
 	t.Setenv("DAPPLE_STOP_DELAY", "0")
 	want := []string{
 		"--audit-log=/var/log/an audit", "--console=false", "--http2", "--log-level=warn", "--max-body=1048576",
-		"--otlp-endpoint=https://collector.test/v1", "--otlp-ratio=0", "--stop-delay=0s",
+		"--otlp-endpoint=https://collector.test/v1/traces", "--otlp-ratio=0", "--stop-delay=0s",
 	}
 	require.Equal(t, want, printed("--config", writeFile(t, "audit-log: /var/log/an audit\nlog-level: warn\n"),
-		"--no-console", "--http2", "--max-body", "1MiB", "--otlp-endpoint", "https://user:secret@collector.test/v1?key=secret", "--otlp-ratio", "0"))
+		"--no-console", "--http2", "--max-body", "1MiB", "--otlp-endpoint", "https://user:secret@collector.test/v1/traces?key=secret", "--otlp-ratio", "0"))
 	require.Equal(t, want, printed(want...))
+	require.Contains(t, printed("--otlp-endpoint", "https://collector.test/in/secret"), "--otlp-endpoint=https://collector.test")
 	require.Contains(t, printed("--config", writeFile(t, `console: "false"`)), "--console=false", "as the lines for dapple.yml spell it")
 }

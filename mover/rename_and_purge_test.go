@@ -120,6 +120,7 @@ func TestOnlyThePurgeDestroysFiles(t *testing.T) {
 		"storage.probe: Content that overwrites", "storage.probe: Remove", "storage.probe: removeName",
 		"storage.probe: sendPut", "storage.probe: sendPut", "storage.replaceFile: Remove",
 		"storage.Put: Rename", "storage.removeStale: Remove",
+		"storage.putStream: Content that overwrites", "storage.putStream: Content that overwrites",
 
 		// get and put remove their own temporary files. get replaces a file only with --overwrite.
 		"cli/internal/copycmd.abandonFile: Remove", "cli/internal/copycmd.close: Remove", "cli/internal/copycmd.listFiles: Remove",

@@ -96,7 +96,7 @@ func TestApplicationChangesOnlyItsOwnReplicas(t *testing.T) {
 	require.NoError(t, err)
 	require.Regexp(t, `\ANORTH\tapp\tlent\t.*\nNORTH\tapp\town\t.*\n\z`, string(text))
 	_, err = s.app.DumpReplicas(t.Context(), "NORTH|SOUTH")
-	s.denied("no application at SOUTH", err)
+	s.denied("not an application at SOUTH", err)
 
 	s.prints("account remove-application app *")
 	s.denied("no application at NORTH", s.send(deleteReplica, "NORTH", "app", "own"))

@@ -39,7 +39,8 @@ def of_filters(filters: Mapping[str, Any]) -> Iterator[str]:
     if keys := [key for key in ("created_after", "created_before", "updated_after") if _is_local(filters.get(key))]:
         yield f"{keys[0]} {_ZONE_ADVICE}"
     if keys := [key for key in ("md5", "sha256") if filters.get(key, "") is None]:
-        yield f"{keys[0]}=None is not a filter, so it selects files with any checksum: omit the argument if you mean that"
+        yield (f"{keys[0]}=None is not a filter, so it selects files with any checksum: "
+               "omit the argument if you mean that")
     yield from of_numpy(filters)
 
 

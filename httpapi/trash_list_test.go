@@ -182,6 +182,8 @@ func TestListOfWithdrawnFilesReadsNoOtherEntry(t *testing.T) {
 			e.Owner = joe.ID
 		}
 		require.NoError(t, trash.Put(s.Store.Tx, e))
+		file := &did.DID{Type: command.TypeFile, Withdrawn: e.IsWithdrawn(), Replicas: []did.Replica{{RSE: e.RSE, State: command.StateAvailable}}}
+		s.Store.Tx.Put(trash.SnapshotKey(e.ID), trash.AppendSnapshot(nil, &trash.Snapshot{DID: file}))
 	}
 	require.Empty(t, s.listIDs("ann", "withdrawn=true"))
 	require.Equal(t, []uint64{17, 14, 11, 8, 5, 2}, s.listIDs("root", "withdrawn=true&scope=s"))

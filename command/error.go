@@ -44,13 +44,11 @@ func Errorf(code Code, format string, args ...any) *Error {
 
 // CodeOf returns the code of the *Error in err's chain, CodeOK for nil, and CodeInternal for any other error.
 func CodeOf(err error) Code {
-	var refusal *Error
-	switch {
-	case err == nil:
+	if err == nil {
 		return CodeOK
-	case errors.As(err, &refusal):
-		return refusal.Code
-	default:
-		return CodeInternal
 	}
+	if refusal, ok := errors.AsType[*Error](err); ok {
+		return refusal.Code
+	}
+	return CodeInternal
 }

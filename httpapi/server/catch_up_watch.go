@@ -23,7 +23,9 @@ func (f *freshReads) watch(ctx context.Context) {
 	for pause := watchPause; timing.Sleep(ctx, pause) == nil; {
 		failing := false
 		if !f.isSingle() && f.node.RequireCluster() == nil {
-			mode, _ := f.tryCatchUp(ctx, watchClient)
+			waiting, cancel := context.WithTimeout(ctx, f.node.Limits().Wait)
+			mode, _ := f.tryCatchUp(waiting, watchClient)
+			cancel()
 			failing = mode != modeWait && ctx.Err() == nil
 		}
 		f.node.KeepingUp.SetFailing(failing)

@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
+
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )
@@ -75,15 +77,16 @@ func (s *Server) awaitFreshness(req *edge.Request) error {
 		s.Metrics.Reads.WithLabelValues(string(d.level), "refused").Inc()
 		return err
 	}
-	s.Metrics.Reads.WithLabelValues(string(d.level), "served").Inc()
+	s.servedReads[d.level].Inc()
 	req.Tell(headerLevel, string(d.level))
 	return nil
 }
 
 // startReadsAtZero creates the series of reads, so that Prometheus sees the first refusal at each level.
 func (s *Server) startReadsAtZero() {
+	s.servedReads = map[consistencyLevel]prometheus.Counter{}
 	for _, level := range []consistencyLevel{levelLocal, levelSession, levelBounded, levelLinearizable} {
-		s.Metrics.Reads.WithLabelValues(string(level), "served")
+		s.servedReads[level] = s.Metrics.Reads.WithLabelValues(string(level), "served")
 		s.Metrics.Reads.WithLabelValues(string(level), "refused")
 	}
 }

@@ -52,6 +52,8 @@ type freshReads struct {
 	// serving ends when the server has shut down.
 	serving context.Context
 	stop    context.CancelFunc
+	// timeout ends the waits of reads after Limits.Wait.
+	timeout sharedTimeout
 	// slots counts the waiting requests per client. Requests that wait for a cookie or a token have other slots.
 	slots     *edge.Shares
 	fallbacks prometheus.Counter
@@ -76,6 +78,7 @@ func newFreshReads(node *edge.Node) (*freshReads, error) {
 	}
 	f.member, _ = node.Freshness().(state.Member)
 	f.serving, f.stop = context.WithCancel(context.Background())
+	f.timeout = sharedTimeout{parent: f.serving, length: node.Limits().Wait}
 	return f, errors.Join(node.Registry().Register(f.fallbacks), node.Registry().Register(newCatchUpGauge(node)))
 }
 
@@ -120,7 +123,7 @@ func (f *freshReads) chooseMode(client string) (readMode, error) {
 	if mode := f.mode.Load(); mode != modeWait && mode == f.modeAfterFailure() {
 		return mode, nil
 	}
-	mode, err := f.tryCatchUp(f.serving, client)
+	mode, err := f.tryCatchUp(f.timeout.start(), client)
 	if mode == modeWait {
 		return mode, err
 	}
@@ -130,11 +133,9 @@ func (f *freshReads) chooseMode(client string) (readMode, error) {
 	return mode, nil
 }
 
-// tryCatchUp waits for up to Limits.Wait until the node has caught up, and then returns modeWait. So it does with
-// errNoSlot. Otherwise it returns what to do with a read, and why the node has not caught up.
+// tryCatchUp waits until the node has caught up, and then returns modeWait. So it does with errNoSlot. Otherwise, at
+// the latest when ctx ends, it returns what to do with a read, and why the node has not caught up.
 func (f *freshReads) tryCatchUp(ctx context.Context, client string) (readMode, error) {
-	ctx, cancel := context.WithTimeout(ctx, f.node.Limits().Wait)
-	defer cancel()
 	for {
 		err := f.catchUp(ctx, client)
 		if err == nil || errors.Is(err, errNoSlot) {

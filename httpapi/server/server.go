@@ -14,6 +14,7 @@ import (
 	"sync"
 
 	"github.com/gin-gonic/gin"
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/rs/cors"
 
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
@@ -47,6 +48,7 @@ type Server struct {
 	// defaultLevel is the level of reads that name none: levelFresh, levelLinearizable or levelSession.
 	defaultLevel consistencyLevel
 	fresh        *freshReads
+	servedReads  map[consistencyLevel]prometheus.Counter
 	// heap is nil unless the server is part of a node.
 	heap *heapgate.Gate
 }

@@ -90,12 +90,20 @@ func (c *Connection) DoAs(s *Streams, account string, work func(*client.Client) 
 // cfg.
 func (c *Connection) Explain(cfg *client.Config, err error) error {
 	if errors.Is(err, client.ErrUnauthenticated) {
-		if cfg.Token != "" && apikey.Account(cfg.Token) == "" && apikey.Account(cfg.Password) == "" {
+		usesSavedToken := cfg.Token != "" && apikey.Account(cfg.Token) == "" && apikey.Account(cfg.Password) == ""
+		if usesSavedToken && !namesProxy(err) {
 			return c.loginNeeded("the nodes no longer accept your login: log in again with")
 		}
 		return loginRefused(err)
 	}
 	return explainError(err, cfg.URLs...)
+}
+
+// namesProxy reports whether err is a response with the client's own message about a proxy. Only then does a refusal
+// have a message, but neither a node nor a class.
+func namesProxy(err error) bool {
+	answered, ok := errors.AsType[*client.Error](err)
+	return ok && answered.Node == "" && answered.Class == "" && answered.Message != ""
 }
 
 // loginRefused returns an ExitLogin error with the node's message for a rejected login.

@@ -104,7 +104,7 @@ func New(cfg Config) (*Client, error) {
 		cfg.Transport = &http.Transport{ // the transport modifies its TLS configuration, so it gets a clone
 			Proxy: http.ProxyFromEnvironment, TLSClientConfig: cfg.TLS.Clone(), MaxIdleConnsPerHost: 64, IdleConnTimeout: time.Minute,
 			DialContext: (&net.Dialer{Timeout: dialTimeout}).DialContext, ResponseHeaderTimeout: cfg.Timeout, ForceAttemptHTTP2: true,
-			TLSHandshakeTimeout: min(cfg.Timeout, handshakeTimeout),
+			TLSHandshakeTimeout: min(cfg.Timeout, handshakeTimeout), OnProxyConnectResponse: checkTunnel,
 			// Requests share a connection of HTTP/2, so even a small one can be stuck behind another's upload.
 			HTTP2: &http.HTTP2Config{SendPingTimeout: cfg.Timeout},
 		}

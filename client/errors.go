@@ -33,6 +33,8 @@ type Error struct {
 
 	fallback *fallback // nil unless the response is a fallback
 	stored   bool      // the cluster gives this response to every attempt of the write
+	// mayBeFromProxy is set if Message names the proxy that has returned the response.
+	mayBeFromProxy bool
 }
 
 // OtherVersion is a replica whose version did not match in a conditional write. Version is 0 if the
@@ -120,6 +122,9 @@ func needsUpgrade(err error, feature string) error {
 	var e *Error
 	if errors.As(err, &e) && (e.Status == http.StatusNotFound && (e.Class == "" || e.Class == "NotFound") ||
 		e.Status == http.StatusServiceUnavailable && strings.Contains(e.Message, "needs feature level")) {
+		if e.mayBeFromProxy {
+			return fmt.Errorf("%s; otherwise this cluster does not support %s: %w", e.Message, feature, ErrNeedsUpgrade)
+		}
 		return fmt.Errorf("this cluster does not support %s: %w", feature, ErrNeedsUpgrade)
 	}
 	return err

@@ -138,7 +138,7 @@ func (c *Client) Renew(ctx context.Context) (Login, error) {
 	if err != nil {
 		return Login{}, err
 	}
-	token, ends, err := tokenOf(response, c.Node())
+	token, ends, err := c.tokenOf(response, c.Node())
 	if err != nil {
 		return Login{}, err
 	}
@@ -170,17 +170,18 @@ func (c *Client) logIn(ctx context.Context, node, password, account string) (tok
 		return "", ends, err
 	}
 	if response.StatusCode != http.StatusOK {
-		return "", ends, fmt.Errorf("log in: %w", errorOf(response))
+		return "", ends, fmt.Errorf("log in: %w", c.refusalOf(response))
 	}
 	c.tokens.granted = cmp.Or(response.Header.Get(headerGranted), c.tokens.granted)
-	return tokenOf(response, node)
+	return c.tokenOf(response, node)
 }
 
 // tokenOf returns the token and expiry time in a login's response, and closes its body.
-func tokenOf(response *http.Response, node string) (token string, ends time.Time, err error) {
+func (c *Client) tokenOf(response *http.Response, node string) (token string, ends time.Time, err error) {
 	defer response.Body.Close()
 	if token = response.Header.Get(headerToken); token == "" {
-		return "", ends, fmt.Errorf("log in: the response of %s has no token: make sure that it is the base URL of a node", node)
+		err = fmt.Errorf("the response of %s has no token: make sure that it is the base URL of a node", node)
+		return "", ends, fmt.Errorf("log in: %w", c.explainResponse(response, err))
 	}
 	if ends, err = time.Parse(timeLayout, response.Header.Get("X-Rucio-Auth-Token-Expires")); err != nil {
 		ends = time.Time{}

@@ -73,7 +73,7 @@ func (c *Client) callJSON(ctx context.Context, r request, into any) error {
 		err = decodeAnswer(body, into)
 	}
 	if err != nil {
-		return fmt.Errorf("%s %s: %w", r.method, r.path, err)
+		return fmt.Errorf("%s %s: %w", r.method, r.path, c.explainResponse(response, err))
 	}
 	return nil
 }
@@ -141,7 +141,7 @@ func (c *Client) sendToNode(ctx context.Context, node string, r *request, body [
 	var sent deliveries
 	response, err := c.exchange(node, out.WithContext(sent.trace(ctx)), r)
 	if err == nil {
-		err = refuseForeignPage(response)
+		err = c.explainResponse(response, refuseForeignPage(response))
 	}
 	r.write.record(err, &sent)
 	if err != nil {
@@ -165,7 +165,7 @@ func (c *Client) exchange(node string, out *http.Request, r *request) (*http.Res
 	c.keepSession(response)
 	switch {
 	case response.StatusCode >= http.StatusMultipleChoices, response.StatusCode == http.StatusPartialContent:
-		return nil, errorOf(response)
+		return nil, c.refusalOf(response)
 	case r.whole:
 		return readWhole(response)
 	}
@@ -175,13 +175,17 @@ func (c *Client) exchange(node string, out *http.Request, r *request) (*http.Res
 // doHTTP sends an HTTP request, and records whether the server is Dapple, which supports idempotency keys.
 func (c *Client) doHTTP(node string, out *http.Request) (*http.Response, error) {
 	response, err := c.sendUnlessStalled(node, out)
-	if err == nil && response.Header.Get("X-Dapple-Node") != "" {
+	if err != nil {
+		return nil, throughProxy(c.proxyFor(out), err)
+	}
+
+	if response.Header.Get("X-Dapple-Node") != "" {
 		c.keepsKeys.Store(true)
 		if response.Close { // the node lets its clients go, and behind a balancer, idle connections would lead to it again
 			c.Close()
 		}
 	}
-	return response, err
+	return response, nil
 }
 
 // readWhole replaces the body of a response by a copy in memory, and closes the original.

@@ -63,7 +63,7 @@ func streamItems[T any](ctx context.Context, c *Client, r request, open func(*ht
 			case errors.Is(err, io.EOF):
 				return
 			case err != nil:
-				yield(zero, fmt.Errorf("%s %s: the list broke off: %w", r.method, r.path, err))
+				yield(zero, fmt.Errorf("%s %s: the list broke off: %w", r.method, r.path, c.explainResponse(response, err)))
 				return
 			}
 			if !yield(value, nil) {

@@ -55,6 +55,7 @@ func (h *healthCmd) Run(ctx context.Context, s *cli.Streams) error {
 
 func (h *healthCmd) httpClient() (_ *http.Client, err error) {
 	transport := http.DefaultTransport.(*http.Transport).Clone()
+	transport.OnProxyConnectResponse = checkTunnel
 	if transport.TLSClientConfig, err = cli.TLSConfig("", h.CA, "", ""); err != nil {
 		return nil, err
 	}
@@ -77,11 +78,22 @@ func (h *healthCmd) ask(ctx context.Context, web *http.Client, node string) (str
 		return "", err
 	}
 
+	proxy := proxyFor(web, request)
 	response, err := web.Do(request)
+	if failure, ok := errors.AsType[*url.Error](err); ok && proxy != nil {
+		failure.Err = fmt.Errorf("through %s: %w", describeProxy(proxy), failure.Err)
+	}
 	if err != nil {
 		return "", err
 	}
 	defer response.Body.Close()
+
+	if response.StatusCode != http.StatusOK && mayBeFromProxy(response, proxy) {
+		// The proxy's page is omitted, because it can quote the request with the proxy's password.
+		return "", cli.WithCode(cli.ExitUnhealthy, fmt.Errorf("%s returned status %d for %s://%s: check the URL and the proxy, or add the host to NO_PROXY",
+			describeProxy(proxy), response.StatusCode, request.URL.Scheme, request.URL.Host))
+	}
+
 	body, err := io.ReadAll(io.LimitReader(response.Body, 4<<10))
 	if err != nil {
 		return "", err

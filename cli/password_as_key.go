@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"errors"
+	"fmt"
 	"regexp"
 	"strings"
 	"time"
@@ -14,18 +15,19 @@ import (
 // keyAccount returns the account of the API key that a flag or variable gives as the password, or "" if there is no
 // key. It fails if a key is misplaced, because the command would otherwise run without the key's limits. nodes has
 // the URLs and the TLS configuration.
-func (p *Password) keyAccount(s *Streams, nodes client.Config, saved *savedLogin) (string, error) {
-	if !p.isGiven() {
+func (c *Connection) keyAccount(s *Streams, nodes client.Config, saved *savedLogin) (string, error) {
+	if !c.isGiven() {
 		return "", nil
 	}
-	secret, err := p.ReadPassword(s, "")
+	secret, err := c.ReadPassword(s, "")
 	if errors.Is(err, errKeyAsFile) {
 		return "", &exitError{ExitUsage, err}
 	}
-	owner := apikey.Account(secret)
-	if !strings.HasPrefix(strings.Trim(p.known, aroundKey), "dapple_") && !apikey.IsIn(p.known) {
+	if !keyBeginning.MatchString(strings.Trim(c.known, aroundKey)) && !apikey.IsIn(c.known) {
 		return "", nil
 	}
+
+	owner := apikey.Account(secret)
 	switch isPassword, err := isPasswordOf(saved, nodes, secret); {
 	case err != nil:
 		return "", explainError(err, nodes.URLs...)
@@ -34,8 +36,38 @@ func (p *Password) keyAccount(s *Streams, nodes client.Config, saved *savedLogin
 	case owner == "":
 		return "", usageError("the password has a part of an API key, or a key and other text, such as quotes or a second line: keep only the complete key")
 	}
+
+	c.warnOfOverridingKey(s, saved, owner)
 	return owner, nil
 }
+
+// warnOfOverridingKey prints one warning if the key of the account owner replaces a login of another account that the
+// user has named. The key may come from a variable that the user has forgotten, and may have more rights.
+func (c *Connection) warnOfOverridingKey(s *Streams, saved *savedLogin, owner string) {
+	namesLogin := c.Context != "" && (saved.Account != "" || saved.Token != "")
+	if !namesLogin || saved.Account == owner || !c.isGiven() || c.hasWarnedOfKey {
+		return
+	}
+
+	c.hasWarnedOfKey = true
+	source := "--password or " + passwordVariable
+	if c.PasswordFile != "" {
+		source = "--password-file or " + passwordVariable + "_FILE"
+	}
+	s.printWarnings([]string{fmt.Sprintf("this command acts as the account %s, because an API key overrides the saved login %s; the key comes from %s",
+		owner, c.Context, source)})
+
+	// A long-running command queues its messages, but this one must appear before the first request.
+	if queue, ok := s.Err.(interface{ Flush(time.Duration) error }); ok {
+		_ = queue.Flush(warningTimeout) // a stalled reader does not stop the command
+	}
+}
+
+// warningTimeout is the maximum time that a command waits for the reader of a warning.
+const warningTimeout = 2 * time.Second
+
+// keyBeginning matches a text that begins with dapple_ACCOUNT_, as a key does even if its secret is cut.
+var keyBeginning = regexp.MustCompile(`^dapple_[\w.-]{1,25}_`)
 
 // madeSecret matches the secret of a key that Dapple has made. Such a text is never tried as a password, so that a
 // revoked key does not use up the failed logins that a user is allowed.

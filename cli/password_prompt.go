@@ -28,6 +28,8 @@ type Password struct {
 
 	known   string // the password, once it has been read
 	unknown error  // why it could not be read
+
+	hasWarnedOfKey bool // a command may connect several times
 }
 
 // isGiven reports whether a flag or variable supplies the password, so that no prompt is needed.

@@ -144,9 +144,12 @@ func (c *Connection) ClientConfig(s *Streams, account string) (client.Config, er
 	}
 	cfg.User, cfg.ReloadPassword = c.User, c.reloadPassword
 	if cfg.Password, err = c.ReadPassword(s, c.User); err != nil {
-		err = &exitError{ExitUsage, err}
+		return cfg, &exitError{ExitUsage, err}
 	}
-	return cfg, err
+	if apikey.Account(cfg.Password) == c.User {
+		c.warnOfOverridingKey(s, saved, c.User)
+	}
+	return cfg, nil
 }
 
 // useSavedLogin sets the token of a saved login in cfg, and any password with which the client can replace it.

@@ -148,6 +148,18 @@ def test_unused_key_and_other_user_are_explained(cluster, site_key, monkeypatch)
         dapple.Client()
 
 
+@pytest.mark.parametrize("password", ["dapple_2026", "dapple_is_a_donkey"])
+def test_password_may_begin_like_a_key(cluster, scope, rse, password, monkeypatch):
+    user = f"{scope}-{len(password)}"
+    login = {"identity": user, "authtype": "USERPASS", "email": "", "password": password}
+    cluster.client("root").request("POST", f"/accounts/{scope}/identities", login)
+    monkeypatch.setenv("DAPPLE_USER", user)
+    monkeypatch.setenv("DAPPLE_PASSWORD", password)
+    with dapple.Client(folder="store") as client:
+        client.put(scope, "a", b"one", dataset="outputs", rse=rse)
+        assert client.count(scope).files == 1
+
+
 def test_empty_password_file_is_named(monkeypatch):
     Path("job.key").write_text("\n")
     monkeypatch.setenv("DAPPLE_PASSWORD_FILE", "job.key")

@@ -115,10 +115,12 @@ func TestColours(t *testing.T) {
 	var out strings.Builder
 	table := newTable(&Streams{Out: &out})
 	table.colours = true
+	require.NoError(t, table.addRow([]string{"FAILED", "X"}))
 	require.NoError(t, table.addRow([]string{"STUCK", "x"}))
 	require.NoError(t, table.addRow([]string{"OK", "x"}))
 	require.NoError(t, table.flush())
-	require.Equal(t, red+"STUCK\x1b[0m  "+plain+"x\x1b[0m\n"+green+"OK\x1b[0m     "+plain+"x\x1b[0m\n", out.String())
+	require.Equal(t, plain+"FAILED\x1b[0m  "+plain+"X\x1b[0m\n"+ // a title is not a state
+		red+"STUCK\x1b[0m   "+plain+"x\x1b[0m\n"+green+"OK\x1b[0m      "+plain+"x\x1b[0m\n", out.String())
 }
 
 // A template prints whole lines or nothing, and is not mistaken for the name of a format.

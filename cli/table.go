@@ -20,7 +20,8 @@ const tableBlock = 500
 // shownDigits is the number of characters to which a table shortens a long id, such as a rule's, on a terminal.
 const shownDigits = 8
 
-// table prints rows in aligned columns. On a terminal, each row takes one line; elsewhere nothing is cut.
+// table prints rows in aligned columns. The first row has the titles. On a terminal, each row takes one line; elsewhere
+// nothing is cut.
 type table struct {
 	w       *tabwriter.Writer
 	rows    int
@@ -60,11 +61,10 @@ func (t *table) flush() error {
 	if t.width > 0 {
 		columns.Fit(t.block, t.width)
 	}
-	for _, cells := range t.block {
+	hasTitles := t.rows == len(t.block)
+	for row, cells := range t.block {
 		if t.colours {
-			for i, cell := range cells {
-				cells[i] = colourOf(cell) + cell + "\x1b[0m"
-			}
+			addColours(cells, hasTitles && row == 0)
 		}
 		if _, err := fmt.Fprintln(t.w, strings.Join(cells, "\t")); err != nil {
 			return err
@@ -108,6 +108,17 @@ const (
 	green  = "\x1b[32m"
 	yellow = "\x1b[33m"
 )
+
+// addColours wraps each cell of a row in colour codes. A title stays plain, even if it is the name of a state.
+func addColours(cells []string, areTitles bool) {
+	for i, cell := range cells {
+		colour := colourOf(cell)
+		if areTitles {
+			colour = plain
+		}
+		cells[i] = colour + cell + "\x1b[0m"
+	}
+}
 
 // colourOf returns the ANSI colour code for a cell. Only states, such as OK or STUCK, are coloured.
 func colourOf(cell string) string {

@@ -161,7 +161,8 @@ func TestRestoreUndoesAKilledRollback(t *testing.T) {
 			}
 			require.Subset(t, s.contents("main"), []string{"new f", "new g"})
 
-			s.prints("trash restore --wait " + c.selection)
+			rows := s.prints("trash restore --wait " + c.selection)
+			require.NotContains(t, rows, "trash restore", "a restored file needs no advice")
 			s.outliveTrash()
 			s.requireServes(map[string]string{"f": "new f", "g": "new g"})
 			require.Equal(t, []string{"new f", "new g"}, s.contents("main"))
@@ -450,6 +451,19 @@ func TestRollbackUsesTheFolderOfItsFlag(t *testing.T) {
 	s.fails(cli.ExitUsage, "--folder goes with --wait", "trash restore lab:f --folder main")
 	s.prints("trash restore --replace lab:f --folder main")
 	require.Equal(t, map[string]string{"f": "old f"}, s.served("lab:all"))
+}
+
+func TestRollbackOfAnOriginalUsesTheFoldersOfItsFlags(t *testing.T) {
+	testrun.Slow(t)
+	l, _ := newKeptElsewhere(t, map[string]string{"f": "old"})
+	l.writeAt("data/f", "edited", time.Minute)
+	l.prints("add data lab:all --accept --yes")
+	l.prints("rule wait lab:all")
+	require.NoError(t, os.Remove(l.home+"/dapple/folders"))
+
+	l.prints("trash restore --replace lab:f --folder data --folder backup")
+	require.Equal(t, "old", l.disk("data")["f"])
+	require.Equal(t, "old", l.disk("backup")["lab/f"])
 }
 
 func TestRollbackAtLevel17(t *testing.T) {

@@ -195,6 +195,9 @@ func (r *Restore) updateStates(ctx context.Context) error {
 		case e.State != client.TrashRestoring:
 		case !found, now.State == client.TrashKept && foundEqualContent(e, &now):
 			e.State = stateRestored
+			if e.Withdrawn { // the node's reason says how to restore the file
+				e.Reason = "the file was withdrawn"
+			}
 		case now.State != client.TrashRestoring:
 			*e = now
 			r.ReportFailure(e, errors.New(cmp.Or(e.Error, "its state is "+e.State)))

@@ -19,7 +19,7 @@ GO_TEST = . scripts/go-env && GOGC=$${GOGC:-400} go test -p $$(($(PER_PROCESSOR)
 SHORT = $(if $(DAPPLE_LONG),,-short)
 UNIT_PACKAGES = $$(go list ./... | grep -v /dapple/test/) ./test/conformance ./test/house
 # All tests of these packages are slow, so a short run does not link them.
-SLOW_PACKAGES = balancer|browser|diagnosis|migration|monitoring|openapi|sites|world
+SLOW_PACKAGES = balancer|browser|diagnosis|migration|monitoring|openapi|renewal|sites|world
 PACKAGES = $(if $(SHORT),$$(go list ./... | grep -vE '/dapple/test/($(SLOW_PACKAGES))$$'),./...)
 OTHER_PACKAGES = $$(go list ./test/... | grep -vE '/test/(conformance|house)$$')
 

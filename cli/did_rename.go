@@ -25,7 +25,7 @@ func (c *didRenameCmd) Run(ctx context.Context, s *Streams) error {
 	if c.Old == c.New || c.Old.Name == "" || c.New.Name == "" {
 		return usageError("give two different names of a file or folder, as in: dapple did rename lab:day2 lab:tuesday")
 	}
-	web, err := c.Storage.OpenForUser(TLSConfig, ReadSecret)
+	web, err := c.Storage.OpenForUser(ReadSecret)
 	if err != nil {
 		return usageError("%w", err)
 	}

@@ -154,7 +154,7 @@ type otherStorages struct {
 }
 
 func (d *drain) listOtherStorages(ctx context.Context) (*otherStorages, error) {
-	web, err := d.Storage.OpenForUser(TLSConfig, ReadSecret)
+	web, err := d.Storage.OpenForUser(ReadSecret)
 	if err != nil { // the variables may be meant for a mover, and a drain can do without them
 		fmt.Fprintln(d.progress, "warning: markers on servers are read without a login:", err)
 	}

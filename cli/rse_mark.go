@@ -30,7 +30,7 @@ func (m *rseMarkCmd) Run(ctx context.Context, s *Streams) error {
 			return usageError("to mark a server, leave out its address; to change the address, use dapple rse protocol")
 		}
 	}
-	web, err := m.Storage.OpenForUser(TLSConfig, ReadSecret)
+	web, err := m.Storage.OpenForUser(ReadSecret)
 	if err != nil {
 		return usageError("%w", err)
 	}

@@ -93,7 +93,7 @@ type waitFlags struct {
 }
 
 func (w *waitFlags) buildConfig(s *Streams) (localcopies.Config, error) {
-	web, err := w.Storage.OpenForUser(TLSConfig, ReadSecret)
+	web, err := w.Storage.OpenForUser(ReadSecret)
 	if err != nil {
 		err = &exitError{ExitUsage, err}
 	}

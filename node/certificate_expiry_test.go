@@ -1,6 +1,7 @@
 package node
 
 import (
+	"log/slog"
 	"os"
 	"testing"
 	"time"
@@ -9,12 +10,20 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil"
 	"github.com/stretchr/testify/require"
 
+	"github.com/dapple-catalogue/dapple/internal/security/certfiles"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcert"
 )
 
+func loaderOf(t *testing.T, files testcert.Files) *certfiles.Loader {
+	t.Helper()
+	loader, err := certfiles.Open(certfiles.Files(files), slog.New(slog.DiscardHandler))
+	require.NoError(t, err)
+	return loader
+}
+
 func TestCertificateExpiryOfEachUse(t *testing.T) {
 	https, cluster := testcert.Loopback(t), testcert.Loopback(t)
-	c := newCertificateExpiry(Config{HTTPTLSCert: https.Cert, HTTPTLSKey: https.Key, TLSCert: cluster.Cert, TLSKey: cluster.Key, TLSCA: cluster.CA})
+	c := newCertificateExpiry(loaderOf(t, https), loaderOf(t, cluster))
 	registry := prometheus.NewPedanticRegistry()
 	registry.MustRegister(c)
 	require.Equal(t, 2, testutil.CollectAndCount(c))
@@ -36,7 +45,7 @@ func TestCertificateExpiryOfEachUse(t *testing.T) {
 	require.NoError(t, os.WriteFile(https.Cert, []byte("no certificate"), 0o600))
 	require.Zero(t, byUse()["https"], "of a file that cannot be used")
 	require.NotZero(t, byUse()["cluster"])
-	require.Zero(t, testutil.CollectAndCount(newCertificateExpiry(Config{})), "of a node without certificates")
+	require.Zero(t, testutil.CollectAndCount(newCertificateExpiry(nil, nil)), "of a node without certificates")
 }
 
 func TestCertificateExpiryCoversChainAndUsages(t *testing.T) {
@@ -54,7 +63,7 @@ func TestCertificateExpiryCoversChainAndUsages(t *testing.T) {
 		"an unknown authority":      {testcert.NewAuthority(t).Intermediate(t, soon), 0, soon.Unix()},
 	} {
 		f := c.issuer.Issue(t, root, "localhost")
-		require.EqualValues(t, c.cluster, testutil.ToFloat64(newCertificateExpiry(Config{TLSCert: f.Cert, TLSKey: f.Key, TLSCA: f.CA})), name)
-		require.EqualValues(t, c.https, testutil.ToFloat64(newCertificateExpiry(Config{HTTPTLSCert: f.Cert, HTTPTLSKey: f.Key})), name)
+		require.EqualValues(t, c.cluster, testutil.ToFloat64(newCertificateExpiry(nil, loaderOf(t, f))), name)
+		require.EqualValues(t, c.https, testutil.ToFloat64(newCertificateExpiry(loaderOf(t, f), nil)), name)
 	}
 }

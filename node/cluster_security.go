@@ -2,9 +2,11 @@ package node
 
 import (
 	"errors"
+	"fmt"
 
 	"github.com/dapple-catalogue/dapple/cluster"
 	"github.com/dapple-catalogue/dapple/internal/process/settings"
+	"github.com/dapple-catalogue/dapple/internal/security/certfiles"
 	"github.com/dapple-catalogue/dapple/transport"
 )
 
@@ -26,9 +28,14 @@ func configureSecurity(c *cluster.Config, cfg Config) error {
 	case cfg.TLSCert == "" || cfg.TLSKey == "" || cfg.TLSCA == "":
 		return markWrongSetting(errors.New("certificates between nodes need all of --cluster-tls-cert, --cluster-tls-key and --cluster-tls-ca"))
 	}
-	c.TLS = &transport.TLSFiles{Cert: cfg.TLSCert, Key: cfg.TLSKey, CA: cfg.TLSCA, Names: cfg.TLSNames}
 	if err := transport.CheckNames(cfg.TLSNames); err != nil {
 		return markWrongSetting(err)
 	}
-	return c.TLS.Check()
+
+	loader, err := certfiles.Open(certfiles.Files{Cert: cfg.TLSCert, Key: cfg.TLSKey, CA: cfg.TLSCA}, cfg.Logger)
+	if err != nil {
+		return fmt.Errorf("certificates between nodes: %w", err)
+	}
+	c.TLS = &transport.TLSFiles{Cert: cfg.TLSCert, Key: cfg.TLSKey, CA: cfg.TLSCA, Names: cfg.TLSNames, Loader: loader}
+	return nil
 }

@@ -2,19 +2,17 @@ package node
 
 import (
 	"context"
-	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"net"
 	"os"
 	"slices"
-	"time"
 
 	"github.com/dapple-catalogue/dapple/cluster"
 	"github.com/dapple-catalogue/dapple/httpapi"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/signing"
+	"github.com/dapple-catalogue/dapple/internal/security/certfiles"
 	"github.com/dapple-catalogue/dapple/node/internal/tracing"
 	"github.com/dapple-catalogue/dapple/storage"
 )
@@ -107,7 +105,12 @@ func (c Config) checkCluster() error {
 	if err := configureSecurity(&settings, c); err != nil {
 		return err
 	}
-	return errors.Join(cluster.CheckConfig(settings), inSetting("cluster-tls-cert", checkCertificate(c.TLSCert, c.TLSKey, c.TLSCA)))
+
+	var certificateErr error
+	if settings.TLS != nil {
+		_, certificateErr = settings.TLS.Loader.UsableUntil(certfiles.Nodes)
+	}
+	return errors.Join(cluster.CheckConfig(settings), inSetting("cluster-tls-cert", certificateErr))
 }
 
 // checkAPI checks the settings and files for serving clients.
@@ -116,56 +119,25 @@ func (c Config) checkAPI() error {
 	_, certifyingErr := parsePrefixes("certificate-proxy", c.CertificateProxies)
 
 	apiErr := httpapi.CheckConfig(httpapi.Config{
-		Config: edge.Config{DefaultConsistency: c.DefaultConsistency, TLS: c.httpsFiles(), CORSOrigins: c.CORSOrigins},
+		Config: edge.Config{DefaultConsistency: c.DefaultConsistency, CORSOrigins: c.CORSOrigins},
 		Auth:   c.Auth, GeoIPDatabase: c.GeoIPDatabase, Signer: signing.Signer{Keys: c.StoreKeys},
 	})
-	if apiErr == nil { // otherwise an unusable certificate would be reported twice
-		apiErr = inSetting("http-tls-cert", checkCertificate(c.HTTPTLSCert, c.HTTPTLSKey, ""))
-	}
 
-	return errors.Join(trustedErr, certifyingErr, apiErr)
+	return errors.Join(trustedErr, certifyingErr, apiErr, c.checkHTTPS())
 }
 
-// checkCertificate returns an error if a certificate is not valid now. If authorities names a file, one of them must
-// have signed the certificate for both ends of a connection. A node starts with such a certificate, but peers refuse it.
-func checkCertificate(certFile, keyFile, authorities string) error {
-	if certFile == "" {
+// checkHTTPS checks the files for HTTPS. A node also starts with a certificate that clients refuse.
+func (c Config) checkHTTPS() error {
+	if c.HTTPTLSCert == "" {
 		return nil
 	}
-	pair, err := tls.LoadX509KeyPair(certFile, keyFile)
+	loader, err := c.openHTTPSCertificates()
 	if err != nil {
 		return err
 	}
 
-	if now := time.Now(); now.Before(pair.Leaf.NotBefore) || now.After(pair.Leaf.NotAfter) {
-		return fmt.Errorf("%s has expired, or is not valid yet: it lasts from %s to %s",
-			certFile, pair.Leaf.NotBefore.Format(time.RFC3339), pair.Leaf.NotAfter.Format(time.RFC3339))
-	}
-	if authorities == "" {
-		return nil
-	}
-
-	roots, err := os.ReadFile(authorities)
-	if err != nil {
-		return err
-	}
-	options := x509.VerifyOptions{Roots: x509.NewCertPool(), Intermediates: x509.NewCertPool()}
-	options.Roots.AppendCertsFromPEM(roots)
-	for _, der := range pair.Certificate[1:] {
-		intermediate, err := x509.ParseCertificate(der)
-		if err != nil {
-			return fmt.Errorf("%s: %w", certFile, err)
-		}
-		options.Intermediates.AddCert(intermediate)
-	}
-
-	for _, usage := range [...]x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth} {
-		options.KeyUsages = []x509.ExtKeyUsage{usage}
-		if _, err := pair.Leaf.Verify(options); err != nil {
-			return fmt.Errorf("nodes that trust %s refuse %s: %w", authorities, certFile, err)
-		}
-	}
-	return nil
+	_, err = loader.UsableUntil(certfiles.Clients)
+	return inSetting("http-tls-cert", err)
 }
 
 // checkLogs checks the log files and the address of the collector of traces.

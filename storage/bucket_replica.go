@@ -13,6 +13,8 @@ import (
 	"sync/atomic"
 
 	"github.com/minio/minio-go/v7"
+
+	"github.com/dapple-catalogue/dapple/internal/security/certfiles"
 )
 
 // bucketReplica is a Replica in an object store.
@@ -38,9 +40,9 @@ func (s S3) withTransportOf(client *http.Client) S3 {
 	if client == nil {
 		return s
 	}
-	if transport, known := client.Transport.(*http.Transport); known {
-		transport = transport.Clone()
-		transport.DisableCompression = true // otherwise net/http decompresses objects that are stored gzip-encoded
+	// Otherwise net/http decompresses objects that are stored gzip-encoded.
+	keepEncoding := func(transport *http.Transport) { transport.DisableCompression = true }
+	if transport, known := certfiles.CloneTransport(client.Transport, keepEncoding); known {
 		s.transport = transport
 	}
 	return s

@@ -8,6 +8,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/dapple-catalogue/dapple/internal/security/certfiles"
 )
 
 // lookupTimeout is the maximum time that an upload waits for 100 Continue or a redirect before it sends the file's
@@ -45,9 +47,10 @@ func newWebTransport(pooled http.RoundTripper) *webTransport {
 		pooled = http.DefaultTransport
 	}
 	t := &webTransport{pooled: pooled, single: pooled}
-	if known, is := pooled.(*http.Transport); is {
-		single := known.Clone()
+	useOnce := func(single *http.Transport) {
 		single.DisableKeepAlives, single.ExpectContinueTimeout = true, lookupTimeout
+	}
+	if single, known := certfiles.CloneTransport(pooled, useOnce); known {
 		t.single = single
 	}
 	return t

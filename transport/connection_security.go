@@ -19,7 +19,7 @@ import (
 func (t *Transport) secureServer(ctx context.Context, c *trackedConn) (net.Conn, error) {
 	switch {
 	case t.cfg.TLS != nil:
-		return t.cfg.TLS.secureServer(ctx, c)
+		return t.cfg.TLS.secureServer(ctx, c, t.certificates.Current())
 	case t.cfg.Key != nil:
 		return t.cfg.Key.secureServer(ctx, c)
 	default:
@@ -32,7 +32,7 @@ func (t *Transport) secureServer(ctx context.Context, c *trackedConn) (net.Conn,
 func (t *Transport) secureClient(ctx context.Context, c *trackedConn, address, serverID string) (net.Conn, error) {
 	switch {
 	case t.cfg.TLS != nil:
-		return t.cfg.TLS.secureClient(ctx, c, address, nodeOf(serverID))
+		return t.cfg.TLS.secureClient(ctx, c, t.certificates.Current(), address, nodeOf(serverID))
 	case t.cfg.Key != nil:
 		return t.cfg.Key.secureClient(ctx, c)
 	default:

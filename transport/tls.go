@@ -1,21 +1,19 @@
 package transport
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"log/slog"
 	"net"
-	"os"
 	"path"
 	"slices"
 	"strings"
-	"sync"
+
+	"github.com/dapple-catalogue/dapple/internal/security/certfiles"
 )
 
 // TLSFiles names the PEM files of mutual TLS: this node's certificate and key, and the authorities of its peers.
@@ -27,64 +25,30 @@ type TLSFiles struct {
 	// issued for the hosts in the nodes' addresses. A star matches any text without a dot, and {node} matches
 	// the node's name.
 	Names []string
-
-	log     *slog.Logger
-	mu      sync.Mutex
-	last    *credentials // the most recent credentials that loaded successfully
-	problem string       // the last error from loading the TLS files that was logged
-}
-
-// credentials holds the certificate and the CA pool that were loaded from the TLS files.
-type credentials struct {
-	cert tls.Certificate
-	pool *x509.CertPool
-}
-
-// loadCredentials returns the credentials in the files. If the files are unusable, it returns the last usable
-// credentials.
-func (f *TLSFiles) loadCredentials() (*credentials, error) {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	c, err := f.readCredentials()
-	switch {
-	case err == nil:
-		f.last, f.problem = c, ""
-	case f.last == nil:
-		return nil, err
-	case f.problem != err.Error():
-		f.problem = err.Error()
-		f.log.Error("the changed certificate files between nodes cannot be used; the old ones stay", "error", err)
-	}
-	return f.last, nil
+	// Loader is the loader of these files that a node shares between the transport and its metrics. If it is nil, the
+	// transport opens its own.
+	Loader *certfiles.Loader
 }
 
 // Check returns an error if the node's TLS certificate, key or CA file cannot be loaded.
 func (f *TLSFiles) Check() error {
-	_, err := f.readCredentials()
+	_, err := f.open(nil)
 	return err
 }
 
-func (f *TLSFiles) readCredentials() (*credentials, error) {
-	var texts [3][]byte
-	for i, name := range []string{f.Cert, f.Key, f.CA} {
-		text, err := os.ReadFile(name)
-		if err != nil {
-			return nil, fmt.Errorf("certificates between nodes: %w", err)
-		}
-		if f.last != nil && isTruncatedPEM(text) {
-			return nil, fmt.Errorf("%s is incomplete", name)
-		}
-		texts[i] = text
+func (f *TLSFiles) open(log *slog.Logger) (*certfiles.Loader, error) {
+	if f.Loader != nil {
+		return f.Loader, nil
 	}
-	cert, err := tls.X509KeyPair(texts[0], texts[1])
+
+	loader, err := certfiles.Open(certfiles.Files{Cert: f.Cert, Key: f.Key, CA: f.CA}, log)
 	if err != nil {
-		return nil, fmt.Errorf("certificate %s: %w", f.Cert, err)
+		return nil, fmt.Errorf("certificates between nodes: %w", err)
 	}
-	pool := x509.NewCertPool()
-	if !pool.AppendCertsFromPEM(texts[2]) {
-		return nil, fmt.Errorf("authorities: no certificate in %s", f.CA)
+	if f.CA == "" { // package tls would trust the system's authorities
+		return nil, errors.New("certificates between nodes need a file of authorities")
 	}
-	return &credentials{cert, pool}, nil
+	return loader, nil
 }
 
 // CheckNames returns an error if a pattern for the names in nodes' certificates (TLSFiles.Names) is empty or
@@ -98,26 +62,13 @@ func CheckNames(patterns []string) error {
 	return nil
 }
 
-// isTruncatedPEM reports whether the last block of a PEM file has no END line. Loading a CA file that is only half
-// written would silently omit some certificate authorities.
-func isTruncatedPEM(text []byte) bool {
-	for block := (&pem.Block{}); block != nil; {
-		block, text = pem.Decode(text)
-	}
-	return bytes.Contains(text, []byte("-----BEGIN"))
-}
-
 // secureServer runs the TLS handshake on an accepted connection. The peer needs a certificate from one of the
 // authorities.
-func (f *TLSFiles) secureServer(ctx context.Context, c net.Conn) (net.Conn, error) {
-	own, err := f.loadCredentials()
-	if err != nil {
-		return nil, err
-	}
+func (f *TLSFiles) secureServer(ctx context.Context, c net.Conn, own *certfiles.Credentials) (net.Conn, error) {
 	secure := tls.Server(c, &tls.Config{
 		MinVersion:   tls.VersionTLS13,
-		Certificates: []tls.Certificate{own.cert},
-		ClientCAs:    own.pool,
+		Certificates: []tls.Certificate{own.Pair},
+		ClientCAs:    own.Authorities,
 		ClientAuth:   tls.RequireAndVerifyClientCert,
 	})
 	return secure, secure.HandshakeContext(ctx)
@@ -126,25 +77,21 @@ func (f *TLSFiles) secureServer(ctx context.Context, c net.Conn) (net.Conn, erro
 // secureClient runs the TLS handshake on a dialled connection. The peer's certificate must be for the host of
 // address, or match a configured name pattern (f.Names) for the named node. If node is "", the name of any node is
 // accepted.
-func (f *TLSFiles) secureClient(ctx context.Context, c net.Conn, address, node string) (net.Conn, error) {
-	own, err := f.loadCredentials()
-	if err != nil {
-		return nil, err
-	}
+func (f *TLSFiles) secureClient(ctx context.Context, c net.Conn, own *certfiles.Credentials, address, node string) (net.Conn, error) {
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {
 		return nil, err
 	}
 	config := &tls.Config{
 		MinVersion:   tls.VersionTLS13,
-		Certificates: []tls.Certificate{own.cert},
-		RootCAs:      own.pool,
+		Certificates: []tls.Certificate{own.Pair},
+		RootCAs:      own.Authorities,
 		ServerName:   host,
 	}
 	if len(f.Names) > 0 {
 		config.InsecureSkipVerify = true //nolint:gosec // VerifyConnection does it, with other names
 		config.VerifyConnection = func(state tls.ConnectionState) error {
-			return f.verifyPeer(state.PeerCertificates, own.pool, address, node)
+			return f.verifyPeer(state.PeerCertificates, own.Authorities, address, node)
 		}
 	}
 	secure := tls.Client(c, config)
@@ -193,10 +140,7 @@ func (t *Transport) CheckAddress(address string) error {
 	if f == nil {
 		return nil
 	}
-	f.mu.Lock()
-	own := f.last
-	f.mu.Unlock()
-	if own == nil || own.cert.Leaf == nil || f.coversNode(own.cert.Leaf, address, t.cfg.Name) {
+	if leaf := t.certificates.InUse().Pair.Leaf; leaf == nil || f.coversNode(leaf, address, t.cfg.Name) {
 		return nil
 	}
 	return errors.New("this node's certificate is not valid for the host of --cluster-advertise, so other nodes refuse it: " +

@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/security/certfiles"
 )
 
 // Handler serves one internal call. ctx ends at the caller's deadline, or when the transport closes. Handlers
@@ -32,6 +33,8 @@ type Method struct {
 // Transport accepts and dials the connections between this node and the other nodes of the cluster. It is safe for
 // concurrent use.
 type Transport struct {
+	certificates *certfiles.Loader // nil without Config.TLS
+
 	cfg       Config
 	listener  net.Listener
 	metrics   *metrics
@@ -67,9 +70,10 @@ func New(cfg Config) (*Transport, error) {
 	if cfg.TLS != nil && cfg.Key != nil {
 		return nil, errors.New("transport: give either a cluster key or certificates, not both")
 	}
+	var certificates *certfiles.Loader
 	if cfg.TLS != nil {
-		cfg.TLS.log = cfg.Logger
-		if _, err := cfg.TLS.loadCredentials(); err != nil {
+		var err error
+		if certificates, err = cfg.TLS.open(cfg.Logger); err != nil {
 			return nil, fmt.Errorf("transport: %w", err)
 		}
 	}
@@ -84,7 +88,7 @@ func New(cfg Config) (*Transport, error) {
 		return nil, errors.Join(err, l.Close())
 	}
 	ctx, cancel := context.WithCancel(context.Background())
-	t := &Transport{cfg: cfg, listener: l, ctx: ctx, cancel: cancel, conns: map[net.Conn]struct{}{}, identity: cfg.Name}
+	t := &Transport{cfg: cfg, certificates: certificates, listener: l, ctx: ctx, cancel: cancel, conns: map[net.Conn]struct{}{}, identity: cfg.Name}
 	t.epoch, t.endEpoch = context.WithCancel(context.Background())
 	t.metrics = newMetrics(t)
 	t.pools.byPeer, t.pools.idleTimeout = map[string]*pool{}, cfg.IdleTimeout

@@ -180,7 +180,7 @@ func (k *checkCmd) checkIdentity(ctx context.Context, c *client.Client, tree *st
 	if !acts && (tree.Exists == nil || k.Storage != "" && !locations.IsLocationOf(ctx, c, k.RSE, k.Storage)) {
 		return false, nil
 	}
-	web, err := k.Access.Open(cli.TLSConfig, cli.ReadSecret)
+	web, err := k.Access.Open(cli.ReadSecret)
 	if err == nil {
 		err = locations.CheckNotAway(ctx, c, k.RSE, locations.Servers{Web: web, Hosts: k.Access.Hosts})
 	}
@@ -219,7 +219,7 @@ func (k *checkCmd) openTree() (*storage.Tree, error) {
 }
 
 func (k *checkCmd) openStorage(location string) (*storage.Tree, error) {
-	web, err := k.Access.Open(cli.TLSConfig, cli.ReadSecret)
+	web, err := k.Access.Open(cli.ReadSecret)
 	if err != nil {
 		return nil, err
 	}

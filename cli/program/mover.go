@@ -72,7 +72,7 @@ func (m *moverCmd) Run(ctx context.Context, s *cli.Streams, v *serviceOutput) er
 	if m.Strict && !m.Once {
 		return cli.WithCode(exitUsage, errors.New("--fail-on-findings goes with --once"))
 	}
-	web, err := m.Storage.Open(cli.TLSConfig, cli.ReadSecret)
+	web, err := m.Storage.Open(cli.ReadSecret)
 	if err != nil {
 		return cli.WithCode(exitUsage, err)
 	}

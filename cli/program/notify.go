@@ -14,6 +14,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/limits/connlimit"
+	"github.com/dapple-catalogue/dapple/internal/security/certfiles"
 	"github.com/dapple-catalogue/dapple/notify"
 )
 
@@ -110,14 +111,15 @@ func (c *notifyCmd) openTargets() (all []notify.Target, err error) {
 				return nil, fmt.Errorf("--%s-password-file: %w", t.flag, err)
 			}
 		}
-		if address.TLS, err = cli.TLSConfig(t.flag+"-", t.access.CA, t.access.Cert, t.access.Key); err != nil {
+		var certificate *certfiles.Loader
+		if address.TLS, certificate, err = certfiles.OpenClient(t.flag+"-", t.access.CA, t.access.Cert, t.access.Key); err != nil {
 			return nil, err
 		}
 		target, err := t.open(address)
 		if err != nil {
 			return nil, fmt.Errorf("--%s: %w", t.flag, err)
 		}
-		all = append(all, target)
+		all = append(all, reconnectAfterRenewals(target, certificate))
 	}
 	if len(all) == 0 {
 		return nil, errors.New("no target: give --webhook, --stomp or --smtp")

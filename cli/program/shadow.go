@@ -3,6 +3,7 @@ package program
 import (
 	"bytes"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -19,6 +20,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/limits/openfiles"
 	"github.com/dapple-catalogue/dapple/internal/logging/logfile"
 	"github.com/dapple-catalogue/dapple/internal/logging/logqueue"
+	"github.com/dapple-catalogue/dapple/internal/security/certfiles"
 	"github.com/dapple-catalogue/dapple/shadow"
 )
 
@@ -104,6 +106,17 @@ func (c *shadowCmd) Run(ctx context.Context, s *cli.Streams, v *serviceOutput) e
 func (c *shadowCmd) serveProxy(ctx context.Context, between *shadow.Shadow, reportPages http.Handler, logger *slog.Logger) error {
 	proxy := &http.Server{Handler: between, ReadHeaderTimeout: shadowHeaderTimeout, ConnState: connlimit.NoteState}
 	report := &http.Server{Handler: reportPages, ReadHeaderTimeout: shadowHeaderTimeout, ConnState: connlimit.NoteState}
+	if c.HTTPTLSCert != "" {
+		certificate, err := certfiles.Open(certfiles.Files{Cert: c.HTTPTLSCert, Key: c.HTTPTLSKey}, logger)
+		if err != nil {
+			return fmt.Errorf("--http-tls-cert: %w", err)
+		}
+		proxy.TLSConfig = &tls.Config{
+			MinVersion:     tls.VersionTLS12,
+			GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return &certificate.Current().Pair, nil },
+		}
+	}
+
 	connections := openfiles.Tasks(openfiles.Limit(), shadowFilesPerClient)
 	listener, err := listenLimited(c.HTTPAddr, connections)
 	if err != nil {
@@ -121,7 +134,7 @@ func (c *shadowCmd) serveProxy(ctx context.Context, between *shadow.Shadow, repo
 	}
 	go func() {
 		if c.HTTPTLSCert != "" {
-			failed <- proxy.ServeTLS(listener, c.HTTPTLSCert, c.HTTPTLSKey)
+			failed <- proxy.ServeTLS(listener, "", "")
 		} else {
 			failed <- proxy.Serve(listener)
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
+	"github.com/dapple-catalogue/dapple/internal/security/certfiles"
 	"github.com/dapple-catalogue/dapple/internal/testkit/apitest"
 )
 
@@ -41,7 +42,7 @@ func TestAccessLog(t *testing.T) {
 func TestAccessLogOfWhatIsBesideTheAPI(t *testing.T) {
 	var log bytes.Buffer
 	ts := newRouteServer(t, nil, func(cfg *edge.Config) { cfg.AccessLog = &log })
-	ts.tlsFiles = &tlsStore{}
+	ts.certificates = &certfiles.Loader{}
 	var id string
 	ts.Handle("/ui/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		id = r.Header.Get("X-Request-Id")

@@ -2,7 +2,6 @@ package server
 
 import (
 	"errors"
-	"log/slog"
 
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )
@@ -12,11 +11,7 @@ import (
 func CheckConfig(cfg edge.Config) error {
 	_, levelErr := parseDefaultLevel(cfg.DefaultConsistency)
 	_, originsErr := newCrossOrigin(cfg.CORSOrigins)
-
-	var filesErr error
-	if cfg.TLS != nil {
-		_, filesErr = newTLSStore(*cfg.TLS, cfg.HTTP2, slog.New(slog.DiscardHandler))
-	}
+	_, filesErr := openCertificates(cfg, nil)
 
 	return errors.Join(levelErr, originsErr, filesErr)
 }

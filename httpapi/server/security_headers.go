@@ -22,7 +22,7 @@ var (
 // also closes the connection.
 func (s *Server) setSecurityHeaders(req *edge.Request, header http.Header) {
 	header["X-Content-Type-Options"] = noSniffing
-	if s.tlsFiles != nil {
+	if s.certificates != nil {
 		header["Strict-Transport-Security"] = httpsOnly
 	}
 	// Make clients reconnect: a balancer of connections moves no open connection to another node.

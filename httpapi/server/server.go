@@ -3,7 +3,6 @@ package server
 import (
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
@@ -22,6 +21,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/internal/traffic"
 	"github.com/dapple-catalogue/dapple/internal/limits/connlimit"
 	"github.com/dapple-catalogue/dapple/internal/limits/heapgate"
+	"github.com/dapple-catalogue/dapple/internal/security/certfiles"
 )
 
 // Server serves the HTTP interface of one node. Create it with New, add its routes with Mount, then call Serve,
@@ -32,12 +32,12 @@ type Server struct {
 	resolver *resolver
 	engine   *gin.Engine
 	http     *http.Server
-	// tlsFiles is nil where plain HTTP is served.
-	tlsFiles    *tlsStore
-	crossOrigin *cors.Cors
-	afterLast   []func()
-	accessLog   io.Writer // receives a line per request; nil disables the access log
-	plain       struct {
+	// certificates is nil where plain HTTP is served.
+	certificates *certfiles.Loader
+	crossOrigin  *cors.Cors
+	afterLast    []func()
+	accessLog    io.Writer // receives a line per request; nil disables the access log
+	plain        struct {
 		sync.Mutex
 		listeners []*plainhttp.Listener // serve short requests faster than net/http does; empty if net/http serves all
 		off       bool
@@ -72,13 +72,8 @@ func New(cfg edge.Config) (*Server, error) {
 	s.Metrics.AddLimits(limitConnShare)
 	s.startReadsAtZero()
 
-	var serverTLS *tls.Config
-	if cfg.TLS != nil {
-		if s.tlsFiles, err = newTLSStore(*cfg.TLS, cfg.HTTP2, node.Logger()); err != nil {
-			return nil, err
-		}
-		serverTLS = s.tlsFiles.serverConfig()
-		node.ClientAuthorities = s.clientAuthorities
+	if s.certificates, err = openCertificates(cfg, node.Logger()); err != nil {
+		return nil, err
 	}
 	if s.crossOrigin, err = newCrossOrigin(cfg.CORSOrigins); err != nil {
 		return nil, err
@@ -87,7 +82,6 @@ func New(cfg edge.Config) (*Server, error) {
 	s.engine = s.newEngine()
 	s.http = &http.Server{
 		Handler:           s.Handler(),
-		TLSConfig:         serverTLS,
 		ReadHeaderTimeout: node.Limits().ReadHeader,
 		IdleTimeout:       node.Limits().Idle,
 		MaxHeaderBytes:    node.Limits().HeaderBytes,
@@ -97,13 +91,11 @@ func New(cfg edge.Config) (*Server, error) {
 		HTTP2:             http2Limits(),
 		ErrorLog:          slog.NewLogLogger(node.Logger().Handler(), slog.LevelDebug),
 	}
+	if s.certificates != nil {
+		s.http.TLSConfig = s.tlsConfig()
+		node.ClientAuthorities = s.clientAuthorities
+	}
 	return s, nil
-}
-
-// clientAuthorities returns the current CAs for client certificates. It rereads the files if they have changed.
-func (s *Server) clientAuthorities() *x509.CertPool {
-	_, authorities := s.tlsFiles.currentConfig()
-	return authorities
 }
 
 // Mount sets the routes and the authenticator. Call it before Serve. It fails if a route is duplicated or malformed.
@@ -192,8 +184,8 @@ func (s *Server) ServeAdmin(listener net.Listener) error {
 }
 
 func (s *Server) serveListener(listener net.Listener) error {
-	if s.tlsFiles != nil {
-		listener = tls.NewListener(listener, s.tlsFiles.serverConfig())
+	if s.certificates != nil {
+		listener = tls.NewListener(listener, s.tlsConfig())
 	}
 	err := s.http.Serve(s.withPlainHTTP(listener))
 	if errors.Is(err, http.ErrServerClosed) {

@@ -102,9 +102,9 @@ var imports = map[string][]string{
 	"backup":         {},
 	"backup/segment": {"backup"},
 	"backup/storage": {"storage"},
-	"storage":        {"internal/files/checksum", "internal/files/diskspace", "internal/files/watchdog", "internal/process/timing"},
+	"storage":        {"internal/security/certfiles", "internal/files/checksum", "internal/files/diskspace", "internal/files/watchdog", "internal/process/timing"},
 
-	"transport":           {"internal/files/textfile", "command", "internal/process/timing"},
+	"transport":           {"internal/security/certfiles", "internal/files/textfile", "command", "internal/process/timing"},
 	"cluster/admission":   {"transport", "command"},
 	"cluster/alarm":       {},
 	"cluster/discovery":   {},
@@ -147,8 +147,8 @@ var imports = map[string][]string{
 	"httpapi/state":  {"catalogue/kv", "command"},
 	"httpapi/rucio":  {"catalogue", "catalogue/query", "catalogue/kv", "catalogue/names", "catalogue/rse", "catalogue/did", "command"},
 	"httpapi/geo":    {"httpapi/rucio", "catalogue/query", "catalogue/kv", "catalogue/rse", "command"},
-	"httpapi/edge":   {"httpapi/internal/traffic", "internal/catalogue/apikey", "internal/catalogue/confine", "internal/security/login", "httpapi/rucio", "httpapi/state", "catalogue/kv", "catalogue/names", "catalogue/account", "command", "internal/process/settings", "internal/catalogue/share", "internal/limits/heapgate", "internal/limits/slots", "internal/process/timing"},
-	"httpapi/server": {"internal/diagnosis", "httpapi/internal/traffic", "internal/catalogue/apikey", "httpapi/edge", "httpapi/state", "internal/process/timing", "httpapi/rucio", "command", "internal/limits/connlimit", "internal/limits/heapgate", "httpapi/internal/plainhttp"},
+	"httpapi/edge":   {"internal/security/certfiles", "httpapi/internal/traffic", "internal/catalogue/apikey", "internal/catalogue/confine", "internal/security/login", "httpapi/rucio", "httpapi/state", "catalogue/kv", "catalogue/names", "catalogue/account", "command", "internal/process/settings", "internal/catalogue/share", "internal/limits/heapgate", "internal/limits/slots", "internal/process/timing"},
+	"httpapi/server": {"internal/security/certfiles", "internal/diagnosis", "httpapi/internal/traffic", "internal/catalogue/apikey", "httpapi/edge", "httpapi/state", "internal/process/timing", "httpapi/rucio", "command", "internal/limits/connlimit", "internal/limits/heapgate", "httpapi/internal/plainhttp"},
 	"httpapi/auth":   {"internal/catalogue/apikey", "internal/files/textfile", "httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue/kv", "catalogue/account", "command", "internal/limits/slots", "internal/security/password", "internal/process/settings"},
 	"httpapi/operate": {
 		"internal/diagnosis", "httpapi/internal/traffic", "httpapi/edge", "httpapi/rucio", "httpapi/state", "catalogue", "catalogue/kv", "catalogue/names", "catalogue/account", "catalogue/rse",
@@ -189,7 +189,7 @@ var imports = map[string][]string{
 	"console/load": {"command"},
 
 	"node": {
-		"internal/diagnosis", "node/internal/redact", "node/internal/warnings", "internal/catalogue/indexes",
+		"internal/security/certfiles", "internal/diagnosis", "node/internal/redact", "node/internal/warnings", "internal/catalogue/indexes",
 		"internal/files/textfile", "console", "backup", "backup/segment", "storage", "cluster", "cluster/health", "cluster/nodefile", "cluster/raftlog", "cluster/recovery", "cluster/voters", "fsm", "httpapi", "httpapi/auth", "httpapi/edge", "httpapi/operate", "httpapi/server", "httpapi/signing", "httpapi/state", "httpapi/traces", "transport",
 		"catalogue", "catalogue/kv", "catalogue/names", "catalogue/changes", "catalogue/account", "catalogue/damage", "catalogue/invariants", "catalogue/subscription",
 		"command", "internal/limits/connlimit", "internal/limits/heapgate", "internal/process/halt", "internal/logging/logfile", "internal/logging/logqueue", "internal/limits/openfiles", "internal/security/password", "internal/process/settings", "node/internal/tracing", "internal/catalogue/upgrade", "internal/process/timing",
@@ -215,7 +215,7 @@ var imports = map[string][]string{
 	"storagecheck": {"internal/inuse", "internal/files/marker", "internal/files/listing", "client", "command", "dump", "storage"},
 	"shadow":       {"internal/text/jsondiff", "internal/process/timing"},
 
-	"cli":         {"internal/catalogue/apikey", "internal/catalogue/rangetime", "catalogue/did", "internal/files/textfile", "internal/text/where", "client", "cli/internal/keeping", "internal/catalogue/rseattr", "cli/internal/columns", "cli/internal/renaming", "cli/internal/undo", "internal/files/filetree", "internal/files/durable", "internal/text/severity", "internal/text/typo", "internal/security/password", "internal/text/units", "cli/internal/localcopies", "internal/cmdline/locations", "cli/internal/removal", "cli/internal/storageflags", "cli/internal/version", "internal/process/timing", "internal/catalogue/attrname", "internal/catalogue/storedtext"},
+	"cli":         {"internal/security/certfiles", "internal/catalogue/apikey", "internal/catalogue/rangetime", "catalogue/did", "internal/files/textfile", "internal/text/where", "client", "cli/internal/keeping", "internal/catalogue/rseattr", "cli/internal/columns", "cli/internal/renaming", "cli/internal/undo", "internal/files/filetree", "internal/files/durable", "internal/text/severity", "internal/text/typo", "internal/security/password", "internal/text/units", "cli/internal/localcopies", "internal/cmdline/locations", "cli/internal/removal", "cli/internal/storageflags", "cli/internal/version", "internal/process/timing", "internal/catalogue/attrname", "internal/catalogue/storedtext"},
 	"cli/operate": {"internal/diagnosis", "internal/catalogue/apikey", "internal/text/shell", "internal/files/textfile", "cli", "client", "internal/text/units", "internal/process/timing"},
 
 	"cli/internal/flagvalue":     {"internal/text/units"},
@@ -238,7 +238,7 @@ var imports = map[string][]string{
 
 	"cmd/dapple": {"cli/program"},
 	"cli/program": {
-		"internal/catalogue/apikey", "internal/text/shell", "internal/cmdline/locations", "backup", "storage", "bench", "cli", "cli/operate", "cli/internal/findings", "client", "command", "dump", "importer", "migration", "mover", "node", "notify", "ruciodb", "shadow", "storagecheck", "transport", "cluster/raftlog", "cluster/recovery",
+		"internal/security/certfiles", "internal/catalogue/apikey", "internal/text/shell", "internal/cmdline/locations", "backup", "storage", "bench", "cli", "cli/operate", "cli/internal/findings", "client", "command", "dump", "importer", "migration", "mover", "node", "notify", "ruciodb", "shadow", "storagecheck", "transport", "cluster/raftlog", "cluster/recovery",
 		"internal/security/authority", "internal/limits/connlimit", "internal/process/halt", "internal/logging/logfile", "internal/logging/logqueue", "internal/limits/openfiles", "cli/internal/version",
 		"cli/internal/trashcmd", "cli/internal/upgradecmd",
 		"cli/internal/flagvalue", "cli/internal/spool", "internal/text/units",
@@ -247,7 +247,7 @@ var imports = map[string][]string{
 		"cli/internal/addcmd", "cli/internal/freecmd", "cli/internal/keeping", "cli/internal/verifycmd", "internal/files/filetree", "internal/process/timing", "internal/catalogue/attrname",
 	},
 
-	"cli/internal/storageflags": {"storage"},
+	"cli/internal/storageflags": {"internal/security/certfiles", "storage"},
 	"cli/internal/copycmd": {
 		"catalogue/did", "catalogue/kv", "catalogue/names", "catalogue/rse", "internal/catalogue/signedurl", "internal/files/textfile", "internal/freshpath", "internal/inuse", "internal/catalogue/storedpath", "internal/text/units", "internal/text/where",
 		"cli/internal/keeping", "cli", "client", "command", "mover", "storage", "internal/files/marker", "internal/files/checksum", "internal/files/watchdog", "internal/files/filetree", "cli/internal/localcopies", "internal/cmdline/locations", "cli/internal/progress", "cli/internal/storageflags", "internal/process/timing", "internal/catalogue/attrname",
@@ -280,6 +280,7 @@ var imports = map[string][]string{
 	"cluster/internal/boltcheck":  {},
 	"internal/files/marker":       {"storage", "internal/files/checksum", "internal/catalogue/attrname"},
 	"internal/files/diskspace":    {},
+	"internal/security/certfiles": {"internal/files/textfile"},
 	"internal/security/authority": {"internal/files/durable"},
 	"internal/limits/connlimit":   {},
 	"internal/files/durable":      {},

@@ -41,7 +41,7 @@ func (a *acceptance) printMessage(format string, args ...any) {
 // acceptDifferences runs --accept. It finds the changed and missing files, prints a plan for them, asks the user, and carries
 // out the plan.
 func (c *Command) acceptDifferences(ctx context.Context, s *cli.Streams, r *run) error {
-	web, err := c.Storage.OpenForUser(cli.TLSConfig, cli.ReadSecret)
+	web, err := c.Storage.OpenForUser(cli.ReadSecret)
 	if err != nil {
 		return usageError("%w", err)
 	}

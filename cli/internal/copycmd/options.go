@@ -43,7 +43,7 @@ func (o *options) checkFlags() (web storage.WebAccess, err error) {
 	case o.Stall <= 0:
 		err = errors.New("--stall must be longer than 0")
 	default:
-		web, err = o.Storage.OpenForUser(cli.TLSConfig, cli.ReadSecret)
+		web, err = o.Storage.OpenForUser(cli.ReadSecret)
 	}
 	if err != nil {
 		return web, cli.WithCode(cli.ExitUsage, err)

@@ -78,7 +78,7 @@ func usageError(format string, args ...any) error {
 
 // Run removes the originals that are safe elsewhere, and names all other files.
 func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
-	web, err := c.Storage.OpenForUser(cli.TLSConfig, cli.ReadSecret)
+	web, err := c.Storage.OpenForUser(cli.ReadSecret)
 	if err != nil {
 		return usageError("%w", err)
 	}

@@ -2,10 +2,10 @@
 package storageflags
 
 import (
-	"crypto/tls"
 	"errors"
 	"net/http"
 
+	"github.com/dapple-catalogue/dapple/internal/security/certfiles"
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
@@ -24,17 +24,14 @@ type Flags struct {
 	TokenOverHTTP bool     `name:"token-over-http" help:"Send tokens and passwords over http:// too, where others can read them."`
 }
 
-// TLSReader builds a TLS configuration from CA, certificate and key files. Callers pass cli.TLSConfig, which this
+// SecretReader reads a secret, such as a token or a password, from a file. Callers pass cli.ReadSecret, which this
 // package cannot import, because package cli imports this one.
-type TLSReader func(prefix, ca, cert, key string) (*tls.Config, error)
-
-// SecretReader reads a secret, such as a token or a password, from a file. Callers pass cli.ReadSecret.
 type SecretReader func(file string) (string, error)
 
 // Open reads the files that the flags name, and returns the access settings for storage servers.
-func (f *Flags) Open(readTLS TLSReader, readSecret SecretReader) (web storage.WebAccess, err error) {
-	transport := storage.NewTransport()
-	if transport.TLSClientConfig, err = readTLS("storage-", f.CA, f.Cert, f.Key); err != nil {
+func (f *Flags) Open(readSecret SecretReader) (web storage.WebAccess, err error) {
+	transport, err := f.openTransport()
+	if err != nil {
 		return web, err
 	}
 	tokens, err := openStorageTokens(f.TokenFile, f.Tokens, readSecret)
@@ -46,13 +43,27 @@ func (f *Flags) Open(readTLS TLSReader, readSecret SecretReader) (web storage.We
 	return web, err
 }
 
+func (f *Flags) openTransport() (http.RoundTripper, error) {
+	config, loader, err := certfiles.OpenClient("storage-", f.CA, f.Cert, f.Key)
+	if err != nil {
+		return nil, err
+	}
+
+	transport := storage.NewTransport()
+	transport.TLSClientConfig = config
+	if loader == nil {
+		return transport, nil
+	}
+	return loader.Transport(transport), nil
+}
+
 // OpenForUser returns the access settings for storage servers, like Open, for a command that uses a person's own
 // bearer token. The token would be sent to any server that the catalogue names, so OpenForUser refuses a token
 // file unless Hosts lists the allowed servers.
-func (f *Flags) OpenForUser(readTLS TLSReader, readSecret SecretReader) (storage.WebAccess, error) {
+func (f *Flags) OpenForUser(readSecret SecretReader) (storage.WebAccess, error) {
 	if f.TokenFile != "" && len(f.Hosts) == 0 {
 		return storage.WebAccess{}, errors.New("--storage-token-file would go to every server that the catalogue names: " +
 			"name the servers that may see it with --storage-hosts")
 	}
-	return f.Open(readTLS, readSecret)
+	return f.Open(readSecret)
 }

@@ -89,7 +89,7 @@ func (c *restoreCmd) restoreFiles(ctx context.Context, r *localcopies.Restore, f
 
 // newHost returns the command's access to the catalogue and the storage.
 func (c *restoreCmd) newHost(r *localcopies.Restore) (removal.Host, error) {
-	web, err := c.Storage.OpenForUser(cli.TLSConfig, cli.ReadSecret)
+	web, err := c.Storage.OpenForUser(cli.ReadSecret)
 	if err != nil {
 		return removal.Host{}, cli.WithCode(cli.ExitUsage, err)
 	}

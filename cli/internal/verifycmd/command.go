@@ -40,7 +40,7 @@ const maxParallel = 256
 // Run reads all copies, and prints those that are damaged, changed, missing or unreadable.
 func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 	scope, name, _ := strings.Cut(c.DID, ":")
-	web, err := c.Storage.OpenForUser(cli.TLSConfig, cli.ReadSecret)
+	web, err := c.Storage.OpenForUser(cli.ReadSecret)
 	switch {
 	case scope == "" || name == "":
 		err = fmt.Errorf("%q is not SCOPE:NAME", c.DID)

@@ -2,7 +2,6 @@ package node
 
 import (
 	"fmt"
-	"slices"
 
 	"github.com/dapple-catalogue/dapple/cluster"
 	"github.com/dapple-catalogue/dapple/fsm"
@@ -32,6 +31,3 @@ type operatedCluster struct {
 	*cluster.Node
 	moreFlags []string
 }
-
-// JoinFlags returns the flags that a new node needs, and those with which it behaves like this node.
-func (c operatedCluster) JoinFlags() []string { return slices.Concat(c.Node.JoinFlags(), c.moreFlags) }

@@ -51,6 +51,24 @@ func TestNewMemberBehavesLikeTheOthers(t *testing.T) {
 	require.Contains(t, fileText(added.dir+".log")(), `"msg":"the node starts"`)
 }
 
+func TestJoinPrintsNoSecretOfAURL(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 1, "--oidc-issuer", "https://ann:hidden@127.0.0.1:1/realm=dapple", "--otlp-endpoint", "http://ann:hidden@127.0.0.1:1", "--otlp-ratio", "0")
+	c.nodes[0].start()
+	c.waitReady(c.nodes[0])
+
+	binary, err := buildBinary()
+	require.NoError(t, err)
+	for _, format := range []string{"--json=false", "--json"} {
+		join := exec.CommandContext(t.Context(), binary, "cluster", "join", "--url", c.nodes[0].url(), "--user", rootUser, format)
+		join.Env = environ.Dapple("DAPPLE_PASSWORD="+rootPassword, "XDG_CONFIG_HOME="+t.TempDir())
+		out, err := join.CombinedOutput()
+		require.NoError(t, err, "%s", out)
+		require.NotContains(t, string(out), "hidden")
+		require.Contains(t, string(out), "--oidc-issuer=https://127.0.0.1:1/realm=dapple")
+	}
+}
+
 func TestNodeSaysThatJoinLacksItsAddress(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 3)

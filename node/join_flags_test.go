@@ -1,0 +1,27 @@
+package node
+
+import (
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestJoinFlagsHaveNoSecretOfAnIssuer(t *testing.T) {
+	const plain = "https://b.example.org/@ä/=api@project,https://any"
+	for given, want := range map[string]string{
+		"https://ann:secret@a.example.org/realm=dapple": "https://a.example.org/realm=dapple;",
+		"https://ann:se@cret@a.example.org=dapple":      "https://a.example.org=dapple;",
+		"https://secret@a.example.org=dapple":           "https://a.example.org=dapple;",
+		"https://ann:se/cret@a.example.org=dapple":      "",
+		"https://ann:se=cret@a.example.org=dapple":      "",
+		"https://ann:se;cret@a.example.org=dapple":      "",
+		"ann:secret@a.example.org=dapple":               "",
+		"https://a.example.org?key=secret=dapple":       "",
+		"https://a.example.org#secret=dapple":           "",
+	} {
+		flags := withoutSecrets([]string{"--cluster-insecure", "--oidc-issuer=" + given + ";" + plain})
+		require.Equal(t, []string{"--cluster-insecure", "--oidc-issuer=" + want + plain}, flags, given)
+	}
+
+	require.Empty(t, withoutSecrets([]string{"--oidc-issuer=https://a.example.org?key=secret=dapple"}))
+}

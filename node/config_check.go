@@ -81,6 +81,8 @@ func (c *Config) checkNumbers() error {
 		return errors.New("changes-max-bytes and changes-max-age must not be negative")
 	case !(c.OTLPRatio >= 0 && c.OTLPRatio <= 1): // negated so that NaN is refused too
 		return fmt.Errorf("otlp-ratio is %g, it must be from 0 to 1", c.OTLPRatio)
+	case c.Limits.SlowRequest < 0:
+		return fmt.Errorf("slow-request is %s, it must not be negative; a long time, such as 24h, turns the warnings off", c.Limits.SlowRequest)
 	case c.SigningKeyAge < 0:
 		return fmt.Errorf("signing-key-age is %s, it must not be negative; 0 leaves the rotation of keys to you", c.SigningKeyAge)
 	}

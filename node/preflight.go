@@ -21,14 +21,15 @@ import (
 // names and that the node could not use. It logs warnings to cfg.Logger. It changes nothing, contacts neither nodes nor
 // stores, and works while a node runs with the same ports and data folder.
 func CheckConfig(ctx context.Context, cfg Config) error {
+	advertiseErr := checkHTTPAdvertise(cfg.HTTPAdvertise)
 	cfg, err := cfg.withDefaults()
 	if err != nil {
-		return err
+		return errors.Join(advertiseErr, err)
 	}
 
 	warnOfOpenKeys(cfg, cfg.Logger)
 	return errors.Join(
-		cfg.checkDataFolder(), cfg.checkListeners(ctx), cfg.checkCluster(), cfg.checkAPI(), cfg.checkLogs(), cfg.checkBackupPlace(),
+		advertiseErr, cfg.checkDataFolder(), cfg.checkListeners(ctx), cfg.checkCluster(), cfg.checkAPI(), cfg.checkLogs(), cfg.checkBackupPlace(),
 	)
 }
 
@@ -148,8 +149,8 @@ func (c Config) checkLogs() error {
 	}
 
 	return errors.Join(
-		inSetting("audit-log", checkLogFile(c.AuditLog)), inSetting("access-log", checkLogFile(c.AccessLog)),
-		inSetting("trace-file", checkLogFile(c.TraceFile)), collectorErr,
+		inSetting("audit-log", c.checkLogFile(c.AuditLog)), inSetting("access-log", c.checkLogFile(c.AccessLog)),
+		inSetting("trace-file", c.checkLogFile(c.TraceFile)), collectorErr,
 	)
 }
 

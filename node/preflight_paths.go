@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -52,7 +53,7 @@ func checkOwnEntries(dir string) error {
 }
 
 // checkLogFile returns an error if the process could not append to a log file, or create it. An empty path passes.
-func checkLogFile(path string) error {
+func (c Config) checkLogFile(path string) error {
 	if path == "" {
 		return nil
 	}
@@ -63,11 +64,47 @@ func checkLogFile(path string) error {
 		return fmt.Errorf("%s: %w", path, err)
 	}
 
-	err := checkAccess(path, unix.W_OK)
-	if errors.Is(err, os.ErrNotExist) {
+	if err := checkAccess(path, unix.W_OK); !errors.Is(err, os.ErrNotExist) {
+		return err
+	}
+
+	target := followLinks(path)
+	folder, name := filepath.Split(target)
+	if name == "" {
+		return fmt.Errorf("%s is the path of a folder: name a file in it", target)
+	}
+	if target == path {
 		return checkFolderAccess(filepath.Dir(path))
 	}
-	return err
+
+	// A node creates the missing target of a link, but not its folder, unless that is the data folder.
+	if isSamePath(folder, c.DataDir) {
+		return nil
+	}
+	if err := checkAccess(cmp.Or(folder, "."), unix.W_OK|unix.X_OK); err != nil {
+		return fmt.Errorf("%s is a link whose target is missing, and cannot be created: %w", path, err)
+	}
+	return nil
+}
+
+// followLinks returns the path at the end of a chain of links, which must have no loop. It cleans no path, because
+// ".." after a link to a folder leads to the parent of that link's target.
+func followLinks(path string) string {
+	target, err := os.Readlink(path)
+	if err != nil {
+		return path
+	}
+	if !filepath.IsAbs(target) {
+		folder, _ := filepath.Split(path)
+		target = folder + target
+	}
+	return followLinks(target)
+}
+
+func isSamePath(a, b string) bool {
+	absoluteA, errA := filepath.Abs(a)
+	absoluteB, errB := filepath.Abs(b)
+	return errors.Join(errA, errB) == nil && absoluteA == absoluteB
 }
 
 // checkFolderAccess returns an error if the process could not create files in a folder, which it may have to create.

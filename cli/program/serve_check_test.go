@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcert"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testlog"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
@@ -64,6 +65,9 @@ func TestCheckFindsMistakes(t *testing.T) {
 		"data folder":    {args: []string{"--data-dir", garbage}, want: "not a folder"},
 		"broken link":    {args: []string{"--data-dir", brokenLink}, want: "whose target is missing"},
 		"log below link": {args: []string{"--audit-log", filepath.Join(brokenLink, "audit")}, want: "whose target is missing"},
+		"log is a link":  {args: []string{"--access-log", brokenLink}, want: "whose target is missing"},
+		"log ends in /":  {args: []string{"--audit-log", t.TempDir() + "/logs/"}, want: "path of a folder"},
+		"slow request":   {args: []string{"--slow-request=-1s"}, want: "slow-request"},
 		"no port":        {args: []string{"--admin-addr", "127.0.0.1"}, want: "admin-addr"},
 		"port too high":  {args: []string{"--admin-addr", "127.0.0.1:70000"}, want: "admin-addr"},
 		"one port twice": {args: []string{"--admin-addr", "127.0.0.1:7", "--debug-addr", "127.0.0.1:7"}, want: "same port"},
@@ -89,6 +93,11 @@ func TestCheckFindsMistakes(t *testing.T) {
 		"other authority": {args: append(between, others.CA), want: "refuse", starts: true},
 		"other host":      {args: append(between, files.CA, "--cluster-advertise", "n1.invalid:1"), want: "not valid for the host", starts: true},
 		"expired":         {args: []string{"--http-tls-cert", certs + "/old.pem", "--http-tls-key", certs + "/old-key.pem"}, want: "expired", starts: true},
+		"URL's scheme":    {args: []string{"--http-advertise", "n1:8080"}, want: "http-advertise", starts: true},
+		"URL's host":      {args: []string{"--http-advertise", "http://:8080"}, want: "http-advertise", starts: true},
+		"URL's port":      {args: []string{"--http-advertise", "http://n1:80800"}, want: "http-advertise", starts: true},
+		"URL's query":     {args: []string{"--http-advertise", "http://n1?a"}, want: "http-advertise", starts: true},
+		"URL's syntax":    {args: []string{"--http-advertise", "http://n 1"}, want: "http-advertise", starts: true},
 		"store keys":      {args: []string{"--store-keys", garbage}, want: "store-keys", starts: true},
 		"backup folder":   {args: []string{"--backup-to", missing}, want: missing, starts: true},
 		"join token":      {args: []string{"--join-token-file", missing}, want: missing, starts: true},
@@ -109,6 +118,35 @@ func TestCheckFindsMistakes(t *testing.T) {
 			require.NotZero(t, run(ctx, args, &log, &log))
 		})
 	}
+}
+
+// A node creates a log's missing target, also in its new data folder, and takes a negative limit for the default.
+func TestCheckAcceptsOddSettingsThatWork(t *testing.T) {
+	testrun.Slow(t)
+	t.Parallel()
+	dir := t.TempDir()
+	links := map[string]string{"audit": "second link", "second link": "audit.log", "access": filepath.Join(dir, "data", "access.log")}
+	for link, target := range links {
+		require.NoError(t, os.Symlink(target, filepath.Join(dir, link)))
+	}
+	args := append(newNodeFlags(t, dir), "--audit-log", filepath.Join(dir, "audit"), "--access-log", filepath.Join(dir, "access"), "--write-timeout=-1s")
+	code, _, messages := runQuietly(t, append(args, "--check", "--http-advertise", "https://[::1]/dapple/")...)
+	require.Zero(t, code, messages)
+
+	// Only the check refuses a URL that the node merely passes on.
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	var log testlog.Buffer
+	ended := make(chan int, 1)
+	go func() { ended <- run(ctx, append(args, "--http-advertise", "n1:8080"), &log, &log) }()
+	require.Eventually(t, func() bool {
+		_, err := os.Stat(links["access"])
+		return err == nil
+	}, time.Minute, 20*time.Millisecond)
+	cancel()
+	require.Zero(t, <-ended, log.String())
+	require.FileExists(t, filepath.Join(dir, "audit.log"))
+	require.Contains(t, log.String(), "http-advertise is not a URL")
 }
 
 func TestCheckNamesAllProblems(t *testing.T) {

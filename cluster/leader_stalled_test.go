@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
+	"net"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -17,6 +18,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/core"
 	"github.com/dapple-catalogue/dapple/cluster/members"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testfirewall"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testlog"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
@@ -26,6 +28,8 @@ import (
 type stalling struct {
 	*fleet
 	disks map[string]*slowDisk
+	reads map[string]*slowDisk // what apply and the checks of logins wait for
+	wall  testfirewall.Firewall
 	log   testlog.Buffer
 }
 
@@ -40,6 +44,7 @@ func withStalling(t *testing.T, o stallingOptions, test func(t *testing.T, s *st
 	t.Parallel()
 	simulate(t, func(t *testing.T) {
 		s := &stalling{fleet: newFleet(t, []string{"a", "b", "c", "d", "e"}[:max(o.nodes, 3)]...), disks: map[string]*slowDisk{}}
+		s.reads = map[string]*slowDisk{}
 		s.wide = &wideNetwork{roundTrip: max(o.roundTrip, time.Millisecond)}
 		s.tweak = func(c *Config) {
 			disk := &slowDisk{}
@@ -47,6 +52,8 @@ func withStalling(t *testing.T, o stallingOptions, test func(t *testing.T, s *st
 			c.Timing = core.Timing{}
 			c.Logger = slog.New(slog.NewTextHandler(&s.log, nil)).With("node", c.NodeID)
 			c.BeforeSync = func() { _ = disk.write() }
+			s.slowReads(c)
+			c.Hook = walledNetwork{s.wide, &s.wall}
 			if o.tweak != nil {
 				o.tweak(c)
 			}
@@ -62,6 +69,26 @@ func withStalling(t *testing.T, o stallingOptions, test func(t *testing.T, s *st
 		test(t, s)
 	})
 }
+
+// slowReads lets a node's apply and its checks of logins hang.
+func (s *stalling) slowReads(c *Config) {
+	reads := &slowDisk{}
+	s.reads[c.NodeID] = reads
+	c.Machine.(*memMachine).beforeApply = func() { _ = reads.write() }
+	c.CheckLogin = func(string) error { return reads.write() }
+}
+
+// walledNetwork is a network in memory behind a firewall.
+type walledNetwork struct {
+	*wideNetwork
+	wall *testfirewall.Firewall
+}
+
+func (n walledNetwork) Dial(ctx context.Context, from, to string) error {
+	return n.wall.Dial(ctx, from, to)
+}
+
+func (n walledNetwork) Wrap(from, to string, c net.Conn) net.Conn { return n.wall.Wrap(from, to, c) }
 
 // stall makes a disk hang, and returns when it works again.
 func (s *stalling) stall(name string, length time.Duration) {

@@ -21,6 +21,8 @@ import (
 // which it raises by one; a payload that begins with "refuse" is refused. Sessions work as the
 // contract of package command says.
 type memMachine struct {
+	beforeApply func() // delays each batch, if set
+
 	mu       sync.Mutex
 	changed  chan struct{}
 	applied  uint64
@@ -59,6 +61,9 @@ func (m *memMachine) LogTime() time.Time {
 func (m *memMachine) Apply(l *raft.Log) any { return m.ApplyBatch([]*raft.Log{l})[0] }
 
 func (m *memMachine) ApplyBatch(logs []*raft.Log) []any {
+	if m.beforeApply != nil {
+		m.beforeApply()
+	}
 	m.mu.Lock()
 	gate := m.gate
 	m.mu.Unlock()

@@ -84,12 +84,9 @@ type Store struct {
 	sync          func(*os.File) error    // syncData, except in tests
 	storeLogs     func([]*raft.Log) error // bolt.StoreLogs, except in tests
 
-	mu   sync.Mutex
-	tail []*raft.Log // the newest log entries, which are in the journal file but not yet in bbolt
-	// looked and stuck measure how long the running append has taken, to detect a hung disk. looked is the time of
-	// the last measurement, or zero if no append runs. stuck is the duration counted until then.
-	looked time.Time
-	stuck  time.Duration
+	mu     sync.Mutex
+	tail   []*raft.Log // the newest log entries, which are in the journal file but not yet in bbolt
+	timer  writeTimer
 	bytes  int              // size of the running append
 	mean   float64          // recent mean size of an entry in bytes
 	sizes  logSizes         // sizes of the newest entries
@@ -224,16 +221,16 @@ func (s *Store) storeAndMeasure(logs []*raft.Log) error {
 	if s.Writing != nil {
 		s.Writing(logs)
 	}
-	start := time.Now()
 	s.mu.Lock()
-	s.looked, s.stuck, s.bytes = start, 0, recordBytes(logs)
+	s.timer.begin()
+	s.bytes = recordBytes(logs)
 	s.mu.Unlock()
 	err := s.appendEntries(logs)
 	if err == nil {
 		s.SnapshotsInRow.Store(0)
 	}
 	s.mu.Lock()
-	s.looked = time.Time{}
+	start := s.timer.end()
 	s.slow.note(start)
 	for _, l := range logs {
 		s.mean += (float64(storedBytes(l)) - s.mean) / 256 // covers the last few hundred entries
@@ -321,26 +318,6 @@ func (s *Store) Get(key []byte) (value []byte, err error) {
 // Set stores the value of a key durably.
 func (s *Store) Set(key, value []byte) error {
 	return s.runTransaction(func() error { return s.bolt.Set(key, value) })
-}
-
-// maxStuckStep caps how much one periodic check for a hung disk (Store.Stuck) adds to the measured duration of an
-// append. A higher value mistakes longer pauses of the process for a hung disk. A value below the interval of the
-// checks detects a hung disk too late.
-const maxStuckStep = 2 * time.Second
-
-// Stuck returns for how long the running append has taken, or 0 if none runs. Call it every second. At most
-// maxStuckStep counts between two calls, so that a paused process or virtual machine is not mistaken for a
-// stuck disk.
-func (s *Store) Stuck() time.Duration {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.looked.IsZero() {
-		return 0
-	}
-	now := time.Now()
-	s.stuck += min(now.Sub(s.looked), maxStuckStep)
-	s.looked = now
-	return s.stuck
 }
 
 // MeanEntry returns the mean size of recent entries in bytes.

@@ -13,7 +13,59 @@ const (
 	longestAllowance = time.Second
 	// slowMemory is the time for which the store remembers a slow write.
 	slowMemory = 30 * time.Second
+	// maxStuckStep caps how much one periodic check for a hung disk (Store.Stuck) adds to the measured duration of a
+	// write. A higher value mistakes longer pauses of the process for a hung disk. A value below the interval of the
+	// checks detects a hung disk too late.
+	maxStuckStep = 2 * time.Second
 )
+
+// writeTimer times the running append or probe. If one waits for the other, its own time begins when the other ends.
+// So a probe makes no append look slow, and two slow writes do not add up to a stall.
+type writeTimer struct {
+	running int
+	began   time.Time
+	looked  time.Time     // the time of the last measurement
+	stuck   time.Duration // the duration counted until then
+}
+
+func (t *writeTimer) begin() {
+	if t.running == 0 {
+		t.restart()
+	}
+	t.running++
+}
+
+// end returns when the own time of the finished write began.
+func (t *writeTimer) end() (began time.Time) {
+	began = t.began
+
+	t.running--
+	if t.running > 0 {
+		t.restart()
+	}
+	return began
+}
+
+func (t *writeTimer) restart() {
+	now := time.Now()
+	t.began, t.looked, t.stuck = now, now, 0
+}
+
+// Stuck returns for how long the running append or Probe has taken, or 0 if none runs. Call it every second. At most
+// maxStuckStep counts between two calls, so that a paused process or virtual machine is not mistaken for a
+// stuck disk.
+func (s *Store) Stuck() time.Duration {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.timer.running == 0 {
+		return 0
+	}
+
+	now := time.Now()
+	s.timer.stuck += min(now.Sub(s.timer.looked), maxStuckStep)
+	s.timer.looked = now
+	return s.timer.stuck
+}
 
 // slowWrite holds the longest of the recent writes.
 type slowWrite struct {
@@ -44,7 +96,8 @@ func (s *Store) LongestWrite() time.Duration {
 	return s.slow.longestAt(time.Now())
 }
 
-// Overdue returns by how much the running append has exceeded the time that its size and this disk's speed explain, or 0.
+// Overdue returns by how much the running append or Probe has exceeded the time that its size and this disk's speed
+// explain, or 0.
 func (s *Store) Overdue() time.Duration {
 	late := s.Stuck() - s.WriteTime()
 	s.mu.Lock()
@@ -104,4 +157,24 @@ func (s *Store) Sync(ctx context.Context) error {
 		return err
 	}
 	return s.noteFailure(err, false)
+}
+
+// Probe calls Sync, and lets Stuck count it like an append. It does nothing while an append or another probe runs.
+// It adds nothing to the measured durations of appends.
+func (s *Store) Probe(ctx context.Context) error {
+	s.mu.Lock()
+	if s.timer.running > 0 {
+		s.mu.Unlock()
+		return nil
+	}
+	s.timer.begin()
+	s.bytes = 0
+	s.mu.Unlock()
+
+	err := s.Sync(ctx)
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.timer.end()
+	return err
 }

@@ -83,14 +83,16 @@ func (w *Watcher) timeForNearest(onLAN time.Duration) time.Duration {
 
 // proveStall returns a successor if a majority of the voters syncs again and again, while one write of this leader hangs.
 func (w *Watcher) proveStall(epoch context.Context, term uint64) (next string, proven bool) {
-	index := w.Raft().LastIndex()
+	began := time.Now()
 	var first time.Time
 	for proofs := 1; ; proofs++ {
 		asked := time.Now()
 		successor, found := w.chooseSynced(w.syncMajority(epoch, term))
-		if !found || epoch.Err() != nil || w.Store.Stuck() == 0 || w.Raft().LastIndex() != index {
+		isSameWrite := w.Store.Stuck() > time.Since(began)
+		if !found || !isSameWrite || epoch.Err() != nil {
 			return "", false
 		}
+
 		if proofs == 1 {
 			first = time.Now()
 		}

@@ -35,7 +35,7 @@ type dispatcher struct {
 // dispatchGroups sends the queued proposals until the node ends.
 func (w *Writer) dispatchGroups() {
 	d := &dispatcher{
-		w: w, local: make(chan struct{}, w.Config.GroupsInFlight), remote: make(chan struct{}, w.Config.ForwardsInFlight),
+		w: w, local: w.localGroups, remote: make(chan struct{}, w.Config.ForwardsInFlight),
 		groupDone: make(chan struct{}, 1),
 	}
 	defer d.sending.Wait()

@@ -117,6 +117,10 @@ func (w *Writer) ApplyDirect(cmd command.Command) (command.Result, *command.Erro
 	if e.err != nil {
 		return command.Result{}, e.err
 	}
+
+	w.directCommands.Add(1)
+	defer w.directCommands.Add(-1)
+
 	c := w.Raft()
 	results, _, _, failure := c.Outcome(c.ApplyEntry(e.data), 1)
 	if failure != nil {

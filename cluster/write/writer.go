@@ -28,6 +28,9 @@ type Writer struct {
 	// oldLeader is the core.View.Epoch in which the leader did not know core.MethodWithLogins. It saves each
 	// later group in that epoch a round trip.
 	oldLeader atomic.Pointer[context.Context]
+
+	localGroups    chan struct{} // semaphore for the groups that this node checks, appends and applies as the leader
+	directCommands atomic.Int32  // the calls of ApplyDirect that wait for their results
 }
 
 // New returns a Writer, which works only after Start. Log entries get their timestamps from the clock in c's
@@ -43,6 +46,7 @@ func NewWithClock(c *core.Core, w *watch.Watcher, now func() time.Time, known fu
 	return &Writer{
 		Core: c, watch: w, clock: Clock{now: now}, timeKnown: known,
 		Queue: newQueue(c.Config.QueueCommands, c.Config.QueueBytes), Metrics: newMetrics(),
+		localGroups: make(chan struct{}, c.Config.GroupsInFlight),
 	}
 }
 
@@ -50,4 +54,10 @@ func NewWithClock(c *core.Core, w *watch.Watcher, now func() time.Time, known fu
 func (w *Writer) Start() {
 	w.Tasks.Go(w.keepSession)
 	w.Tasks.Go(w.dispatchGroups)
+}
+
+// HasWaitingWrites reports whether a command waits at this leader: in the queue, or on its way until it is applied.
+// A command that has left the queue counts even if its caller has given up.
+func (w *Writer) HasWaitingWrites() bool {
+	return w.Queue.Admission.Pending().Commands > 0 || len(w.localGroups) > 0 || w.directCommands.Load() > 0
 }

@@ -355,6 +355,60 @@ func TestStalledLeaderNeedsAMajority(t *testing.T) {
 	})
 }
 
+func TestStalledLeaderMindsBrokenLinks(t *testing.T) {
+	// stallBesideLinks breaks the links between pairs of nodes, waits for their alarms, and stalls the leader for 1 s.
+	stallBesideLinks := func(t *testing.T, s *stalling, pairs ...[2]string) {
+		leader := s.leader()
+		for _, pair := range pairs {
+			s.wall.Block(pair[0], s.addrs[pair[1]])
+		}
+		time.Sleep(5 * time.Second)
+		require.Len(t, s.nodes[leader].watch.BrokenLinks(), len(pairs))
+
+		stop := s.keepWriting(leader, 50*time.Millisecond)
+		s.stall(leader, time.Second)
+		stop()
+	}
+	checkOften := func(c *Config) { c.LinkInterval = time.Second }
+
+	t.Run("no follower could win", func(t *testing.T) {
+		withStalling(t, stallingOptions{tweak: checkOften}, func(t *testing.T, s *stalling) {
+			others, term := s.followers(), s.term()
+			stallBesideLinks(t, s, [2]string{others[0], others[1]}, [2]string{others[1], others[0]})
+			require.Equal(t, term, s.term())
+			for _, name := range others {
+				s.add(name, "x")
+			}
+		})
+	})
+	for first := range 3 {
+		t.Run(fmt.Sprint("two of four followers have none ", first), func(t *testing.T) {
+			withStalling(t, stallingOptions{nodes: 5, tweak: checkOften}, func(t *testing.T, s *stalling) {
+				others := s.followers()
+				pair := [2]string{others[first], others[first+1]}
+				stallBesideLinks(t, s, pair)
+				require.Equal(t, 1, s.handovers())
+				require.Contains(t, others, s.leader())
+				require.NotContains(t, pair, s.leader())
+			})
+		})
+	}
+	t.Run("each follower has one, and could win", func(t *testing.T) {
+		withStalling(t, stallingOptions{nodes: 5, tweak: checkOften}, func(t *testing.T, s *stalling) {
+			leader, others := s.leader(), s.followers()
+			s.wall.Block(others[0], s.addrs[others[1]])
+			s.wall.Block(others[2], s.addrs[others[3]])
+			time.Sleep(5 * time.Second)
+			require.Len(t, s.nodes[leader].watch.BrokenLinks(), 2)
+
+			defer s.disks[leader].hang()()
+			_, err := proposeFor(s.nodes[leader], time.Second, "x")
+			require.NoError(t, err)
+			require.Equal(t, 1, s.handovers())
+		})
+	})
+}
+
 // Disks that are always slow cause no election, and are not slowed further by tests.
 func TestSlowDisksAreNoStall(t *testing.T) {
 	const syncTime = 250 * time.Millisecond

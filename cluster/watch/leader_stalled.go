@@ -144,11 +144,47 @@ func (w *Watcher) chooseSynced(synced map[string]syncMessage) (next voters.Serve
 		last = max(last, a.Last)
 	}
 	hung := w.Store.Stuck() + proofTime
-	next, found = voters.Successor(slices.DeleteFunc(w.Members(), func(s voters.Server) bool {
+	all := w.Members()
+	candidates := slices.DeleteFunc(slices.Clone(all), func(s voters.Server) bool {
 		a, has := synced[s.ID]
-		return !has || a.Last < last || a.Longest*3/2 >= hung
-	}), w.ServerID())
-	return next, found && next.Leads()
+		return !has || !s.Leads() || a.Last < last || a.Longest*3/2 >= hung
+	})
+
+	return chooseLinked(candidates, all, w.BrokenLinks(), w.ServerID())
+}
+
+// chooseLinked returns the best successor of a stalled leader among the candidates without a broken link. If each has
+// one, a candidate must still be linked with a majority. The leader does not count, because it cannot store a vote.
+func chooseLinked(candidates, all []voters.Server, broken []voters.BrokenLink, leader string) (voters.Server, bool) {
+	var intact, electable []voters.Server
+	for _, candidate := range candidates {
+		isIntact, votes := true, 0
+		for _, other := range all {
+			switch {
+			case isBrokenBetween(broken, candidate.ID, other.ID):
+				isIntact = false
+			case other.Voter && other.Answers() && other.ID != leader:
+				votes++
+			}
+		}
+
+		if isIntact {
+			intact = append(intact, candidate)
+		} else if votes >= voters.CountOf(all).Needed() {
+			electable = append(electable, candidate)
+		}
+	}
+
+	if next, found := voters.Successor(intact, leader); found {
+		return next, true
+	}
+	return voters.Successor(electable, leader)
+}
+
+func isBrokenBetween(broken []voters.BrokenLink, a, b string) bool {
+	return slices.ContainsFunc(broken, func(l voters.BrokenLink) bool {
+		return (l.From == a && l.To == b) || (l.From == b && l.To == a)
+	})
 }
 
 // resign tells a voter to start an election. If that request is lost, the followers' timers start one, because this

@@ -12,7 +12,8 @@ import (
 )
 
 // BrokenLinks returns the links between responsive voters on which no new connection can be opened. Only the leader
-// knows them. They are for reports, and no decision may depend on them.
+// knows them. They may be a minute old, so they are for reports, and for a stalled leader, which has no
+// time for a survey.
 func (w *Watcher) BrokenLinks() []voters.BrokenLink {
 	if links := w.broken.Load(); links != nil {
 		return *links

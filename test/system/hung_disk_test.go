@@ -11,8 +11,8 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/testkit/testdisk"
 )
 
-// freezable gives a process a file system of its own, which freeze makes hang: every write and sync waits until thaw.
-func (p *process) freezable() (freeze, thaw func()) {
+// mountDisk gives a process a file system of its own.
+func (p *process) mountDisk() *testdisk.Disk {
 	p.t.Helper()
 	if os.Geteuid() != 0 {
 		p.t.Skip("SKIPPED, needs root: a file system must be mounted")
@@ -25,6 +25,13 @@ func (p *process) freezable() (freeze, thaw func()) {
 		p.kill()
 		require.NoError(p.t, disk.Close())
 	})
+	return disk
+}
+
+// freezable gives a process a file system of its own, which freeze makes hang: every write and sync waits until thaw.
+func (p *process) freezable() (freeze, thaw func()) {
+	p.t.Helper()
+	disk := p.mountDisk()
 	freeze, thaw = func() { require.NoError(p.t, disk.Freeze()) }, func() { require.NoError(p.t, disk.Thaw()) }
 	p.t.Cleanup(thaw) // or the process could not even be killed
 	return freeze, thaw

@@ -50,11 +50,11 @@ paths:
         `lan` if its attribute `site` equals the client's site. The node ignores `ip` and `fqdn` in `client_location`. `sort` sets the order
         of a file's PFNs:
 
-        - `geoip`, the default: nearest to the client first. This needs `--geoip-database`. The client's position comes from
+        - `geoip`, the default: nearest to the client first. The client's position comes from
           `client_location`, or else the first address in `X-Forwarded-For`, or else the connection. An RSE's position comes from its
           `latitude` and `longitude`, or else its host name. The node resolves host names for at most one second per list, and caches the
-          results for an hour. Without a database or the client's position, the order is by domain, then protocol priority, then
-          alphabetical.
+          results for an hour. Addresses and host names need `--geoip-database`. Without positions, the order is by domain, then
+          protocol priority, then alphabetical.
         - `distance`, `closeness` or `custom_table`: by the configured distance to the nearest RSE at the client's `site`, shortest first.
         - `random`: in random order.
 
@@ -111,8 +111,8 @@ components:
           type: [object, 'null']
           properties:
             site: {type: [string, 'null']}
-            latitude: {type: [number, 'null'], minimum: -90, maximum: 90}
-            longitude: {type: [number, 'null'], minimum: -180, maximum: 180}
+            latitude: {type: [number, 'null'], minimum: -90, maximum: 90, description: The node also accepts the number as a string.}
+            longitude: {type: [number, 'null'], minimum: -180, maximum: 180, description: The node also accepts the number as a string.}
           description: The client's location. Its keys ip and fqdn are ignored.
         domain:
           type: [string, 'null']

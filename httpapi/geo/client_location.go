@@ -1,6 +1,7 @@
 package geo
 
 import (
+	"bytes"
 	"net/netip"
 
 	"github.com/dapple-catalogue/dapple/command"
@@ -45,9 +46,9 @@ func ReadLocation(body *rucio.Fields) (l Client, err error) {
 	return l, err
 }
 
-// readDegrees reads a latitude or longitude, which must be from -limit to limit.
+// readDegrees reads a latitude or longitude, which must be from -limit to limit. The number may be in a JSON string.
 func readDegrees(o *rucio.Fields, key string, limit float64) (float64, error) {
-	value, err := rucio.OptionalField(o.Use(key), key, "a number", 0.0)
+	value, err := rucio.DecodeField[float64](bytes.Trim(o.Raw(key), `"`), key, "a number")
 	if err == nil && (value < -limit || value > limit) {
 		err = command.Errorf(command.CodeInvalidValue,
 			"'%s' must be from %g to %g, not %s", key, -limit, limit, rucio.Abridge(o.Raw(key)))

@@ -48,9 +48,9 @@ type pfnWithDistance struct {
 var unknownDistance = math.Inf(1)
 
 // NewSorter returns a Sorter for a client and an order. With keepLocal, PFNs in the local network of the client
-// stay first. p is nil if there is no GeoIP database. PFNs are then not sorted by the location of their hosts.
+// stay first. p is nil if there is no GeoIP database. Only the coordinates of the client and the RSEs then count.
 func (p *Places) NewSorter(ctx context.Context, v kv.View, order Order, client Client, keepLocal bool) (*Sorter, error) {
-	if order == ByPlace && p == nil {
+	if order == ByPlace && p == nil && client.place == nil {
 		return unsorted, nil
 	}
 	sorter := &Sorter{keepLocal: keepLocal, random: order == AtRandom}
@@ -86,9 +86,6 @@ const resolveBudget = time.Second
 // distanceFunc returns a function that gives a PFN's distance from the client in kilometres. It returns nil if
 // the client's location is unknown.
 func (p *Places) distanceFunc(ctx context.Context, client Client) func(*query.ListedPFN) (float64, error) {
-	if p == nil {
-		return nil
-	}
 	from, known := coordinates{}, false
 	if client.place != nil {
 		from, known = *client.place, true
@@ -120,6 +117,10 @@ func (p *Places) locateRSE(ctx context.Context, at hostAt, patience *time.Durati
 	if at.rse.Latitude != nil && at.rse.Longitude != nil {
 		return coordinates{*at.rse.Latitude, *at.rse.Longitude}, true
 	}
+	if p == nil {
+		return coordinates{}, false
+	}
+
 	ctx, cancel := context.WithTimeout(ctx, *patience)
 	defer cancel()
 	start := time.Now()

@@ -51,7 +51,12 @@ func (r *replicaLists) redirectMetalink(req *edge.Request) {
 		req.Fail(err)
 		return
 	}
-	l.query.IgnoreAvailability, l.query.ResolveArchives, l.cacheSite = true, true, req.Query("site")
+
+	l.query.IgnoreAvailability, l.query.ResolveArchives = true, true
+	if site := req.Query("site"); site != "" {
+		l.cacheSite, l.query.Site = site, site
+		l.query.Domain = "" // LAN at the site's RSEs, and WAN at others
+	}
 	r.sendReplicas(req, l)
 }
 

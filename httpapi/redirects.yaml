@@ -35,7 +35,18 @@ paths:
       tags: [replicas]
       summary: List the replicas of a DID as a metalink.
       description: The URLs are in the order in which the redirect prefers copies. Those at closed RSEs follow, and archives that the client must unpack come last.
-      parameters: [*scope, *name, *schemes, *select, *sort, *consistency, *consistencyHeader, *maxStale, *maxStaleHeader, *minIndex]
+      parameters:
+        - *scope
+        - *name
+        - *schemes
+        - *select
+        - *sort
+        - {name: site, in: query, schema: {type: string}, description: "The client's site. Its RSEs are listed with their `lan` protocols only, and other RSEs through its cache."}
+        - *consistency
+        - *consistencyHeader
+        - *maxStale
+        - *maxStaleHeader
+        - *minIndex
       responses:
         '200': {description: A metalink., content: {application/metalink4+xml: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"strconv"
 
 	"google.golang.org/protobuf/proto"
 
@@ -34,9 +35,7 @@ func declareBad(req *edge.Request) {
 	pfns, replicas, err := decodeTargets(body, req.Limits().Items, "replicas", "pfns")
 	body.Check(err)
 	body.CheckGuess(len(pfns)+len(replicas), "pfns")
-	message := &command.DeclareBad{
-		Pfns: pfns, Replicas: replicas, Reason: cutReason(body.OptionalString("reason")), Force: body.FlexibleBool("force", false),
-	}
+	message := &command.DeclareBad{Reason: cutReason(body.OptionalString("reason")), Force: body.FlexibleBool("force", false)}
 	if body.Err != nil {
 		req.Fail(body.Err)
 		return
@@ -45,8 +44,16 @@ func declareBad(req *edge.Request) {
 		req.Write(http.StatusCreated, edge.TypeJSON, []byte("{}"))
 		return
 	}
+
+	targets := &declaration{pfns: pfns, replicas: replicas}
+	if err := targets.translate(req, false); err != nil {
+		req.Fail(err)
+		return
+	}
+
+	message.Pfns, message.Replicas = targets.pfns, targets.replicas
 	if result, ok := req.Propose(command.TypeDeclareBad, message); ok {
-		writeNotDeclared(req, result.Payload, false)
+		writeNotDeclared(req, result.Payload, targets)
 	}
 }
 
@@ -82,7 +89,7 @@ func declareBadDIDs(req *edge.Request) {
 		message.Replicas = append(message.Replicas, &command.ReplicaAt{Scope: n.Scope, Name: n.Name, Rse: rse})
 	}
 	if result, ok := req.Propose(command.TypeDeclareBad, message); ok {
-		writeNotDeclared(req, result.Payload, true)
+		writeNotDeclared(req, result.Payload, nil)
 	}
 }
 
@@ -95,9 +102,21 @@ func declareSuspicious(req *edge.Request) {
 	pfns, replicas, err := decodeTargets(body, req.Limits().Items, "pfns", "replicas")
 	body.Check(err)
 	body.CheckGuess(len(pfns)+len(replicas), "pfns")
-	message := &command.DeclareSuspicious{Pfns: pfns, Replicas: replicas, Reason: cutReason(did.ReportReason(body.OptionalString("reason")))}
+	reason := cutReason(did.ReportReason(body.OptionalString("reason")))
+	if body.Err != nil {
+		req.Fail(body.Err)
+		return
+	}
+
+	targets := &declaration{pfns: pfns, replicas: replicas}
+	if err := targets.translate(req, true); err != nil {
+		req.Fail(err)
+		return
+	}
+
+	message := &command.DeclareSuspicious{Pfns: targets.pfns, Replicas: targets.replicas, Reason: reason}
 	if result, ok := req.Propose(command.TypeDeclareSuspicious, message); ok {
-		writeNotDeclared(req, result.Payload, false)
+		writeNotDeclared(req, result.Payload, targets)
 	}
 }
 
@@ -165,24 +184,27 @@ func decodeReplicaAt(body *rucio.Fields, raw json.RawMessage) (*command.ReplicaA
 }
 
 // writeNotDeclared responds with the replicas that could not be declared bad or suspicious: grouped by RSE, or as a
-// flat list if list is set.
-func writeNotDeclared(req *edge.Request, payload []byte, list bool) {
+// flat list if targets is nil.
+func writeNotDeclared(req *edge.Request, payload []byte, targets *declaration) {
 	answer := &command.NotDeclared{}
 	if err := proto.Unmarshal(payload, answer); err != nil {
 		req.Fail(err)
 		return
 	}
-	items, byRSE := []string{}, map[string][]string{}
-	for _, r := range answer.Rses {
-		items = append(items, r.Items...)
-		byRSE[r.Rse] = r.Items
-	}
-	if list {
-		req.WriteJSON(http.StatusCreated, items)
+	if targets != nil {
+		req.WriteJSON(http.StatusCreated, targets.notDeclared(answer))
 		return
 	}
-	req.WriteJSON(http.StatusCreated, byRSE)
+
+	items := []string{}
+	for _, r := range answer.Rses {
+		items = append(items, r.Items...)
+	}
+	req.WriteJSON(http.StatusCreated, items)
 }
+
+// headerUnmatched has the number of PFNs that name no replica. Rucio's response has no place for it.
+const headerUnmatched = "X-Dapple-Unmatched"
 
 // declareBadPFNs declares the replicas at PFNs bad, suspicious or temporarily unavailable.
 func declareBadPFNs(req *edge.Request) {
@@ -196,7 +218,21 @@ func declareBadPFNs(req *edge.Request) {
 		message.Reason = did.ReportReason(message.Reason)
 	}
 	message.Reason = cutReason(message.Reason)
-	req.ProposeCreated(command.TypeDeclareBadPFNs, message)
+	if body.Err != nil {
+		req.Fail(body.Err)
+		return
+	}
+
+	unmatched, err := translateBadPFNs(req, message)
+	if err != nil {
+		req.Fail(err)
+		return
+	}
+
+	if _, ok := req.Propose(command.TypeDeclareBadPFNs, message); ok {
+		req.Header(headerUnmatched, strconv.Itoa(unmatched))
+		req.WriteCreated()
+	}
 }
 
 // declaredState parses the field "state" of a request that declares replicas bad, suspicious or temporarily

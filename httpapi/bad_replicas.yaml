@@ -69,12 +69,18 @@ paths:
     post:
       tags: [replicas]
       summary: Declare PFNs bad, suspicious or temporarily unavailable.
+      description: >-
+        A PFN can also be a link from a list, a metalink or a redirect. The header `X-Dapple-Unmatched` says how many PFNs matched nothing.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/DeclarationOfPFNs'}}}
       responses:
-        '201': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
+        '201':
+          description: The request succeeded, even if no PFN names a replica.
+          headers:
+            X-Dapple-Unmatched: {schema: {type: integer}, description: 'The number of items in `pfns` that name no replica, or 0. They have changed no replica.'}
+          content: {text/html: {schema: {type: string}}}
         '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
@@ -141,7 +147,9 @@ components:
       properties:
         replicas:
           type: array
-          description: Either PFNs, or objects with scope, name and rse or rse_id.
+          description: >-
+            Either PFNs, or objects with scope, name and rse or rse_id. The PFNs must have one scheme.
+            They can be mixed with any links from lists, metalinks and redirects.
           items:
             type: [object, string]
             x-go-type: any

@@ -1,7 +1,6 @@
 package httpapi
 
 import (
-	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
@@ -26,7 +25,7 @@ func unnamedDID(req *edge.Request) {
 	req.Fail(command.Errorf(command.CodeUnparsablePath, "Could not parse '/%s' into scope and name.", req.Param("scope")))
 }
 
-// didsOfPFNs lists the file that each PFN belongs to.
+// didsOfPFNs lists the file that each PFN or link belongs to.
 func didsOfPFNs(req *edge.Request) {
 	if _, ok := req.Negotiate(edge.TypeLines); !ok {
 		return
@@ -39,7 +38,7 @@ func didsOfPFNs(req *edge.Request) {
 		return
 	}
 	req.StreamLines(func(v state.View, st *edge.Stream) error {
-		for file, err := range did.FilesAtPFNs(v, rse, pfns) {
+		for file, err := range filesAtURLs(v, rse, pfns) {
 			if err != nil {
 				return err
 			}

@@ -180,6 +180,7 @@ paths:
     post:
       tags: [replicas]
       summary: Find the DIDs of PFNs.
+      description: A PFN can also be a link from a list, a metalink or a redirect. Each line has the text that you sent. Unknown PFNs have no line.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}
@@ -206,6 +207,7 @@ paths:
     post:
       tags: [replicas]
       summary: Find the DIDs of PFNs.
+      description: A PFN can also be a link from a list, a metalink or a redirect. Each line has the text that you sent. Unknown PFNs have no line.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}

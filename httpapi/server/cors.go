@@ -20,7 +20,7 @@ const preflightAge = 600
 var exposedHeaders = [...]string{
 	rucio.HeaderToken, rucio.HeaderExpires, rucio.HeaderAccount, rucio.HeaderAccounts,
 	edge.HeaderClass, edge.HeaderMessage, edge.HeaderIndex, edge.HeaderNext, edge.HeaderRepeated, edge.HeaderIgnored, edge.HeaderRequestID,
-	headerNode, headerContact, headerLevel, headerFallback, "X-Dapple-Partial", "X-Dapple-Warning",
+	headerNode, headerContact, headerLevel, headerFallback, "X-Dapple-Partial", "X-Dapple-Unmatched", "X-Dapple-Warning",
 	"Link", "Retry-After", "Allow", "WWW-Authenticate",
 }
 

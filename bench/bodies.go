@@ -19,12 +19,17 @@ func appendAtRSE(b []byte, rse int) []byte {
 // appendItems appends the JSON objects of count files to a request body, and closes the list and the body.
 // number(i) returns the number in the name of file i, and tail is the text that follows each name.
 func appendItems(b []byte, run string, series, count int, number func(i int) int, tail string) []byte {
+	return appendNamedItems(b, count, tail, func(b []byte, i int) []byte { return appendName(b, run, series, number(i)) })
+}
+
+// appendNamedItems is appendItems for any names. name appends the name of the i-th item.
+func appendNamedItems(b []byte, count int, tail string, name func(b []byte, i int) []byte) []byte {
 	for i := range count {
 		if i > 0 {
 			b = append(b, ',')
 		}
 		b = append(b, `{"scope":"`+scope+`","name":"`...)
-		b = appendName(b, run, series, number(i))
+		b = name(b, i)
 		b = append(b, tail...)
 	}
 	return append(b, "]}"...)

@@ -70,6 +70,8 @@ func TestBodies(t *testing.T) {
 		"delete":        {http.MethodDelete, "/replicas", []string{"scope", "name"}, 2},
 		"exists":        {http.MethodPost, existsPath, []string{"scope", "name"}, 2},
 		"rules":         {http.MethodPost, rulesPath, []string{"scope", "name"}, 1},
+
+		"register-bulk-unordered": {http.MethodPost, "/replicas", []string{"scope", "name", "bytes", "adler32"}, 2},
 	} {
 		t.Run(workload, func(t *testing.T) {
 			got, report := requests(t, workload)
@@ -93,6 +95,17 @@ func TestBodies(t *testing.T) {
 				require.Len(t, names, 3*want.items, "no file twice")
 			}
 		})
+	}
+}
+
+// The names of one request lie all over the scope.
+func TestUnorderedNamesAreScattered(t *testing.T) {
+	next := generateUnorderedRegistrations(&plan{Config: Config{Batch: 1000, RSEs: 2}, run: "r"}, 0)
+	var r httpload.Request
+	require.True(t, next(&r))
+
+	for _, digit := range "0123456789abcdef" {
+		require.Contains(t, string(r.Body), `"name":"`+string(digit))
 	}
 }
 

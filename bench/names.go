@@ -31,6 +31,17 @@ func appendName(b []byte, run string, series, i int) []byte {
 	return append(b, ".pool.root.1"...)
 }
 
+// appendUnorderedName appends a new name that begins with 128 random bits, as a UUID or a hash does. It is as long as
+// the names of appendName.
+func appendUnorderedName(b []byte, run string) []byte {
+	var id [16]byte
+	_, _ = rand.Read(id[:]) // never fails
+
+	b = append(hex.AppendEncode(b, id[:]), '.')
+	b = append(b, run...)
+	return append(b, ".merge.pool.root.1"...)
+}
+
 // appendDataset appends the name of a dataset.
 func appendDataset(b []byte, run string, i int) []byte {
 	b = append(b, "mc26_14TeV."...)

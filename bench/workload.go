@@ -42,6 +42,8 @@ var workloads = map[string]workload{
 	"list":          {files: 10000, replicas: 2, dataset: allFiles, generate: generateListings},
 	"exists":        {batch: 1000, files: 10000, replicas: 2, dappleOnly: true, generate: generateExistenceChecks},
 	"mixed":         {files: 10000, replicas: 2, minFiles: mixedDataset, dataset: mixedDataset, generate: generateMix},
+
+	"register-bulk-unordered": {batch: 1000, replicas: 1, generate: generateUnorderedRegistrations},
 }
 
 // Workloads returns the names of all workloads.
@@ -96,6 +98,18 @@ func generateRegistrations(p *plan, client int) httpload.Generator {
 		r.Set(http.MethodPost, batch, 0, replicasPath)
 		r.Body = appendAtRSE(r.Body, (client+n)%p.RSEs)
 		r.Body = appendItems(r.Body, p.run, client+1, batch, numberedFrom(n*batch), newFileTail)
+		n++
+		return true
+	}
+}
+
+// generateUnorderedRegistrations is generateRegistrations with names that are spread over the whole scope.
+func generateUnorderedRegistrations(p *plan, client int) httpload.Generator {
+	n := 0
+	return func(r *httpload.Request) bool {
+		r.Set(http.MethodPost, p.Batch, 0, replicasPath)
+		r.Body = appendAtRSE(r.Body, (client+n)%p.RSEs)
+		r.Body = appendNamedItems(r.Body, p.Batch, newFileTail, func(b []byte, _ int) []byte { return appendUnorderedName(b, p.run) })
 		n++
 		return true
 	}

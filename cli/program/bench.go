@@ -14,9 +14,9 @@ import (
 // benchCmd benchmarks a server.
 type benchCmd struct {
 	Login    workSession   `embed:""`
-	Workload string        `required:"" help:"dataset-rule, delete, exists, list, lookup, mixed, register, register-bulk, rules or state."`
+	Workload string        `required:"" help:"dataset-rule, delete, exists, list, lookup, mixed, register, register-bulk, register-bulk-unordered, rules or state."`
 	Clients  int           `default:"8" help:"Number of clients, each with its own connection and one request at a time."`
-	Batch    int           `help:"Items per request of register-bulk, state, delete and exists; 0 is 1000."`
+	Batch    int           `help:"Items per request of register-bulk, register-bulk-unordered, state, delete and exists; 0 is 1000."`
 	Duration time.Duration `default:"30s" help:"How long to measure."`
 	Warmup   time.Duration `default:"2s" help:"How long to run before measuring."`
 	Requests int64         `help:"Stop after this many requests, including those of the warm-up; 0 means no limit."`

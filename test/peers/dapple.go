@@ -23,7 +23,7 @@ func dapple(binary string) system {
 	return system{
 		name: "dapple",
 		runs: []string{
-			"register", "register-bulk", bulkUsed, bulkMeta, bulkKeys, "rules", "lookup", "lookup-local", "lookup-single", writeRead, lookupLarge,
+			"register", "register-bulk", bulkUnordered, bulkUsed, bulkMeta, bulkKeys, "rules", "lookup", "lookup-local", "lookup-single", writeRead, lookupLarge,
 			"list", "list-binary", "state", "delete", "exists", "mixed", "register-half",
 		},
 		start: dappleStarter(binary, clusterSize), startSingle: dappleStarter(binary, 1), leaderGauge: "dapple_raft_is_leader",
@@ -57,7 +57,7 @@ func baseline(context.Context) (system, error) {
 	binary, err := variable("BASELINE", "other binary of Dapple")
 	s := dapple(binary)
 	s.name = "baseline"
-	s.runs = []string{"register", "register-bulk", bulkUsed, bulkMeta, bulkKeys, "lookup", "lookup-local", "lookup-single", writeRead, "list", "mixed"}
+	s.runs = []string{"register", "register-bulk", bulkUnordered, bulkUsed, bulkMeta, bulkKeys, "lookup", "lookup-local", "lookup-single", writeRead, "list", "mixed"}
 	return s, err
 }
 

@@ -25,7 +25,7 @@ const (
 func etcd(ctx context.Context) (system, error) {
 	binary, err := buildEtcd(ctx)
 	return system{
-		name: "etcd", runs: []string{"register", "register-bulk", "lookup", "lookup-local", writeRead, "list", "register-half"},
+		name: "etcd", runs: []string{"register", "register-bulk", bulkUnordered, "lookup", "lookup-local", writeRead, "list", "register-half"},
 		leaderGauge: "etcd_server_is_leader",
 		start:       func(ctx context.Context, folder string) (*nodes, error) { return startEtcd(ctx, binary, folder) }, measure: measureEtcd,
 		open: openEtcd, startFailover: etcdForFailover(binary),
@@ -58,8 +58,8 @@ func measureEtcd(ctx context.Context, n *nodes, w workload, d time.Duration) (ht
 		return w.run(ctx, n.urls, d, nil, etcdPutting)
 	case writeRead:
 		return w.runPairs(n.urls, d, etcdPair(ctx))
-	case "register-bulk":
-		return w.run(ctx, n.urls, d, containing(`"succeeded":true`), etcdPuttingMany)
+	case "register-bulk", bulkUnordered:
+		return w.run(ctx, n.urls, d, containing(`"succeeded":true`), etcdPuttingMany(w.names()))
 	}
 	if err := seedEtcd(ctx, n); err != nil {
 		return httpload.Result{}, err
@@ -77,7 +77,7 @@ func measureEtcd(ctx context.Context, n *nodes, w workload, d time.Duration) (ht
 // seedEtcd writes the keys that reads find.
 func seedEtcd(ctx context.Context, n *nodes) error {
 	for first := 0; first < known; first += etcdBulk {
-		body := appendTxn(nil, seeded, first, min(etcdBulk, known-first))
+		body := appendTxn(nil, appendName, seeded, first, min(etcdBulk, known-first))
 		if _, err := ask(ctx, http.MethodPost, n.urls[0]+etcdTxn, body); err != nil {
 			return err
 		}
@@ -98,13 +98,15 @@ func etcdPutting(client int) httpload.Generator {
 	}
 }
 
-func etcdPuttingMany(client int) httpload.Generator {
-	i := 0
-	return func(r *httpload.Request) bool {
-		r.Set(http.MethodPost, etcdBulk, 0, etcdTxn)
-		r.Body = appendTxn(r.Body, client+1, i, etcdBulk)
-		i += etcdBulk
-		return true
+func etcdPuttingMany(names naming) func(client int) httpload.Generator {
+	return func(client int) httpload.Generator {
+		i := 0
+		return func(r *httpload.Request) bool {
+			r.Set(http.MethodPost, etcdBulk, 0, etcdTxn)
+			r.Body = appendTxn(r.Body, names, client+1, i, etcdBulk)
+			i += etcdBulk
+			return true
+		}
 	}
 }
 
@@ -143,19 +145,25 @@ func appendAll(b []byte) []byte {
 	return append(appendKey(b, seeded, known), '}')
 }
 
-func appendTxn(b []byte, series, first, count int) []byte {
+func appendTxn(b []byte, names naming, series, first, count int) []byte {
+	var name []byte
 	b = append(b, `{"success":[`...)
 	for i := range count {
 		if i > 0 {
 			b = append(b, ',')
 		}
-		b = append(appendPut(append(b, `{"request_put":`...), series, first+i), '}')
+		name = names(name[:0], series, first+i)
+		b = append(appendNamedPut(append(b, `{"request_put":`...), name), '}')
 	}
 	return append(b, "]}"...)
 }
 
 func appendPut(b []byte, series, i int) []byte {
-	b = appendKey(append(b, `{"key":`...), series, i)
+	return appendNamedPut(b, appendName(make([]byte, 0, 80), series, i))
+}
+
+func appendNamedPut(b, name []byte) []byte {
+	b = appendBase64(append(b, `{"key":`...), name)
 	return append(appendBase64(append(b, `,"value":`...), []byte(etcdValue)), '}')
 }
 

@@ -70,7 +70,7 @@ func preparePostgres(ctx context.Context, url string, seed bool) error {
 
 // measure runs a workload against the primary. pgbench sends all but bulk writes, because it cannot send a COPY.
 func (p postgresPrograms) measure(ctx context.Context, n *nodes, w workload, d time.Duration) (httpload.Result, error) {
-	if w.name == "register-bulk" || hasMetadata(w) {
+	if w.name == "register-bulk" || w.name == bulkUnordered || hasMetadata(w) {
 		return measureCopy(ctx, n, w, d)
 	}
 	var err error

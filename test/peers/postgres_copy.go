@@ -19,6 +19,7 @@ import (
 // the processors with the servers.
 type copier struct {
 	conn       *pgx.Conn
+	names      naming
 	rows, name []byte
 	// meta has the JSON for the column meta of each row of a COPY. It is nil if the table has no such column.
 	meta [][]byte
@@ -33,7 +34,7 @@ func (c *copier) copyRows(ctx context.Context, series, first, count int) error {
 	}
 	c.rows = append(c.rows[:0], "PGCOPY\n\xff\r\n\x00"+"\x00\x00\x00\x00"+"\x00\x00\x00\x00"...) // signature, no flags, no extension
 	for i := range count {
-		c.name = appendName(c.name[:0], series, first+i)
+		c.name = c.names(c.name[:0], series, first+i)
 		b := binary.BigEndian.AppendUint16(c.rows, fields)
 		b = appendField(appendField(appendField(b, "bench"), c.name), "BENCH_0001")
 		b = binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint32(b, sizeBytes), 1<<20)
@@ -57,7 +58,7 @@ func appendField[T string | []byte](b []byte, text T) []byte {
 	return append(binary.BigEndian.AppendUint32(b, uint32(len(text))), text...)
 }
 
-// measureCopy runs register-bulk, with or without metadata, in a closed loop.
+// measureCopy runs register-bulk or one of its variants in a closed loop.
 func measureCopy(ctx context.Context, n *nodes, w workload, d time.Duration) (httpload.Result, error) {
 	if err := preparePostgres(ctx, n.urls[0], false); err != nil {
 		return httpload.Result{}, err
@@ -69,7 +70,7 @@ func measureCopy(ctx context.Context, n *nodes, w workload, d time.Duration) (ht
 			return httpload.Result{}, err
 		}
 		defer func() { _ = conn.Close(ctx) }()
-		copiers = append(copiers, &copier{conn: conn})
+		copiers = append(copiers, &copier{conn: conn, names: w.names()})
 	}
 	if hasMetadata(w) {
 		if _, err := countRows(ctx, n.urls[0], "ALTER TABLE replicas ADD meta jsonb"); err != nil {

@@ -57,11 +57,13 @@ func TestPostgresScripts(t *testing.T) {
 		conn, err := pgx.Connect(t.Context(), n.urls[0])
 		require.NoError(t, err)
 		defer conn.Close(t.Context())
-		require.NoError(t, (&copier{conn: conn}).copyRows(t.Context(), 1, 0, bulkItems))
+		for _, names := range []naming{appendName, appendUnorderedName} {
+			require.NoError(t, (&copier{conn: conn, names: names}).copyRows(t.Context(), 1, 0, bulkItems))
+		}
 		found, err := countRows(t.Context(), n.urls[0], "SELECT FROM replicas WHERE (scope, bytes, adler32, state) = ('bench', 1048576, '0cc737eb', 'A') "+
 			"AND md5 IS NULL AND length(name) = "+strconv.Itoa(len(appendName(nil, 0, 0))))
 		require.NoError(t, err)
-		require.Equal(t, 2*known+2*3+bulkItems, found)
+		require.Equal(t, 2*known+2*3+2*bulkItems, found)
 		return nil
 	}))
 }

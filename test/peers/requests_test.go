@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -57,7 +58,7 @@ func TestEtcdRequests(t *testing.T) {
 		items, keys int
 	}{
 		{etcdPut, `{}`, etcdPutting, 1, 1},
-		{etcdTxn, `{"succeeded":true}`, etcdPuttingMany, etcdBulk, etcdBulk},
+		{etcdTxn, `{"succeeded":true}`, etcdPuttingMany(appendName), etcdBulk, etcdBulk},
 		{etcdRange, `{"kvs":[`, etcdGetting, 1, 1},
 		{etcdRange, `{"kvs":[`, etcdGettingLocal, 1, 1},
 		{etcdRange, `{"kvs":[`, etcdListing, known, 1},
@@ -74,20 +75,27 @@ func TestEtcdRequests(t *testing.T) {
 // No key is written twice, and reads ask for keys that are there.
 func TestKeys(t *testing.T) {
 	key := regexp.MustCompile(`"key":"([^"]+)"`)
-	got, _ := drive(t, `{}`, nil, etcdPuttingMany)
-	written := map[string]bool{}
-	for _, s := range got {
-		for _, match := range key.FindAllStringSubmatch(s.text, -1) {
-			written[match[1]] = true
+	for name, ascending := range map[string]bool{"register-bulk": true, bulkUnordered: false} {
+		got, _ := drive(t, `{}`, nil, etcdPuttingMany(workload{name: name}.names()))
+		var written []string
+		for _, s := range got {
+			for _, match := range key.FindAllStringSubmatch(s.text, -1) {
+				text, err := base64.StdEncoding.DecodeString(match[1])
+				require.NoError(t, err)
+				written = append(written, string(text))
+			}
 		}
+
+		require.Equal(t, ascending, slices.IsSorted(written), name)
+		slices.Sort(written)
+		require.Len(t, slices.Compact(written), 3*etcdBulk, name)
 	}
-	require.Len(t, written, 3*etcdBulk)
 
 	seed := map[string]bool{}
 	for i := range known {
 		seed[base64.StdEncoding.EncodeToString(appendName(nil, seeded, i))] = true
 	}
-	got, _ = drive(t, `{}`, nil, etcdGetting)
+	got, _ := drive(t, `{}`, nil, etcdGetting)
 	for _, s := range got {
 		require.True(t, seed[key.FindStringSubmatch(s.text)[1]], s.text)
 	}

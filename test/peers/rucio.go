@@ -4,6 +4,7 @@ import (
 	"context"
 	"net"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/bench"
@@ -15,7 +16,7 @@ import (
 func rucio(scripts string) (system, error) {
 	_, err := variable("RUCIO_SOURCE", "tree of Rucio's source")
 	return system{
-		name: "rucio", runs: []string{"register", "register-bulk", "rules", "lookup", "list", "state"}, slow: true,
+		name: "rucio", runs: []string{"register", "register-bulk", bulkUnordered, "rules", "lookup", "list", "state"}, slow: true,
 		start: func(ctx context.Context, folder string) (*nodes, error) {
 			n := &nodes{folder: folder}
 			addresses, err := n.addresses(1)
@@ -35,7 +36,7 @@ func rucio(scripts string) (system, error) {
 		measure: func(ctx context.Context, n *nodes, w workload, d time.Duration) (httpload.Result, error) {
 			// No warm-up: an answer may take longer than that and the measurement together, and would then be in neither.
 			cfg := bench.Config{Clients: min(w.clients, 32), Duration: d}
-			if w.name != "register" && w.name != "register-bulk" {
+			if !strings.HasPrefix(w.name, "register") {
 				cfg.Files = rucioFiles
 			}
 			return runBench(ctx, n, w, cfg)

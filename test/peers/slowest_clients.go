@@ -109,7 +109,7 @@ func (c etcdClient) write(ctx context.Context, series, first, count int) error {
 	if count == 1 {
 		return c.expect(ctx, `"revision"`, http.MethodPost, c.writer+etcdPut, appendPut(nil, series, first))
 	}
-	return c.expect(ctx, `"succeeded":true`, http.MethodPost, c.writer+etcdTxn, appendTxn(nil, series, first, count))
+	return c.expect(ctx, `"succeeded":true`, http.MethodPost, c.writer+etcdTxn, appendTxn(nil, appendName, series, first, count))
 }
 
 func (c etcdClient) read(ctx context.Context, i int) error {
@@ -138,7 +138,7 @@ func openPostgres(ctx context.Context, n *nodes) (steadyTarget, error) {
 				return nil, err
 			}
 			context.AfterFunc(ctx, func() { _ = conn.PgConn().Conn().Close() }) // unlike conn, the socket is safe for concurrent use
-			return &postgresClient{copier{conn: conn}}, nil
+			return &postgresClient{copier{conn: conn, names: appendName}}, nil
 		},
 		marks: func(ctx context.Context) (map[string]string, error) { return postgresMarks(ctx, n.urls[0]) },
 	}, nil

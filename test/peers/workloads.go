@@ -17,6 +17,9 @@ const (
 	rucioFiles = 10000
 )
 
+// bulkUnordered is register-bulk with names that begin like UUIDs or hashes.
+const bulkUnordered = "register-bulk-unordered"
+
 // workload is one row of the table. Its name is that of dapple bench's workload, with a suffix if half, local or single is set.
 type workload struct {
 	name    string
@@ -64,7 +67,8 @@ func allWorkloads() []workload {
 	return []workload{
 		{name: "register", title: "single write", clients: 64, metric: requestsPerSecond()},
 		{name: "register-bulk", title: "bulk write", clients: 8, metric: itemsPerSecond()},
-		{name: bulkUsed, title: "the same at RSEs whose trash has entries", clients: 8, metric: itemsPerSecond()},
+		{name: bulkUnordered, title: "the same with unordered names", clients: 8, metric: itemsPerSecond()},
+		{name: bulkUsed, title: "bulk write at RSEs whose trash has entries", clients: 8, metric: itemsPerSecond()},
 		{name: bulkMeta, title: "bulk write with 2 KB of metadata per file", clients: 8, metric: itemsPerSecond()},
 		{name: bulkKeys, title: "bulk write with 61 short keys per file", clients: 8, metric: itemsPerSecond()},
 		{name: "rules", title: "a rule for one file that has its copy", clients: 64, metric: requestsPerSecond()},

@@ -34,19 +34,19 @@ func readDeclaredURLs(req *edge.Request, read func(d *declaredURLs) error) error
 	return err
 }
 
-// translateLinks calls translate if a text of a declaration needs it. With counts, those are all texts that match no
-// PFN, and otherwise only those that may be links. translate gets the position of the first such text.
+// withUnmatched calls use if a text of a declaration matches no PFN, with the position of the first one. Unless all is
+// set, it considers only the texts that may be links.
 //
-// Apply decides on the leader's state, so the node catches up before it calls translate. If that fails, it uses its own
-// state, and leaves the refusal to the proposal.
-func translateLinks(req *edge.Request, texts []string, counts bool, translate func(d *declaredURLs, first int) error) error {
+// Apply decides on the leader's state, so the node catches up before it calls use. If that fails, the node's own state
+// must do, because the leader may accept the declaration all the same.
+func withUnmatched(req *edge.Request, texts []string, all bool, use func(d *declaredURLs, first int) error) error {
 	if req.Confined || len(texts) == 0 { // apply refuses the PFNs of a confined account
 		return nil
 	}
 
 	var first int
 	err := readDeclaredURLs(req, func(d *declaredURLs) (err error) {
-		first, err = d.firstUnmatched(texts, counts)
+		first, err = d.firstUnmatched(texts, all)
 		return err
 	})
 	if err != nil {
@@ -57,7 +57,7 @@ func translateLinks(req *edge.Request, texts []string, counts bool, translate fu
 	}
 
 	_ = req.WaitFor(req.Node.Freshness().ReadIndex)
-	return readDeclaredURLs(req, func(d *declaredURLs) error { return translate(d, first) })
+	return readDeclaredURLs(req, func(d *declaredURLs) error { return use(d, first) })
 }
 
 // firstUnmatched returns the position of the first text that matches no PFN, or len(texts). Unless all is set, it looks
@@ -109,48 +109,46 @@ func (d *declaredURLs) matchesPFN(text string) (bool, error) {
 // isRefusal reports whether an error of did.PFNFinder concerns the text, and not the store.
 func isRefusal(err error) bool { return err != nil && command.CodeOf(err) != command.CodeInternal }
 
-// linkOf returns the replica that a text names as a link. If there is none, isPFN is the result of matchesPFN.
-func (d *declaredURLs) linkOf(text string) (replica *linkedReplica, isPFN bool, err error) {
-	if isPFN, err = d.matchesPFN(text); err != nil {
-		return nil, false, err
+// linkOf returns the replica that a text names as a link, or nil if the text is a PFN or names nothing.
+func (d *declaredURLs) linkOf(text string) (*linkedReplica, error) {
+	if !mayBeLink(text, d.links.placesOf(text)) {
+		return nil, nil
+	}
+
+	isPFN, err := d.matchesPFN(text)
+	if err != nil {
+		return nil, err
 	}
 	if isPFN {
-		return nil, true, nil
+		return nil, nil
 	}
-	replica, err = d.links.find(text)
-	return replica, false, err
+	return d.links.find(text)
 }
 
-// translateBadPFNs replaces the links in a command with PFNs, and returns the number of texts that match nothing.
-func translateBadPFNs(req *edge.Request, c *command.DeclareBadPFNs) (unmatched int, err error) {
-	err = translateLinks(req, c.Pfns, true, func(d *declaredURLs, first int) error {
+// translateBadPFNs replaces the links in a command with PFNs.
+func translateBadPFNs(req *edge.Request, c *command.DeclareBadPFNs) error {
+	return withUnmatched(req, c.Pfns, false, func(d *declaredURLs, first int) error {
 		checker, err := did.NewPFNFinder(d.v) // has a search budget of its own
 		if err != nil {
 			return err
 		}
 
 		for i := first; i < len(c.Pfns); i++ {
-			replica, isPFN, err := d.linkOf(c.Pfns[i])
+			replica, err := d.linkOf(c.Pfns[i])
 			if err != nil {
 				return err
-			}
-			if isPFN {
-				continue
 			}
 
 			pfn, err := pfnToDeclare(checker, replica, command.BadState(c.State))
 			if err != nil {
 				return err
 			}
-			if pfn == "" {
-				unmatched++
-			} else {
+			if pfn != "" {
 				c.Pfns[i] = pfn
 			}
 		}
 		return nil
 	})
-	return unmatched, err
 }
 
 // pfnToDeclare returns a PFN for which apply finds only this replica. It returns "" if there is no replica or no such PFN.
@@ -192,14 +190,14 @@ type resultItem struct{ rse, text string }
 // translate replaces the PFNs with replicas if one of them is a link. allowsStrange is set if apply accepts a text that
 // belongs to no RSE.
 func (t *declaration) translate(req *edge.Request, allowsStrange bool) error {
-	return translateLinks(req, t.pfns, false, func(d *declaredURLs, first int) error {
+	return withUnmatched(req, t.pfns, false, func(d *declaredURLs, first int) error {
 		var (
 			linked = make([]*linkedReplica, len(t.pfns))
 			links  []string
 			others = slices.Clone(t.pfns[:first])
 		)
 		for i := first; i < len(t.pfns); i++ {
-			replica, _, err := d.linkOf(t.pfns[i])
+			replica, err := d.linkOf(t.pfns[i])
 			if err != nil {
 				return err
 			}

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"strconv"
 
 	"google.golang.org/protobuf/proto"
 
@@ -203,9 +202,6 @@ func writeNotDeclared(req *edge.Request, payload []byte, targets *declaration) {
 	req.WriteJSON(http.StatusCreated, items)
 }
 
-// headerUnmatched has the number of PFNs that name no replica. Rucio's response has no place for it.
-const headerUnmatched = "X-Dapple-Unmatched"
-
 // declareBadPFNs declares the replicas at PFNs bad, suspicious or temporarily unavailable.
 func declareBadPFNs(req *edge.Request) {
 	body := req.Fields()
@@ -223,14 +219,13 @@ func declareBadPFNs(req *edge.Request) {
 		return
 	}
 
-	unmatched, err := translateBadPFNs(req, message)
-	if err != nil {
+	if err := translateBadPFNs(req, message); err != nil {
 		req.Fail(err)
 		return
 	}
 
-	if _, ok := req.Propose(command.TypeDeclareBadPFNs, message); ok {
-		req.Header(headerUnmatched, strconv.Itoa(unmatched))
+	if result, ok := req.Propose(command.TypeDeclareBadPFNs, message); ok {
+		reportUnmatched(req, message, result.Index)
 		req.WriteCreated()
 	}
 }

@@ -266,7 +266,21 @@ func TestBadPFNsCountsWhatMatchedNothing(t *testing.T) {
 		require.Equal(t, "3", ts.sendURLs("bad/pfns", asBad, texts).Want(t, 201, "").Raw("X-Dapple-Unmatched"))
 	}
 	require.Equal(t, []string{"A p:a", "A p:b", "A p:c"}, ts.declared("BAD"))
-	require.Equal(t, "0", ts.sendURLs("bad/pfns", asBad, []string{}).Want(t, 201, "").Raw("X-Dapple-Unmatched"))
+
+	ts.register("A", "none", "")
+	ts.register("A", "z", "")
+	for _, c := range []struct {
+		texts []string
+		want  string
+	}{
+		{[]string{}, "0"},
+		{[]string{pfn + "a", pfn + "b", pfn + "z"}, "0"}, // an earlier text lies between these
+		{[]string{pfn + "none"}, "0"},
+		{[]string{pfn + "a", pfn + "zz"}, "1"},
+		{[]string{"srm://other.example:8443/srm/managerv2?SFN=/f", "https://other.example/f?X-Amz-Signature=0"}, "2"},
+	} {
+		require.Equal(t, c.want, ts.sendURLs("bad/pfns", asBad, c.texts).Want(t, 201, "").Raw("X-Dapple-Unmatched"), c.texts)
+	}
 }
 
 func TestALinkGivesNoPermission(t *testing.T) {

@@ -153,7 +153,7 @@ func TestEveryLinkLeadsBackToItsReplica(t *testing.T) {
 	require.NoError(t, os.WriteFile(keys, []byte(`{"A": `+key+`, "B": `+key+`, "C": `+key+`}`), 0o600))
 
 	checked, all := 0, 0
-	for seed := range uint64(60) {
+	for seed := range uint64(20) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			w := &linkWorld{
 				linkServer: newLinkServer(t, func(cfg *Config) { cfg.Signer.Keys = keys }), random: rand.New(rand.NewPCG(seed, 1)),

@@ -118,8 +118,14 @@ func (l *loginCmd) withPassword(s *Streams, saved *savedLogin, cfg *client.Confi
 	if cfg.Account == "" && cfg.User == saved.User {
 		cfg.Account = saved.Account
 	}
-	cfg.Password, err = l.ReadPassword(s, cfg.User)
-	return err
+
+	if cfg.Password, err = l.ReadPassword(s, cfg.User); err != nil {
+		return err
+	}
+	if apikey.Account(cfg.Password) == cfg.User {
+		l.warnOfOverridingKey(s, saved, cfg.User)
+	}
+	return nil
 }
 
 // logoutCmd forgets a saved token.

@@ -109,6 +109,12 @@ func TestKeyWarnsIfItOverridesANamedLogin(t *testing.T) {
 		})
 	}
 
+	t.Run("login with the key's user", func(t *testing.T) {
+		u.prints("login --context team --url " + front.URL + " --user portal --account portal --password-file " + password)
+		_, said := succeeds(t, "login --context team", map[string]string{"DAPPLE_PASSWORD": rootKey, "DAPPLE_USER": "root"})
+		assert.True(t, strings.HasPrefix(said, warning), said)
+	})
+
 	t.Run("a new login overrides none", func(t *testing.T) {
 		_, said := succeeds(t, "login --context new --url "+front.URL, map[string]string{"DAPPLE_PASSWORD": portalKey})
 		assert.NotContains(t, said, "warning")

@@ -6,8 +6,8 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
-	"unicode"
 
+	"github.com/dapple-catalogue/dapple/internal/files/listing"
 	"github.com/dapple-catalogue/dapple/internal/text/units"
 )
 
@@ -30,43 +30,30 @@ const (
 	columnPath = "path"
 )
 
-// columns maps the known column titles, reduced to lower-case letters and digits, to their parsers.
-var columns = map[string]column{
-	"scope":           {"", func(l *line, cell string) error { return setIfConsistent(&l.Scope, cell) }},
-	"name":            {columnName, setName},
-	"filename":        {columnName, setName},
-	"lfn":             {columnName, setName},
-	"did":             {columnName, setDID},
-	"scopename":       {columnName, setDID},
-	"bytes":           {columnSize, setSize},
-	"size":            {columnSize, setSize},
-	"filesize":        {columnSize, setSize},
-	"sizebytes":       {columnSize, setSize},
-	"sizeinbytes":     {columnSize, setSize},
-	"checksum":        {columnChecksum, setChecksum("")},
-	"adler32":         {columnChecksum, setChecksum("")}, // also accepts an MD5, which its 32 digits identify
-	"md5":             {columnChecksum, setChecksum(kindMD5)},
-	"md5sum":          {columnChecksum, setChecksum(kindMD5)},
-	"rse":             {columnRSE, setRSE},
-	"rsereplica":      {columnRSE, setListedRSE}, // the title "RSE: REPLICA" in the output of Rucio's commands
-	"statersereplica": {columnRSE, setListedRSE}, // the title "(STATE) RSE: REPLICA" in the output of Rucio's commands
-	"state":           {"", func(l *line, cell string) error { return setIfConsistent(&l.State, strings.ToUpper(cell)) }},
-	"pfn":             {columnPFN, func(l *line, cell string) error { return setIfConsistent(&l.PFN, cell) }},
-	"path":            {columnPath, func(l *line, cell string) error { return setIfConsistent(&l.Path, cell) }},
-	"createdat":       {"", func(l *line, cell string) error { return setIfConsistent(&l.Created, cell) }},
-	"dataset":         {"", func(l *line, cell string) error { return setIfConsistent(&l.dataset, cell) }},
+// columns has the parser for each meaning of a title.
+var columns = map[listing.Meaning]column{
+	listing.Scope:    {"", func(l *line, cell string) error { return setIfConsistent(&l.Scope, cell) }},
+	listing.Name:     {columnName, setName},
+	listing.DID:      {columnName, setDID},
+	listing.Size:     {columnSize, setSize},
+	listing.Checksum: {columnChecksum, setChecksum("")},
+	listing.MD5:      {columnChecksum, setChecksum(listing.KindMD5)},
+	listing.RSE:      {columnRSE, setRSE},
+	listing.Replica:  {columnRSE, setListedRSE},
+	listing.State:    {"", func(l *line, cell string) error { return setIfConsistent(&l.State, strings.ToUpper(cell)) }},
+	listing.PFN:      {columnPFN, func(l *line, cell string) error { return setIfConsistent(&l.PFN, cell) }},
+	listing.Path:     {columnPath, func(l *line, cell string) error { return setIfConsistent(&l.Path, cell) }},
+	listing.Created:  {"", func(l *line, cell string) error { return setIfConsistent(&l.Created, cell) }},
+	listing.Dataset:  {"", func(l *line, cell string) error { return setIfConsistent(&l.dataset, cell) }},
 }
 
-// columnOf returns the column with a title, in any case and with any punctuation.
+// columnOf returns the column with a title, if the title has a parser.
 func columnOf(title string) (column, bool) {
-	c, known := columns[strings.Map(func(r rune) rune {
-		if unicode.IsLetter(r) || unicode.IsDigit(r) {
-			return unicode.ToLower(r)
-		}
-		return -1
-	}, title)]
+	c, known := columns[listing.MeaningOf(title)]
 	return c, known
 }
+
+func isSHA256Title(title string) bool { return listing.MeaningOf(title) == listing.SHA256 }
 
 func setName(l *line, cell string) error { return setIfConsistent(&l.Name, cell) }
 func setDID(l *line, cell string) error  { return setIfConsistent(&l.DID, cell) }
@@ -82,11 +69,11 @@ func setSize(l *line, cell string) error {
 
 func setChecksum(kind string) func(*line, string) error {
 	return func(l *line, cell string) error {
-		if sum := parseSHA256(cell); sum != "" && kind == "" {
+		if sum := listing.ParseSHA256(cell); sum != "" && kind == "" {
 			return setIfConsistent(&l.sha256, sum)
 		}
-		adler32, md5, err := parseChecksum(kind, cell)
-		if fullAdler32(adler32) == fullAdler32(l.Adler32) {
+		adler32, md5, err := listing.ParseChecksum(kind, cell)
+		if listing.FullAdler32(adler32) == listing.FullAdler32(l.Adler32) {
 			adler32 = ""
 		}
 		return cmp.Or(err, setIfConsistent(&l.MD5, md5), setIfConsistent(&l.Adler32, adler32))

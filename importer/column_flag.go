@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/dapple-catalogue/dapple/internal/files/listing"
 	"github.com/dapple-catalogue/dapple/internal/text/shell"
 )
 
@@ -29,7 +30,7 @@ func (c Config) parseRenamings() (all []*renaming, err error) {
 		case slices.ContainsFunc(all, func(other *renaming) bool { return other.title == r.title }):
 			return nil, fmt.Errorf("%w: --column names %q twice: if two columns have that title, write TITLE#NUMBER", ErrConfig, r.title)
 		case r.meaning == "", r.meaning == titleURL, known, isLineKey(r.meaning):
-		case !hasText(r.meaning) || (parseOptions{meta: c.Meta}).metaKey(r.meaning, false) == "":
+		case !listing.HasText(r.meaning) || (parseOptions{meta: c.Meta}).metaKey(r.meaning, false) == "":
 			return nil, fmt.Errorf("%w: --column %q: the meaning is name, did, scope, size, checksum, adler32, md5, sha256, rse, path, pfn, url, state, dataset, created_at, "+
 				"a key that --meta selects, or nothing to ignore the column", ErrConfig, text)
 		}

@@ -169,7 +169,7 @@ func arePaths(head []byte) bool {
 	}
 	separated := 0
 	for n, line := range slices.Backward(lines) {
-		if !strings.ContainsAny(line, separators) {
+		if !strings.ContainsAny(line, listing.Separators) {
 			continue
 		}
 		separated++

@@ -79,9 +79,9 @@ func FuzzCells(f *testing.F) {
 				require.Equal(t, exact.RatString(), new(big.Int).SetUint64(size).String())
 			}
 		}
-		if adler32, md5, err := parseChecksum("", text); err == nil && !listing.IsUnknown(text) {
-			adler32 = fullAdler32(adler32)
-			require.True(t, len(adler32) == adler32Digits && md5 == "" || adler32 == "" && len(md5) == md5Digits)
+		if adler32, md5, err := listing.ParseChecksum("", text); err == nil && !listing.IsUnknown(text) {
+			adler32 = listing.FullAdler32(adler32)
+			require.True(t, len(adler32) == listing.Adler32Digits && md5 == "" || adler32 == "" && len(md5) == listing.MD5Digits)
 			require.True(t, strings.HasSuffix(text, strings.TrimLeft(adler32+md5, "0")))
 			if kind, _, named := strings.Cut(text, ":"); named {
 				require.Equal(t, strings.EqualFold(kind, "md5"), md5 != "", "it is taken for the other kind")

@@ -8,6 +8,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/dapple-catalogue/dapple/internal/files/listing"
 )
 
 // checkKeysDiffer returns an error if an object within a JSON value has two values for a key, because the decoder would keep
@@ -77,17 +79,18 @@ func (o parseOptions) checkAlgorithms(all map[string]json.RawMessage, titles []s
 	isChecksum := func(n int) bool {
 		meaning := o.meaningOf(titles, n)
 		c, _ := columnOf(meaning)
-		return c.kind == columnChecksum || sha256Title.MatchString(meaning)
+		return c.kind == columnChecksum || isSHA256Title(meaning)
 	}
 	for n := range titles {
 		if !isChecksum(n) {
 			continue
 		}
-		sum := findAlgorithmColumns(titles, n, isChecksum).label(titles, n, o.findRenaming(titles, n), func(n int) string { return strings.Trim(string(all[titles[n]]), `"`) })
-		if err := sum.checkAlgorithm(); err != nil {
+		sum := listing.FindAlgorithmColumns(titles, n, isChecksum).Label(titles, n, func(n int) string { return strings.Trim(string(all[titles[n]]), `"`) })
+		isCalled, err := checkAlgorithm(sum, o.findRenaming(titles, n))
+		if err != nil {
 			return false, err
 		}
-		calledSHA256 = calledSHA256 || sum.isCalledSHA256()
+		calledSHA256 = calledSHA256 || isCalled
 	}
 	return calledSHA256, nil
 }
@@ -114,7 +117,7 @@ func (o parseOptions) splitObject(text []byte) (rest []byte, parts objectParts, 
 			}
 		}
 		known := isLineKey(title)
-		key := o.metaKey(title, known && !sha256Title.MatchString(title))
+		key := o.metaKey(title, known && !isSHA256Title(title))
 		if known {
 			title = strings.ToLower(title) // the decoder ignores case
 		}

@@ -192,7 +192,7 @@ func (o parseOptions) parseObject(text []byte) (*item, error) {
 			return nil, err
 		}
 	}
-	l.meta, l.calledSHA256 = parts.meta, parts.calledSHA256 || sha256Name.MatchString(l.Checksum)
+	l.meta, l.calledSHA256 = parts.meta, parts.calledSHA256 || listing.NamesSHA256(l.Checksum)
 	for key, value := range l.Meta {
 		if outer, found := parts.meta[key].(json.RawMessage); found && !bytes.Equal(outer, value) {
 			return nil, repeatedKey(key)
@@ -263,7 +263,7 @@ func (o parseOptions) buildItem(l *line) (*item, error) {
 	if l.Scope == "" {
 		return nil, errors.New("scope and name are required: name the scope in the list, or with --scope")
 	}
-	i := &item{file: client.NewFile{Scope: l.Scope, Name: l.Name, Adler32: fullAdler32(l.Adler32), MD5: l.MD5, SHA256: l.sha256}, meta: l.meta, dumped: l.dumped}
+	i := &item{file: client.NewFile{Scope: l.Scope, Name: l.Name, Adler32: listing.FullAdler32(l.Adler32), MD5: l.MD5, SHA256: l.sha256}, meta: l.meta, dumped: l.dumped}
 	i.needsSHA256, i.calledSHA256 = l.sha256 != "", l.calledSHA256
 	if err := i.setSize(l, len(o.meta)+len(l.meta) > 0); err != nil {
 		return nil, err
@@ -310,7 +310,7 @@ func (i *item) setSize(l *line, optional bool) (err error) {
 	if i.file.Bytes > math.MaxInt64 {
 		return fmt.Errorf("bytes: %s is too large for a size in bytes", l.Bytes)
 	}
-	return checkShortAdler32(l.Adler32, i.file.Bytes)
+	return listing.CheckShortAdler32(l.Adler32, i.file.Bytes)
 }
 
 // setCreated parses text as the file's creation time. It ignores an empty text, and a placeholder for a missing

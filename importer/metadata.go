@@ -13,6 +13,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/importer/internal/mirror"
+	"github.com/dapple-catalogue/dapple/internal/files/listing"
 	"github.com/dapple-catalogue/dapple/internal/text/units"
 )
 
@@ -91,7 +92,7 @@ func (r *importRun) warnOfIncomparable(i *item) {
 // isMisspeltNumber reports whether a text is a number with a comma, a typographic minus or separators of thousands.
 func isMisspeltNumber(text string) bool {
 	plain := strings.ReplaceAll(text, "−", "-")
-	return printedNumber.MatchString(plain) || strings.ContainsAny(text, ",−") && hasText(text) && number.MatchString(plain)
+	return printedNumber.MatchString(plain) || strings.ContainsAny(text, ",−") && listing.HasText(text) && number.MatchString(plain)
 }
 
 // apiTime parses a time and formats it for the API.

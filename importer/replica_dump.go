@@ -7,6 +7,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/dump"
+	"github.com/dapple-catalogue/dapple/internal/files/listing"
 )
 
 func isTime(text string) bool {
@@ -28,11 +29,11 @@ func parseDumped(text string) (*item, error) {
 		return nil, errors.New("RSE, scope and name are required")
 	}
 	i := &item{file: client.NewFile{Scope: r.Scope, Name: r.Name, Bytes: r.Bytes}, dumped: true}
-	adler32, md5, err := parseChecksum("", r.Checksum)
-	if err = cmp.Or(err, checkShortAdler32(adler32, r.Bytes)); err != nil {
+	adler32, md5, err := listing.ParseChecksum("", r.Checksum)
+	if err = cmp.Or(err, listing.CheckShortAdler32(adler32, r.Bytes)); err != nil {
 		return nil, err
 	}
-	i.file.Adler32, i.file.MD5 = fullAdler32(adler32), md5
+	i.file.Adler32, i.file.MD5 = listing.FullAdler32(adler32), md5
 	// Ignore a creation time that does not parse: some programs that write dumps put a dash or a number in that
 	// column.
 	if isTime(r.Created) {

@@ -2,34 +2,17 @@ package importer
 
 import (
 	"fmt"
-	"regexp"
-	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/files/listing"
 )
-
-var (
-	// sha256Title matches the title of a column with SHA-256 checksums. Unlike the known columns, such a column can
-	// be metadata too, and its other values refuse nothing.
-	sha256Title = regexp.MustCompile(`^(?i)(checksum[ _-]?)?sha[ _-]?256([ _-]?(sum|checksum|hash))?$`)
-	sha256Value = regexp.MustCompile(`^(?i)(?:sha-?256:)?([0-9a-f]{64})$`)
-)
-
-// parseSHA256 returns the lower-case digits of a SHA-256, or "" if the text is none.
-func parseSHA256(text string) string {
-	if part := sha256Value.FindStringSubmatch(text); part != nil {
-		return strings.ToLower(part[1])
-	}
-	return ""
-}
 
 // setSHA256 gives an item the checksum in a column or JSON key sha256. isMeta is set if --meta stores the value too.
 func (i *item) setSHA256(text string, isMeta bool) error {
 	if isMeta && len(i.replicas) == 0 {
 		return nil // the entry only describes a registered file
 	}
-	sum := parseSHA256(text)
+	sum := listing.ParseSHA256(text)
 	i.badSHA256 = sum == "" && !isMeta && !listing.IsUnknown(text)
 	if sum != "" {
 		i.calledSHA256, i.sha256IsMeta = true, isMeta && i.file.SHA256 == ""

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/importer/internal/workbook"
+	"github.com/dapple-catalogue/dapple/internal/files/listing"
 	"github.com/dapple-catalogue/dapple/internal/text/units"
 )
 
@@ -156,5 +157,5 @@ func checkCell(cell workbook.Cell, about string) error {
 // most 6 significant digits. So a number with more significant digits is unchanged. The number 1 is accepted too,
 // because 00000001 is the checksum of an empty file.
 func isExactChecksum(number string) bool {
-	return len(number) <= adler32Digits && len(strings.Trim(number, "0")) > adler32Digits-len("e0") || strings.TrimLeft(number, "0") == "1"
+	return len(number) <= listing.Adler32Digits && len(strings.Trim(number, "0")) > listing.Adler32Digits-len("e0") || strings.TrimLeft(number, "0") == "1"
 }

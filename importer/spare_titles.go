@@ -9,12 +9,14 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/dapple-catalogue/dapple/internal/files/listing"
 )
 
 // The spare titles name the file only if no other column does, because many tables use them for something else.
 const (
-	titleFile = "file"
-	titleURL  = "url"
+	titleFile = listing.TitleFile
+	titleURL  = listing.TitleURL
 )
 
 // spareTitles are in the order of their precedence.

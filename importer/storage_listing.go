@@ -8,7 +8,6 @@ import (
 	"os"
 	"path"
 	"path/filepath"
-	"regexp"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -23,13 +22,10 @@ import (
 // It ends the import.
 var errNoDestination = errors.New("names no scope and no RSE: give them with --scope and --rse")
 
-// sha256Comment matches a comment in a listing that names the algorithm SHA-256.
-var sha256Comment = regexp.MustCompile(`(?m)^#.*` + sha256Name.String())
-
 // newListingReader returns the reader for a storage listing with one path per line, such as the
 // output of md5sum. head is the beginning of the listing.
 func (o parseOptions) newListingReader(f listing.Form, head []byte) listReader {
-	calledSHA256 := sha256Comment.Match(head)
+	calledSHA256 := listing.HasSHA256Comment(head)
 	return func(name string, from *bufio.Reader, visit func(entry) error) error {
 		if o.scope == "" || o.rse == "" {
 			return fmt.Errorf("%s: the output of %s %w", name, f.Name, errNoDestination)
@@ -41,7 +37,7 @@ func (o parseOptions) newListingReader(f listing.Form, head []byte) listReader {
 		if len(o.meta) > 0 {
 			o.warn(1, "a storage listing has no metadata: if this is a table, choose its names with --column 'TITLE=name'")
 		}
-		isOtherAlgorithm := namesOtherAlgorithm(name)
+		isOtherAlgorithm := listing.NamesOtherAlgorithm(name)
 		return dump.EachLine(name, from, func(number int, text []byte) error {
 			line := string(text)
 			e, err := f.Parse(line)

@@ -3,14 +3,12 @@ package importer
 import (
 	"cmp"
 	"fmt"
-	"regexp"
-	"slices"
 	"strings"
-	"unicode"
 	"unicode/utf8"
 
 	"github.com/dapple-catalogue/dapple/importer/internal/mirror"
 	"github.com/dapple-catalogue/dapple/importer/internal/workbook"
+	"github.com/dapple-catalogue/dapple/internal/files/listing"
 	"github.com/dapple-catalogue/dapple/internal/text/units"
 )
 
@@ -20,10 +18,6 @@ type Ignored struct {
 	Line    int // line number of the header
 	Columns []string
 }
-
-// separators lists the characters that may separate the cells of a row. Rucio's commands print
-// tables with |.
-const separators = ",;\t|"
 
 // table reads rows under a header line, whose titles say what the columns mean.
 type table struct {
@@ -42,7 +36,7 @@ type table struct {
 	// firstRow is the first line with several cells, which may be above the header.
 	firstRow int
 	// algorithms has, for each column with checksums, the columns that may name their algorithm.
-	algorithms []algorithmColumns
+	algorithms []listing.AlgorithmColumns
 	// urlColumn is the result of findURLColumn.
 	urlColumn int
 	// keysError describes the keys that are repeated or invalid, and invalid lists the columns of the latter.
@@ -86,18 +80,10 @@ func (o parseOptions) dumpTable(separator rune, width int) *table {
 	return t
 }
 
-func hasText(cell string) bool {
-	return strings.ContainsFunc(cell, func(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) })
-}
-
-var rowCount = regexp.MustCompile(`^\([0-9]+ rows?\)$`)
-
 // isEmpty reports whether a row holds no data: it is blank, a border line of the table, or a copy
 // of the header.
 func (t *table) isEmpty(cells []string) bool {
-	// Rucio's commands and psql print a line with the total below a table.
-	isTotal := len(cells) == 1 && (t.separator == '|' && strings.HasPrefix(cells[0], "Total ") || rowCount.MatchString(cells[0]))
-	return !slices.ContainsFunc(cells, hasText) || isTotal || t.repeatsHeader(cells)
+	return listing.IsDecoration(cells, t.separator) || t.repeatsHeader(cells)
 }
 
 // parseRow parses the cells of the row in a line. text is the row as it is written, or nil for a sheet.
@@ -144,11 +130,12 @@ func (t *table) checkAlgorithms(cells []string) (calledSHA256 bool, err error) {
 		if !t.isChecksumColumn(n) {
 			continue
 		}
-		sum := t.algorithms[n].label(t.titles, n, t.renamed[n], func(n int) string { return cellAt(cells, n) })
-		if err := sum.checkAlgorithm(); err != nil {
+		sum := t.algorithms[n].Label(t.titles, n, func(n int) string { return cellAt(cells, n) })
+		isCalled, err := checkAlgorithm(sum, t.renamed[n])
+		if err != nil {
 			return false, err
 		}
-		calledSHA256 = calledSHA256 || sum.isCalledSHA256()
+		calledSHA256 = calledSHA256 || isCalled
 	}
 	return calledSHA256, nil
 }
@@ -182,13 +169,11 @@ func (t *table) parseCells(cells []string, spaced bool) (*item, error) {
 	return t.buildItem(l)
 }
 
-var totalsLabel = regexp.MustCompile(`^(?i:(?:grand |sub)?totals?(?: size| bytes)?|sum|(?:gesamt|zwischen)?summe|gesamt):?$`)
-
 // checkTotals refuses a spreadsheet's row of totals. Such a row has only a label and a size, so the importer would
 // otherwise take it for a file with the default scope and RSE (--scope, --rse).
 func (l *line) checkTotals() error {
 	label := l.Name + l.Path
-	if l.Bytes == "" || l.Scope != "" || l.DID != "" || l.RSE != "" || l.Adler32 != "" || l.MD5 != "" || l.sha256 != "" || !totalsLabel.MatchString(label) {
+	if l.Bytes == "" || l.Scope != "" || l.DID != "" || l.RSE != "" || l.Adler32 != "" || l.MD5 != "" || l.sha256 != "" || !listing.IsTotalsLabel(label) {
 		return nil
 	}
 	return fmt.Errorf("%q looks like a row of totals: delete the row, or write ./%[1]s if it is a file", label)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/importer/internal/mirror"
+	"github.com/dapple-catalogue/dapple/internal/files/listing"
 )
 
 // minKnownColumns is the number of columns that a header must have for the import, including that of the name.
@@ -19,7 +20,7 @@ const minKnownColumns = 2
 func (o parseOptions) tableAt(text []byte) *table {
 	line, _ := firstLine(text)
 	best := o.tableOf([]string{string(line)}, ',')
-	for _, separator := range separators {
+	for _, separator := range listing.Separators {
 		titles, err := (&table{separator: separator}).newCSVReader(bytes.NewReader(text)).Read()
 		if err != nil {
 			continue
@@ -46,7 +47,7 @@ func (o parseOptions) tableOf(titles []string, separator rune) *table {
 			meaning = oneLine(meaning)
 		}
 		c, found := columnOf(meaning)
-		if sha256Title.MatchString(meaning) {
+		if isSHA256Title(meaning) {
 			c.kind = columnSHA256
 		}
 		t.columns, t.keys = append(t.columns, c), append(t.keys, o.metaKey(meaning, found))
@@ -119,10 +120,10 @@ func (t *table) isComment() bool { return strings.HasPrefix(t.titles[0], "#") }
 // checkHeader checks the header, and reports the columns and rows that are ignored.
 func (t *table) checkHeader(name string) error {
 	t.applyRenamings()
-	t.urlColumn, t.algorithms = t.findURLColumn(), make([]algorithmColumns, len(t.titles))
+	t.urlColumn, t.algorithms = t.findURLColumn(), make([]listing.AlgorithmColumns, len(t.titles))
 	for n := range t.titles {
 		if t.isChecksumColumn(n) {
-			t.algorithms[n] = findAlgorithmColumns(t.titles, n, t.isChecksumColumn)
+			t.algorithms[n] = listing.FindAlgorithmColumns(t.titles, n, t.isChecksumColumn)
 		}
 	}
 	if err := cmp.Or(t.checkColumns(), t.checkKeys()); err != nil {

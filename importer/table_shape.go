@@ -141,7 +141,7 @@ func (t *table) mayBeCut(r *textRow) bool {
 	case columnName, columnPath, columnPFN, columnSize:
 		return true
 	case columnChecksum:
-		return hexadecimal.MatchString(cell) && len(cell) < adler32Digits
+		return listing.IsHexadecimal(cell) && len(cell) < listing.Adler32Digits
 	}
 	return false
 }

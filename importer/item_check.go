@@ -76,6 +76,8 @@ func (r *importRun) checkValues(i *item) error {
 	case len(i.replicas) == 0 && i.file.Meta != nil:
 		i.file.Meta = nil
 		r.addWarning(i, "created_at is not stored without an RSE, because it is the time of registration: to store it as metadata, rename the column with --column", "")
+	case r.canSetDates && i.dumped:
+		r.checkDumpedTime(i)
 	case r.canSetDates && i.badDate != nil:
 		return i.badDate
 	case !r.canSetDates && (i.file.Meta != nil || i.badDate != nil):

@@ -71,8 +71,11 @@ func (r *importRun) registerBatch(ctx context.Context, b batch, registered *acce
 	case err == nil && len(added) != len(b.files):
 		return fmt.Errorf("register %d files at %s: the answer has %d items", len(b.files), b.rse, len(added))
 	case err == nil:
-		r.recordResults(b, added, registered)
-		return nil
+		undated := r.recordResults(b, added, registered)
+		if len(undated.items) == 0 {
+			return nil
+		}
+		return r.registerBatch(ctx, undated, registered)
 	case !isRefusal(err):
 		return fmt.Errorf("register files at %s: %w", b.rse, err)
 	case errors.Is(err, client.ErrInvalid) && len(b.items) > 1:
@@ -89,8 +92,10 @@ func (r *importRun) registerBatch(ctx context.Context, b batch, registered *acce
 }
 
 // recordResults records the per-file results of a registration request, and reports the refused
-// files.
-func (r *importRun) recordResults(b batch, added []client.Added, registered *acceptedFiles) {
+// files. It returns the lines of dumps that are to be sent again without their creation times.
+func (r *importRun) recordResults(b batch, added []client.Added, registered *acceptedFiles) (undated batch) {
+	undated.rse = b.rse
+
 	registered.mu.Lock()
 	defer registered.mu.Unlock()
 	for n, a := range added {
@@ -99,8 +104,16 @@ func (r *importRun) recordResults(b batch, added []client.Added, registered *acc
 			r.tally.replicas.Add(1)
 			continue
 		}
+		if hasRefusedTime(b.items[n], a) {
+			r.dropDumpedTime(b.items[n], a.Message)
+			file := b.files[n]
+			file.Meta = nil
+			undated.items, undated.files = append(undated.items, b.items[n]), append(undated.files, file)
+			continue
+		}
 		r.refuseItem(b.items[n], "at "+b.rse, &client.Error{Status: a.Status, Class: a.Class, Message: a.Message})
 	}
+	return undated
 }
 
 // adviceLocation is for a replica without a path at an RSE that is not deterministic.

@@ -70,6 +70,11 @@ func (m measure) lacksChecksum(known measure) bool {
 	return m.adler32+m.md5+m.sha256 != "" && !shared
 }
 
+// hasFurtherChecksum reports whether m has a checksum of an algorithm that known lacks.
+func (m measure) hasFurtherChecksum(known measure) bool {
+	return (m.adler32 != "" && known.adler32 == "") || (m.md5 != "" && known.md5 == "") || (m.sha256 != "" && known.sha256 == "")
+}
+
 // compareMeasures compares the size and checksums of a file in a storage listing with those in a dump of the
 // catalogue's replicas. A dump has only one checksum per file. If the listing uses another algorithm, the file is
 // queued for a lookup in the live catalogue.
@@ -77,7 +82,7 @@ func (c *check) compareMeasures(e *entry) error {
 	if e.listed == (measure{}) || e.before != available || e.after != available {
 		return nil
 	}
-	if c.reportDifference(e) || !e.listed.lacksChecksum(e.known) {
+	if c.reportDifference(e) || !e.listed.hasFurtherChecksum(e.known) {
 		return nil
 	}
 	unsure := *e
@@ -120,7 +125,14 @@ func (c *check) compareQueued() error {
 		known[client.DIDName{Scope: file.Scope, Name: file.Name}] = knownMeasure(file.Bytes, file.Adler32, file.MD5, file.SHA256)
 	}
 	for i, e := range unsure {
-		if e.known = known[query.DIDs[i]]; !c.reportDifference(e) && e.listed.lacksChecksum(e.known) {
+		// If the dump has confirmed a checksum, the live catalogue counts only if it still has that content.
+		live := known[query.DIDs[i]]
+		isSameContent := live != (measure{}) && live.describeDifference(e.known) == ""
+		if isSameContent || e.listed.lacksChecksum(e.known) {
+			e.known = live
+		}
+
+		if !c.reportDifference(e) && e.listed.lacksChecksum(e.known) {
 			c.summary.Uncompared++
 		}
 	}

@@ -29,6 +29,8 @@ type Config struct {
 	// in it too, and calls Differs, if set, for each file that differs from the catalogue's.
 	ListingName string
 	Differs     func(file client.DIDName, why string)
+	// Warning, if set, is called once for each column or kind of row in that file that Run does not understand.
+	Warning func(text string)
 	// Exists, if set, is called for each file that the listing lacks. A file is lost only if the
 	// storage confirms that it is missing. Doubtful is called for the other files, one at a time:
 	// err is nil if the file exists although it was not listed, and otherwise says why the storage
@@ -86,8 +88,8 @@ type Summary struct {
 	// reported as dark (unknown to the catalogue).
 	Foreign int64 `json:"foreign,omitempty"`
 	// Differing counts the files whose size or checksum in the listing differs from the catalogue.
-	// Uncompared counts those with a rounded size, or with a kind of checksum that the catalogue
-	// lacks.
+	// Uncompared counts those with a rounded or unreadable value, or with a kind of checksum that the
+	// catalogue lacks.
 	Differing  int64 `json:"differing,omitempty"`
 	Uncompared int64 `json:"uncompared,omitempty"`
 	// Pathless counts the available replicas for which the catalogue has no path. The check cannot match them with

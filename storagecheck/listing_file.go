@@ -20,61 +20,6 @@ var ErrNoMatch = errors.New("nothing in the listing matches the catalogue")
 // relative paths have, compared with the catalogue's paths.
 const sampledEntries = 50_000
 
-// pathMapping detects how the paths in a storage listing file correspond to the catalogue's paths: which leading
-// folder the listing adds to them, and whether trailing white space is padding or part of a name.
-type pathMapping struct {
-	// bases are the candidates for the leading folder, such as rucio/, that the listing's relative paths have and the
-	// catalogue's paths lack. The first candidate is "", for no such folder.
-	bases []string
-	// sample holds the relative paths among the listing's first entries. hits[i] counts the catalogue's paths that
-	// occur in sample with the candidate folder bases[i] in front.
-	sample map[string]bool
-	hits   []int
-	// base is the leading folder of the listing's relative paths: the candidate in bases with which the most
-	// catalogue paths were found in the listing.
-	base string
-	// padded holds the catalogue's paths that end in white space. For all other paths, trailing white space in the
-	// listing is only padding.
-	padded map[string]bool
-}
-
-func newPathMapping(roots folders, head []listing.Entry) *pathMapping {
-	s := &pathMapping{bases: []string{""}, sample: map[string]bool{}, padded: map[string]bool{}}
-	for _, e := range head {
-		if !strings.HasPrefix(e.Path, "/") {
-			s.sample[cleanPath(trimPadding(e.Path))] = true
-		}
-	}
-	// Besides the RSE's own folders, try /rucio/ as the leading folder of the listing's paths, because Rucio's
-	// consistency checker (the auditor) accepts such listings for every RSE.
-	for _, folder := range append(slices.Clone(roots), "/rucio/") {
-		for _, rest, _ := strings.Cut(folder, "/"); rest != ""; _, rest, _ = strings.Cut(rest, "/") {
-			s.bases = append(s.bases, rest)
-		}
-	}
-	s.hits = make([]int, len(s.bases))
-	return s
-}
-
-func trimPadding(path string) string { return strings.TrimRight(path, " \t\r") }
-
-// countMatches checks whether a path from the catalogue occurs in the sample of the storage listing, once with each
-// candidate leading folder in front of it, and counts the hits per candidate.
-func (s *pathMapping) countMatches(path string) {
-	if trimPadding(path) != path {
-		s.padded[path] = true
-	}
-	for i := 0; i < len(s.bases) && len(s.sample) > 0; i++ {
-		if s.sample[s.bases[i]+path] {
-			s.hits[i]++
-		}
-	}
-}
-
-// chooseBase decides which leading folder the listing's relative paths have: the candidate with which the most
-// catalogue paths were found in the listing. Call it after the whole catalogue has been read.
-func (s *pathMapping) chooseBase() { s.base = s.bases[slices.Index(s.hits, slices.Max(s.hits))] }
-
 // readListed passes the catalogue's replicas and the entries of a storage listing file to add, for comparison. It
 // reads a sample of the listing, then the catalogue, then the rest, because the catalogue's paths reveal which
 // leading folder the listing's paths have.
@@ -84,72 +29,101 @@ func (c *check) readListed(ctx context.Context, add func(record) error) error {
 		return err
 	}
 	defer from.Close()
-	var head []listing.Entry
+
+	var head []listing.Row
 	var failed error // an error from reading the catalogue, not from a line of the listing
+	var doubts listingDoubts
 	begin := func() error {
 		c.mapping = newPathMapping(c.folders, head)
-		c.measures = slices.ContainsFunc(head, func(e listing.Entry) bool { return measureOf(&e) != measure{} })
+		c.measures = slices.ContainsFunc(head, func(r listing.Row) bool { return r.Unusable || measureOf(&r.Entry) != measure{} })
 		if failed = c.readCatalogues(ctx, add, func() error { return nil }); failed != nil {
 			return failed
 		}
-		c.mapping.chooseBase()
+		c.mapping.choose()
 		c.beginStep(stepStorage)
-		for _, e := range head {
-			if err := c.addListed(&e, add); err != nil {
+		for _, r := range head {
+			if err := c.addListed(&r, add); err != nil {
 				return err
 			}
 		}
 		head = nil
 		return nil
 	}
-	err = listing.Read(c.ListingName, from, func(e listing.Entry) error {
+	visit := func(r listing.Row) error {
 		if c.mapping != nil {
-			return c.addListed(&e, add)
+			return c.addListed(&r, add)
 		}
-		if head = append(head, e); len(head) < sampledEntries {
+		if head = append(head, r); len(head) < sampledEntries {
 			return nil
 		}
 		return begin()
-	})
+	}
+
+	err = listing.ReadRows(c.ListingName, from, listing.Visitor{Row: visit, Doubt: doubts.add})
 	if err == nil && c.mapping == nil {
 		err = begin()
 	}
+	c.warnOfListing(&doubts)
 	return cmp.Or(failed, err)
+}
+
+func (c *check) warnOfListing(doubts *listingDoubts) {
+	if c.Warning == nil {
+		return
+	}
+
+	doubts.report(c.ListingName, c.Warning)
+	if c.mapping != nil && c.mapping.usesFallback {
+		c.Warning(c.ListingName + ": the column with the paths or URLs matches nothing in the catalogue, so a second column, such as name, gives the paths")
+	}
 }
 
 // addListed passes one file of a storage listing to add, for comparison with the catalogue: its path and, if the
 // listing has them, its size and checksums.
-func (c *check) addListed(e *listing.Entry, add func(record) error) error {
-	if e.IsDir {
+func (c *check) addListed(r *listing.Row, add func(record) error) error {
+	if r.IsDir {
 		return nil
 	}
-	path := e.Path
-	if base := c.mapping.base; base != "" && !strings.HasPrefix(path, "/") {
-		rest, found := strings.CutPrefix(strings.TrimPrefix(path, "./"), base)
-		if !found {
-			if cleanPath(path)+"/" != base {
-				c.summary.Elsewhere++
-			}
-			return nil
-		}
-		path = "./" + rest
-	}
-	if trimmed := trimPadding(path); trimmed != path {
-		if relative, _, _ := c.folders.relativePath(path); !c.mapping.padded[relative] {
-			path = trimmed
-		}
-	}
-	relative, err := c.addStored(storage.File{Path: path}, add)
-	if err != nil || relative == "" {
+
+	listed, other := c.mapping.choosePath(r)
+	if err := c.addPossible(other, add); err != nil {
 		return err
 	}
-	if e.Unusable {
+	if listed == "" {
+		return nil
+	}
+
+	path, found := c.mapping.belowBase(listed)
+	if !found {
+		if cleanPath(listed)+"/" != c.mapping.base {
+			c.summary.Elsewhere++
+		}
+		return nil
+	}
+	relative, err := c.addStored(storage.File{Path: path}, add)
+	if err != nil {
+		return err
+	}
+	if relative == "" {
+		return nil
+	}
+
+	if r.Unusable {
 		c.summary.Uncompared++
 	}
-	if m := measureOf(e); m != (measure{}) {
+	if m := measureOf(&r.Entry); m != (measure{}) {
 		return add(m.toRecord(relative, listedMeasure))
 	}
 	return nil
+}
+
+// addPossible records a path that a row of the listing may mean, so that such a file is neither lost nor dark.
+func (c *check) addPossible(listed string, add func(record) error) error {
+	relative := c.mapping.cataloguePath(listed)
+	if relative == "" || strings.Contains(relative, "\x00") {
+		return nil
+	}
+	return add(useRecord(possible, relative))
 }
 
 // formatExamples formats an example path from the listing and one from the catalogue, for error
@@ -170,7 +144,7 @@ func (c *check) checkMatched() error {
 }
 
 // ListingFile returns a Listing that reads a file, which may be compressed. It yields only paths.
-// To compare sizes and checksums too, use Config.ListingName.
+// To read a table by its titles, and to compare sizes and checksums, use Config.ListingName.
 func ListingFile(name string) storage.Listing {
 	return func(ctx context.Context, visit func(storage.File) error) error {
 		from, err := dump.Open(name)

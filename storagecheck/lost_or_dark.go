@@ -23,6 +23,8 @@ const (
 	foreign source = 'f' // a record from the catalogue about a replica or a trash entry of another RSE
 	trashed source = 't' // a record from the catalogue about a trash entry whose file lies at its path
 
+	possible source = 'p' // a record from the storage's listing about a path that an ambiguous row may mean
+
 	listedMeasure source = 'l' // a record of a file's size and checksums according to the storage's listing
 	catalogued    source = 'k' // a record of a file's size and checksums according to the catalogue
 )
@@ -69,6 +71,8 @@ type entry struct {
 	notDark bool
 	foreign bool // another RSE has a replica or a trash entry at this path
 	trashed bool // the file of a trash entry lies at this path
+	// mayBeStored is set if an ambiguous row of the listing may mean this path.
+	mayBeStored bool
 	// before and after are the one-letter codes of the replica's state before and after the storage was listed, or
 	// "" for no replica.
 	before      string
@@ -92,6 +96,9 @@ func (e *entry) add(said string) error {
 		return nil
 	case trashed:
 		e.trashed = true
+		return nil
+	case possible:
+		e.mayBeStored = true
 		return nil
 	case listedMeasure:
 		e.listed = parseMeasure(said[1:])
@@ -141,7 +148,7 @@ func (e *entry) resolveUpdated(changed *changedFiles) {
 // and after the listing. A replica that was added, deleted or declared bad in between does not
 // count.
 func (e *entry) isLost() bool {
-	return len(e.stored) == 0 && e.before == available && e.after == available
+	return len(e.stored) == 0 && !e.mayBeStored && e.before == available && e.after == available
 }
 
 // isUnregistered reports whether the storage has the file, although it had no replica before or after the

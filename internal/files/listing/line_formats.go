@@ -25,20 +25,26 @@ var forms = []Form{
 		`\S+ +\S+ +(?P<size>[0-9]+) +` + dateTime + `) (?P<path>.+)$`)},
 	{Name: "aws s3 ls", pattern: regexp.MustCompile(`^(?:` + dateTime + ` +(?P<size>[0-9.]+ (?:Bytes?|[KMGTP]iB)|[0-9]+)| +PRE) (?P<path>.+)$`)},
 	{Name: rcloneLs, pattern: regexp.MustCompile(`^(?P<size>[ 0-9]{8}[0-9]+) (?:` + dateTime + `\.[0-9]{9} )?(?P<path>.+)$`)},
-	{Name: "an S3 inventory", pattern: regexp.MustCompile(`^"[a-z0-9][a-z0-9._-]*","(?P<path>[^"]+)"(?P<more>(?:,"[^"]*")*)\s*$`), finish: parseInventoryColumns},
-	{Name: "an S3 inventory that a spreadsheet has saved", pattern: regexp.MustCompile(`^"?[a-z0-9][a-z0-9._-]*"?[,;\t]"?(?P<path>[^",;\t]+)"?[,;\t]"?(?P<size>[0-9]+)"?[,;\t]"?[0-9-]{10}T`), finish: parseInventoryColumns},
-	{Name: "path|size|time|checksum", pattern: regexp.MustCompile(`^(?P<path>.+?) *\| *(?P<size>[0-9]+) *(?:\|(?P<time>[^|]*)(?:\|(?P<sum>[^|]*).*)?)?$`), finish: checkBars},
-	{Name: "paths and sizes with tabs", pattern: regexp.MustCompile(`^(?P<path>[^\t]+)\t(?P<size>[0-9]+) *(?:\t(?P<time>[^\t]*)(?:\t(?P<sum>[^\t]*).*)?)?$`), finish: checkColumns},
+	{Name: "an S3 inventory", pattern: regexp.MustCompile(`^"[a-z0-9][a-z0-9._-]*","(?P<path>[^"]+)"(?P<more>(?:,"[^"]*")*)\s*$`), finish: parseInventoryColumns, isInventory: true},
+	{Name: "an S3 inventory that a spreadsheet has saved", pattern: regexp.MustCompile(`^"?[a-z0-9][a-z0-9._-]*"?[,;\t]"?(?P<path>[^",;\t]+)"?[,;\t]"?(?P<size>[0-9]+)"?[,;\t]"?[0-9-]{10}T`), finish: parseInventoryColumns, isInventory: true},
+	{Name: "path|size|time|checksum", pattern: regexp.MustCompile(`^(?P<path>.+?) *\| *(?P<size>[0-9]+) *(?:\|(?P<time>[^|]*)(?:\|(?P<sum>[^|]*).*)?)?$`), finish: checkBars, separator: '|'},
+	{Name: "paths and sizes with tabs", pattern: regexp.MustCompile(`^(?P<path>[^\t]+)\t(?P<size>[0-9]+) *(?:\t(?P<time>[^\t]*)(?:\t(?P<sum>[^\t]*).*)?)?$`), finish: checkColumns, separator: '\t'},
 }
 
 // urlPrefix matches the part of a URL before the path, including the bucket of s3:// and the web
 // service of SRM.
 var urlPrefix = regexp.MustCompile(`^(?:s3://[^/]+/|[a-z][a-z0-9+]*://[^/]*(?:/[^?]*\?SFN=)?)`)
 
-func (e *Entry) setPath(path string) {
-	if strings.Contains(path, "://") {
-		path = urlPrefix.ReplaceAllLiteralString(path, "")
+// trimHost returns the path of a URL. Any other text is a path already.
+func trimHost(path string) string {
+	if !strings.Contains(path, "://") {
+		return path
 	}
+	return urlPrefix.ReplaceAllLiteralString(path, "")
+}
+
+func (e *Entry) setPath(path string) {
+	path = trimHost(path)
 	e.Path, e.IsDir = path, strings.HasSuffix(path, "/")
 }
 
@@ -94,10 +100,17 @@ var (
 	decimalName  = regexp.MustCompile(`^[1-9][0-9]{7}$`)
 )
 
+// checksumDigits matches a long checksum, or an Adler-32 that has only decimal digits but cannot be a date.
+var checksumDigits = regexp.MustCompile(`[0-9a-fA-F]{32}|^0[0-9]{7}$`)
+
+func looksLikeTime(text string) bool {
+	return anyTime.MatchString(text) && !checksumDigits.MatchString(text)
+}
+
 // checkColumns compares the columns after the size with their meanings.
 func checkColumns(e *Entry, group func(string) string) {
 	if at := strings.TrimSpace(group("time")); !IsUnknown(at) {
-		if !anyTime.MatchString(at) {
+		if !looksLikeTime(at) {
 			e.Doubt = "the third column is not a time"
 		}
 		isTime := anyTime.MatchString(at) && onlyTime.MatchString(at)

@@ -1,6 +1,6 @@
 // Package listing reads lists of stored files as sites and tools write them
 // (docs/reference/formats.md). It detects the format from the first lines, and holds only those in
-// memory.
+// memory. It also has the titles and checksum cells of tables, which the import and the storage check share.
 package listing
 
 import (
@@ -46,11 +46,11 @@ var (
 
 // Read visits the entries of a listing. An error begins with the name of the listing.
 func Read(name string, from io.Reader, visit func(Entry) error) error {
-	text := bufio.NewReaderSize(from, HeadLength)
-	head, err := text.Peek(HeadLength)
-	if err != nil && err != io.EOF { //nolint:errorlint // a reader returns io.EOF itself
-		return fmt.Errorf("%s: %w", name, err)
+	text, head, err := peekHead(name, from)
+	if err != nil {
+		return err
 	}
+
 	switch {
 	case beginXML.Match(head):
 		err = readSynCat(text, visit)
@@ -72,6 +72,16 @@ func Read(name string, from io.Reader, visit func(Entry) error) error {
 	return nil
 }
 
+// peekHead returns a reader of the whole listing, and its first bytes, which are valid until it is read.
+func peekHead(name string, from io.Reader) (text *bufio.Reader, head []byte, err error) {
+	text = bufio.NewReaderSize(from, HeadLength)
+	head, err = text.Peek(HeadLength)
+	if err != nil && err != io.EOF { //nolint:errorlint // a reader returns io.EOF itself
+		return nil, nil, fmt.Errorf("%s: %w", name, err)
+	}
+	return text, head, nil
+}
+
 // Form is a line-based listing format, such as the output of md5sum.
 type Form struct {
 	// Name identifies the format in messages, usually by the program that writes it. It is "" for bare
@@ -81,6 +91,9 @@ type Form struct {
 	Ambiguous bool
 	// Padded is set if all of the first lines end in white space, which then belongs to no path.
 	Padded bool
+	// separator is the character between the columns path, size, time and checksum, or 0 for other formats.
+	separator   rune
+	isInventory bool
 	// pattern matches one line. It has the named group "path" and, depending on the format, "size", "sum",
 	// "algorithm", "time", "kind" and "more".
 	pattern *regexp.Regexp

@@ -1,0 +1,57 @@
+package listing
+
+import (
+	"io"
+	"strings"
+)
+
+// Row is an entry as a storage check needs it. A file that the check misses counts as lost, so a row keeps each
+// reading of its path.
+type Row struct {
+	Entry
+	// Written is another possible reading of Path, or "". It may have the spaces, quotation marks or escapes of the
+	// cell. If Path is "", the row is probably a remark, and Written is the file that it would otherwise name.
+	Written string
+	// Fallback is the place according to a second column, such as name beside url. It is empty if there is none.
+	// It counts if Path and Written are both "".
+	Fallback Place
+}
+
+// Place holds the readings of a cell with a path, as Row has them.
+type Place struct{ Path, Written string }
+
+// MayBeMisread reports whether a table's cell with exactly this path can yield it only as Row.Written. Escapes in
+// URLs are not considered.
+func MayBeMisread(path string) bool {
+	const longestLabel = len("grand totals bytes:")
+	if len(path) <= longestLabel && IsTotalsLabel(path) {
+		return true
+	}
+	return strings.TrimSpace(path) != path || strings.HasPrefix(path, `"`)
+}
+
+// Visitor receives the content of a listing.
+type Visitor struct {
+	Row func(Row) error
+	// Doubt is called for a line with something that is not understood. The text has no values of cells, so it is the
+	// same for all lines with that cause.
+	Doubt func(line int, text string)
+}
+
+// ReadRows is like Read, but also reads a table by the titles of its header, and keeps a row with an unusable cell.
+func ReadRows(name string, from io.Reader, to Visitor) error {
+	text, head, err := peekHead(name, from)
+	if err != nil {
+		return err
+	}
+
+	if beginXML.Match(head) || beginJSON.Match(head) {
+		return Read(name, text, func(e Entry) error { return to.Row(Row{Entry: e}) })
+	}
+
+	form := FindForm(head)
+	if t := findTable(string(head), form); t != nil {
+		return t.read(name, text, to)
+	}
+	return form.readRows(name, text, form.countColumns(string(head)), to)
+}

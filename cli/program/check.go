@@ -32,7 +32,7 @@ import (
 // checkCmd compares the storage of an RSE with the catalogue.
 type checkCmd struct {
 	RSE         string   `name:"rse" required:"" help:"RSE to check."`
-	StorageDump string   `help:"File with the paths that the storage holds: one per line, SynCat XML, or the output of md5sum, rclone lsjson and other tools; gzip, bzip2 and zstd are unpacked." placeholder:"FILE"`
+	StorageDump string   `help:"File with the paths that the storage holds: one per line, a table with a header, SynCat XML, or the output of md5sum, rclone lsjson and other tools; gzip, bzip2 and zstd are unpacked." placeholder:"FILE"`
 	Storage     string   `help:"URL of the RSE's folder to list: file://, https://, davs:// or s3://BUCKET/PREFIX; by default, a protocol of the RSE. With --storage-dump, the check does not list the storage, and uses it only to confirm findings." placeholder:"URL"`
 	BeforeDump  string   `help:"Replica dump from before the storage was listed." placeholder:"FILE"`
 	AfterDump   string   `help:"Replica dump from after the storage was listed." placeholder:"FILE"`
@@ -105,7 +105,7 @@ func (r *checkResult) warnOfSummary(w io.Writer) {
 		r.addWarning(w, "warning: all replicas look lost, or all files dark: make sure that the listing and the dumps are complete and of this RSE, and that --storage or --prefix names its folder")
 	}
 	if r.Uncompared > 0 {
-		r.addWarning(w, "warning: the checksums or sizes of %d listed files were not used: the catalogue has no checksum of that kind, or the size is rounded", r.Uncompared)
+		r.addWarning(w, "warning: the checksums or sizes of %d listed files were not used: the catalogue has no checksum of that kind, or the listed value is rounded or unreadable", r.Uncompared)
 	}
 	if r.Pathless > 0 {
 		r.addWarning(w, "warning: %d replicas have no path in the catalogue or its dump, so their files look dark", r.Pathless)
@@ -289,10 +289,11 @@ func (k *checkCmd) writeLists(
 			files.addWarning(terminal, "differs: %s:%s: %s", file.Scope, file.Name, why)
 		}
 	}
+	warn := func(text string) { files.addWarning(terminal, "warning: %s", text) }
 	show, done := startProgress(terminal)
 	summary, err = storagecheck.Run(ctx, storagecheck.Config{
 		Client: c, RSE: k.RSE, Listing: tree.List, Exists: tree.Exists, Doubtful: doubtful, Folders: k.Prefix, Before: k.BeforeDump, After: k.AfterDump, ListedAt: k.ListedAt.Time, MinAge: time.Duration(k.MinAge),
-		ListingName: k.StorageDump, Differs: differs, MaxLost: most, Suspect: files.suspects, Witnesses: &files.witnesses, Lost: lost, Dark: dark, Progress: func(step string, files int64) {
+		ListingName: k.StorageDump, Differs: differs, Warning: warn, MaxLost: most, Suspect: files.suspects, Witnesses: &files.witnesses, Lost: lost, Dark: dark, Progress: func(step string, files int64) {
 			if show != nil {
 				show(fmt.Sprintf("%s: %d files", step, files), 0)
 			}

@@ -57,7 +57,12 @@ func TestCheckComparesAManifest(t *testing.T) {
 	for _, row := range []string{"\tNA\t" + then, "\t5\t1.2E+45", "\t\t", ""} {
 		result := s.check(0, strings.Replace(manifest, "\t5\t"+then, row, 1))
 		require.Zero(t, result.findings(), row)
+		require.NotEmpty(t, result.Warnings, row)
 	}
+
+	_, rows, _ := strings.Cut(manifest, "\n")
+	require.Contains(t, strings.Join(s.check(0, rows).Warnings, "\n"), "the third column is not a time")
+	require.Contains(t, strings.Join(s.check(0, "path\tbytes\tblake\n"+rows).Warnings, "\n"), `the column "blake" is not understood`)
 }
 
 func TestCheckChoosesAmongReadingsOfPaths(t *testing.T) {

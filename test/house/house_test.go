@@ -223,7 +223,7 @@ var imports = map[string][]string{
 	"internal/files/xmlstream":   {},
 	"internal/files/textfile":    {},
 	"internal/text/where":        {"catalogue/did", "internal/catalogue/rangetime", "internal/text/units"},
-	"internal/files/listing":     {"dump", "internal/files/xmlstream"},
+	"internal/files/listing":     {"dump", "internal/files/xmlstream", "internal/text/units"},
 	"importer/internal/mirror":   {"catalogue/did", "catalogue/kv", "catalogue/names", "catalogue/rse", "client", "command"},
 
 	"cli/internal/columns":      {},

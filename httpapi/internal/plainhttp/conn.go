@@ -326,6 +326,15 @@ func (c *readConn) SetReadDeadline(t time.Time) error {
 // NetConn returns the wrapped connection.
 func (c *readConn) NetConn() net.Conn { return c.Conn }
 
+// CloseWrite ends the sending side. net/http looks for this method before it drops a request that is still arriving.
+func (c *readConn) CloseWrite() error {
+	half, ok := c.Conn.(interface{ CloseWrite() error })
+	if !ok {
+		return errors.ErrUnsupported
+	}
+	return half.CloseWrite()
+}
+
 func (c *readConn) Read(p []byte) (int, error) {
 	if len(c.read) == 0 {
 		return c.Conn.Read(p)

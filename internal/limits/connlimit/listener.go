@@ -4,6 +4,7 @@ package connlimit
 
 import (
 	"cmp"
+	"errors"
 	"net"
 	"net/http"
 	"slices"
@@ -163,6 +164,16 @@ func (l *limitedListener) Close() error {
 
 // NetConn returns the wrapped connection.
 func (c *limitedConn) NetConn() net.Conn { return c.Conn }
+
+// CloseWrite ends the sending side. net/http calls it before it drops a request that is still arriving, so that
+// the client reads the refusal instead of failing at the reset.
+func (c *limitedConn) CloseWrite() error {
+	half, ok := c.Conn.(interface{ CloseWrite() error })
+	if !ok {
+		return errors.ErrUnsupported
+	}
+	return half.CloseWrite()
+}
 
 func (c *limitedConn) Close() error {
 	c.listener.mu.Lock()

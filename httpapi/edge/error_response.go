@@ -95,7 +95,7 @@ func (req *Request) Fail(err error) {
 }
 
 // challenge returns the header WWW-Authenticate for a 401. As in RFC 6750, it tells a refused token from missing rights,
-// and names no error if the request has no token.
+// and names no error if the request has no token, or if no other token would help.
 func (req *Request) challenge(code command.Code) string {
 	const realm = `Bearer realm="dapple"`
 	scheme, _, _ := strings.Cut(req.GetHeader("Authorization"), " ")
@@ -104,8 +104,10 @@ func (req *Request) challenge(code command.Code) string {
 		return realm
 	case code == command.CodeCannotAuthenticate:
 		return realm + `, error="invalid_token"`
+	case code == command.CodeAccessDenied:
+		return realm + `, error="insufficient_scope"`
 	}
-	return realm + `, error="insufficient_scope"`
+	return realm
 }
 
 // delayRefusal delays the error response of an overloaded node, so that the client does not retry at once. It

@@ -108,6 +108,18 @@ func TestAnswersToErrors(t *testing.T) {
 	}
 }
 
+// No other token would let a client delete a locked rule, although that refusal is a 401 too.
+func TestChallengeBlamesTheTokenOnlyIfAnotherCouldHelp(t *testing.T) {
+	for code, want := range map[command.Code]string{
+		command.CodeCannotAuthenticate:       `Bearer realm="dapple", error="invalid_token"`,
+		command.CodeAccessDenied:             `Bearer realm="dapple", error="insufficient_scope"`,
+		command.CodeUnsupportedRuleOperation: `Bearer realm="dapple"`,
+	} {
+		got := failing(t, "DELETE", "/rules/x", command.Errorf(code, "refused"))
+		require.Equal(t, want, got.Header().Get("WWW-Authenticate"))
+	}
+}
+
 func TestRetryAfter(t *testing.T) {
 	for code, want := range map[command.Code]string{
 		command.CodeNoLeader: "1", command.CodeQueueFull: "1", command.CodeOverloaded: "1", command.CodeDeadline: "1",

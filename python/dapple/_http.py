@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import os
 import re
 import ssl
@@ -41,6 +42,16 @@ class PerProcess(Generic[T]):
         return self._values.setdefault(os.getpid(), self._create())
 
 
+class _TLSSocket(ssl.SSLSocket):
+    """A server may refuse a request before its end. urllib3 reads that response only after BrokenPipeError."""
+
+    def send(self, data: Any, flags: int = 0) -> int:
+        try:
+            return super().send(data, flags)
+        except (ssl.SSLEOFError, ConnectionResetError) as error:
+            raise BrokenPipeError(errno.EPIPE, "the server has closed the connection") from error
+
+
 class Connections:
     """Pools of connections that honour the proxy variables of the environment."""
 
@@ -62,6 +73,7 @@ class Connections:
         options: dict[str, Any] = {"maxsize": _IDLE_CONNECTIONS}
         if parts.scheme == "https":
             options["ssl_context"] = context = _new_tls_context()
+            context.sslsocket_class = _TLSSocket
             if self._ca:
                 context.load_verify_locations(self._ca)
             if not self._ca or self._also_system_cas:

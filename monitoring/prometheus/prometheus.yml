@@ -8,5 +8,8 @@ rule_files:
 
 scrape_configs:
   - job_name: dapple
+    # Delete the next two lines if the nodes serve plain HTTP.
+    scheme: https
+    tls_config: {ca_file: /etc/prometheus/dapple-ca.pem}
     static_configs:
       - targets: ["node1:8080", "node2:8080", "node3:8080"]

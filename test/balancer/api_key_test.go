@@ -1,7 +1,6 @@
 package balancer
 
 import (
-	"crypto/tls"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -19,16 +18,14 @@ import (
 // Both balancers add an Idempotency-Key to every write that has none.
 func TestAPIKeyThroughLoadBalancers(t *testing.T) {
 	testbalancer.Need(t)
-	nodes, files := startNodes(t, 3), testcert.Loopback(t)
+	nodes, files := startNodes(t, threeCertificates(t)), testcert.Loopback(t)
 	login, err := rootOf(t, nodes).LogIn(t.Context())
 	require.NoError(t, err)
-	transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: files.Pool(t)}}
-	t.Cleanup(transport.CloseIdleConnections)
-	web := &http.Client{Transport: transport, Timeout: patience}
+	web := trusting(t, files)
 
 	for _, name := range testbalancer.Names {
 		t.Run(name, func(t *testing.T) {
-			root := caller{testbalancer.Start(t, name, addressesOf(nodes), files, nil), login.Token, web}
+			root := caller{testbalancer.Start(t, name, nodes.backends(), files, nil), login.Token, web}
 			for _, once := range []string{"", "once-" + name} {
 				path := "/accounts/root/api-keys/k-" + name + once
 				program := caller{root.url, "", web}

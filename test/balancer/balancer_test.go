@@ -27,7 +27,6 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testbalancer"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcert"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testnode"
 )
 
 // rucioClient is a running client.py.
@@ -107,7 +106,7 @@ func countEvents(t *testing.T, root *client.Client, kind string) map[string]int 
 
 func TestRucioThroughLoadBalancers(t *testing.T) {
 	needPrograms(t)
-	nodes := startNodes(t, 3)
+	nodes := startNodes(t, threeCertificates(t))
 	root := rootOf(t, nodes)
 	require.NoError(t, root.AddScope(t.Context(), "root", "test"))
 	require.NoError(t, root.AddRSE(t.Context(), "DISK", client.RSESettings{}))
@@ -115,7 +114,7 @@ func TestRucioThroughLoadBalancers(t *testing.T) {
 	files := testcert.Loopback(t)
 	var clients []*rucioClient
 	for _, name := range testbalancer.Names {
-		clients = append(clients, startClient(t, name, testbalancer.Start(t, name, addressesOf(nodes), files, nil), files))
+		clients = append(clients, startClient(t, name, testbalancer.Start(t, name, nodes.backends(), files, nil), files))
 	}
 	for _, signal := range []syscall.Signal{syscall.SIGKILL, syscall.SIGTERM} {
 		for _, n := range nodes.Members {
@@ -136,7 +135,7 @@ func TestRucioThroughLoadBalancers(t *testing.T) {
 }
 
 // A node that dies while it sends a list leaves half of one, and the client must notice.
-func testListOfDeadNode(t *testing.T, nodes *testnode.Cluster, root *client.Client, files testcert.Files) {
+func testListOfDeadNode(t *testing.T, nodes cluster, root *client.Client, files testcert.Files) {
 	big := client.DIDName{Scope: "test", Name: "big"}
 	require.NoError(t, root.AddDID(t.Context(), big, "DATASET"))
 	const parts, partSize = 10, 10_000
@@ -148,7 +147,7 @@ func testListOfDeadNode(t *testing.T, nodes *testnode.Cluster, root *client.Clie
 		}
 		require.NoError(t, root.AttachAt(t.Context(), big, "DISK", all))
 	}
-	url := testbalancer.Start(t, "nginx", addressesOf(nodes), files, func(text string) string {
+	url := testbalancer.Start(t, "nginx", nodes.backends(), files, func(text string) string {
 		return strings.Replace(text, "proxy_pass", "proxy_buffering off; proxy_pass", 1)
 	})
 	authority, err := os.ReadFile(files.CA)

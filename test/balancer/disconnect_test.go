@@ -5,7 +5,6 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"testing"
 	"time"
@@ -29,7 +28,7 @@ func TestClientThatLeaves(t *testing.T) {
 			asking, leave := context.WithCancel(t.Context())
 			defer leave()
 			noticed := make(chan bool, 1)
-			server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+			nodes := startStubs(t, func(_ http.ResponseWriter, r *http.Request) {
 				if r.URL.Path != "/search" {
 					return
 				}
@@ -40,10 +39,8 @@ func TestClientThatLeaves(t *testing.T) {
 				case <-time.After(30 * time.Second): // before the balancer's own timeout
 					noticed <- false
 				}
-			}))
-			defer server.Close()
-			stub := server.Listener.Addr().String()
-			request, err := http.NewRequestWithContext(asking, http.MethodGet, testbalancer.Start(t, name, []string{stub, stub, stub}, files, nil)+"/search", nil)
+			})
+			request, err := http.NewRequestWithContext(asking, http.MethodGet, testbalancer.Start(t, name, nodes, files, nil)+"/search", nil)
 			require.NoError(t, err)
 			answer, err := (&http.Transport{TLSClientConfig: &tls.Config{RootCAs: trusted}}).RoundTrip(request)
 			if err == nil {

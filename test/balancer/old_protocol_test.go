@@ -5,7 +5,6 @@ import (
 	"crypto/tls"
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 
@@ -19,13 +18,11 @@ import (
 func TestHTTP10IsRefused(t *testing.T) {
 	testbalancer.Need(t)
 	files := testcert.Loopback(t)
-	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
-	defer server.Close()
-	stub := server.Listener.Addr().String()
+	nodes := startStubs(t, func(http.ResponseWriter, *http.Request) {})
 
 	for _, name := range testbalancer.Names {
 		t.Run(name, func(t *testing.T) {
-			url := testbalancer.Start(t, name, []string{stub, stub, stub}, files, nil)
+			url := testbalancer.Start(t, name, nodes, files, nil)
 			for protocol, want := range map[string]int{"HTTP/1.0": http.StatusHTTPVersionNotSupported, "HTTP/1.1": http.StatusOK} {
 				conn, err := tls.Dial("tcp", strings.TrimPrefix(url, "https://"), &tls.Config{RootCAs: files.Pool(t)})
 				require.NoError(t, err)

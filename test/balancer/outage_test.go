@@ -2,12 +2,10 @@ package balancer
 
 import (
 	"bufio"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"strconv"
 	"strings"
 	"sync"
@@ -22,7 +20,6 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testbalancer"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcert"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testnode"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
@@ -32,12 +29,10 @@ func TestMain(m *testing.M) {
 }
 
 // plainCaller starts a balancer with the manual's configuration, and returns a client without cookies or retries.
-func plainCaller(t *testing.T, balancer string, nodes []string, token string) caller {
+func plainCaller(t *testing.T, balancer string, nodes testbalancer.Nodes, token string) caller {
 	t.Helper()
 	files := testcert.Loopback(t)
-	transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: files.Pool(t)}}
-	t.Cleanup(transport.CloseIdleConnections)
-	return caller{testbalancer.Start(t, balancer, nodes, files, nil), token, &http.Client{Transport: transport, Timeout: 3 * time.Minute}}
+	return caller{testbalancer.Start(t, balancer, nodes, files, nil), token, trusting(t, files)}
 }
 
 // sendAtOnce sends enough requests at the same time to reach every node, and expects a status of each. HAProxy may close
@@ -67,7 +62,7 @@ func TestFrozenLeaderAndLostMajority(t *testing.T) {
 	testrun.OnlyLong(t)
 	testbalancer.Need(t)
 	t.Parallel()
-	nodes := startNodes(t, 3)
+	nodes := startNodes(t, threeCertificates(t))
 	root := rootOf(t, nodes)
 	require.NoError(t, root.AddScope(t.Context(), "root", "test"))
 	require.NoError(t, root.AddRSE(t.Context(), "DISK", client.RSESettings{}))
@@ -75,10 +70,9 @@ func TestFrozenLeaderAndLostMajority(t *testing.T) {
 	require.NoError(t, err)
 	var callers []caller
 	for _, name := range testbalancer.Names {
-		callers = append(callers, plainCaller(t, name, addressesOf(nodes), login.Token))
+		callers = append(callers, plainCaller(t, name, nodes.backends(), login.Token))
 	}
-	leader, err := testnode.AwaitLeader(patient(t), login.Token, nodes.URLs())
-	require.NoError(t, err)
+	leader := nodes.awaitLeader(t, login.Token)
 	require.NoError(t, nodes.Members[leader].Running.Process.Signal(syscall.SIGSTOP))
 	sendAtOnce(t, callers, 201, func(i int) (string, string, string) {
 		return "POST", "/replicas", registration(fmt.Sprintf("f%d-", i), 500, "test")
@@ -90,7 +84,7 @@ func TestFrozenLeaderAndLostMajority(t *testing.T) {
 	}
 
 	_ = nodes.Members[(leader+1)%3].Stop(syscall.SIGKILL)
-	survivor := caller{nodes.URLs()[(leader+2)%3], "", http.DefaultClient}
+	survivor := caller{nodes.URLs()[(leader+2)%3], "", nodes.web}
 	require.Eventually(t, func() bool { status, _, _ := survivor.try("GET", "/readyz", ""); return status == 503 }, patience, 100*time.Millisecond)
 	for _, c := range callers { // until HAProxy has noticed the loss, it retries a write, and so returns 504
 		refusals := 0
@@ -130,26 +124,25 @@ type scriptedNode struct {
 // startScripted starts three such nodes behind a balancer. before runs for each request that is no probe.
 func startScripted(t *testing.T, balancer string, before func(*scriptedNode, *http.Request)) (caller, *[3]scriptedNode) {
 	t.Helper()
-	scripted, nodes := new([3]scriptedNode), []string{}
-	for i := range scripted {
+	scripted, nodes := new([3]scriptedNode), testbalancer.Nodes{}
+	for i, files := range threeCertificates(t) {
 		n := &scripted[i]
-		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		address := startStub(t, files, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if r.URL.Path != "/readyz" && r.URL.Path != "/healthz" {
 				n.requests.Add(1)
 				before(n, r)
 			}
+			size, _ := io.Copy(io.Discard, r.Body) // even if frozen, so that only the timeout for responses ends the wait
 			switch {
 			case n.frozen.Load():
 				<-t.Context().Done()
 			case n.cutOff.Load() && r.URL.Path == "/readyz":
 				w.WriteHeader(http.StatusServiceUnavailable)
 			default:
-				size, _ := io.Copy(io.Discard, r.Body)
 				fmt.Fprint(w, r.Method, " ", r.RequestURI, " ", size)
 			}
 		}))
-		t.Cleanup(server.Close)
-		nodes = append(nodes, server.Listener.Addr().String())
+		nodes.Addresses, nodes.CA = append(nodes.Addresses, address), files.CA
 	}
 	return plainCaller(t, balancer, nodes, ""), scripted
 }
@@ -217,11 +210,9 @@ func TestCutOffNode(t *testing.T) {
 func TestHAProxyStartsWithoutOneName(t *testing.T) {
 	testbalancer.Need(t)
 	t.Parallel()
-	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
-	t.Cleanup(server.Close)
-	alive := server.Listener.Addr().String()
-	unknown := strings.Repeat("x", 64) + ".invalid:8080" // too long for DNS, so the resolver sends no query
-	c := plainCaller(t, "haproxy", []string{unknown, alive, alive}, "")
+	nodes := startStubs(t, func(http.ResponseWriter, *http.Request) {})
+	nodes.Addresses[0] = strings.Repeat("x", 64) + ".invalid:443" // too long for DNS, so the resolver sends no query
+	c := plainCaller(t, "haproxy", nodes, "")
 	for range 6 {
 		c.want(t, 200, "GET /rses", "")
 	}
@@ -244,7 +235,7 @@ func TestSilentSearchIsNotRetried(t *testing.T) {
 func TestRefusedRetryStaysUnknown(t *testing.T) {
 	withEachBalancer(t, func(t *testing.T, balancer string) {
 		var attempted sync.Map
-		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		nodes := startStubs(t, func(w http.ResponseWriter, r *http.Request) {
 			if r.Method != http.MethodPost {
 				return
 			}
@@ -257,10 +248,8 @@ func TestRefusedRetryStaysUnknown(t *testing.T) {
 				panic(http.ErrAbortHandler)
 			}
 			w.WriteHeader(status)
-		}))
-		t.Cleanup(server.Close)
-		address := server.Listener.Addr().String()
-		c := plainCaller(t, balancer, []string{address, address, address}, "")
+		})
+		c := plainCaller(t, balancer, nodes, "")
 		c.want(t, 201, "POST /lost/201", "{}")
 		c.want(t, 409, "POST /lost/409", "{}")
 		c.want(t, 201, "POST /503/201", "{}")
@@ -279,17 +268,15 @@ func TestRefusedRetryStaysUnknown(t *testing.T) {
 func TestWriteInATotalOutageStaysUnknown(t *testing.T) {
 	withEachBalancer(t, func(t *testing.T, balancer string) {
 		var dead atomic.Bool
-		server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		nodes := startStubs(t, func(_ http.ResponseWriter, r *http.Request) {
 			if r.Method == http.MethodPost {
 				dead.Store(true)
 			}
 			if dead.Load() {
 				panic(http.ErrAbortHandler)
 			}
-		}))
-		t.Cleanup(server.Close)
-		address := server.Listener.Addr().String()
-		status, _, err := plainCaller(t, balancer, []string{address, address, address}, "").try(http.MethodPost, "/rses/DISK", "{}")
+		})
+		status, _, err := plainCaller(t, balancer, nodes, "").try(http.MethodPost, "/rses/DISK", "{}")
 		if balancer != "haproxy" || !errors.Is(err, io.EOF) { // HAProxy may close the connection instead
 			require.NoError(t, err)
 			require.Contains(t, []int{http.StatusBadGateway, http.StatusGatewayTimeout}, status)

@@ -1,13 +1,11 @@
 package balancer
 
 import (
-	"crypto/tls"
 	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
 	"net/http/cookiejar"
-	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -23,7 +21,6 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcert"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testissuer"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testnode"
 )
 
 // njsModule is where Debian has nginx's module for JavaScript.
@@ -45,20 +42,20 @@ type caller struct {
 	web        *http.Client
 }
 
-// startRouter starts nginx with deploy/nginx in front of two addresses.
-func startRouter(t *testing.T, data, mc, token string) caller {
+// startRouter starts nginx with deploy/nginx in front of the addresses of data1 and mc1, whose authority is in the file ca.
+func startRouter(t *testing.T, data, mc, ca, token string) caller {
 	t.Helper()
 	address, dir, files := testcluster.FreeAddress(t), t.TempDir(), testcert.Loopback(t)
 	script, err := filepath.Abs("../../deploy/nginx/scopes.js")
 	require.NoError(t, err)
 	part, err := os.ReadFile("../../deploy/nginx/scopes.conf")
 	require.NoError(t, err)
-	part = regexp.MustCompile(`data\d\.example\.org:8080`).ReplaceAll(part, []byte(data))
-	part = regexp.MustCompile(`mc\d\.example\.org:8080`).ReplaceAll(part, []byte(mc))
+	part = regexp.MustCompile(`.*\.[23]:8080.*\n`).ReplaceAll(part, nil) // each cluster has only its first node
 	text := strings.NewReplacer(
 		"listen 443", "listen "+address, "/etc/nginx/scopes.js", script, "/etc/nginx/catalogue.crt", files.Cert, "/etc/nginx/catalogue.key", files.Key,
+		"192.0.2.1:8080", data, "198.51.100.1:8080", mc, "/etc/nginx/dapple-ca.pem", ca,
 	).Replace(string(part))
-	require.NotContains(t, text, "example.org")
+	require.NotRegexp(t, `:8080\b`, text)
 	// Without a master, the worker stays our user, and can write to the folder.
 	text = "load_module " + njsModule + "; master_process off;" + strings.NewReplacer("DIR", dir, "PART", text).Replace(testbalancer.NginxFrame)
 	file, log := filepath.Join(dir, "nginx.conf"), filepath.Join(dir, "nginx.log")
@@ -71,9 +68,7 @@ func startRouter(t *testing.T, data, mc, token string) caller {
 			t.Logf("nginx: %s", logged)
 		}
 	})
-	transport := &http.Transport{TLSClientConfig: &tls.Config{RootCAs: files.Pool(t)}}
-	t.Cleanup(transport.CloseIdleConnections)
-	return caller{"https://" + address, token, &http.Client{Transport: transport, Timeout: patience}}
+	return caller{"https://" + address, token, trusting(t, files)}
 }
 
 func (c caller) try(method, path, body string) (status int, answer string, err error) {
@@ -102,7 +97,7 @@ func (c caller) want(t *testing.T, status int, request, body string) string {
 }
 
 // prepareCluster lets the issuer's user act as root, adds an RSE with quota, and returns a caller with a token of the cluster's own.
-func prepareCluster(t *testing.T, n *testnode.Cluster, issuer *testissuer.Issuer) caller {
+func prepareCluster(t *testing.T, n cluster, issuer *testissuer.Issuer) caller {
 	t.Helper()
 	root := rootOf(t, n)
 	identity := client.Identity{Identity: "SUB=u1, ISS=" + issuer.URL, Type: "OIDC", Email: "u1@example.org"}
@@ -110,7 +105,7 @@ func prepareCluster(t *testing.T, n *testnode.Cluster, issuer *testissuer.Issuer
 	require.NoError(t, root.AddRSE(t.Context(), "DISK", client.RSESettings{}))
 	login, err := root.LogIn(t.Context())
 	require.NoError(t, err)
-	own := caller{n.URLs()[0], login.Token, http.DefaultClient}
+	own := caller{n.URLs()[0], login.Token, n.web}
 	own.want(t, 201, "POST /accountlimits/local/root/DISK", `{"bytes": 1000}`)
 	return own
 }
@@ -133,9 +128,10 @@ func TestTwoClustersByScope(t *testing.T) {
 	}
 	issuer := testissuer.Start(t)
 	trust := "--oidc-issuer=" + issuer.URL + "=rucio"
-	dataNode, mcNode := startNodes(t, 1, trust), startNodes(t, 1, trust)
+	certificates := testbalancer.Certificates(t, "data1", "mc1")
+	dataNode, mcNode := startNodes(t, certificates[:1], trust), startNodes(t, certificates[1:], trust)
 	data, mc := prepareCluster(t, dataNode, issuer), prepareCluster(t, mcNode, issuer)
-	both := startRouter(t, dataNode.Members[0].HTTP, mcNode.Members[0].HTTP, issuer.Sign(nil, issuer.Key))
+	both := startRouter(t, dataNode.Members[0].HTTP, mcNode.Members[0].HTTP, dataNode.ca, issuer.Sign(nil, issuer.Key))
 	for _, scope := range []string{"data26", "user.joe", "mc26"} {
 		both.want(t, 201, "POST /accounts/root/scopes/"+scope, "")
 		both.want(t, 201, "POST /replicas", registration("dir/f", 500, scope))
@@ -213,23 +209,27 @@ func testRulesByID(t *testing.T, both, mc caller) {
 
 // fakeCluster sets its session cookie on writes, and answers lookups with the cookies that it got. Its lists are
 // what list writes.
-func fakeCluster(t *testing.T, session string, list http.HandlerFunc) string {
-	t.Helper()
+func fakeCluster(session string, list http.HandlerFunc) http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST /", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Set-Cookie", "dapple-session="+session+"; Path=/; HttpOnly")
 	})
 	mux.HandleFunc("GET /", func(w http.ResponseWriter, r *http.Request) { fmt.Fprint(w, r.CookiesNamed("dapple-session")) })
 	mux.HandleFunc("GET /replicas/rse/", list)
-	server := httptest.NewServer(mux)
-	t.Cleanup(server.Close)
-	return server.Listener.Addr().String()
+	return mux
+}
+
+// routeToFakes starts the router in front of two fake clusters.
+func routeToFakes(t *testing.T, data, mc http.Handler) caller {
+	t.Helper()
+	files := testbalancer.Certificates(t, "data1", "mc1")
+	return startRouter(t, startStub(t, files[0], data), startStub(t, files[1], mc), files[0].CA, "")
 }
 
 // A write to one cluster does not make the client forget its last write to the other.
 func TestSessionsOfBothClustersAreKept(t *testing.T) {
 	needNJS(t)
-	both := startRouter(t, fakeCluster(t, "aa:7", http.NotFound), fakeCluster(t, "bb:9", http.NotFound), "")
+	both := routeToFakes(t, fakeCluster("aa:7", http.NotFound), fakeCluster("bb:9", http.NotFound))
 	jar, err := cookiejar.New(nil)
 	require.NoError(t, err)
 	both.web.Jar = jar
@@ -261,7 +261,7 @@ func TestJoinedListIsWholeOrFails(t *testing.T) {
 		}
 	}
 	for _, lists := range [][2]http.HandlerFunc{{whole, broken}, {broken, whole}} {
-		both := startRouter(t, fakeCluster(t, "", lists[0]), fakeCluster(t, "", lists[1]), "")
+		both := routeToFakes(t, fakeCluster("", lists[0]), fakeCluster("", lists[1]))
 		require.Equal(t, "{}\n{}\n", both.want(t, 200, "GET /replicas/rse/WHOLE", ""))
 		require.Contains(t, both.want(t, 400, "GET /replicas/rse/MORE", ""), "more than 10000 lines")
 		for _, rse := range []string{"CUT", "CUT_CHUNKS", "LONG"} {

@@ -157,13 +157,19 @@ type prometheus struct {
 
 func startPrometheus(t *testing.T, nodes []string) prometheus {
 	t.Helper()
-	dir, address := t.TempDir(), testcluster.FreeAddress(t)
 	targets := strings.ReplaceAll(strings.Join(nodes, ", "), "http://", "")
 	config := fmt.Sprintf("scrape_configs:\n- {job_name: dapple, scrape_interval: 500ms, static_configs: [{targets: [%s]}]}\n", targets)
+	return prometheus{url: runPrometheus(t, config), nodes: nodes}
+}
+
+// runPrometheus starts a server with the text of a configuration, and returns its URL.
+func runPrometheus(t *testing.T, config string) string {
+	t.Helper()
+	dir, address := t.TempDir(), testcluster.FreeAddress(t)
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "prometheus.yml"), []byte(config), 0o600))
 	run(t, exec.Command("prometheus", "--config.file", filepath.Join(dir, "prometheus.yml"), "--storage.tsdb.path", filepath.Join(dir, "data"),
 		"--web.listen-address", address, "--log.level", "error"))
-	return prometheus{url: "http://" + address, nodes: nodes}
+	return "http://" + address
 }
 
 // requireSeries waits until a query returns a series. It makes requests while it waits, since rates

@@ -72,7 +72,7 @@ func (w *witness) startBalancers() {
 			w.t.Logf("SKIP the reads through %s: it is not here (Debian: %[1]s)", name)
 			continue
 		}
-		c := newClient(testbalancer.Start(w.t, name, addresses, files, nil), w.root.token)
+		c := newClient(testbalancer.Start(w.t, name, testbalancer.Nodes{Addresses: addresses}, files, nil), w.root.token)
 		c.http.Transport = &http.Transport{TLSClientConfig: &tls.Config{RootCAs: files.Pool(w.t)}}
 		w.balancers[name] = c
 	}

@@ -36,8 +36,22 @@ func Need(t *testing.T) {
 	}
 }
 
+// Nodes are the three nodes behind a balancer.
+type Nodes struct {
+	// Addresses are those of n1, n2 and n3, as host:port.
+	Addresses []string
+	// CA is the file with the authority of their certificates, or "" if they serve plain HTTP.
+	CA string
+}
+
+// withoutHTTPS edits a configuration as the page says for nodes that serve plain HTTP.
+func withoutHTTPS(text string) string {
+	text = regexp.MustCompile(`.*(ca-file|proxy_ssl).*\n`).ReplaceAllString(text, "")
+	return strings.ReplaceAll(text, "https://", "http://")
+}
+
 // configuration returns the block of the page in a language, with the test's own addresses and files.
-func configuration(t *testing.T, language string, nodes []string, port string, files testcert.Files) string {
+func configuration(t *testing.T, language string, nodes Nodes, port string, files testcert.Files) string {
 	t.Helper()
 	page, err := os.ReadFile("../../docs/operate/load-balancers.md")
 	require.NoError(t, err)
@@ -52,12 +66,18 @@ func configuration(t *testing.T, language string, nodes []string, port string, f
 	replaced := []string{
 		"bind :443", "bind 127.0.0.1:" + port, "listen 443", "listen 127.0.0.1:" + port,
 		"/etc/haproxy/catalogue.pem", both, "/etc/nginx/catalogue.crt", files.Cert, "/etc/nginx/catalogue.key", files.Key,
+		"/etc/haproxy/dapple-ca.pem", nodes.CA, "/etc/nginx/dapple-ca.pem", nodes.CA,
 	}
-	for i, address := range nodes {
-		replaced = append(replaced, "n"+strconv.Itoa(i+1)+".example.org:8080", address)
+	for i, address := range nodes.Addresses {
+		number := strconv.Itoa(i + 1)
+		replaced = append(replaced, "n"+number+".example.org:8080", address, "192.0.2."+number+":8080", address)
 	}
+
 	text := strings.NewReplacer(replaced...).Replace(string(found[1]))
-	require.NotContains(t, text, "example.org")
+	if nodes.CA == "" {
+		text = withoutHTTPS(text)
+	}
+	require.NotRegexp(t, `example\.org:|192\.0\.2\.`, text)
 	require.NotContains(t, text, "/etc/")
 	return text
 }
@@ -73,9 +93,9 @@ http {
 }
 `
 
-// Start starts one of the Names in front of the nodes' addresses, and returns its URL. change, if not nil, edits the configuration.
+// Start starts one of the Names in front of the nodes, and returns its URL. change, if not nil, edits the configuration.
 // The test's package must lie two folders below the project's root.
-func Start(t *testing.T, name string, nodes []string, files testcert.Files, change func(string) string) string {
+func Start(t *testing.T, name string, nodes Nodes, files testcert.Files, change func(string) string) string {
 	t.Helper()
 	address, dir := testcluster.FreeAddress(t), t.TempDir()
 	_, port, err := net.SplitHostPort(address)

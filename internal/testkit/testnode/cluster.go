@@ -1,9 +1,11 @@
 package testnode
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -32,10 +34,15 @@ type Member struct {
 	Wrapper []string
 	// Running is the process of the latest start, or nil before the first.
 	Running *Process
+
+	web *http.Client // nil without HTTPS
 }
 
-// URL returns the address for clients.
-func (m *Member) URL() string { return "http://" + m.HTTP }
+// ServeHTTPS gives the node a certificate for clients. web must trust that certificate.
+func (m *Member) ServeHTTPS(cert, key string, web *http.Client) {
+	m.HTTPS, m.web = true, web
+	m.Flags = append(m.Flags, "--http-tls-cert", cert, "--http-tls-key", key)
+}
 
 // Log returns the path of the file with the output of all starts.
 func (m *Member) Log() string { return m.Dir + ".log" }
@@ -46,10 +53,13 @@ func (m *Member) Start() error {
 	cmd := exec.Command(line[0], line[1:]...)
 	cmd.Env = append(environ.Dapple(environ.SmallReserve, "DAPPLE_ROOT_USER="+User, "DAPPLE_ROOT_PASSWORD="+Password), m.Env...)
 	started, err := Start(cmd, m.Log())
-	if err == nil {
-		m.Running = started
+	if err != nil {
+		return err
 	}
-	return err
+
+	started.Client = cmp.Or(m.web, started.Client)
+	m.Running = started
+	return nil
 }
 
 // Stop sends a signal and waits for the exit, as Process.Stop does. A node that was never started is stopped already.

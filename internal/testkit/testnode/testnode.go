@@ -21,6 +21,16 @@ type Node struct {
 	// Listen is the address on which the node accepts other nodes, if that differs from Cluster.
 	Listen string
 	Join   []string
+	// HTTPS says that the node's flags give it a certificate for clients.
+	HTTPS bool
+}
+
+// URL returns the address for clients.
+func (n Node) URL() string {
+	if n.HTTPS {
+		return "https://" + n.HTTP
+	}
+	return "http://" + n.HTTP
 }
 
 // Args returns the arguments that start the node, followed by flags. Every release understands them.
@@ -30,7 +40,7 @@ func (n Node) Args(flags ...string) []string {
 		listen = n.Cluster
 	}
 	return append([]string{
-		"serve", "--node-id", n.Name, "--data-dir", n.Dir, "--http-addr", n.HTTP, "--http-advertise", "http://" + n.HTTP,
+		"serve", "--node-id", n.Name, "--data-dir", n.Dir, "--http-addr", n.HTTP, "--http-advertise", n.URL(),
 		"--cluster-addr", listen, "--cluster-advertise", n.Cluster, "--join", strings.Join(n.Join, ","),
 	}, flags...)
 }

@@ -32,7 +32,7 @@ import (
 // checkCmd compares the storage of an RSE with the catalogue.
 type checkCmd struct {
 	RSE         string   `name:"rse" required:"" help:"RSE to check."`
-	StorageDump string   `help:"File with the paths that the storage holds: one per line, a table with a header, SynCat XML, or the output of md5sum, rclone lsjson and other tools; gzip, bzip2 and zstd are unpacked." placeholder:"FILE"`
+	StorageDump string   `help:"File with the paths that the storage holds: one per line, a table with a header, SynCat XML, or the output of md5sum, rclone lsjson and other tools. It may be packed with gzip, bzip2 or zstd." placeholder:"FILE"`
 	Storage     string   `help:"URL of the RSE's folder to list: file://, https://, davs:// or s3://BUCKET/PREFIX; by default, a protocol of the RSE. With --storage-dump, the check does not list the storage, and uses it only to confirm findings." placeholder:"URL"`
 	BeforeDump  string   `help:"Replica dump from before the storage was listed." placeholder:"FILE"`
 	AfterDump   string   `help:"Replica dump from after the storage was listed." placeholder:"FILE"`

@@ -59,6 +59,8 @@ type checkCmd struct {
 	// scheduled is set if a mover runs the check. The mover deletes the lists of lost and dark
 	// files afterwards.
 	scheduled bool
+	// web is the result of openAccess, or the access of the mover that runs the check.
+	web *storage.WebAccess
 }
 
 // pastTime is a command-line argument for a time in the past.
@@ -180,7 +182,7 @@ func (k *checkCmd) checkIdentity(ctx context.Context, c *client.Client, tree *st
 	if !acts && (tree.Exists == nil || k.Storage != "" && !locations.IsLocationOf(ctx, c, k.RSE, k.Storage)) {
 		return false, nil
 	}
-	web, err := k.Access.Open(cli.ReadSecret)
+	web, err := k.openAccess()
 	if err == nil {
 		err = locations.CheckNotAway(ctx, c, k.RSE, locations.Servers{Web: web, Hosts: k.Access.Hosts})
 	}
@@ -218,8 +220,21 @@ func (k *checkCmd) openTree() (*storage.Tree, error) {
 	return tree, nil
 }
 
-func (k *checkCmd) openStorage(location string) (*storage.Tree, error) {
+// openAccess loads the credentials for storage servers only once, because a file may be a pipe.
+func (k *checkCmd) openAccess() (storage.WebAccess, error) {
+	if k.web != nil {
+		return *k.web, nil
+	}
+
 	web, err := k.Access.Open(cli.ReadSecret)
+	if err == nil {
+		k.web = &web
+	}
+	return web, err
+}
+
+func (k *checkCmd) openStorage(location string) (*storage.Tree, error) {
+	web, err := k.openAccess()
 	if err != nil {
 		return nil, err
 	}

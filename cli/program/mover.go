@@ -125,7 +125,7 @@ func (m *moverCmd) runMover(ctx context.Context, v *serviceOutput, log *slog.Log
 		defer close(ended)
 		working, stop := context.WithCancel(ctx)
 		defer stop()
-		checks.Go(func() { m.checkStorages(working, catalogue, log, &totals) })
+		checks.Go(func() { m.checkStorages(working, catalogue, web, log, &totals) })
 		if err = work.Run(working); err != nil {
 			stop()
 		}

@@ -51,7 +51,7 @@ type checkTotals struct {
 
 // checkStorages checks each of the mover's RSEs at the interval of --check-every until ctx ends. With
 // --once, it makes a single pass.
-func (m *moverCmd) checkStorages(ctx context.Context, c *client.Client, log *slog.Logger, totals *checkTotals) {
+func (m *moverCmd) checkStorages(ctx context.Context, c *client.Client, web storage.WebAccess, log *slog.Logger, totals *checkTotals) {
 	checks := taskQueue{foregroundTime: checkForegroundTime}
 	longest := max(checkTimeout, time.Duration(m.Check))
 	defer func() {
@@ -75,7 +75,7 @@ func (m *moverCmd) checkStorages(ctx context.Context, c *client.Client, log *slo
 			checks.runTask(ctx, rse, func() {
 				bounded, cancel := context.WithTimeout(ctx, longest)
 				defer cancel()
-				if err := m.checkIfDue(bounded, c, log, rse, totals); err != nil && !errors.Is(bounded.Err(), context.Canceled) {
+				if err := m.checkIfDue(bounded, c, web, log, rse, totals); err != nil && !errors.Is(bounded.Err(), context.Canceled) {
 					totals.failed.Add(1)
 					log.Warn("storage check", "rse", rse, "error", err)
 				}
@@ -138,7 +138,7 @@ func (t *taskQueue) wait(ctx context.Context, timeout, grace time.Duration) bool
 
 // checkIfDue checks an RSE if its check is due and the mover can reach its storage. A failed check
 // is not repeated before the next interval.
-func (m *moverCmd) checkIfDue(ctx context.Context, c *client.Client, log *slog.Logger, rse string, totals *checkTotals) error {
+func (m *moverCmd) checkIfDue(ctx context.Context, c *client.Client, web storage.WebAccess, log *slog.Logger, rse string, totals *checkTotals) error {
 	var last time.Time
 	err := c.GetOption(ctx, checkSection, rse, &last)
 	// Without --rses, the mover sees all RSEs. Skip those for which its account has no permission.
@@ -157,7 +157,7 @@ func (m *moverCmd) checkIfDue(ctx context.Context, c *client.Client, log *slog.L
 	defer func() { _ = os.RemoveAll(folder) }()
 	check := &checkCmd{
 		RSE: rse, Output: filepath.Join(folder, rse), DeclareLost: true, QuarantineDark: true, Reason: command.ReasonMissing,
-		MaxLost: m.MaxLost, MinAge: cli.Duration(24 * time.Hour), Access: m.Storage, scheduled: true,
+		MaxLost: m.MaxLost, MinAge: cli.Duration(24 * time.Hour), Access: m.Storage, scheduled: true, web: &web,
 	}
 	if err := check.MaxDark.UnmarshalText([]byte("1%")); err != nil {
 		return err

@@ -10,11 +10,15 @@ import (
 // and presents the certificate in cert, which may also contain the key. "" omits a file; if ca and cert
 // are both "", the result is nil. Errors name the flag: --ca or --cert, with prefix before the name.
 //
-// Each handshake reads the certificate and its key again, through GetClientCertificate. The authorities are read once.
+// It reads the files once, so the configuration does not follow a renewal.
 func TLSConfig(prefix, ca, cert, key string) (*tls.Config, error) {
-	config, _, err := certfiles.OpenClient(prefix, ca, cert, key)
+	config, loader, err := certfiles.OpenClient(prefix, ca, cert, key)
 	if err != nil {
 		return nil, usageError("%w", err)
+	}
+
+	if loader != nil {
+		config.Certificates, config.GetClientCertificate = []tls.Certificate{loader.InUse().Pair}, nil
 	}
 	return config, nil
 }

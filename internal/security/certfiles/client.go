@@ -38,7 +38,6 @@ func OpenClient(prefix, ca, cert, key string) (*tls.Config, *Loader, error) {
 		return nil, nil, fmt.Errorf("--%scert: %w", prefix, err)
 	}
 	config.GetClientCertificate = loader.clientCertificate
-	config.Certificates = []tls.Certificate{loader.InUse().Pair} // for Go programs that read it
 	return config, loader, nil
 }
 

@@ -130,7 +130,6 @@ func TestTransportAndItsCloneKeepConnectionsUntilARenewal(t *testing.T) {
 	url := startServer(t, authority.Issue(t, authority, "127.0.0.1"), files)
 	config, loader, err := OpenClient("", filepath.Dir(files.CA), files.Cert, files.Key)
 	require.NoError(t, err)
-	require.Len(t, config.Certificates, 1)
 
 	original := loader.Transport(&http.Transport{TLSClientConfig: config})
 	clone, known := CloneTransport(original, func(clone *http.Transport) { clone.DisableCompression = true })

@@ -53,8 +53,10 @@ func TestErrorsNameTheProxy(t *testing.T) {
 
 	for name, respond := range responses {
 		for _, cfg := range []Config{
-			{URLs: []string{"http://node.invalid"}, Token: "token"}, {URLs: []string{"http://node.invalid"}, User: "joe"},
-			{URLs: []string{"https://node.invalid"}, Token: "token"}, {URLs: []string{"https://node.invalid"}, User: "joe"},
+			{URLs: []string{"http://node.invalid"}, Token: "token"},
+			{URLs: []string{"http://node.invalid"}, User: "joe"},
+			{URLs: []string{"https://node.invalid"}, Token: "token"},
+			{URLs: []string{"https://node.invalid"}, User: "joe"},
 		} {
 			c, proxy := behindProxy(t, cfg, respond)
 			for kind, call := range calls {

@@ -55,7 +55,6 @@ func (h *healthCmd) Run(ctx context.Context, s *cli.Streams) error {
 
 func (h *healthCmd) httpClient() (_ *http.Client, err error) {
 	transport := http.DefaultTransport.(*http.Transport).Clone()
-	transport.OnProxyConnectResponse = checkTunnel
 	if transport.TLSClientConfig, err = cli.TLSConfig("", h.CA, "", ""); err != nil {
 		return nil, err
 	}
@@ -78,20 +77,22 @@ func (h *healthCmd) ask(ctx context.Context, web *http.Client, node string) (str
 		return "", err
 	}
 
-	proxy := proxyFor(web, request)
+	proxy := h.describeProxy(request)
 	response, err := web.Do(request)
-	if failure, ok := errors.AsType[*url.Error](err); ok && proxy != nil {
-		failure.Err = fmt.Errorf("through %s: %w", describeProxy(proxy), failure.Err)
+	if failure, ok := errors.AsType[*url.Error](err); ok && proxy != "" {
+		failure.Err = fmt.Errorf("through %s: %w", proxy, failure.Err)
 	}
 	if err != nil {
 		return "", err
 	}
 	defer response.Body.Close()
 
-	if response.StatusCode != http.StatusOK && mayBeFromProxy(response, proxy) {
+	isFromNode := response.Header.Get("X-Dapple-Node") != "" || response.Header.Get("ExceptionClass") != ""
+	mayBeFromProxy := proxy != "" && request.URL.Scheme == "http" && !isFromNode
+	if response.StatusCode != http.StatusOK && mayBeFromProxy {
 		// The proxy's page is omitted, because it can quote the request with the proxy's password.
 		return "", cli.WithCode(cli.ExitUnhealthy, fmt.Errorf("%s returned status %d for %s://%s: check the URL and the proxy, or add the host to NO_PROXY",
-			describeProxy(proxy), response.StatusCode, request.URL.Scheme, request.URL.Host))
+			proxy, response.StatusCode, request.URL.Scheme, request.URL.Host))
 	}
 
 	body, err := io.ReadAll(io.LimitReader(response.Body, 4<<10))
@@ -104,6 +105,19 @@ func (h *healthCmd) ask(ctx context.Context, web *http.Client, node string) (str
 		return "", cli.WithCode(cli.ExitUnhealthy, notReadyError{body: status})
 	}
 	return status, nil
+}
+
+// describeProxy names the proxy of a request without its user and password, or returns "" if there is none.
+func (h *healthCmd) describeProxy(request *http.Request) string {
+	proxy, _ := http.ProxyFromEnvironment(request) // the request itself reports this error
+	switch {
+	case proxy == nil, h.CA != "":
+		return ""
+	case strings.Contains(proxy.Path+proxy.RawQuery+proxy.Fragment, "@"): // a part of the password was parsed as the port
+		return "a proxy whose URL is malformed"
+	default:
+		return "the proxy " + proxy.Scheme + "://" + proxy.Host
+	}
 }
 
 // notReadyError is the response of a node that is not ready.

@@ -53,8 +53,8 @@ paths:
         - `geoip`, the default: nearest to the client first. The client's position comes from
           `client_location`, or else the first address in `X-Forwarded-For`, or else the connection. An RSE's position comes from its
           `latitude` and `longitude`, or else its host name. The node resolves host names for at most one second per list, and caches the
-          results for an hour. Addresses and host names need `--geoip-database`. Without positions, the order is by domain, then
-          protocol priority, then alphabetical.
+          results for an hour. Without `--geoip-database`, only coordinates count, and only if the request names this order. Without
+          positions, the order is by domain, then protocol priority, then alphabetical.
         - `distance`, `closeness` or `custom_table`: by the configured distance to the nearest RSE at the client's `site`, shortest first.
         - `random`: in random order.
 

@@ -51,15 +51,16 @@ func TestSortByCoordinatesWithoutADatabase(t *testing.T) {
 	ts := newReplicaServer(t)
 	const ohio = `, "client_location": {"latitude": 41.5, "longitude": -80}`
 	european, american := []string{pfnA1, pfnA2}, []string{pfnA2, pfnA1}
-	require.Equal(t, european, ts.listedAt("POST", "", ohio, ""), "no RSE has coordinates")
+	require.Equal(t, european, ts.listedAt("POST", "?sort=geoip", ohio, ""), "no RSE has coordinates")
 
 	ts.Do("PUT", "/rses/TWO", `{"latitude": 41.8, "longitude": -88.3}`).Want(t, 201, "")
 	require.Equal(t, american, ts.listedAt("POST", "?sort=geoip", ohio, ""), "an unknown place comes last")
+	require.Equal(t, european, ts.listedAt("POST", "", ohio, ""), "the default order needs a database")
 
 	ts.Do("PUT", "/rses/ONE", `{"latitude": 46.2, "longitude": 6.1}`).Want(t, 201, "")
-	require.Equal(t, american, ts.listedAt("POST", "", `, "client_location": {"latitude": "41.5", "longitude": "-80"}`, ""))
-	require.Equal(t, european, ts.listedAt("POST", "", `, "client_location": {"latitude": 48, "longitude": 2}`, ""))
-	require.Equal(t, european, ts.listedAt("POST", "", "", "1.1.2.7"))
+	require.Equal(t, american, ts.listedAt("POST", "", `, "sort": "geoip", "client_location": {"latitude": "41.5", "longitude": "-80"}`, ""))
+	require.Equal(t, european, ts.listedAt("POST", "?sort=geoip", `, "client_location": {"latitude": 48, "longitude": 2}`, ""))
+	require.Equal(t, european, ts.listedAt("POST", "?sort=geoip", "", "1.1.2.7"))
 }
 
 // listedAt returns the PFNs of s:a in the order that a client gets who comes from an address.

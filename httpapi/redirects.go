@@ -55,7 +55,7 @@ func (r *replicaLists) redirectMetalink(req *edge.Request) {
 	l.query.IgnoreAvailability, l.query.ResolveArchives = true, true
 	if site := req.Query("site"); site != "" {
 		l.cacheSite, l.query.Site = site, site
-		l.query.Domain = "" // LAN at the site's RSEs, and WAN at others
+		l.query.Domain, l.query.FallBackToWAN = "", true // LAN at the site's RSEs that have it, and WAN at others
 	}
 	r.sendReplicas(req, l)
 }

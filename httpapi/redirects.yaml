@@ -41,7 +41,7 @@ paths:
         - *schemes
         - *select
         - *sort
-        - {name: site, in: query, schema: {type: string}, description: "The client's site. Its RSEs are listed with their `lan` protocols only, and other RSEs through its cache."}
+        - {name: site, in: query, schema: {type: string}, description: "The client's site. Its RSEs are listed with their `lan` protocols if they have any, and other RSEs through its cache."}
         - *consistency
         - *consistencyHeader
         - *maxStale

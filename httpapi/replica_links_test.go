@@ -341,7 +341,13 @@ func TestMetalinkOfASiteHasItsLANProtocols(t *testing.T) {
 		ts.register(site, "a", "")
 	}
 
-	for query, want := range map[string][]string{"": {"wan.AWAY", "wan.HOME"}, "?site=HOME": {"lan.HOME", "wan.AWAY"}, "?site=none": {"wan.AWAY", "wan.HOME"}} {
+	ts.addRSE("PLAIN", byName, "root://wan.PLAIN:1094/d")
+	ts.addProtocol("PLAIN", "file://lan.PLAIN:0/d", "posix", "lan") // a metalink does not have this scheme
+	ts.create("/rses/PLAIN/attr/site", `{"value": "HOME"}`)
+	ts.register("PLAIN", "a", "")
+
+	wide := []string{"wan.AWAY", "wan.HOME", "wan.PLAIN"}
+	for query, want := range map[string][]string{"": wide, "?site=HOME": {"lan.HOME", "wan.AWAY", "wan.PLAIN"}, "?site=none": wide} {
 		var hosts []string
 		for _, match := range metalinkURL.FindAllStringSubmatch(ts.Do("GET", "/redirect/p/a/metalink"+query, "").Body.String(), -1) {
 			hosts = append(hosts, strings.TrimSuffix(strings.TrimPrefix(match[1], "root://"), ":1094/d/p/a"))

@@ -35,7 +35,7 @@ func (l *ReplicaList) newListedRSE(rse *rse.RSE) *listedRSE {
 		listed.protocols = l.q.selectProtocols(rse)
 	}
 	// Copy the query's fields for the closure below, which is cached and may outlive this replica listing.
-	q := ReplicaQuery{Schemes: slices.Clone(l.q.Schemes), Domain: l.q.Domain, Site: l.q.Site}
+	q := ReplicaQuery{Schemes: slices.Clone(l.q.Schemes), Domain: l.q.Domain, Site: l.q.Site, FallBackToWAN: l.q.FallBackToWAN}
 	listed.archives = sync.OnceValue(func() []listedProtocol { return q.selectProtocols(rse, schemeRoot) })
 	return listed
 }
@@ -73,6 +73,11 @@ func (q *ReplicaQuery) selectProtocols(element *rse.RSE, more ...string) []liste
 				list = append(list, p)
 			}
 		}
+	}
+
+	if len(list) == 0 && q.FallBackToWAN {
+		wide := ReplicaQuery{Schemes: q.Schemes, Domain: rse.DomainWAN}
+		return wide.selectProtocols(element, more...)
 	}
 	return list
 }

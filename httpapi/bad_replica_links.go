@@ -95,6 +95,9 @@ func (d *declaredURLs) matchesPFN(text string) (bool, error) {
 	}
 
 	match, _, err := d.pfns.FindOnly(text)
+	if command.CodeOf(err) == command.CodeTooManyItems { // the search budget is spent, as apply's would be
+		return false, err
+	}
 	if isRefusal(err) {
 		return true, nil
 	}

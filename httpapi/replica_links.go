@@ -40,8 +40,8 @@ type topFolder struct {
 	protocol *rse.Protocol
 	// prefix is the text with which the protocol's PFNs begin.
 	prefix string
-	// isParsable is false if did.PFNFinder does not understand the prefix, which may have an unusual web service.
-	isParsable bool
+	// isSearched is false if did.PFNFinder skips the RSE, or does not understand the prefix's unusual web service.
+	isSearched bool
 }
 
 // linkPlace is a path at an RSE to which a reading of a link may lead.
@@ -65,7 +65,7 @@ func (r *linkedReplica) is(element *rse.RSE, scope, name string) bool {
 	return r.rse.ID == element.ID && r.Scope == scope && r.Name == name
 }
 
-// newLinkFinder returns a finder for one RSE. If rseName is "", it searches all except staging areas, as did.PFNFinder does.
+// newLinkFinder returns a finder for one RSE, or for all if rseName is "".
 func newLinkFinder(v kv.View, rseName string) (*linkFinder, error) {
 	f := &linkFinder{v: v, folders: map[string][]*topFolder{}}
 	if rseName != "" {
@@ -73,7 +73,7 @@ func newLinkFinder(v kv.View, rseName string) (*linkFinder, error) {
 		if err != nil {
 			return nil, err
 		}
-		f.addRSE(element)
+		f.addRSE(element, true)
 		return f, nil
 	}
 
@@ -81,20 +81,18 @@ func newLinkFinder(v kv.View, rseName string) (*linkFinder, error) {
 		if err != nil {
 			return nil, err
 		}
-		if !element.Staging {
-			f.addRSE(element)
-		}
+		f.addRSE(element, !element.Staging)
 	}
 	return f, nil
 }
 
-func (f *linkFinder) addRSE(element *rse.RSE) {
+func (f *linkFinder) addRSE(element *rse.RSE, isSearched bool) {
 	for i := range element.Protocols {
 		p := &element.Protocols[i]
-		folder := &topFolder{rse: element, protocol: p, prefix: p.PFN(""), isParsable: true}
-		if p.ExtendedAttributes != "" {
+		folder := &topFolder{rse: element, protocol: p, prefix: p.PFN(""), isSearched: isSearched}
+		if isSearched && p.ExtendedAttributes != "" {
 			path, _ := element.PathOfPFN(folder.prefix+"file", true)
-			folder.isParsable = path == "/file"
+			folder.isSearched = path == "/file"
 		}
 
 		redirect := browserURL(folder.prefix)
@@ -130,7 +128,7 @@ func (f *linkFinder) placesOf(text string) []linkPlace {
 // isPFN reports whether the place is reached by the unchanged text, and did.PFNFinder understands that text.
 func (p *linkPlace) isPFN(text string) bool {
 	isUnchanged := p.reading.decoded == text && strings.HasPrefix(text, p.folder.prefix)
-	return isUnchanged && p.folder.isParsable && !strings.ContainsAny(p.path, "?#")
+	return isUnchanged && p.folder.isSearched && !strings.ContainsAny(p.path, "?#")
 }
 
 // mayBeLink reports whether find may know a replica for a text that did.PFNFinder does not know. places are those of

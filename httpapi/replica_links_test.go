@@ -191,6 +191,38 @@ func TestALinkOfTwoReplicasNamesNone(t *testing.T) {
 	require.Empty(t, ts.declared("SUSPICIOUS"))
 }
 
+func TestURLsAtAStagingArea(t *testing.T) {
+	const pfn, link = "davs://h.example:443/d/p/", "https://h.example:443/d/p/"
+	ts := newLinkServer(t)
+	ts.addRSE("STAGE", `{"lfn2pfn_algorithm": "identity", "staging_area": true}`, "davs://h.example:443/d")
+	ts.addRSE("S3", byName, "s3://h.example:443/d")
+	for _, name := range []string{"a", "b", "both"} {
+		ts.register("STAGE", name, "")
+	}
+	ts.register("S3", "both", "")
+
+	ts.sendURLs("bad", "", []string{link + "both"}).Want(t, 404, "ReplicaNotFound")
+
+	texts := []string{pfn + "a", link + "b"}
+	require.Len(t, ts.sendURLs("dids", anyRSE, texts).Lines(t), 2)
+	require.Equal(t, "2", ts.sendURLs("bad/pfns", asBad, texts).Want(t, 201, "").Raw("X-Dapple-Unmatched"))
+	ts.sendURLs("bad", "", texts).Want(t, 201, "")
+	require.Equal(t, []string{"STAGE p:a", "STAGE p:b"}, ts.declared("BAD"))
+}
+
+func TestTranslationEndsWithTheSearchBudget(t *testing.T) {
+	ts := newLinkServer(t)
+	ts.Command(command.TypeSetSetting, &command.SetSetting{Setting: &command.Setting{Name: "path-algorithm/joined", Value: "{scope}{name}"}})
+	ts.addRSE("A", `{"lfn2pfn_algorithm": "joined"}`, "https://h.example:443/d")
+	texts := slices.Repeat([]string{"https://h.example:443/d/" + strings.Repeat("a", 100) + "%20"}, 2000)
+
+	before := ts.Store.Index
+	for route, fields := range map[string]string{"bad": "", "bad/pfns": asBad} {
+		require.Contains(t, ts.sendURLs(route, fields, texts).Body.String(), "take too long", route)
+		require.Equal(t, before, ts.Store.Index, "%s has gone on until apply refused", route)
+	}
+}
+
 func TestALinkNamesNoFileWithASimilarName(t *testing.T) {
 	ts := newLinkServer(t)
 	ts.addRSE("A", byName, "davs://h.example:443/d")

@@ -33,6 +33,8 @@ type checksumColumn struct {
 	at         int
 	meaning    Meaning
 	algorithms AlgorithmColumns
+	// mayBeOther is set if its title or another column may name an algorithm that the catalogue does not keep.
+	mayBeOther bool
 }
 
 var (
@@ -164,6 +166,7 @@ func (t *table) sortOtherColumns(meanings []Meaning) {
 		c := &t.checksums[n]
 		if c.at < len(t.titles) {
 			c.algorithms = FindAlgorithmColumns(t.titles, c.at, t.isChecksum)
+			c.mayBeOther = len(c.algorithms.own)+len(c.algorithms.loose) > 0 || otherAlgorithm.MatchString(t.titles[c.at])
 		}
 		used = slices.Concat(used, []int{c.at}, c.algorithms.own, c.algorithms.loose)
 	}

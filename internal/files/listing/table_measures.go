@@ -85,7 +85,7 @@ func (t *table) readChecksum(e *Entry, l *tableLine, column checksumColumn) {
 // parseChecksum returns an entry with only the checksum in a cell, or with none. file has the row's size.
 func (t *table) parseChecksum(file *Entry, row cells, column checksumColumn) (sum Entry) {
 	text, title := row.at(column.at).value, t.title(column.at)
-	if title != "" {
+	if column.mayBeOther {
 		labelled := column.algorithms.Label(t.titles, column.at, func(n int) string { return row.at(n).value })
 		if other, _ := labelled.OtherAlgorithm(); other != "" {
 			return Entry{}

@@ -27,8 +27,7 @@ func (f Form) readRows(name string, from io.Reader, width int, to Visitor) error
 		e, err := f.Parse(line)
 
 		cells := f.splitColumns(line)
-		hasUsualShape := len(cells) == width && !nonEntry.MatchString(line)
-		if hasUsualShape && hasUnusableSize(cells, err != nil, hadEntry) {
+		if len(cells) == width && hasUnusableSize(cells, err != nil, hadEntry) && !nonEntry.MatchString(line) {
 			to.Doubt(number, byPosition+"the second column is not a number of bytes")
 			if !slices.ContainsFunc(cells[sizePosition:], HasText) { // a remark, or a file of which nothing is known
 				return to.Row(Row{Written: trimHost(cells[pathPosition])})
@@ -47,7 +46,7 @@ func (f Form) readRows(name string, from io.Reader, width int, to Visitor) error
 		}
 
 		hadEntry = true
-		for _, doubt := range f.listDoubts(&e, line) {
+		for _, doubt := range f.listDoubts(&e, cells) {
 			to.Doubt(number, byPosition+doubt)
 		}
 		return to.Row(Row{Entry: e})
@@ -100,7 +99,7 @@ func hasUnusableSize(cells []string, isMalformed, hadEntry bool) bool {
 }
 
 // listDoubts describes the columns of an entry's line that are not understood.
-func (f Form) listDoubts(e *Entry, line string) (doubts []string) {
+func (f Form) listDoubts(e *Entry, cells []string) (doubts []string) {
 	if f.separator == 0 {
 		return nil
 	}
@@ -111,7 +110,6 @@ func (f Form) listDoubts(e *Entry, line string) (doubts []string) {
 		doubts = append(doubts, "the fourth column is not an Adler-32, MD5 or SHA-256")
 	}
 
-	cells := f.splitColumns(line)
 	cells = cells[strings.Count(e.Path, string(f.separator)):]
 	for n := checksumPosition + 1; n < len(cells); n++ {
 		if !IsUnknown(strings.TrimSpace(cells[n])) {

@@ -18,6 +18,9 @@ type pathMapping struct {
 	bases []string
 	// paths and fallbacks sample the two columns of a table that may have the paths. Other listings have no fallbacks.
 	paths, fallbacks pathSample
+	// decoded samples the paths that are listed only with padding, quotation marks or escapes, in a table that could be
+	// read without its header. Unless the catalogue has one of them, that table has its paths as they are.
+	decoded pathSample
 	// base is the leading folder of the listing's relative paths: the candidate in bases with which the most
 	// catalogue paths were found in the listing.
 	base         string
@@ -48,12 +51,34 @@ func newPathMapping(roots folders, head []listing.Row) *pathMapping {
 	}
 
 	s.paths, s.fallbacks = newPathSample(len(s.bases)), newPathSample(len(s.bases))
+	var places []listing.Place
 	for _, r := range head {
 		s.paths.add(roots, r.Path)
 		s.fallbacks.add(roots, r.Fallback.Path)
 		s.hasEscapes = s.hasEscapes || strings.ContainsAny(r.Written+r.Fallback.Written, "%?")
+		places = append(places, placeOf(&r), r.Fallback)
 	}
+
+	s.sampleDecoded(places)
 	return s
+}
+
+func placeOf(r *listing.Row) listing.Place {
+	return listing.Place{Path: r.Path, Written: r.Written, Literal: r.Literal}
+}
+
+func (s *pathMapping) sampleDecoded(places []listing.Place) {
+	isPlain := map[string]bool{}
+	for _, place := range places {
+		isPlain[place.Path] = isPlain[place.Path] || place.Literal == ""
+	}
+
+	s.decoded = newPathSample(len(s.bases))
+	for path, plain := range isPlain {
+		if !plain {
+			s.decoded.add(s.roots, path)
+		}
+	}
 }
 
 func newPathSample(bases int) pathSample {
@@ -91,6 +116,7 @@ func (s *pathMapping) countMatches(path string) {
 	}
 	s.paths.count(s.bases, path)
 	s.fallbacks.count(s.bases, path)
+	s.decoded.count(s.bases, path)
 }
 
 // choose decides which column has the paths, and which leading folder they have. Call it after the whole catalogue
@@ -106,7 +132,7 @@ func (s *pathMapping) choose() {
 
 // choosePath returns the path of a row, and another one that it may mean. Each is "" if there is none.
 func (s *pathMapping) choosePath(r *listing.Row) (path, other string) {
-	place := listing.Place{Path: r.Path, Written: r.Written}
+	place := placeOf(r)
 	if s.usesFallback || place == (listing.Place{}) {
 		place = cmp.Or(r.Fallback, place)
 	}
@@ -114,6 +140,8 @@ func (s *pathMapping) choosePath(r *listing.Row) (path, other string) {
 	switch {
 	case s.literal[s.cataloguePath(place.Written)]:
 		return place.Written, ""
+	case place.Literal != "" && !s.decoded.matches:
+		return place.Literal, place.Path
 	case r.Fallback.Path != "" && s.cataloguePath(place.Path) == "": // such as the URL of a mirror
 		return place.Path, r.Fallback.Path
 	}

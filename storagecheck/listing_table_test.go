@@ -1,10 +1,12 @@
 package storagecheck
 
 import (
+	"fmt"
 	"io"
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
@@ -27,5 +29,48 @@ func TestRunWarnsOnceOfEachColumn(t *testing.T) {
 		require.Equal(t, Summary{Replicas: 2, Listed: 2}, summary)
 		require.Len(t, warnings, 1)
 		require.Contains(t, warnings[0], name+want)
+	}
+}
+
+// checkText compares a listing with the catalogue, and returns the dark files.
+func (s *site) checkText(t *testing.T, text string) (Summary, string) {
+	t.Helper()
+	var dark strings.Builder
+	name := writeLines(t, "list", []string{text})
+	summary, err := Run(t.Context(), Config{Client: s.Client, RSE: rse, ListingName: name, Lost: io.Discard, Dark: &dark})
+	require.NoError(t, err, text)
+	return summary, dark.String()
+}
+
+func TestUsualHeaderKeepsTheNamesOfDarkFiles(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	known := s.register(t, "a")[0]
+	url := "https://h" + s.folder + "/"
+
+	for listed, want := range map[string]string{
+		" x": " x", `"x"`: `"\"x\""`, `" x "`: `"\" x \""`, "total": "total", url + "x%20y": "x%20y", url + "x?y": "x?y",
+		" " + known: " " + known, `"` + known + `"`: `"\"` + known + `\""`,
+	} {
+		for header, rest := range map[string]string{"": "", "path\tsize\n": "", "file\tbytes\ttime\tchecksum\n": "\t0\t", "name\tsize\tpath\n": "\told"} {
+			for _, separator := range []string{"\t", "|"} {
+				text := strings.ReplaceAll(header+known+"\t1"+rest+"\n"+listed+"\t2"+rest, "\t", separator)
+				summary, dark := s.checkText(t, text)
+				assert.Equal(t, Summary{Replicas: 1, Listed: 2, Dark: 1}, summary, text)
+				assert.Equal(t, want+"\n", dark, text)
+			}
+		}
+	}
+}
+
+func TestTableThatQuotesKnownFilesQuotesDarkOnes(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	known := s.register(t, "a")[0]
+
+	for _, row := range []string{"\n\"%s\"\t2", "\n %s\t2", "\nhttps://h" + s.folder + "/%s?sig=1\t2"} {
+		summary, dark := s.checkText(t, "path\tsize"+fmt.Sprintf(row, known)+fmt.Sprintf(row, "x"))
+		assert.Equal(t, Summary{Replicas: 1, Listed: 2, Dark: 1, Differing: 1}, summary, row)
+		assert.Equal(t, "x\n", dark, row)
 	}
 }

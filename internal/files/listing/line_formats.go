@@ -116,7 +116,10 @@ func checkColumns(e *Entry, group func(string) string) {
 		isTime := anyTime.MatchString(at) && onlyTime.MatchString(at)
 		e.PathIsChecksum = !isTime && onlyChecksum.MatchString(e.Path) && !decimalName.MatchString(e.Path)
 	}
-	if strings.HasPrefix(e.Adler32, "0000") && e.Bytes > 0 {
+
+	// One Adler-32 in 65,536 begins with four zeros, but a count or an id is not written with them.
+	isSmall := strings.HasPrefix(e.Adler32, "0000") && !strings.Contains(group("sum"), "0000")
+	if isSmall && e.Bytes > 0 {
 		e.Doubt = "the fourth column is too small for a checksum"
 	}
 }

@@ -12,13 +12,15 @@ type Row struct {
 	// Written is another possible reading of Path, or "". It may have the spaces, quotation marks or escapes of the
 	// cell. If Path is "", the row is probably a remark, and Written is the file that it would otherwise name.
 	Written string
+	// Literal is the path that the row would have without its header, if that is another one.
+	Literal string
 	// Fallback is the place according to a second column, such as name beside url. It is empty if there is none.
 	// It counts if Path and Written are both "".
 	Fallback Place
 }
 
 // Place holds the readings of a cell with a path, as Row has them.
-type Place struct{ Path, Written string }
+type Place struct{ Path, Written, Literal string }
 
 // MayBeMisread reports whether a table's cell with exactly this path can yield it only as Row.Written. Escapes in
 // URLs are not considered.

@@ -89,7 +89,7 @@ func (t *table) parseRow(l *tableLine) (Row, error) {
 	}
 
 	other := t.rejoinPath(l)
-	place, fallback := t.readPlace(l.at(t.path)), t.readPlace(l.at(t.fallback))
+	place, fallback := t.readPlace(l.cells, t.path), t.readPlace(l.cells, t.fallback)
 	place.Written = cmp.Or(other, place.Written)
 	path := cmp.Or(place.Path, fallback.Path)
 
@@ -105,14 +105,15 @@ func (t *table) parseRow(l *tableLine) (Row, error) {
 		place = Place{Path: strings.TrimPrefix(place.Path, `"`), Written: place.Path}
 	}
 
-	row := Row{Entry: Entry{Path: place.Path}, Written: place.Written, Fallback: fallback}
+	row := Row{Entry: Entry{Path: place.Path}, Written: place.Written, Literal: place.Literal, Fallback: fallback}
 	row.IsDir = strings.HasSuffix(path, "/") && strings.HasSuffix(cmp.Or(fallback.Path, path), "/")
 	if !row.IsDir {
 		t.readMeasures(&row.Entry, l)
 	}
 
-	if IsTotalsLabel(path) && !t.hasChecksum(l.cells) {
-		row.Path, row.Written, row.Fallback = "", path, Place{}
+	isEntryWithoutHeader := t.hasUsualOrder && row.Sized
+	if !isEntryWithoutHeader && IsTotalsLabel(path) && !t.hasChecksum(l.cells) {
+		return Row{Written: path}, nil
 	}
 	return row, nil
 }
@@ -164,7 +165,7 @@ func (t *table) rejoinPath(l *tableLine) (other string) {
 		if surplus <= 0 || t.hasUsualOrder || l.cells[len(l.cells)-1].value == "" {
 			return ""
 		}
-		return t.readPlace(l.joined(t.path, surplus, t.separator)[t.path]).Path
+		return t.readPlace(l.joined(t.path, surplus, t.separator), t.path).Path
 	}
 
 	size := t.sizes[0]
@@ -176,11 +177,11 @@ func (t *table) rejoinPath(l *tableLine) (other string) {
 		joined := l.joined(t.path, count, t.separator)
 		mayLackCells := t.separator == '|' && surplus != 0 && !IsUnknown(l.cells[size].value)
 		if count > surplus && !mayLackCells {
-			return t.readPlace(joined[t.path]).Path
+			return t.readPlace(joined, t.path).Path
 		}
 
 		l.doubt(fmt.Sprintf("paths seem to contain the separator %q", t.separator))
-		other = t.readPlace(l.cells[t.path]).Path
+		other = t.readPlace(l.cells, t.path).Path
 		l.cells = joined
 		return other
 	}
@@ -190,7 +191,8 @@ func (t *table) rejoinPath(l *tableLine) (other string) {
 var webURL = regexp.MustCompile(`^(?i:https?|davs?)://`)
 
 // readPlace reads a cell with a path or a URL.
-func (t *table) readPlace(c cell) Place {
+func (t *table) readPlace(row cells, column int) Place {
+	c := row.at(column)
 	if c.value == "" {
 		return Place{}
 	}
@@ -206,8 +208,12 @@ func (t *table) readPlace(c cell) Place {
 		}
 	}
 
-	if written == value {
-		return Place{Path: trimHost(value)}
+	place := Place{Path: trimHost(value)}
+	if written != value {
+		place.Written = trimHost(written)
 	}
-	return Place{Path: trimHost(value), Written: trimHost(written)}
+	if t.hasUsualOrder && column == pathPosition && strings.TrimRight(c.written, " ") != value {
+		place.Literal = trimHost(c.written)
+	}
+	return place
 }

@@ -50,7 +50,7 @@ func TestRowsOfListings(t *testing.T) {
 		{"path,size,mtime\na,5,2024-03-04\n", "a 5;", ""},
 		{"path,size\na,5\nsize,path\n6,b\n", "a 5;b 6;", ""},
 		{"path,type,size,algorithm,checksum\na,file,NA,md5,NA\n", "a ?;", `"type"`},
-		{"Files of run 1\n\npath,size\na,5\n,\nTotal,5\n(1 row)\n", " ? or Files of run 1;a 5; 5 or Total; ? or (1 row);", ""},
+		{"Files of run 1\n\npath,size\na,5\n,\nTotal,5\n(1 row)\n", " ? or Files of run 1;a 5; ? or Total; ? or (1 row);", ""},
 		{"a\t5\t<MD5>\npath\tsize\tmd5\nz\t6\t<MD5>\n", "a 5 <MD5>;z 6 <MD5>;", ""},
 		{"path,size,\"a\nnote\"\na,5,\"one\ntwo\"\nb,6,\n", "a 5;b 6;", "1: the column"},
 
@@ -82,6 +82,9 @@ func TestRowsOfListings(t *testing.T) {
 		{"path\tsize\na\t5\t1767225600\t0cc737eb\n", "a 5 0cc737eb;", ""},
 		{"# path\tlength\ttime\tchecksum\n# today\n#1\t5\t0\tadler:1\nb\t6\n", " ? or # today;#1 5 00000001;b 6;", "read as the size"},
 		{"path\tsize\n\"a\t5\nb\"\t6\n\"c\"\t7\n d\t8\n", `"a 5;b" 6;c 7 or "c";d 8 or  d;`, ""},
+		{"a\t5000\t0\t0000a7eb\n", "a 5000 0000a7eb;", ""},
+		{"a\t5000\t0\t1000\n", "a 5000 00001000;", "too small"},
+		{"path\tsize\ttime\tcrc32\na\t5\t0\t0cc737eb\n", "a 5;", `"crc32" has cells`},
 		{"# name, size\na,1\t5\n", "a,1 5;", ""},
 		{"a\nname,size\nb\n", "a ?;name,size ?;b ?;", ""},
 		{"bucket,name,size\n\"b\",\"a+b\",\"5\"\n", "a b 5;", ""},

@@ -248,7 +248,8 @@ func nameReplicas(v kv.View, texts []string, linked []*linkedReplica) (declarati
 	named := declaration{reworded: map[resultItem][]string{}}
 	seen := map[string]bool{}
 	for i, text := range texts {
-		match, found := did.PFNMatch{}, true
+		var match did.PFNMatch
+		found := true
 		if replica := linked[i]; replica != nil {
 			match = did.PFNMatch{RSE: replica.rse, Scope: replica.Scope, Name: replica.Name}
 		} else if match, found, err = finder.FindOnly(text); err != nil {

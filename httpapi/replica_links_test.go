@@ -324,8 +324,12 @@ func TestALinkGivesNoPermission(t *testing.T) {
 	ts.create("/replicas", `{"rse": "A", "files": [{"scope": "team", "name": "own", "bytes": 5}]}`)
 
 	for _, c := range []struct{ account, route, fields string }{
-		{"joe", "bad", ""}, {"joe", "bad/pfns", asBad},
-		{"team", "bad", ""}, {"team", "suspicious", ""}, {"team", "bad/pfns", asBad}, {"team", "dids", anyRSE},
+		{"joe", "bad", ""},
+		{"joe", "bad/pfns", asBad},
+		{"team", "bad", ""},
+		{"team", "suspicious", ""},
+		{"team", "bad/pfns", asBad},
+		{"team", "dids", anyRSE},
 	} {
 		for _, path := range []string{"p/a", "team/own"} {
 			want := ts.sendURLs(c.route, c.fields, []string{"davs://h.example:443/d/" + path}, apitest.As(c.account)).Want(t, 401, "AccessDenied")

@@ -19,6 +19,10 @@ import (
 // readers has the claims of a write, by the first step in which the write reads the leader's state.
 var readers = map[string]string{"apply": "", "a login check": "claims"}
 
+// silenceAndElection bounds a pause without a handover. That pause is under 5 s, unless Raft's random timers split the
+// vote, and each further round takes up to 1 s. A leader that misses the stall needs 30 s.
+const silenceAndElection = 8 * time.Second
+
 // writeAs sends one write, and returns how long it took.
 func (s *stalling) writeAs(claims, name string, limit time.Duration) (time.Duration, error) {
 	ctx, cancel := context.WithTimeout(login.With(context.Background(), claims), limit)
@@ -92,7 +96,7 @@ func TestDiskThatHangsInAReadIsHandedOver(t *testing.T) {
 
 				pause, err := s.writeAs(claims, others[0], patience)
 				require.NoError(t, err)
-				require.LessOrEqual(t, pause, 5*time.Second)
+				require.LessOrEqual(t, pause, silenceAndElection)
 				require.Zero(t, s.handovers())
 			})
 		})
@@ -111,7 +115,7 @@ func TestDiskThatHangsInATermsFirstApply(t *testing.T) {
 
 		pause, err := s.writeAs("", first, patience)
 		require.NoError(t, err)
-		require.LessOrEqual(t, pause, 5*time.Second)
+		require.LessOrEqual(t, pause, silenceAndElection)
 	})
 }
 

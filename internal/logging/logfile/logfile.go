@@ -39,17 +39,20 @@ type File struct {
 }
 
 // Open opens a file to append to, and fails if it cannot be written. At 100 MiB the file is renamed
-// and compressed; the ten latest are kept. A named pipe or a device is not rotated, and is opened
-// with the first line, because that may block. Nor is a link to the process's own output, such as /dev/stdout.
+// and compressed; the ten latest are kept. If path is a link, its target is rotated, and the link stays.
+//
+// A named pipe or a device is not rotated, and is opened with the first line, because that may block.
+// Nor is a link to the process's own output, such as /dev/stdout.
 //
 // The logger is told when the file starts and stops dropping lines. If dropped is not nil, it is
 // called with each number of dropped lines.
 func Open(path string, logger *slog.Logger, dropped func(lines int)) (*File, error) {
-	f := &File{out: &output{path: path}, logger: logger.With("file", path)}
+	f := &File{out: &output{path: path, target: path}, logger: logger.With("file", path)}
 	if IsStream(path) {
 		f.out.WriteCloser = &stream{path: path}
 	} else {
-		f.out.WriteCloser, f.out.regular = &lumberjack.Logger{Filename: path, MaxSize: 100, MaxBackups: 10, Compress: true}, true
+		f.out.WriteCloser, f.out.regular = rotated(path), true
+		f.out.stale.Store(true)                     // the first write follows links
 		if _, err := f.out.Write(nil); err != nil { // an empty write opens the file
 			return nil, fmt.Errorf("log file %s: %w", path, err)
 		}
@@ -124,26 +127,55 @@ func ReopenAll() {
 type output struct {
 	io.WriteCloser
 	path    string
+	target  string // where path led when it was last opened
 	regular bool
 	// whole is set while the file is known to end with a complete line. A full disk leaves part of a line.
 	whole bool
 	stale atomic.Bool // if set, the next write reopens the log file, which may have been renamed
 }
 
+func rotated(path string) io.WriteCloser {
+	return &lumberjack.Logger{Filename: path, MaxSize: 100, MaxBackups: 10, Compress: true}
+}
+
+// reopen closes a regular file, and directs the next write to where the path leads now.
+func (o *output) reopen() error {
+	_ = o.Close() // nothing is buffered
+	if err := CheckRegular(o.path); err != nil {
+		return err
+	}
+	target, err := linkTarget(o.path)
+	if err != nil {
+		return err
+	}
+
+	switch {
+	case IsStream(o.path): // it has become a link to the process's own output
+		o.WriteCloser = &stream{path: target}
+	case target != o.target: // only then, because each lumberjack.Logger keeps a goroutine
+		o.WriteCloser, o.whole = rotated(target), false
+	}
+	o.target = target
+	return nil
+}
+
 func (o *output) Write(p []byte) (int, error) {
 	if o.stale.Swap(false) {
-		_ = o.Close() // nothing is buffered
+		if err := o.reopen(); err != nil {
+			o.stale.Store(true)
+			return 0, err
+		}
 	}
 	// lumberjack renames whatever it finds at the path if it cannot append to it, and when it rotates.
 	if o.regular {
-		if err := CheckRegular(o.path); err != nil {
+		if err := CheckRegular(o.target); err != nil {
 			return 0, err
 		}
 	}
 	if len(p) == 0 {
 		return o.WriteCloser.Write(p)
 	}
-	if o.regular && !o.whole && endsInsideLine(o.path) {
+	if o.regular && !o.whole && endsInsideLine(o.target) {
 		if _, err := o.WriteCloser.Write([]byte{'\n'}); err != nil {
 			return 0, err
 		}

@@ -88,7 +88,7 @@ func TestLineAfterAFullDiskStandsAlone(t *testing.T) {
 	file, err := os.Create(path)
 	require.NoError(t, err)
 	disk := &smallDisk{File: file}
-	out := &output{WriteCloser: disk, path: path, regular: true}
+	out := &output{WriteCloser: disk, path: path, target: path, regular: true}
 	for _, free := range []int{99, 2, 0, 99, 0, 99, 3} {
 		disk.free = free
 		out.Write([]byte("line\n"))

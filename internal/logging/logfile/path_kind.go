@@ -3,6 +3,7 @@ package logfile
 import (
 	"errors"
 	"os"
+	"path/filepath"
 )
 
 // IsStream reports whether a log at path is written without rotation: a named pipe, a device, or a link to the
@@ -21,6 +22,20 @@ func IsStream(path string) bool {
 func isLink(path string) bool {
 	info, err := os.Lstat(path)
 	return err == nil && info.Mode()&os.ModeSymlink != 0
+}
+
+// linkTarget returns the file to which a link leads, and creates it if it is missing. It returns any other path as it is.
+func linkTarget(path string) (string, error) {
+	if !isLink(path) {
+		return path, nil
+	}
+
+	file, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
+	if err != nil {
+		return "", err
+	}
+	defer file.Close()
+	return filepath.EvalSymlinks(path)
 }
 
 func isOwnOutput(file os.FileInfo) bool {

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 )
@@ -79,4 +80,66 @@ func TestLinkToOwnOutputIsNotRotated(t *testing.T) {
 	target, err := os.Readlink(link)
 	require.NoError(t, err)
 	require.Equal(t, out.Name(), target)
+}
+
+// fill makes a file so large that the next line rotates it.
+func fill(t *testing.T, path string) {
+	t.Helper()
+	require.NoError(t, os.WriteFile(path, nil, 0o600))
+	require.NoError(t, os.Truncate(path, 100<<20-2))
+}
+
+func TestTargetOfALinkIsRotated(t *testing.T) {
+	link, targets := filepath.Join(t.TempDir(), "link"), t.TempDir()
+	first, second, missing := filepath.Join(targets, "first"), filepath.Join(targets, "second"), filepath.Join(targets, "missing")
+	fill(t, first)
+	fill(t, second)
+	require.NoError(t, os.Symlink(first, link))
+	log, err := Open(link, slog.New(slog.DiscardHandler), nil)
+	require.NoError(t, err)
+	defer log.Close()
+
+	for _, target := range []string{first, second, missing} {
+		if target != first {
+			require.NoError(t, os.Remove(link))
+			require.NoError(t, os.Symlink(target, link))
+			ReopenAll()
+		}
+		require.NoError(t, log.WriteWait([]byte("line\n"), time.Minute))
+
+		require.True(t, isLink(link), target)
+		text, err := os.ReadFile(target)
+		require.NoError(t, err)
+		require.Equal(t, "line\n", string(text))
+	}
+
+	require.Eventually(t, func() bool { // the folder can be removed only after the compression
+		rotated, _ := filepath.Glob(filepath.Join(targets, "*-*"))
+		return len(rotated) == 2 && filepath.Ext(rotated[0]) == ".gz" && filepath.Ext(rotated[1]) == ".gz"
+	}, time.Minute, 20*time.Millisecond)
+}
+
+func TestLinkThatChangesToOwnOutputIsNotRotated(t *testing.T) {
+	dir := t.TempDir()
+	link, output := filepath.Join(dir, "link"), filepath.Join(dir, "output")
+	log, err := Open(link, slog.New(slog.DiscardHandler), nil)
+	require.NoError(t, err)
+	defer log.Close()
+
+	fill(t, output)
+	out, err := os.Open(output)
+	require.NoError(t, err)
+	defer out.Close()
+	usual := os.Stdout
+	os.Stdout = out
+	defer func() { os.Stdout = usual }()
+
+	require.NoError(t, os.Remove(link))
+	require.NoError(t, os.Symlink(output, link))
+	ReopenAll()
+	require.NoError(t, log.WriteWait([]byte("line\n"), time.Minute))
+
+	entries, err := os.ReadDir(dir)
+	require.NoError(t, err)
+	require.Len(t, entries, 2)
 }

@@ -131,6 +131,10 @@ func (l *Loader) loadChanges() error {
 	if err != nil {
 		return err
 	}
+	if err := l.files.checkRenewal(l.InUse().Pair.Leaf, renewed.Pair.Leaf); err != nil {
+		return err
+	}
+
 	l.texts = texts
 	l.inUse.Store(renewed)
 	return nil

@@ -24,15 +24,19 @@ func (l *Loader) UsableUntil(by Verifier) (time.Time, error) {
 	if err := l.Reload(); err != nil {
 		return time.Time{}, err
 	}
-	own := l.InUse()
+	return l.Verify(l.InUse(), by)
+}
+
+// Verify is like UsableUntil for credentials that the loader has returned. It reads no file.
+func (l *Loader) Verify(own *Credentials, by Verifier) (time.Time, error) {
 	shown, err := x509.ParseCertificates(slices.Concat(own.Pair.Certificate...))
 	if err != nil {
 		return time.Time{}, fmt.Errorf("%s: %w", l.files.Cert, err)
 	}
 
 	leaf := shown[0]
-	if time.Now().After(leaf.NotAfter) {
-		return leaf.NotAfter, fmt.Errorf("%s has expired: it lasted until %s", l.files.Cert, leaf.NotAfter.Format(time.RFC3339))
+	if err := l.files.checkExpiry(leaf); err != nil {
+		return leaf.NotAfter, err
 	}
 
 	if by == Nodes {
@@ -49,6 +53,25 @@ func (l *Loader) UsableUntil(by Verifier) (time.Time, error) {
 		return time.Time{}, fmt.Errorf("clients refuse %s: %w", l.files.Cert, err)
 	}
 	return earliestExpiry(shown), nil
+}
+
+// checkRenewal returns an error if a renewed certificate has expired, and the one in use lasts longer. It judges
+// neither the host nor the authority: peers may know other names, and trust other authorities, than this process.
+func (f Files) checkRenewal(inUse, renewed *x509.Certificate) error {
+	if renewed == nil { // with GODEBUG=x509keypairleaf=0
+		return nil
+	}
+	if renewed.NotAfter.Before(inUse.NotAfter) {
+		return f.checkExpiry(renewed)
+	}
+	return nil
+}
+
+func (f Files) checkExpiry(leaf *x509.Certificate) error {
+	if time.Now().After(leaf.NotAfter) {
+		return fmt.Errorf("%s has expired: it lasted until %s", f.Cert, leaf.NotAfter.Format(time.RFC3339))
+	}
+	return nil
 }
 
 // verifiedUntil returns the time until which the first of the shown certificates has a chain to the roots for each

@@ -143,8 +143,8 @@ func (j *Joiner) ownAddressHint() string {
 	if len(j.Config.Join) == 0 || j.book.UsesDNS() || slices.Contains(j.Config.Join, own) {
 		return ""
 	}
-	return fmt.Sprintf("; this node's address %s is not in --join, so it counts as a further node: "+
-		"if --join has it in another spelling, set --cluster-advertise to that, or set --bootstrap-expect to the number of nodes", own)
+	return "; this node's address is not in --join, so it counts as a further node: " +
+		"if --join has it in another spelling, set --cluster-advertise to that, or set --bootstrap-expect to the number of nodes"
 }
 
 // mayBeFirstNode reports whether this node's settings fit both a new single server and the first node of a cluster

@@ -62,7 +62,7 @@ func (j *Joiner) joinCluster(cluster string, members []helloMessage) (bool, erro
 func (j *Joiner) reportWaiting(phase string) {
 	// Log only changes, and rate-limit them too, because the errors of the other nodes may alternate.
 	if j.SetPhase(phase) {
-		j.Log.Log(j.Ctx, j.repeats.Level(slog.LevelInfo, phase), "not a member yet", "state", phase)
+		j.Log.Log(j.Ctx, j.repeats.Level(slog.LevelInfo, phase), "not a member yet", "state", phase, "address", j.Config.ClusterAdvertise)
 	}
 }
 

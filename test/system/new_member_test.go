@@ -77,8 +77,8 @@ func TestNodeSaysThatJoinLacksItsAddress(t *testing.T) {
 	listed.start()
 	misspelt.start()
 
-	awaitText(t, fileText(misspelt.dir+".log"), misspelt.cluster+" is not in --join")
-	require.Regexp(t, "--cluster-advertise.*--bootstrap-expect", fileText(misspelt.dir+".log")())
+	awaitText(t, fileText(misspelt.dir+".log"), "this node's address is not in --join")
+	require.Regexp(t, "--cluster-advertise.*--bootstrap-expect.*"+misspelt.cluster, fileText(misspelt.dir+".log")())
 	awaitText(t, fileText(listed.dir+".log"), "nodes are there")
 	require.NotContains(t, fileText(listed.dir+".log")(), "is not in --join")
 }

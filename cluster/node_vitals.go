@@ -12,26 +12,17 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/process/timing"
 )
 
-const (
-	// vitalsInterval is the interval at which a node measures itself.
-	vitalsInterval = time.Second
-	// certificateInterval is the interval at which a node reads and verifies its certificates for its status.
-	certificateInterval = 5 * time.Second
-)
+// vitalsInterval is the interval at which a node measures itself.
+const vitalsInterval = time.Second
 
 // WatchVitals measures this node for Status, and logs its warnings, until ctx ends. Call it once.
 //
 // responses counts the responses to clients since the start, and those that failed by the node's fault. certificates
 // returns the Unix time at which each certificate expires, by its use, and 0 for one that cannot be used.
 func (n *Node) WatchVitals(ctx context.Context, responses func() (all, failed uint64), certificates func() map[string]int64) {
-	var reading vitals.Reading
-	var certificatesRead time.Time
+	n.certificateEnds.Store(&certificates)
 	measure := func() {
-		if time.Since(certificatesRead) >= certificateInterval {
-			reading.Certificates = certificates()
-			certificatesRead = time.Now()
-		}
-		reading.FreeDisk = n.freeDisk()
+		reading := vitals.Reading{Certificates: certificates(), FreeDisk: n.freeDisk()}
 		reading.Responses, reading.Failures = responses()
 
 		n.watch.Own.SetVitals(n.core.Vitals.Report(time.Now(), reading, n.core.Config.Logger))
@@ -57,9 +48,22 @@ func (n *Node) freeDisk() *uint64 {
 // vitalsOf returns the latest measurements that this node has of a member, or nil.
 func (n *Node) vitalsOf(id string) *vitals.Report {
 	if id == n.core.ServerID() {
-		return n.watch.Own.Report().Vitals
+		return n.ownVitals()
 	}
 	return n.watch.Peer(id).Report.Vitals
+}
+
+// ownVitals returns this node's latest measurements, or nil. It reads the certificates again, because a connection may
+// have put a renewed one into use since.
+func (n *Node) ownVitals() *vitals.Report {
+	latest, ends := n.watch.Own.Report().Vitals, n.certificateEnds.Load()
+	if latest == nil || ends == nil {
+		return latest
+	}
+
+	current := *latest
+	current.Certificates = (*ends)()
+	return &current
 }
 
 // completeVitals adds the measurements that the leader's list of members lacks. This node knows its own, even if the

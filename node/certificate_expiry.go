@@ -1,6 +1,10 @@
 package node
 
 import (
+	"log/slog"
+	"sync"
+	"time"
+
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/dapple-catalogue/dapple/internal/security/certfiles"
@@ -10,12 +14,16 @@ import (
 // read their files, so that a renewed certificate counts at once.
 type certificateExpiry struct {
 	https, cluster *certfiles.Loader // nil if that port has no certificate
+	checkHost      func() error      // fails if the cluster's certificate in use is not for this node
+	log            *slog.Logger
 	desc           *prometheus.Desc
+
+	logged sync.Map // by use, the latest *certfiles.Credentials whose refusal was logged
 }
 
-func newCertificateExpiry(https, cluster *certfiles.Loader) *certificateExpiry {
+func newCertificateExpiry(https, cluster *certfiles.Loader, checkHost func() error, log *slog.Logger) *certificateExpiry {
 	return &certificateExpiry{
-		https: https, cluster: cluster,
+		https: https, cluster: cluster, checkHost: checkHost, log: log,
 		desc: prometheus.NewDesc("dapple_certificate_expiry_timestamp_seconds",
 			"Unix time when a certificate of this node or an authority in its chain expires, by use (https: for clients; cluster: between nodes). It is 0 if its files cannot be used, or peers would refuse it.",
 			[]string{"use"}, nil),
@@ -33,14 +41,33 @@ func (c *certificateExpiry) Collect(ch chan<- prometheus.Metric) {
 // ends reads the files, and returns the metric's values by use.
 func (c *certificateExpiry) ends() map[string]int64 {
 	ends := map[string]int64{}
-	add := func(use string, loader *certfiles.Loader, by certfiles.Verifier) {
-		if loader != nil {
-			end, _ := loader.UsableUntil(by) // the zero time, long before 1970, stands for the error
-			ends[use] = max(0, end.Unix())
+	if c.https != nil {
+		ends["https"] = c.end("https", c.https, certfiles.Clients)
+	}
+	if c.cluster != nil {
+		ends["cluster"] = c.end("cluster", c.cluster, certfiles.Nodes)
+	}
+	return ends
+}
+
+// end returns the metric's value for one use. It logs once for each certificate that peers refuse.
+func (c *certificateExpiry) end(use string, loader *certfiles.Loader, by certfiles.Verifier) int64 {
+	if err := loader.Reload(); err != nil {
+		return 0 // the loader has logged the error
+	}
+
+	own := loader.InUse()
+	end, err := loader.Verify(own, by)
+	if err == nil && by == certfiles.Nodes {
+		if err = c.checkHost(); err != nil {
+			end = time.Time{}
 		}
 	}
 
-	add("https", c.https, certfiles.Clients)
-	add("cluster", c.cluster, certfiles.Nodes)
-	return ends
+	if err != nil {
+		if previous, _ := c.logged.Swap(use, own); previous != own {
+			c.log.Error("peers will refuse the certificate in use", "use", use, "error", err)
+		}
+	}
+	return max(0, end.Unix()) // the zero time is long before 1970
 }

@@ -1,8 +1,10 @@
 package node
 
 import (
+	"errors"
 	"log/slog"
 	"os"
+	"strings"
 	"testing"
 	"time"
 
@@ -21,9 +23,13 @@ func loaderOf(t *testing.T, files testcert.Files) *certfiles.Loader {
 	return loader
 }
 
+func expiryOf(https, cluster *certfiles.Loader) *certificateExpiry {
+	return newCertificateExpiry(https, cluster, func() error { return nil }, slog.New(slog.DiscardHandler))
+}
+
 func TestCertificateExpiryOfEachUse(t *testing.T) {
 	https, cluster := testcert.Loopback(t), testcert.Loopback(t)
-	c := newCertificateExpiry(loaderOf(t, https), loaderOf(t, cluster))
+	c := expiryOf(loaderOf(t, https), loaderOf(t, cluster))
 	registry := prometheus.NewPedanticRegistry()
 	registry.MustRegister(c)
 	require.Equal(t, 2, testutil.CollectAndCount(c))
@@ -45,7 +51,7 @@ func TestCertificateExpiryOfEachUse(t *testing.T) {
 	require.NoError(t, os.WriteFile(https.Cert, []byte("no certificate"), 0o600))
 	require.Zero(t, byUse()["https"], "of a file that cannot be used")
 	require.NotZero(t, byUse()["cluster"])
-	require.Zero(t, testutil.CollectAndCount(newCertificateExpiry(nil, nil)), "of a node without certificates")
+	require.Zero(t, testutil.CollectAndCount(expiryOf(nil, nil)), "of a node without certificates")
 }
 
 func TestCertificateExpiryCoversChainAndUsages(t *testing.T) {
@@ -63,7 +69,18 @@ func TestCertificateExpiryCoversChainAndUsages(t *testing.T) {
 		"an unknown authority":      {testcert.NewAuthority(t).Intermediate(t, soon), 0, soon.Unix()},
 	} {
 		f := c.issuer.Issue(t, root, "localhost")
-		require.EqualValues(t, c.cluster, testutil.ToFloat64(newCertificateExpiry(nil, loaderOf(t, f))), name)
-		require.EqualValues(t, c.https, testutil.ToFloat64(newCertificateExpiry(loaderOf(t, f), nil)), name)
+		require.EqualValues(t, c.cluster, testutil.ToFloat64(expiryOf(nil, loaderOf(t, f))), name)
+		require.EqualValues(t, c.https, testutil.ToFloat64(expiryOf(loaderOf(t, f), nil)), name)
 	}
+}
+
+func TestCertificateForAnotherHostIsLoggedOnce(t *testing.T) {
+	var log strings.Builder
+	wrongHost := func() error { return errors.New("another host") }
+	c := newCertificateExpiry(nil, loaderOf(t, testcert.Loopback(t)), wrongHost, slog.New(slog.NewTextHandler(&log, nil)))
+
+	for range 2 {
+		require.Zero(t, testutil.ToFloat64(c))
+	}
+	require.Equal(t, 1, strings.Count(log.String(), "level=ERROR"))
 }

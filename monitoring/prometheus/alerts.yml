@@ -341,10 +341,10 @@ groups:
         expr: dapple_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         labels: {severity: warning}
         # The certificate or its authority has under 14 days left, or peers would refuse it. See
-        # docs/operate/security.md#use-certificates.
+        # docs/operate/security.md#renew-a-certificate.
         annotations:
           summary: The {{ $labels.use }} certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}, or cannot be used.
-          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/operate/security.md#use-certificates
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/operate/security.md#renew-a-certificate
 
       # A node without --backup-to lacks this metric. The query looks back two weeks, in case the setting was lost.
       # The second part finds a cluster that has had the setting for two days but has never made a backup.

@@ -291,7 +291,7 @@ tests:
           - exp_labels: {severity: warning, job: dapple, instance: a, use: cluster}
             exp_annotations:
               summary: "The cluster certificate of a expires in 1d 0h 0m 0s, or cannot be used."
-              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/operate/security.md#use-certificates
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/operate/security.md#renew-a-certificate
 
   - name: gaps in the archive
     interval: 1m

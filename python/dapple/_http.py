@@ -6,6 +6,7 @@ import errno
 import os
 import re
 import ssl
+import threading
 import urllib.request
 from base64 import b64encode
 from collections.abc import Callable, Mapping
@@ -25,6 +26,13 @@ NETWORK_ERRORS = (urllib3.exceptions.HTTPError, OSError)
 _new_tls_context: Callable[[], ssl.SSLContext] = create_urllib3_context  # untyped in urllib3 1.26
 _IDLE_CONNECTIONS = 32  # per host
 _LOOPBACK = re.compile(r"localhost|127(\.\d+){3}|::1")
+
+# OpenSSL holds global locks while it sets up a context. A child that is forked at that moment would wait for them
+# forever, so a fork waits for this lock.
+_tls_setup = threading.RLock()
+if hasattr(os, "register_at_fork"):  # Windows has no fork
+    os.register_at_fork(before=_tls_setup.acquire,
+                        after_in_parent=_tls_setup.release, after_in_child=_tls_setup.release)
 
 
 class PerProcess(Generic[T]):
@@ -72,12 +80,7 @@ class Connections:
         parts = urlsplit(origin)
         options: dict[str, Any] = {"maxsize": _IDLE_CONNECTIONS}
         if parts.scheme == "https":
-            options["ssl_context"] = context = _new_tls_context()
-            context.sslsocket_class = _TLSSocket
-            if self._ca:
-                context.load_verify_locations(self._ca)
-            if not self._ca or self._also_system_cas:
-                context.load_default_certs()
+            options["ssl_context"] = self._new_context()
         proxy = urllib.request.getproxies().get(parts.scheme)
         if not proxy or _is_direct(parts.hostname or "") or urllib.request.proxy_bypass(parts.netloc):
             return urllib3.PoolManager(**options)
@@ -86,10 +89,26 @@ class Connections:
             options["proxy_headers"] = {"Proxy-Authorization": "Basic " + b64encode(unquote(login).encode()).decode()}
         return urllib3.ProxyManager(proxy, **options)
 
+    def _new_context(self) -> ssl.SSLContext:
+        with _tls_setup:
+            context = _new_tls_context()
+            context.sslsocket_class = _TLSSocket
+            if self._ca:
+                context.load_verify_locations(self._ca)
+            if not self._ca or self._also_system_cas:
+                context.load_default_certs()
+        return context
+
     def close(self) -> None:
         """Close the idle connections of this process."""
         for pool in list(self._pools.get().values()):
             pool.clear()
+
+
+def check_authorities(file: str) -> None:
+    """Raise OSError unless a file has certificates of authorities."""
+    with _tls_setup:
+        ssl.create_default_context(cafile=file)
 
 
 def _is_direct(host: str) -> bool:

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import os
-import ssl
 from collections.abc import Iterable, Iterator, Mapping
 from functools import partial
 from itertools import islice
@@ -17,6 +16,7 @@ from ._download import Storages
 from ._encoding import api_path, from_json, without_none
 from ._feed import read_changes
 from ._file import DownloadedFile
+from ._http import check_authorities
 from ._login import ACCOUNT, Login, key_account, trim
 from ._lookup import find_sources, look_up
 from ._nodes import Nodes
@@ -56,7 +56,7 @@ class Client:
             raise ValueError("timeout must be above 0")
         if ca := ca or os.getenv("DAPPLE_CA") or None:
             try:
-                ssl.create_default_context(cafile=ca)
+                check_authorities(ca)
             except OSError as error:
                 raise ValueError(f"cannot read the CA certificates in {ca}: {error}") from error
         account, token = account or os.getenv("DAPPLE_ACCOUNT") or None, token and trim(token)

@@ -3,12 +3,14 @@
 import faulthandler
 import itertools
 import multiprocessing
+import os
 import pickle
+import shutil
 import signal
 import sys
 import threading
 import time
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import Future, ThreadPoolExecutor, wait
 from contextlib import contextmanager
 
 import pytest
@@ -122,6 +124,30 @@ def test_fork_while_threads_write(cluster, app, scope):
     assert [process.exitcode for process in children] == [0, 0, 0]
     assert set(outcomes.values()) == {"done"}
     assert add_dataset(pickle.loads(pickle.dumps(app)), scope, "pickled") == "done"
+
+
+@https
+def test_fork_waits_while_a_thread_loads_the_authorities(cluster, tmp_path):
+    pipe = tmp_path / "ca.pem"
+    shutil.copy(cluster.ca, pipe)
+    client = dapple.Client(cluster.urls[0], token="unused", ca=str(pipe))
+    pipe.unlink()
+    os.mkfifo(pipe)
+
+    def fork():
+        child = multiprocessing.get_context("fork").Process(target=int)
+        child.start()
+        child.join(PATIENCE)
+        return child.exitcode
+
+    with client, ThreadPoolExecutor(1) as pool:
+        pinged = pool.submit(client.request, "GET", "/ping")
+        with open(pipe, "w") as writer, open(cluster.ca) as authority:  # returns once OpenSSL has opened the pipe
+            forked = Future()
+            threading.Thread(target=lambda: forked.set_result(fork())).start()
+            assert not wait([forked], 1).done
+            writer.write(authority.read())
+        assert (forked.result(PATIENCE), pinged.result(PATIENCE).status) == (0, 200)
 
 
 @https

@@ -157,7 +157,7 @@ func (x *run) judge() {
 	now := x.snapshot()
 	var faults []string
 	for _, c := range x.last.changesTo(now) {
-		if !x.allows(c, x.first) {
+		if !x.allows(c, x.first) && !x.losesOwnCopy(c, x.last) {
 			faults = append(faults, "forbidden: "+c.String())
 		}
 	}

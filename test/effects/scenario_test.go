@@ -111,3 +111,10 @@ func (s *scenario) allows(c change, first snapshot) bool {
 	}
 	return found[3] == "" || c.after != `"AVAILABLE"` || s.open && found[2] == s.scratch
 }
+
+// losesOwnCopy reports whether the file that ann is uploading has become lost after a mover had made its own replica
+// available. The catalogue then cannot tell that replica from a real only copy. last is the snapshot before the change.
+func (s *scenario) losesOwnCopy(c change, last snapshot) bool {
+	wasAvailable := last["replica user.ann:uploading "+s.moverOf+".state"] == `"AVAILABLE"`
+	return wasAvailable && c.key == "did user.ann:uploading.availability"
+}

@@ -73,7 +73,7 @@ func objectOf(v kv.View, about account.About, objects []string) (account.Object,
 			state, known = command.ParseReplicaState(objects[2])
 		}
 		if !known {
-			return nil, command.Errorf(command.CodeInvalidObject, "'%.64s' is no state of replicas, such as UNAVAILABLE", objects[2])
+			return nil, command.Errorf(command.CodeInvalidObject, "'%.64s' is not a state of replicas, such as UNAVAILABLE", objects[2])
 		}
 		return newStates{replicasAt(element, []*command.ReplicaChange{{Scope: scope, Name: name, State: uint32(state)}})}, nil
 	case len(objects) > 1:

@@ -44,7 +44,7 @@ func (c Config) OpenSheets(ctx context.Context, name string, file *io.SectionRea
 	}
 	book, err := workbook.Open(ctx, file, file.Size())
 	if err != nil {
-		return nil, nil, fmt.Errorf("%s: this is no .xlsx workbook that can be read: %w; save the table as CSV", name, err)
+		return nil, nil, fmt.Errorf("%s: this is not a readable .xlsx workbook: %w; save the table as CSV", name, err)
 	}
 	var sources []Source
 	var skipped []string

@@ -92,7 +92,7 @@ func TestSheetsThatAreNotImportedAreNamed(t *testing.T) {
 	require.Contains(t, said, "in[Old]: the sheet is hidden")
 	require.Contains(t, said, "no sheet has a table")
 	_, said = previewBook(t, xlsx.Book{})
-	require.Contains(t, said, "no .xlsx workbook that can be read")
+	require.Contains(t, said, "not a readable .xlsx workbook")
 }
 
 func TestHasHeader(t *testing.T) {

@@ -171,7 +171,7 @@ func (c *copier) checkDestination(job *copyJob, to storage.Replica) error {
 	// second copy.
 	for _, source := range job.Sources {
 		if from, err := c.replicas.Find(source.PFNs); err == nil && storage.SameFile(from, to) {
-			return fmt.Errorf("%s and %s have the file at the same URL, so it would be no second copy: correct the protocols of one", source.RSE, job.RSE)
+			return fmt.Errorf("%s and %s have the file at the same URL, so it would not be a second copy: correct the protocols of one", source.RSE, job.RSE)
 		}
 	}
 	return nil

@@ -41,7 +41,7 @@ func (c *copier) inspectDestination(ctx context.Context, job *copyJob, to storag
 		return source, true, nil
 	}
 	if errors.Is(wrong, storage.ErrShared) {
-		return "", false, fmt.Errorf("the file at %s is the source itself, so it would be no second copy: correct the protocols of one RSE, or remove a hard link", job.RSE)
+		return "", false, fmt.Errorf("the file at %s is the source itself, so it would not be a second copy: correct the protocols of one RSE, or remove a hard link", job.RSE)
 	}
 	return "", false, c.checkReplaceable(ctx, job, to, info, wrong)
 }

@@ -111,7 +111,7 @@ func TestHardLinkIsNoSecondCopy(t *testing.T) {
 	require.NoError(t, os.Link(filepath.Join(one, "data", "f"), filepath.Join(two, "data", "f")))
 	s.want(file, "TWO")
 	require.EqualValues(t, 1, s.run().Failed)
-	require.Contains(t, s.failure(file, "TWO"), "no second copy")
+	require.Contains(t, s.failure(file, "TWO"), "not be a second copy")
 }
 
 // One storage has two addresses. A request that fails is no proof that they are two storages.

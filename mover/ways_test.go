@@ -44,7 +44,7 @@ func TestCopyOntoItself(t *testing.T) {
 		done := s.run()
 		require.EqualValues(t, 1, done.Failed)
 		require.Zero(t, done.Copied)
-		require.Contains(t, s.failure(file, two), "no second copy")
+		require.Contains(t, s.failure(file, two), "not be a second copy")
 		got, err := os.ReadFile(filepath.Join(folder, "data", kind))
 		require.NoError(t, err)
 		require.True(t, content == string(got))

@@ -133,7 +133,7 @@ func (r *webReplica) probeApart(ctx context.Context, from Replica) error {
 func checkApart(ctx context.Context, from Replica, to, beside string) error {
 	same, err := hasBeside(ctx, from, beside)
 	if same {
-		return fmt.Errorf("%s is the source itself, so it would be no second copy: correct the protocols of one RSE", to)
+		return fmt.Errorf("%s is the source itself, so it would not be a second copy: correct the protocols of one RSE", to)
 	}
 	if hasWebStatus(err) {
 		return nil

@@ -64,7 +64,7 @@ func (r *clusterRecoverCmd) Run(ctx context.Context, s *cli.Streams) error {
 	if errors.Is(err, recovery.ErrOthersRun) {
 		return fmt.Errorf("nothing was changed: %w\n"+
 			"If a majority of the nodes can run, start them: nothing is lost then.\n"+
-			"Otherwise stop that node first, or give --force if it is none of this cluster", err)
+			"Otherwise stop that node first, or give --force if it does not belong to this cluster", err)
 	}
 	if err != nil {
 		return withExitCode(err, r.DataDir)

@@ -47,7 +47,7 @@ func TestFolderOfAnotherScopeGetsFilesOnlyByName(t *testing.T) {
 func TestAddRefusesAFolderWithItsBackupInside(t *testing.T) {
 	l := newLaboratory(t, map[string]string{"a": "1", "sub/b": "2"})
 	l.prints("rse add INSIDE data/backup")
-	l.fails(cli.ExitConflict, "contains the RSE INSIDE, so a copy there would be no second copy", "add data lab:all")
+	l.fails(cli.ExitConflict, "contains the RSE INSIDE, so a copy there would not be a second copy", "add data lab:all")
 	require.Equal(t, "INSIDE\n", l.prints("rse list -o {{.rse}}"))
 	l.prints("add data/sub lab:all")
 }

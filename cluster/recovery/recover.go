@@ -82,7 +82,7 @@ func SurveyStopped(ctx context.Context, dir string, index, term uint64, members 
 		return r, err
 	}
 	if own.Cluster == "" || own.Unfinished != "" && own.Unfinished != Command {
-		return r, fmt.Errorf("%w: the node was no member of a cluster yet", halt.ErrFolderIncomplete)
+		return r, fmt.Errorf("%w: the node was not a member of a cluster yet", halt.ErrFolderIncomplete)
 	}
 	memory, err := nodefile.LoadMemory(dir, false)
 	// Treat a damaged file of acknowledged log positions as empty, because a recovery deletes that file anyway.

@@ -178,7 +178,7 @@ func (r *run) explainSkip(path string) (why string) {
 	case !found:
 		return ""
 	case p.Deterministic:
-		return fmt.Sprintf("it is the RSE %s; a copy there is no second copy of this folder's files", p.Name)
+		return fmt.Sprintf("it is the RSE %s; a copy there is not a second copy of this folder's files", p.Name)
 	}
 	return fmt.Sprintf("it is the RSE %s; this adds its files: dapple add %s %s",
 		p.Name, locations.Quote(folder), locations.Quote(r.dataset.Scope+":"+r.dataset.Name))

@@ -134,7 +134,7 @@ func (r *run) findRSE(ctx context.Context, name string, say func(string)) ([]loc
 func (r *run) checkNested() error {
 	for _, folder := range slices.Sorted(maps.Keys(r.nested)) {
 		if p := r.nested[folder]; p.Deterministic {
-			return cli.WithCode(cli.ExitConflict, fmt.Errorf("%s contains the RSE %s, so a copy there would be no second copy: "+
+			return cli.WithCode(cli.ExitConflict, fmt.Errorf("%s contains the RSE %s, so a copy there would not be a second copy: "+
 				"add the other subfolders one by one, or move %[3]s out of it and give %[2]s the new path with dapple rse protocol", r.folder, p.Name, folder))
 		}
 	}

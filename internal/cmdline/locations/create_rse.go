@@ -103,7 +103,7 @@ func Add(ctx context.Context, api *client.Client, name string, p client.Protocol
 }
 
 func refuseOverlap(location, rse string) error {
-	return newRefusal(newConflictError(), "%s overlaps with the RSE %s, so a copy there would be no second copy: choose a location outside it", location, rse)
+	return newRefusal(newConflictError(), "%s overlaps with the RSE %s, so a copy there would not be a second copy: choose a location outside it", location, rse)
 }
 
 // newConflictError returns an error that has the exit code of a conflict reported by a node.

@@ -52,7 +52,7 @@ func CheckShortAdler32(text string, bytes uint64) error {
 		return nil
 	}
 	if !CanBeAdler32(text, bytes) {
-		return fmt.Errorf("%q is too short for an Adler-32, and with leading zeros it is none of a file of %d bytes: write %d hexadecimal digits, or nothing",
+		return fmt.Errorf("%q is too short for an Adler-32, and with leading zeros it cannot be that of a file of %d bytes: write %d hexadecimal digits, or nothing",
 			text, bytes, Adler32Digits)
 	}
 	return nil

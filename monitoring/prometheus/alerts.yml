@@ -81,7 +81,7 @@ groups:
           runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/operate/members.md#how-many-nodes-may-fail
 
       - alert: DappleNoSpareNode
-        # Only the leader knows which voters can write. If they are no majority, DappleWritesRefused fires instead.
+        # Only the leader knows which voters can write. If they are not a majority, DappleWritesRefused fires instead.
         expr: |
           max by (job) (
             dapple_cluster_writing_voters < dapple_cluster_voters

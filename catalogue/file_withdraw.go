@@ -120,7 +120,7 @@ func keepCopies(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *did.DID) error {
 			hasContent = true
 		}
 		// A deletion that was leased and then stopped has left the end of its lease as the tombstone.
-		isMarked := was.Tombstone == did.Obsolete || was.Tombstone != 0 && was.Release.Cause == command.DeletedByTombstone
+		isMarked := was.Tombstone == did.Obsolete || (was.Tombstone != 0 && was.Release.Cause == command.DeletedByTombstone)
 		if !isMarked || !was.IsPresent() {
 			continue
 		}

@@ -81,7 +81,7 @@ func FuzzCells(f *testing.F) {
 		}
 		if adler32, md5, err := listing.ParseChecksum("", text); err == nil && !listing.IsUnknown(text) {
 			adler32 = listing.FullAdler32(adler32)
-			require.True(t, len(adler32) == listing.Adler32Digits && md5 == "" || adler32 == "" && len(md5) == listing.MD5Digits)
+			require.True(t, (len(adler32) == listing.Adler32Digits && md5 == "") || (adler32 == "" && len(md5) == listing.MD5Digits))
 			require.True(t, strings.HasSuffix(text, strings.TrimLeft(adler32+md5, "0")))
 			if kind, _, named := strings.Cut(text, ":"); named {
 				require.Equal(t, strings.EqualFold(kind, "md5"), md5 != "", "it is taken for the other kind")

@@ -92,7 +92,11 @@ func (r *importRun) warnOfIncomparable(i *item) {
 // isMisspeltNumber reports whether a text is a number with a comma, a typographic minus or separators of thousands.
 func isMisspeltNumber(text string) bool {
 	plain := strings.ReplaceAll(text, "−", "-")
-	return printedNumber.MatchString(plain) || strings.ContainsAny(text, ",−") && listing.HasText(text) && number.MatchString(plain)
+	if printedNumber.MatchString(plain) {
+		return true
+	}
+
+	return strings.ContainsAny(text, ",−") && listing.HasText(text) && number.MatchString(plain)
 }
 
 // apiTime parses a time and formats it for the API.

@@ -157,5 +157,6 @@ func checkCell(cell workbook.Cell, about string) error {
 // most 6 significant digits. So a number with more significant digits is unchanged. The number 1 is accepted too,
 // because 00000001 is the checksum of an empty file.
 func isExactChecksum(number string) bool {
-	return len(number) <= listing.Adler32Digits && len(strings.Trim(number, "0")) > listing.Adler32Digits-len("e0") || strings.TrimLeft(number, "0") == "1"
+	isUnchanged := len(number) <= listing.Adler32Digits && len(strings.Trim(number, "0")) > listing.Adler32Digits-len("e0")
+	return isUnchanged || strings.TrimLeft(number, "0") == "1"
 }

@@ -125,9 +125,13 @@ func authorizeRestore(v kv.View, name string, element *rse.RSE) error {
 // restore uses quota only when it is done, so several requests that were each accepted can together exceed the quota.
 func (l *trashLease) checkRestore(e *trash.Entry) error {
 	p, err := planRestore(l.tx, l.now, e)
-	if err != nil || l.guard == nil || p.snapshot == nil || p.isPaidByRule() || p.isManaged() {
+	if err != nil {
 		return err
 	}
+	if l.guard == nil || p.snapshot == nil || p.isPaidByRule() || p.isManaged() {
+		return nil
+	}
+
 	witness, err := custody.WitnessNumbered(l.tx, p.snapshot.DID.Replicas[0].Registrant, p.element)
 	if err == nil && l.restoring == nil {
 		l.restoring, err = trash.RestoringBytes(l.tx, e.RSE, l.now)

@@ -117,13 +117,16 @@ func (f *trashFilter) acceptsEntry(v kv.View, e *trash.Entry) (bool, error) {
 	if _, named := slices.BinarySearch(f.ids, e.ID); f.ids != nil && !named || f.deleter != nil && e.Release.Account != f.deleter.ID {
 		return false, nil
 	}
-	if e.Deleted < f.since || f.scopeID != 0 && (e.File.Scope != f.scopeID || !strings.HasPrefix(e.File.Name, f.prefix)) {
+	if e.Deleted < f.since {
+		return false, nil
+	}
+	if f.scopeID != 0 && (e.File.Scope != f.scopeID || !strings.HasPrefix(e.File.Name, f.prefix)) {
 		return false, nil
 	}
 	if f.rule != "" && !strings.HasPrefix(e.RuleID(), f.rule) {
 		return false, nil
 	}
-	if f.rses[e.RSE] == nil || f.withdrawn && !e.IsWithdrawn() {
+	if f.rses[e.RSE] == nil || (f.withdrawn && !e.IsWithdrawn()) {
 		return false, nil
 	}
 	if f.whole[e.RSE] && (!f.onlyInUse[e.RSE] || e.MayLieAtPath()) {

@@ -50,7 +50,7 @@ func listCommands(t *testing.T) (commands []string) {
 
 func isNamedBy(command, name string) bool {
 	group, isGroup := strings.CutSuffix(name, "*")
-	return command == name || isGroup && strings.HasPrefix(command, group)
+	return command == name || (isGroup && strings.HasPrefix(command, group))
 }
 
 func TestEveryCommandIsClassified(t *testing.T) {

@@ -44,7 +44,7 @@ func killAtEachWrite(t *testing.T, table []row, in setting) {
 			t.Parallel()
 			var writes []string
 			t.Run("complete", func(t *testing.T) { writes = r.runToEnd(newSite(t, in)) })
-			if r.onlyCompletes || r.isExtra && !*allFlag {
+			if r.onlyCompletes || (r.isExtra && !*allFlag) {
 				return
 			}
 

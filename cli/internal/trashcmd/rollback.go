@@ -179,7 +179,8 @@ func rollBack(ctx context.Context, plan *removal.Plan, r *localcopies.Restore, e
 	if unfinished != nil {
 		fmt.Fprintln(r.Err, "the present content is not back:", unfinished)
 	}
-	if unfinished != nil || err != nil && len(r.Accepted) > 0 {
+	failedMidway := err != nil && len(r.Accepted) > 0
+	if unfinished != nil || failedMidway {
 		fmt.Fprintln(r.Err, advice)
 	}
 	return cmp.Or(failure, err, unfinished)

@@ -48,7 +48,10 @@ func IsHexadecimal(text string) bool { return hexadecimal.MatchString(text) }
 // CheckShortAdler32 checks an Adler-32 with fewer than 8 digits, which may really be a decimal
 // number or a word. It returns an error if no file of this size can have that checksum.
 func CheckShortAdler32(text string, bytes uint64) error {
-	if !hexadecimal.MatchString(text) || len(text) >= Adler32Digits || len(text) > Adler32Digits/2 && strings.Trim(text, "0123456789") != "" {
+	if !hexadecimal.MatchString(text) || len(text) >= Adler32Digits {
+		return nil
+	}
+	if len(text) > Adler32Digits/2 && strings.Trim(text, "0123456789") != "" {
 		return nil
 	}
 	if !CanBeAdler32(text, bytes) {

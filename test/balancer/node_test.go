@@ -35,7 +35,7 @@ func startNodes(t *testing.T, certificates []testcert.Files, flags ...string) cl
 	require.NoError(t, err)
 	nodes, err := testnode.NewCluster(binary, t.TempDir(), len(certificates), append(flags, "--trusted-proxy", "127.0.0.1")...)
 	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, nodes.Close()) })
+	nodes.CloseAfter(t)
 
 	c := cluster{nodes, certificates[0].CA, trusting(t, certificates[0])}
 	for i, m := range c.Members {

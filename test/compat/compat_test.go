@@ -96,7 +96,7 @@ func TestOpensDataOfReleases(t *testing.T) {
 				clock := clockAt(written.Add(time.Minute))
 				c, err := startWith(t.Context(), program, []string{clock}, dir, cluster.nodes, "--expiry-interval", "100ms")
 				require.NoError(t, err)
-				t.Cleanup(c.Kill)
+				c.nodes.CloseAfter(t)
 				root := newClient(c.URLs[0])
 				root.token, err = root.logIn(t.Context(), asRoot)
 				require.NoError(t, err)

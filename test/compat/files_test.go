@@ -23,7 +23,7 @@ func TestUsesFilesOfRelease(t *testing.T) {
 	require.FileExists(t, filepath.Join(dir, "n1", "raft.journal"), "the nodes were killed with a journal in use")
 	c, err := Start(t.Context(), program, dir, 3)
 	require.NoError(t, err)
-	t.Cleanup(c.Kill)
+	c.nodes.CloseAfter(t)
 	p, err := newPlayer(t.Context(), c.URLs[0], program, t.TempDir())
 	require.NoError(t, err)
 	p.node.token = p.tokens["root"]

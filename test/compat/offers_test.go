@@ -69,7 +69,7 @@ func TestReleasedInterfacesRemain(t *testing.T) {
 	dir := t.TempDir()
 	c, err := Start(t.Context(), program, dir, 3)
 	require.NoError(t, err)
-	t.Cleanup(c.Kill)
+	c.nodes.CloseAfter(t)
 	_, err = c.fill(t.Context(), program) // some metrics appear with their first event
 	require.NoError(t, err)
 	offers, err := Offers(t.Context(), program, "../..", c.URLs[0])

@@ -56,7 +56,7 @@ func TestGoProgramsOfReleases(t *testing.T) {
 
 			c, err := Start(t.Context(), program, dir, 1)
 			require.NoError(t, err)
-			t.Cleanup(c.Kill)
+			c.nodes.CloseAfter(t)
 			_, err = output(exec.CommandContext(t.Context(), filepath.Join(dir, "program"), c.URLs[0], rootUser, rootPassword))
 			require.NoError(t, err)
 		})

@@ -58,7 +58,7 @@ func TestUpgradeListsWhatStartsToAct(t *testing.T) {
 
 			c, err := Start(t.Context(), program, dir, 1)
 			require.NoError(t, err)
-			t.Cleanup(c.Kill)
+			c.nodes.CloseAfter(t)
 			_, err = check()
 			require.ErrorContains(t, err, "in use")
 			var ahead string

@@ -57,12 +57,7 @@ func newSite(t *testing.T, size int, flags ...string) *site {
 	s := &site{t: t, program: path, home: t.TempDir()}
 	s.Cluster, err = testnode.NewCluster(path, t.TempDir(), size, flags...)
 	require.NoError(t, err)
-	t.Cleanup(func() {
-		require.NoError(t, s.Close())
-		if t.Failed() {
-			t.Log(testnode.Tail(s.Members[0].Log()))
-		}
-	})
+	s.CloseAfter(t)
 	return s
 }
 

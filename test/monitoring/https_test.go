@@ -33,7 +33,7 @@ func startHTTPSNode(t *testing.T) (address, ca string) {
 
 	nodes, err := testnode.NewCluster(binary, t.TempDir(), 1)
 	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, nodes.Close()) })
+	nodes.CloseAfter(t)
 	web := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: files.Pool(t)}}}
 	nodes.Members[0].ServeHTTPS(files.Cert, files.Key, web)
 

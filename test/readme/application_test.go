@@ -122,7 +122,7 @@ func startProcesses(t *testing.T) *processCluster {
 	require.NoError(t, err)
 	nodes, err := testnode.NewCluster(program, t.TempDir(), 3, "--token-lifetime", "5s")
 	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, nodes.Close()) })
+	nodes.CloseAfter(t)
 	c := &processCluster{Cluster: nodes, t: t, program: program, urls: nodes.URLs()}
 	c.start()
 	return c

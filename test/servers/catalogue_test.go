@@ -69,7 +69,7 @@ func startCatalogue(t *testing.T, flags ...string) *catalogue {
 	t.Helper()
 	nodes, err := testnode.NewCluster(os.Getenv(programVariable), t.TempDir(), 1, append(flags, "--name-schema", "icecube", "--min-free-disk", "0", "--stop-delay", "0")...)
 	require.NoError(t, err)
-	t.Cleanup(func() { require.NoError(t, nodes.Close()) })
+	nodes.CloseAfter(t)
 	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 	require.NoError(t, nodes.Start(ctx))

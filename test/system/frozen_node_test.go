@@ -20,7 +20,7 @@ func BenchmarkCommandBesideAFrozenNode(b *testing.B) {
 	require.NoError(b, err)
 	nodes, err := testnode.NewCluster(binary, b.TempDir(), 3)
 	require.NoError(b, err)
-	b.Cleanup(func() { nodes.Kill(); require.NoError(b, nodes.Close()) })
+	nodes.CloseAfter(b)
 	require.NoError(b, nodes.Start(b.Context()))
 	home := b.TempDir()
 	run := func(b *testing.B, args ...string) {

@@ -100,7 +100,12 @@ func newClusterEvenIfShort(t *testing.T, n int, extra ...string) *cluster {
 	for _, m := range nodes.Members {
 		p := &process{t: t, name: m.Name, dir: m.Dir, http: m.HTTP, cluster: m.Cluster, join: m.Join, extra: extra}
 		c.nodes = append(c.nodes, p)
-		t.Cleanup(p.kill)
+		t.Cleanup(func() {
+			if p.exited == nil && t.Failed() { // kill shows only the log of a node that still runs
+				p.tail()
+			}
+			p.kill()
+		})
 	}
 	return c
 }

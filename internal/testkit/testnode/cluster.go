@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"testing"
 
 	"github.com/dapple-catalogue/dapple/internal/testkit/environ"
 	"github.com/dapple-catalogue/dapple/internal/testkit/ports"
@@ -163,4 +164,19 @@ func (c *Cluster) Close() (err error) {
 	}
 	c.reserved = nil
 	return err
+}
+
+// CloseAfter closes the cluster when a test ends. If the test has failed, it prints the end of each node's log.
+func (c *Cluster) CloseAfter(t testing.TB) {
+	t.Cleanup(func() {
+		if err := c.Close(); err != nil {
+			t.Error(err)
+		}
+
+		if t.Failed() {
+			for _, m := range c.Members {
+				t.Logf("%s:\n%s", m.Name, Tail(m.Log()))
+			}
+		}
+	})
 }

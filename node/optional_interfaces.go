@@ -6,9 +6,11 @@ import (
 )
 
 // The cluster and the API look for these interfaces at run time. If a type lost one of their methods,
-// the checks of history, stalls and clocks would stop without an error.
+// the checks of history, stalls, clocks and fresh reads would stop without an error.
 var (
 	_ cluster.Historian   = machine{}
 	_ state.StallDetector = (*cluster.Node)(nil)
 	_ state.Clock         = (*cluster.Node)(nil)
+	_ state.Member        = (*cluster.Node)(nil)
+	_ state.SingleServer  = (*cluster.Node)(nil)
 )

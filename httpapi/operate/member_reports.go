@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/cluster"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/internal/traffic"
 	"github.com/dapple-catalogue/dapple/internal/diagnosis"
@@ -15,6 +16,8 @@ import (
 type reportCollector interface {
 	CollectReports(ctx context.Context, topic diagnosis.Topic, wait time.Duration) []diagnosis.Report
 }
+
+var _ reportCollector = (*cluster.Node)(nil)
 
 func (o *Operator) reportRoutes() []edge.Route {
 	// Operators need both most when no leader responds.

@@ -120,7 +120,11 @@ func (l *folderListing) visitFile(entry fs.DirEntry, as File) error {
 	if err != nil {
 		return err
 	}
+
 	as.Modified = info.ModTime()
+	if isPart(entry.Name()) { // a running copy may already have the modification time of its source
+		as.Modified = lastChange(info)
+	}
 	return l.visit(as)
 }
 

@@ -7,6 +7,7 @@ import (
 	"runtime"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 )
@@ -32,4 +33,20 @@ func TestListFolderSkipsLostAndFound(t *testing.T) {
 	require.NoError(t, os.Mkdir(filepath.Join(root, "private"), 0))
 	_, err = list()
 	require.ErrorIs(t, err, fs.ErrPermission)
+}
+
+// A mover gives its temporary file the time of the source before it syncs and renames it. A storage check must not take
+// that file for an old leftover.
+func TestTemporaryFileIsAsOldAsItsLastChange(t *testing.T) {
+	root, lastYear := t.TempDir(), time.Now().AddDate(-1, 0, 0)
+	part := partName()
+	for _, name := range []string{part, "file"} {
+		require.NoError(t, os.WriteFile(filepath.Join(root, name), nil, 0o644))
+		require.NoError(t, os.Chtimes(filepath.Join(root, name), lastYear, lastYear))
+	}
+
+	modified := map[string]time.Time{}
+	require.NoError(t, listFolder(root)(t.Context(), func(f File) error { modified[f.Path] = f.Modified; return nil }))
+	require.WithinDuration(t, time.Now(), modified[part], time.Hour)
+	require.WithinDuration(t, lastYear, modified["file"], time.Hour)
 }

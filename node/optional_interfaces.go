@@ -1,6 +1,8 @@
 package node
 
 import (
+	"time"
+
 	"github.com/dapple-catalogue/dapple/cluster"
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 )
@@ -13,4 +15,6 @@ var (
 	_ state.Clock         = (*cluster.Node)(nil)
 	_ state.Member        = (*cluster.Node)(nil)
 	_ state.SingleServer  = (*cluster.Node)(nil)
+
+	_ interface{ LogTime() time.Time } = machine{}
 )

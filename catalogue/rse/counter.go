@@ -66,24 +66,43 @@ func AppendCounters(b []byte, c *Counters) []byte {
 
 // ParseCounters decodes b, the stored file and byte counts of the RSE whose numeric id is rse.
 func ParseCounters(rse uint32, b []byte) (*Counters, error) {
+	c, err := decodeCounters(rse, b)
+	if err != nil {
+		return nil, err
+	}
+	return &c, nil
+}
+
+func decodeCounters(rse uint32, b []byte) (Counters, error) {
 	r := kv.NewRecordReader(b, counterFormat)
-	c := &Counters{Updated: r.Varint()}
+	c := Counters{Updated: r.Varint()}
 	for i := range c.States {
 		c.States[i] = Tally{Files: r.Uvarint(), Bytes: r.Uvarint()}
 	}
+
 	if err := r.Done(); err != nil {
-		return nil, fmt.Errorf("counters of RSE %d: %w", rse, err)
+		return Counters{}, fmt.Errorf("counters of RSE %d: %w", rse, err)
 	}
 	return c, nil
 }
 
 // GetCounters returns the counters of an RSE. They are zero if it has never held a file.
 func GetCounters(v kv.View, rse uint32) (*Counters, error) {
+	c, err := loadCounters(v, rse)
+	return &c, err
+}
+
+// loadCounters is GetCounters without an allocation, for the commands that change replicas.
+func loadCounters(v kv.View, rse uint32) (Counters, error) {
 	b, found, err := v.Get(kv.IDKey(kv.TableRSECounter, rse))
-	if err != nil || !found {
-		return &Counters{}, err
+	if err != nil {
+		return Counters{}, err
 	}
-	return ParseCounters(rse, b)
+	if !found {
+		return Counters{}, nil
+	}
+
+	return decodeCounters(rse, b)
 }
 
 // NumberedCounters pairs an RSE's numeric id with its counters of files and bytes.
@@ -166,7 +185,7 @@ func (c *CounterChanges) Move(rse uint32, from, to command.ReplicaState, bytes u
 func AdjustCounters(tx changes.Tx, at kv.Stamp, changes *CounterChanges) error {
 	for i := range changes.rses {
 		change := &changes.rses[i]
-		c, err := GetCounters(tx, change.rse)
+		c, err := loadCounters(tx, change.rse)
 		if err != nil {
 			return err
 		}
@@ -175,14 +194,14 @@ func AdjustCounters(tx changes.Tx, at kv.Stamp, changes *CounterChanges) error {
 		}
 		for s, d := range change.states {
 			t := &c.States[s]
-			if d.files < 0 && uint64(-d.files) > t.Files || d.bytes < 0 && uint64(-d.bytes) > t.Bytes {
+			if (d.files < 0 && uint64(-d.files) > t.Files) || (d.bytes < 0 && uint64(-d.bytes) > t.Bytes) {
 				return fmt.Errorf("%w: counters of RSE %d fall below zero", kv.ErrRecord, change.rse)
 			}
 			t.Files += uint64(d.files)
 			t.Bytes += uint64(d.bytes)
 		}
 		c.Updated = at.Time
-		tx.Put(kv.IDKey(kv.TableRSECounter, change.rse), AppendCounters(make([]byte, 0, 64), c))
+		tx.Put(kv.IDKey(kv.TableRSECounter, change.rse), AppendCounters(make([]byte, 0, 64), &c))
 	}
 	if err := changes.index.Write(tx); err != nil {
 		return err

@@ -207,7 +207,11 @@ func (r *RSE) Attribute(key string) (string, bool) {
 // TombstoneDelay returns the value of the RSE's tombstone delay attribute: the number of seconds for which
 // an unlocked replica is kept. It returns 0 if the attribute is missing or invalid.
 func (r *RSE) TombstoneDelay() int64 {
-	text, _ := r.Attribute(attributeTombstoneDelay)
+	text, isSet := r.Attribute(attributeTombstoneDelay)
+	if !isSet {
+		return 0
+	}
+
 	seconds, err := strconv.ParseInt(text, 10, 40)
 	if err != nil {
 		return 0

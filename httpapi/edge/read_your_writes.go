@@ -20,12 +20,15 @@ func (req *Request) setSession(index uint64) {
 	if !formed {
 		return
 	}
-	// Build the cookie by hand for speed: http.SetCookie would validate and quote each part on every write request.
-	cookie := SessionCookie + "=" + hex.EncodeToString(id[:]) + ":" + strconv.FormatUint(index, 10) + "; Path=/; HttpOnly"
+
+	attributes := "; Path=/; HttpOnly; SameSite=Lax"
 	if req.Secure() {
-		cookie += "; Secure"
+		attributes = "; Path=/; HttpOnly; Secure; SameSite=Lax"
 	}
-	req.Tell("Set-Cookie", cookie+"; SameSite=Lax") // replaces the cookie of an earlier command of this request
+
+	// Build the cookie by hand for speed: http.SetCookie would validate and quote each part on every write request.
+	cookie := SessionCookie + "=" + hex.EncodeToString(id[:]) + ":" + strconv.FormatUint(index, 10) + attributes
+	req.Tell("Set-Cookie", cookie) // replaces the cookie of an earlier command of this request
 }
 
 // SessionIndex returns the Raft log index of the client's last write: the highest index in the request's session

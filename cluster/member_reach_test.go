@@ -16,44 +16,48 @@ import (
 // alone waits. A member that comes back is used again.
 func TestLostQuorumIsReportedQuickly(t *testing.T) {
 	t.Parallel()
-	f := newFleet(t, "a", "b", "c")
-	f.startAll()
-	f.voters(3)
-	for _, name := range []string{f.leader(), f.followers()[0]} {
-		cut := f.nodes[name]
-		f.net.Isolate(name)
-		began := time.Now()
-		_, err := cut.Propose(deadline(t), command.TypeAddScope, "root", []byte("lost"))
-		require.Less(t, time.Since(began), cut.core.Config.ProposeTimeout/2, "it has waited for a leader")
-		require.Contains(t, []command.Code{command.CodeNoLeader, command.CodeUnknownOutcome}, command.CodeOf(err), "%v", err)
+	simulate(t, func(t *testing.T) {
+		f := newFleet(t, "a", "b", "c")
+		f.wide = &wideNetwork{roundTrip: time.Millisecond}
+		f.tweak = func(c *Config) { c.Hook = rejectingInMemory{&rejecting{Network: f.net}, f.wide} }
+		f.startAll()
+		f.voters(3)
+		for _, name := range []string{f.leader(), f.followers()[0]} {
+			cut := f.nodes[name]
+			f.net.Isolate(name)
+			began := time.Now()
+			_, err := cut.Propose(deadline(t), command.TypeAddScope, "root", []byte("lost"))
+			require.Less(t, time.Since(began), cut.core.Config.ProposeTimeout/2, "it has waited for a leader")
+			require.Contains(t, []command.Code{command.CodeNoLeader, command.CodeUnknownOutcome}, command.CodeOf(err), "%v", err)
 
-		began = time.Now()
-		_, err = cut.Propose(deadline(t), command.TypeAddScope, "root", []byte("never sent"))
-		require.Equal(t, command.CodeNoLeader, command.CodeOf(err), "%v", err)
-		_, readErr := cut.ReadIndex(deadline(t))
-		require.Equal(t, command.CodeNoLeader, command.CodeOf(readErr), "%v", readErr)
-		readyErr := cut.Ready(deadline(t))
-		require.Equal(t, command.CodeNoLeader, command.CodeOf(readyErr), "%v", readyErr)
-		require.Less(t, time.Since(began), time.Second)
-		for _, told := range []error{err, readErr, readyErr} {
-			require.ErrorContains(t, told, "no leader: 1 of 3 voters reachable (")
-			require.ErrorContains(t, told, "; retry when a majority is back")
-		}
-		for _, m := range cut.Status(t.Context()).Members {
-			require.Equal(t, m.Name == name, m.Reachable, m.Name)
-			require.Equal(t, m.Name != name, !m.UnreachableSince.IsZero(), m.Name)
-			if m.Name != name {
-				require.ErrorContains(t, err, m.Name)
-				require.WithinDuration(t, began, m.UnreachableSince, 10*time.Second)
+			began = time.Now()
+			_, err = cut.Propose(deadline(t), command.TypeAddScope, "root", []byte("never sent"))
+			require.Equal(t, command.CodeNoLeader, command.CodeOf(err), "%v", err)
+			_, readErr := cut.ReadIndex(deadline(t))
+			require.Equal(t, command.CodeNoLeader, command.CodeOf(readErr), "%v", readErr)
+			readyErr := cut.Ready(deadline(t))
+			require.Equal(t, command.CodeNoLeader, command.CodeOf(readyErr), "%v", readyErr)
+			require.Less(t, time.Since(began), time.Second)
+			for _, told := range []error{err, readErr, readyErr} {
+				require.ErrorContains(t, told, "no leader: 1 of 3 voters reachable (")
+				require.ErrorContains(t, told, "; retry when a majority is back")
 			}
-		}
-		require.EqualValues(t, 1, cut.watch.ReachableVoters())
+			for _, m := range cut.Status(t.Context()).Members {
+				require.Equal(t, m.Name == name, m.Reachable, m.Name)
+				require.Equal(t, m.Name != name, !m.UnreachableSince.IsZero(), m.Name)
+				if m.Name != name {
+					require.ErrorContains(t, err, m.Name)
+					require.WithinDuration(t, began, m.UnreachableSince, 10*time.Second)
+				}
+			}
+			require.EqualValues(t, 1, cut.watch.ReachableVoters())
 
-		f.net.Rejoin(name)
-		f.ready(name)
-		f.add(name, "x")
-		require.Zero(t, cut.machine.counter("never sent"))
-	}
+			f.net.Rejoin(name)
+			f.ready(name)
+			f.add(name, "x")
+			require.Zero(t, cut.machine.counter("never sent"))
+		}
+	})
 }
 
 // The reads that wait when the quorum is lost fail too, without waiting for their deadline.
@@ -158,18 +162,21 @@ func TestLastVoterIsNotCutOff(t *testing.T) {
 // its disk hangs.
 func TestHandOverIsBounded(t *testing.T) {
 	t.Parallel()
-	f := newFleet(t, "a", "b", "c")
-	disks := map[string]*slowDisk{"a": {}, "b": {}, "c": {}}
-	f.tweak = func(c *Config) { c.RefuseAppend = disks[c.NodeID].write }
-	f.startAll()
-	f.voters(3)
-	leader := f.nodes[f.leader()]
-	defer disks[leader.core.Config.NodeID].hang()()
-	_, err := proposeFor(leader, 200*time.Millisecond, "x")
-	require.Equal(t, command.CodeUnknownOutcome, command.CodeOf(err), "%v", err)
-	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
-	defer cancel()
-	began := time.Now()
-	leader.HandOver(ctx)
-	require.Less(t, time.Since(began), time.Second)
+	simulate(t, func(t *testing.T) {
+		f := newFleet(t, "a", "b", "c")
+		f.wide = &wideNetwork{roundTrip: time.Millisecond}
+		disks := map[string]*slowDisk{"a": {}, "b": {}, "c": {}}
+		f.tweak = func(c *Config) { c.RefuseAppend = disks[c.NodeID].write }
+		f.startAll()
+		f.voters(3)
+		leader := f.nodes[f.leader()]
+		defer disks[leader.core.Config.NodeID].hang()()
+		_, err := proposeFor(leader, 200*time.Millisecond, "x")
+		require.Equal(t, command.CodeUnknownOutcome, command.CodeOf(err), "%v", err)
+		ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
+		defer cancel()
+		began := time.Now()
+		leader.HandOver(ctx)
+		require.Less(t, time.Since(began), time.Second)
+	})
 }

@@ -11,6 +11,19 @@ from storage import Storage
 from dapple.fs import DappleFileSystem
 
 
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtest_makereport(item):
+    """Add the end of each node's log to the report of a failed test."""
+    report = (yield).get_result()
+    cluster = getattr(item, "funcargs", {}).get("cluster")
+    if not report.failed or cluster is None:
+        return
+
+    for log in sorted(cluster.folder.glob("n?.log")):
+        lines = log.read_text(errors="replace").splitlines()
+        report.sections.append((log.name, "\n".join(lines[-50:])))
+
+
 @pytest.fixture(scope="session", autouse=True)
 def clean_environment(tmp_path_factory):
     with pytest.MonkeyPatch.context() as patch:

@@ -74,8 +74,8 @@ func playSeeds(t *testing.T, start *template, runs int, script func(*run)) map[s
 			if *shrinkFlag {
 				r = shrink(t, start, script, r)
 			}
-			t.Errorf("seed %d FAILED %s: %s\nagain: %s -run %s -args -runs 1 -seed %d -shrink\n%s",
-				seed, r.failure.check, r.failure.text, testCommand(), t.Name(), seed, strings.Join(r.history, "\n"))
+			t.Errorf("seed %d FAILED %s: %s\nagain: %s -run %s -args -runs 1 -seed %d -shrink\n%s\nthe node's log:\n%s",
+				seed, r.failure.check, r.failure.text, testCommand(), t.Name(), seed, strings.Join(r.history, "\n"), &r.server.log)
 		case runs == 1:
 			t.Log("\n" + strings.Join(r.history, "\n"))
 		}

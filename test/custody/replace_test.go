@@ -58,8 +58,8 @@ func TestReplacements(t *testing.T) {
 		r := playPipeline(t, start, seed)
 		replaced += r.counts["replaced"]
 		if r.failure != nil {
-			t.Errorf("seed %d FAILED %s: %s\nagain: %s -run TestReplacements -args -runs 1 -seed %d\n%s",
-				seed, r.failure.check, r.failure.text, testCommand(), seed, strings.Join(r.history, "\n"))
+			t.Errorf("seed %d FAILED %s: %s\nagain: %s -run TestReplacements -args -runs 1 -seed %d\n%s\nthe node's log:\n%s",
+				seed, r.failure.check, r.failure.text, testCommand(), seed, strings.Join(r.history, "\n"), &r.server.log)
 		} else if runs == 1 {
 			t.Log("\n" + strings.Join(r.history, "\n"))
 		}

@@ -128,7 +128,10 @@ func FuzzHeader(f *testing.F) {
 			text = strings.ReplaceAll(text, "\t", "|")
 		}
 		want, err := files(text)
-		if err != nil || strings.ContainsAny(path, "\r\n\t") {
+		if err != nil {
+			return
+		}
+		if strings.ContainsAny(path, "\r\n\t") {
 			return
 		}
 

@@ -18,9 +18,9 @@ PER_PROCESSOR = 2
 GO_TEST = . scripts/go-env && GOGC=$${GOGC:-400} go test -p $$(($(PER_PROCESSOR) * $$(nproc 2>/dev/null || echo 2))) -timeout 30m
 SHORT = $(if $(DAPPLE_LONG),,-short)
 UNIT_PACKAGES = $$(go list ./... | grep -v /dapple/test/) ./test/conformance ./test/house
-# All tests of these packages are slow, so a short run does not link them.
-SLOW_PACKAGES = balancer|browser|diagnosis|migration|monitoring|openapi|renewal|sites|world
-PACKAGES = $(if $(SHORT),$$(go list ./... | grep -vE '/dapple/test/($(SLOW_PACKAGES))$$'),./...)
+# The other packages below test are slow or need other programs. Linking each takes seconds, so a short run leaves them out.
+SHORT_PACKAGES = $(UNIT_PACKAGES) ./test/goclient ./test/reference ./test/system
+PACKAGES = $(if $(SHORT),$(SHORT_PACKAGES),./...)
 OTHER_PACKAGES = $$(go list ./test/... | grep -vE '/test/(conformance|house)$$')
 
 test: ## run the short tests, with a real cluster that loses its leader (TEST has more flags; DAPPLE_LONG=1 runs all at full size)

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 func TestSettings(t *testing.T) {
@@ -56,6 +57,7 @@ func TestExplain(t *testing.T) {
 
 // A node that does not answer is named, without the request. Scripts try again later, unless that cannot help.
 func TestExplainNoAnswer(t *testing.T) {
+	testrun.Slow(t)
 	tls := httptest.NewTLSServer(http.NotFoundHandler())
 	defer tls.Close()
 	gone := httptest.NewServer(http.NotFoundHandler())

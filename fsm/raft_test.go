@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // A single voter cannot lose its leadership, so its timeouts are short. Those of a pair outlast the stalls of a busy machine.
@@ -219,6 +220,7 @@ func TestFollowerGetsTheSnapshot(t *testing.T) {
 // operator does who has lost the other nodes: RecoverCluster calls Restore, Apply and Snapshot of a
 // machine that is then closed.
 func TestRecoverCluster(t *testing.T) {
+	testrun.Slow(t)
 	for _, flushed := range []bool{true, false} {
 		t.Run(fmt.Sprint("flushed ", flushed), func(t *testing.T) {
 			a, b := newPair()

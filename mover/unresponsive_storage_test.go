@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/internal/testkit/teststorage"
 )
 
@@ -36,6 +37,7 @@ func hang(_ http.ResponseWriter, r *http.Request) bool {
 // A destination that does not answer is tried once, and not from each source. A source that does not answer is no reason to
 // leave the destination alone.
 func TestCopiesWithoutAnswer(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	m, folder, _ := newDeleter(t)
 	m.cfg.NoThirdParty = true

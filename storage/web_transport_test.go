@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/internal/testkit/teststorage"
 )
 
@@ -24,6 +25,7 @@ func redirecting(t *testing.T, to func(path string) string) *teststorage.Server 
 }
 
 func TestRedirectsWithoutEscapes(t *testing.T) {
+	testrun.Slow(t)
 	disk := teststorage.Start(t, teststorage.XRootD())
 	at := finder(t, redirecting(t, func(path string) string { return disk.URL + path + "?authz=x" }).URL, WebAccess{})
 	disk.Put("/a", "neighbour")

@@ -12,6 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/internal/testkit/teststorage"
 )
 
@@ -186,6 +187,7 @@ func TestDamagedUploads(t *testing.T) {
 
 // After an upload that broke off, a whole file stays, and one about which the server says nothing.
 func TestBrokenUploads(t *testing.T) {
+	testrun.Slow(t)
 	for name, c := range map[string]struct {
 		there  string
 		answer func(http.ResponseWriter, *http.Request) bool

@@ -10,6 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rule"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 func TestOnlyTheRulesOfTheLastDeletionEndedWithTheDID(t *testing.T) {
@@ -54,6 +55,7 @@ func TestOnlyTheRulesOfTheLastDeletionEndedWithTheDID(t *testing.T) {
 // The rules of a large dataset release their locks over several commands. They must keep the time at which they ended,
 // even if one rule waited for the other.
 func TestRulesOfAnUnfinishedMoveEndTogether(t *testing.T) {
+	testrun.Slow(t)
 	s := newStore(t)
 	var names []string
 	for i := range 1010 {

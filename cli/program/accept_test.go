@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/cli"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 func TestAcceptedEditReachesTheBackupAndIsUndone(t *testing.T) {
@@ -145,6 +146,7 @@ func TestAddDoesNotAttachTheCopyOfARule(t *testing.T) {
 }
 
 func TestRestoreIgnoresAnOlderContentAtAnotherRSE(t *testing.T) {
+	testrun.Slow(t)
 	l := newBackedUp(t, map[string]string{"f": "old"})
 	l.prints("rse add DISK3 third")
 	l.prints("rule add lab:f 1 DISK3 --wait")

@@ -8,6 +8,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/cli"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/node"
 )
 
@@ -30,6 +31,7 @@ func TestHintsFollowRealErrors(t *testing.T) {
 }
 
 func TestRefusalsOfAnOldClusterAskForAnUpgrade(t *testing.T) {
+	testrun.Slow(t)
 	l := newLaboratory(t, map[string]string{"f": "1"}, func(cfg *node.Config) { cfg.FeatureLevel = new(uint64(kv.Level9)) })
 	l.prints("scope add s")
 	l.expect("add data s:all", cli.ExitFailure, "cannot catalogue a folder in place")

@@ -22,6 +22,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/testkit/ports"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 const moverOnce = "mover --once --named-folders"
@@ -110,6 +111,7 @@ func TestWeeklyDiskIsNotCalledUnreadable(t *testing.T) {
 }
 
 func TestWaitKeepsALockedRuleAfterItsEnd(t *testing.T) {
+	testrun.Slow(t)
 	files := map[string]string{"a": "1"}
 	l := newLaboratory(t, files)
 	l.prints("add data lab:all")

@@ -15,6 +15,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testproxy"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // transcript records a command's messages and its requests, in their order.
@@ -38,6 +39,7 @@ func (r *transcript) take() string {
 }
 
 func TestKeyWarnsIfItOverridesANamedLogin(t *testing.T) {
+	testrun.Slow(t)
 	node, err := url.Parse(testcluster.Start(t, 1).URLs()[0])
 	require.NoError(t, err)
 	var events transcript

@@ -12,6 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // secretFile writes a file into the user's home folder, and returns its path.
@@ -28,6 +29,7 @@ func (u *user) addKey(name, words string) string {
 
 // The table of all sources and spellings is in python/tests/test_credentials.py.
 func TestKeyReplacesTheSavedLogin(t *testing.T) {
+	testrun.Slow(t)
 	urls := testcluster.Start(t, 1).URLs()
 	root := newUser(t)
 	root.logIn(urls, "--account root")
@@ -80,6 +82,7 @@ func TestKeyReplacesTheSavedLogin(t *testing.T) {
 }
 
 func TestKeyOfAnAdminCausesAWarning(t *testing.T) {
+	testrun.Slow(t)
 	urls := testcluster.Start(t, 1).URLs()
 	u := newUser(t)
 	u.logIn(urls, "--account root")

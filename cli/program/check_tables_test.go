@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // tableSite is a cluster into which tables are imported, each at an RSE and in a scope of its own.
@@ -137,6 +139,7 @@ func (r *respeltTable) String() string {
 }
 
 func TestImportAndCheckReadTheSameTables(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	s := &tableSite{T: t, do: asRoot(t)}
 	random := rand.New(rand.NewPCG(1, 2))

@@ -11,12 +11,14 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/node"
 )
 
 // An operator restores the state at a time after the last backup, and sees what the archived log
 // has added.
 func TestRestoreToATime(t *testing.T) {
+	testrun.Slow(t)
 	backups := filepath.Join(t.TempDir(), "backups")
 	require.NoError(t, os.Mkdir(backups, 0o700))
 	cluster := testcluster.Start(t, 1, func(cfg *node.Config) {

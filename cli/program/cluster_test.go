@@ -87,6 +87,7 @@ func TestClusterCommands(t *testing.T) {
 
 // A removed node no longer knows the state of the cluster, so the command must not print its view.
 func TestRemoveTheNodeThatAnswers(t *testing.T) {
+	testrun.Slow(t)
 	cluster := testcluster.Start(t, 3)
 	t.Setenv("DAPPLE_PASSWORD", testcluster.Password)
 	var out bytes.Buffer

@@ -148,6 +148,7 @@ func TestFreeReliesOnTheRuleOfAnAdministratorOnAContainer(t *testing.T) {
 }
 
 func TestFreeRemovesNothingIfARuleWouldCopyBack(t *testing.T) {
+	testrun.Slow(t)
 	files := map[string]string{"a": "1", "b": "2"}
 	l, _ := newKeptElsewhere(t, files)
 	rule := strings.TrimSpace(l.prints("rule add lab:b 2 * --wait"))

@@ -15,6 +15,8 @@ import (
 	"github.com/hanwen/go-fuse/v2/fuse"
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
+
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // failingDisk is a FUSE file system on which the reads of chosen files fail with EIO, although their bytes are intact.
@@ -82,6 +84,7 @@ func (l *laboratory) requireOnlySuspicious(reports int) {
 const scrubAll = "mover --once --named-folders --scrub-every 1ms"
 
 func TestScrubReportsEachIOErrorOnce(t *testing.T) {
+	testrun.Slow(t)
 	files := map[string]string{}
 	for i := range 25 {
 		files[fmt.Sprintf("f%02d", i)] = fmt.Sprint("content ", i)

@@ -17,6 +17,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/testkit/environ"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testproxy"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // testedProxy names the variable with the proxy's address, which only the child process of the test has.
@@ -24,6 +25,7 @@ const testedProxy = "TESTED_PROXY"
 
 // Package http reads the proxy variables once per process, so the commands run in a child.
 func TestErrorsNameTheProxy(t *testing.T) {
+	testrun.Slow(t)
 	if address := os.Getenv(testedProxy); address != "" {
 		checkCommandsBehindProxy(t, "the proxy http://"+address)
 		return

@@ -130,6 +130,7 @@ func tokenIn(config []byte) string {
 
 // A login goes on while it is used.
 func TestLoginIsRenewed(t *testing.T) {
+	testrun.Slow(t)
 	cluster := testcluster.Start(t, 1, func(c *node.Config) { c.Logins.TokenLifetime = 10 * time.Second })
 	u := newUser(t)
 	u.logIn(cluster.URLs(), "")
@@ -144,6 +145,7 @@ func TestLoginIsRenewed(t *testing.T) {
 
 // An ended login says so without asking a node, and so does one that the nodes refuse.
 func TestEndedLogin(t *testing.T) {
+	testrun.Slow(t)
 	cluster := testcluster.Start(t, 1, func(c *node.Config) { c.Logins.TokenLifetime, c.Logins.LoginLifetime = time.Second, time.Second })
 	u := newUser(t)
 	u.logIn(cluster.URLs(), "--context short")
@@ -182,6 +184,7 @@ func TestContexts(t *testing.T) {
 
 // A command tries another node if one is down.
 func TestFailover(t *testing.T) {
+	testrun.Slow(t)
 	cluster := testcluster.Start(t, 3)
 	u := newUser(t)
 	u.logIn(cluster.URLs(), "")

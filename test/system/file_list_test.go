@@ -17,6 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // folderLine is a line of GET /files/<scope>, without the fields that the model lacks.
@@ -45,6 +46,7 @@ func modelTime(day int) time.Time { return time.Date(2020, 1, day, 0, 0, 0, 0, t
 
 // TestFileListMatchesASortAndGroup reads random lists page by page, each page at another node.
 func TestFileListMatchesASortAndGroup(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	nodes := clientsOf(t, testcluster.Start(t, 3, withPassword))
 	for _, rse := range []string{"ONE", "THREE", "TWO"} {

@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/node"
 	"github.com/dapple-catalogue/dapple/transport/transporttest"
 )
@@ -177,6 +178,7 @@ func (c *cutCluster) isolate(name string, during func()) {
 
 // TestReadsOfCutNodes is TestReadsOfProcesses with nodes that are cut off from the others and not from their clients.
 func TestReadsOfCutNodes(t *testing.T) {
+	testrun.Slow(t)
 	t.Parallel()
 	rounds := roundsWanted(t) / 5
 	if testing.Short() {

@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/cli"
+	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // hang makes each opening of a file wait, as on a disk that does not answer.
@@ -23,6 +24,7 @@ func hang(t *testing.T, name string) {
 
 // The lease comes before t.Parallel: a process that another test starts would hold the file open for a moment.
 func TestGetNamesATargetThatDoesNotAnswer(t *testing.T) {
+	testrun.Slow(t)
 	all := tree{"file": "content"}
 	target := all.write(t, t.TempDir())
 	hang(t, target+"/file")

@@ -76,6 +76,7 @@ func (req *Request) writeEncoded(status int, contentType string, body []byte) {
 	}
 	if len(body) > serverBufferSize {
 		req.ExtendWrite()
+		req.extendUnreadBody()
 	}
 	req.reportIgnored(status)
 	req.Tell("Content-Type", contentType)
@@ -94,6 +95,15 @@ func (req *Request) writeEncoded(status int, contentType string, body []byte) {
 // ExtendWrite moves the connection's write deadline to Limits.Stall from now.
 func (req *Request) ExtendWrite() {
 	_ = http.NewResponseController(req.Writer).SetWriteDeadline(time.Now().Add(req.Limits().Stall))
+}
+
+// extendUnreadBody renews the deadline of a body that the handler has not read. net/http discards that body before it
+// sends the header. If a slow handler has used up the deadline, net/http would reset the connection instead.
+func (req *Request) extendUnreadBody() {
+	isUnread := req.Request.Body != http.NoBody && !req.bodyEnded
+	if isUnread && req.Request.ProtoMajor == 1 {
+		_ = http.NewResponseController(req.Writer).SetReadDeadline(time.Now().Add(req.Limits().Stall / 2))
+	}
 }
 
 // The values of the response header Vary. All responses share these slices, so they must not be modified.

@@ -147,3 +147,40 @@ func TestEndlessBodyOfAStranger(t *testing.T) {
 	}
 	require.Less(t, sent<<16, 48<<20, "4 MiB, and what the buffers of two sockets hold")
 }
+
+// A handler may take longer than the deadline of a body that it ignores. Closing the connection with that body unread
+// would reset it, and the client would lose the end of the response.
+func TestSlowResponseToAnIgnoredBody(t *testing.T) {
+	const stall = 2 * time.Second
+	text := strings.Repeat("x", 100<<10)
+	slowly := func(respond func(*edge.Request)) func(*edge.Request) {
+		return func(req *edge.Request) {
+			time.Sleep(stall/2 + 100*time.Millisecond)
+			respond(req)
+		}
+	}
+
+	ts := newRouteServer(t, nil, func(c *edge.Config) { c.Limits.Stall = stall })
+	var err error
+	ts.resolver, err = newResolver([]edge.Route{
+		edge.Get("/whole", slowly(func(req *edge.Request) { req.WriteText(200, text) })).Public(),
+		edge.Get("/stream", slowly(func(req *edge.Request) {
+			st := req.Stream("text/plain").Uncompressed()
+			st.Finish(st.Put(append(st.Open(), text...)))
+		})).Public(),
+	})
+	require.NoError(t, err)
+	url := ts.Start()
+
+	for _, path := range []string{"/whole", "/stream"} {
+		conn := apitest.RawRequest(t, url, "GET "+path+" HTTP/1.1\r\nHost: x\r\nContent-Length: 32768\r\n\r\n"+strings.Repeat(" ", 32768))
+		response, err := http.ReadResponse(bufio.NewReader(conn), nil)
+		require.NoError(t, err, path)
+		body, err := io.ReadAll(response.Body)
+		response.Body.Close()
+
+		require.NoError(t, err, path)
+		require.Len(t, body, len(text), path)
+		require.False(t, response.Close, path)
+	}
+}

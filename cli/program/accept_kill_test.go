@@ -83,7 +83,7 @@ func (l *laboratory) checkInvariants() {
 }
 
 func TestAcceptLosesNothingAtAnyRequest(t *testing.T) {
-	testrun.Slow(t)
+	testrun.OnlyLong(t)
 	for _, reaches := range []bool{false, true} {
 		t.Run(fmt.Sprint("the last request takes effect: ", reaches), func(t *testing.T) {
 			l := newBackedUp(t, map[string]string{"edited": "v", "kept": "1"})

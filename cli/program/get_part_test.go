@@ -12,7 +12,7 @@ import (
 )
 
 func TestGetTakesAPatternAndCountsAsARead(t *testing.T) {
-	testrun.Slow(t)
+	testrun.OnlyLong(t)
 	l := newLaboratory(t, map[string]string{"run%/a b": "1", "run%/sub/c": "2", "run2/d": "3", "e*": "4", "ef": "5"})
 	l.prints("add data lab:all")
 	l.prints("did add lab:unread lab:run2/d")

@@ -90,7 +90,7 @@ func TestDumpWithMetadataCanBeImported(t *testing.T) {
 }
 
 func TestListForMD5SumFailsIfAFileIsLost(t *testing.T) {
-	testrun.Slow(t)
+	testrun.OnlyLong(t)
 	l := newLaboratory(t, map[string]string{"good": "1", "lost": "2"})
 	l.prints("add data lab:all")
 	l.prints("cluster setting lost-grace=0s")

@@ -67,7 +67,7 @@ func (s *stopAt) Write(b []byte) (int, error) {
 }
 
 func TestWaitNamesTheCopyThatHasFailedBefore(t *testing.T) {
-	testrun.Slow(t)
+	testrun.OnlyLong(t)
 	l := newLaboratory(t, map[string]string{"a": "1"})
 	l.prints("add data lab:all")
 	l.write("second", map[string]string{"clash": "registered"})

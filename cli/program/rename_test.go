@@ -217,7 +217,7 @@ func TestRenameCountsOnlyCopiesThatItReadsAndRulesKeep(t *testing.T) {
 }
 
 func TestRenameLosesNothingAtAnyRequest(t *testing.T) {
-	testrun.Slow(t)
+	testrun.OnlyLong(t)
 	l := newBackedUp(t, map[string]string{"0/f": "content"})
 	c := newCutter(l)
 	l.prints("did add lab:paper lab:0/f")

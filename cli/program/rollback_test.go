@@ -142,6 +142,7 @@ func (s *rollbackScene) requireServes(files map[string]string) {
 }
 
 func TestRestoreUndoesAKilledRollback(t *testing.T) {
+	testrun.OnlyLong(t)
 	for name, c := range map[string]struct {
 		killedAt, selection string
 		moversRun           bool
@@ -173,6 +174,7 @@ func TestRestoreUndoesAKilledRollback(t *testing.T) {
 
 // The killed command has leased the deletions, and has made a trash entry or not.
 func TestRestoreUndoesARollbackWithoutAMover(t *testing.T) {
+	testrun.OnlyLong(t)
 	for _, killedAt := range []string{"/trash/add", "/trash/report", "/deletions/report"} {
 		s := newRollbackScene(t)
 		s.putTwice("f")

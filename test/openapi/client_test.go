@@ -58,6 +58,8 @@ func TestGeneratedClient(t *testing.T) {
 	}
 	s, module := newSite(t), t.TempDir()
 	require.NoError(t, os.CopyFS(module, os.DirFS("testdata/client")))
+	downloadModules(t, module)
+
 	_, document := s.call("GET", "/openapi.json", "")
 	require.NoError(t, os.WriteFile(filepath.Join(module, "openapi.json"), document, 0o600))
 	demoData, err := os.ReadFile("../../cli/program/dev_demo_examples.txt")
@@ -96,4 +98,13 @@ list: 200 b map[DISK:BAD]
 delete: 200
 get: 404
 `)
+}
+
+// downloadModules skips the test if the generator's modules are missing and cannot be downloaded, as without a network.
+func downloadModules(t *testing.T, module string) {
+	t.Helper()
+	out, err := exec.CommandContext(t.Context(), "go", "-C", module, "mod", "download").CombinedOutput()
+	if err != nil {
+		t.Skipf("the modules of oapi-codegen cannot be downloaded: %v: %s", err, out)
+	}
 }

@@ -2,6 +2,7 @@ package payloads
 
 import (
 	"bytes"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -106,6 +107,25 @@ func TestMetadataTakesFewAllocations(t *testing.T) {
 		require.NoError(t, err)
 		allocations := testing.AllocsPerRun(3, func() { require.NoError(t, Unmarshal(b, m.ProtoReflect().New().Interface())) })
 		require.Less(t, allocations, 100.0, "%T", m)
+	}
+}
+
+// BenchmarkUnmarshal decodes 1,000 files with 20 keys of metadata each.
+func BenchmarkUnmarshal(b *testing.B) {
+	meta := map[string]string{}
+	for i := range 20 {
+		meta[fmt.Sprint("key", i)] = strings.Repeat("v", 90)
+	}
+	file := &command.NewFile{Scope: "scope", Name: "name", Meta: meta}
+	payload, err := proto.Marshal(&command.AddReplicas{Files: slices.Repeat([]*command.NewFile{file}, 1000)})
+	require.NoError(b, err)
+
+	for name, decode := range map[string]func([]byte, proto.Message) error{"own": Unmarshal, "library": proto.Unmarshal} {
+		b.Run(name, func(b *testing.B) {
+			for b.Loop() {
+				require.NoError(b, decode(payload, &command.AddReplicas{}))
+			}
+		})
 	}
 }
 

@@ -63,7 +63,8 @@ func (l *lab) follow(page, section string) (lines []line) {
 var everyMishap = flag.Bool("every-mishap", false, "combine each pair of recipes with each mishap, which takes minutes")
 
 // TestRecipesInEveryOrderOfTwo lets the trash expire after two recipes, with each mishap. The disks must then have all
-// content that the user has not deleted. Two pairs meet every mishap. At full size, the others take the mishaps in turn.
+// content that the user has not deleted. Two pairs meet every mishap. At full size, the others run too: without a mishap,
+// and with the mishaps in turn.
 func TestRecipesInEveryOrderOfTwo(t *testing.T) {
 	testrun.Slow(t)
 	program := sharedProgram(t)
@@ -72,10 +73,10 @@ func TestRecipesInEveryOrderOfTwo(t *testing.T) {
 	recipes := []string{editing, renaming, deleting, dying, freeing}
 	for i, first := range recipes {
 		for j, second := range slices.Concat(recipes[:i], recipes[i+1:]) {
-			isSample := first == renaming && second == freeing || first == freeing && second == renaming
+			isSample := (first == renaming && second == freeing) || (first == freeing && second == renaming)
 			for k, m := range mishaps {
-				hasTurn := testrun.Long() && k == 1+(i+j)%(len(mishaps)-1)
-				if m.begin == nil || isSample || hasTurn || *everyMishap {
+				hasTurn := m.begin == nil || k == 1+(i+j)%(len(mishaps)-1)
+				if isSample || (hasTurn && testrun.Long()) || *everyMishap {
 					t.Run(m.name+"/"+first+", "+second, func(t *testing.T) {
 						t.Parallel()
 						playRecipes(t, program, string(page), m, first, second)

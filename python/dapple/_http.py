@@ -81,6 +81,7 @@ class Connections:
         options: dict[str, Any] = {"maxsize": _IDLE_CONNECTIONS}
         if parts.scheme == "https":
             options["ssl_context"] = self._new_context()
+            options["ca_certs"] = None  # else Debian's urllib3 adds the system's authorities for each connection
         proxy = urllib.request.getproxies().get(parts.scheme)
         if not proxy or _is_direct(parts.hostname or "") or urllib.request.proxy_bypass(parts.netloc):
             return urllib3.PoolManager(**options)

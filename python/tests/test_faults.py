@@ -11,12 +11,13 @@ import sys
 import threading
 import time
 from concurrent.futures import Future, ThreadPoolExecutor, wait
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 
 import pytest
 from servers import PATIENCE, wait_for
 
 import dapple
+from dapple._http import Connections
 
 https = pytest.mark.parametrize("cluster", ["https"], indirect=True)
 
@@ -156,3 +157,10 @@ def test_certificate_is_verified(cluster, scope):
         cluster.client(scope, ca=None).count(scope)
     with pytest.raises(dapple.Unavailable, match="match"):
         cluster.client(scope, cluster.urls[0].replace("127.0.0.1", "localhost"), retry_for=0).count(scope)
+
+
+@https
+def test_own_authority_replaces_those_of_the_system(cluster):
+    with closing(Connections(cluster.ca, False)) as connections:
+        response = connections.send("GET", cluster.urls[0] + "/ping", PATIENCE)
+        assert response.connection.ssl_context.cert_store_stats()["x509"] == 1

@@ -97,12 +97,20 @@ func (req *Request) ExtendWrite() {
 	_ = http.NewResponseController(req.Writer).SetWriteDeadline(time.Now().Add(req.Limits().Stall))
 }
 
-// extendUnreadBody renews the deadline of a body that the handler has not read. net/http discards that body before it
-// sends the header. If a slow handler has used up the deadline, net/http would reset the connection instead.
+// SetUnreadBodyDeadline sets a deadline for reading the rest of a body. If no handler reads the body, net/http
+// discards it without a timeout: before it sends the response header, and at the end of the request. The deadline
+// leaves half of the stall timeout for the response. net/http resets it for the next request.
+func (req *Request) SetUnreadBodyDeadline() error {
+	if req.Request.Body == http.NoBody || req.Request.ProtoMajor != 1 {
+		return nil
+	}
+	return http.NewResponseController(req.Writer).SetReadDeadline(time.Now().Add(req.Limits().Stall / 2))
+}
+
+// extendUnreadBody renews that deadline. If a slow handler has used it up, net/http would reset the connection.
 func (req *Request) extendUnreadBody() {
-	isUnread := req.Request.Body != http.NoBody && !req.bodyEnded
-	if isUnread && req.Request.ProtoMajor == 1 {
-		_ = http.NewResponseController(req.Writer).SetReadDeadline(time.Now().Add(req.Limits().Stall / 2))
+	if !req.bodyEnded {
+		_ = req.SetUnreadBodyDeadline()
 	}
 }
 

@@ -23,7 +23,7 @@ func drainRefusedBody(req *edge.Request) {
 	r, refused, ended := req.Request, req.Writer.Status() >= http.StatusBadRequest, req.BodyEnded()
 	// Set a read deadline for a refused request even if the handler has stopped reading its body: the client may
 	// have stalled in the middle of the body, and net/http would block when it tries to read the rest.
-	if !refused && ended || setUnreadBodyDeadline(req) != nil {
+	if !refused && ended || req.SetUnreadBodyDeadline() != nil {
 		return
 	}
 	large := r.ContentLength < 0 || r.ContentLength >= netHTTPDrainLimit
@@ -39,15 +39,4 @@ func drainRefusedBody(req *edge.Request) {
 		most = min(most, anonymousDrainLimit)
 	}
 	_, _ = io.CopyN(io.Discard, r.Body, most)
-}
-
-// setUnreadBodyDeadline sets a deadline for reading the rest of a body. If no handler reads the body, net/http
-// reads up to netHTTPDrainLimit of it without a timeout: before it sends the response header, and at the end of
-// the request. The deadline leaves half of the stall timeout for the response. net/http resets it for the next
-// request.
-func setUnreadBodyDeadline(req *edge.Request) error {
-	if req.Request.Body == http.NoBody || req.Request.ProtoMajor != 1 {
-		return nil
-	}
-	return http.NewResponseController(req.Writer).SetReadDeadline(time.Now().Add(req.Limits().Stall / 2))
 }

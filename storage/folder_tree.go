@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"github.com/dapple-catalogue/dapple/internal/files/inode"
 )
 
 // folderListing lists a folder of this host. It follows symbolic links, because storage is often spread
@@ -123,7 +125,7 @@ func (l *folderListing) visitFile(entry fs.DirEntry, as File) error {
 
 	as.Modified = info.ModTime()
 	if isPart(entry.Name()) { // a running copy may already have the modification time of its source
-		as.Modified = lastChange(info)
+		as.Modified = inode.ChangeTime(info)
 	}
 	return l.visit(as)
 }

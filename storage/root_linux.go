@@ -5,7 +5,6 @@ import (
 	"io/fs"
 	"os"
 	"path"
-	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -67,12 +66,4 @@ func dropCache(file *os.File) {
 		_ = unix.SyncFileRange(fd, 0, 0, unix.SYNC_FILE_RANGE_WRITE_AND_WAIT)
 		return unix.Fadvise(fd, 0, 0, unix.FADV_DONTNEED)
 	})
-}
-
-// lastChange returns when a file's content or metadata last changed.
-func lastChange(info fs.FileInfo) time.Time {
-	if stat, ok := info.Sys().(*syscall.Stat_t); ok {
-		return time.Unix(stat.Ctim.Unix())
-	}
-	return info.ModTime()
 }

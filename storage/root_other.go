@@ -22,5 +22,3 @@ func renameBetween(_, _ *os.File, _, _ string) error { return errors.ErrUnsuppor
 func renameExclusive(*os.Root, string, string) error { return errors.ErrUnsupported }
 
 func dropCache(*os.File) {}
-
-func lastChange(info fs.FileInfo) time.Time { return info.ModTime() }

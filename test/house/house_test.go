@@ -102,7 +102,7 @@ var imports = map[string][]string{
 	"backup":         {},
 	"backup/segment": {"backup"},
 	"backup/storage": {"storage"},
-	"storage":        {"internal/security/certfiles", "internal/files/checksum", "internal/files/diskspace", "internal/files/watchdog", "internal/process/timing"},
+	"storage":        {"internal/files/inode", "internal/security/certfiles", "internal/files/checksum", "internal/files/diskspace", "internal/files/watchdog", "internal/process/timing"},
 
 	"transport":           {"internal/security/certfiles", "internal/files/textfile", "command", "internal/process/timing"},
 	"cluster/admission":   {"transport", "command"},
@@ -255,6 +255,7 @@ var imports = map[string][]string{
 
 	"internal/files/adler":       {},
 	"internal/files/checksum":    {"internal/files/adler"},
+	"internal/files/inode":       {},
 	"internal/files/watchdog":    {},
 	"internal/files/filetree":    {"internal/files/checksum", "internal/files/watchdog"},
 	"cli/internal/localcopies":   {"client", "mover", "storage", "internal/files/filetree", "internal/cmdline/locations", "cli/internal/progress", "internal/process/timing"},
@@ -265,13 +266,13 @@ var imports = map[string][]string{
 	"cli/internal/findings": {"internal/files/filetree", "cli/internal/progress"},
 	"cli/internal/keeping":  {"client", "importer", "internal/catalogue/rseattr", "internal/cmdline/locations"},
 	"cli/internal/addcmd": {
-		"mover", "cli/internal/removal", "cli/internal/storageflags", "cli/internal/originals",
+		"mover", "cli/internal/removal", "cli/internal/storageflags", "cli/internal/originals", "internal/files/inode",
 		"internal/files/marker", "cli/internal/keeping", "cli", "client", "cli/internal/findings", "internal/text/units", "internal/files/filetree", "internal/cmdline/locations", "cli/internal/progress", "cli/internal/spool",
 	},
 	"cli/internal/originals": {"client", "internal/cmdline/locations"},
 	"cli/internal/freecmd": {
 		"cli", "client", "dump", "mover", "storage", "cli/internal/findings", "cli/internal/keeping", "cli/internal/originals", "internal/cmdline/locations", "cli/internal/progress",
-		"cli/internal/removal", "cli/internal/storageflags", "internal/files/checksum", "internal/files/filetree", "internal/files/marker", "internal/files/watchdog",
+		"cli/internal/removal", "cli/internal/storageflags", "internal/files/checksum", "internal/files/filetree", "internal/files/inode", "internal/files/marker", "internal/files/watchdog",
 	},
 	"cli/internal/verifycmd": {
 		"cli", "client", "mover", "storage", "cli/internal/findings", "internal/cmdline/locations", "cli/internal/progress", "cli/internal/spool", "cli/internal/storageflags", "internal/files/filetree", "internal/files/marker",

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/cli/internal/originals"
+	"github.com/dapple-catalogue/dapple/internal/files/inode"
 	"github.com/dapple-catalogue/dapple/internal/text/units"
 )
 
@@ -38,7 +39,7 @@ func (u *unfinished) explainUnfinished(local string, info fs.FileInfo) string {
 		return "another program has it open for writing" + nextRun
 	case u.isYoung(modified):
 		return "it is younger than --min-age " + units.FormatDuration(u.minAge) + laterRun
-	case u.isYoung(originals.ChangeTime(info)):
+	case u.isYoung(inode.ChangeTime(info)):
 		return "it is younger than --min-age " + units.FormatDuration(u.minAge) + " by its change time, which chmod and chown renew" + laterRun
 	case modified.After(u.began) && !modified.After(time.Now()):
 		return "it was modified after this run began" + nextRun

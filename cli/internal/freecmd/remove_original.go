@@ -19,6 +19,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/files/checksum"
 	"github.com/dapple-catalogue/dapple/internal/files/filetree"
+	"github.com/dapple-catalogue/dapple/internal/files/inode"
 	"github.com/dapple-catalogue/dapple/internal/files/marker"
 	"github.com/dapple-catalogue/dapple/internal/files/watchdog"
 	"github.com/dapple-catalogue/dapple/mover"
@@ -175,7 +176,7 @@ func (m *remover) checkAside(ctx context.Context, f *original) error {
 		return err
 	}
 	if !os.SameFile(before, after) || after.Size() != before.Size() || !after.ModTime().Equal(before.ModTime()) ||
-		!originals.ChangeTime(after).Equal(originals.ChangeTime(before)) {
+		!inode.ChangeTime(after).Equal(inode.ChangeTime(before)) {
 		return errModified
 	}
 	return ctx.Err()

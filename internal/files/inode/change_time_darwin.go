@@ -1,4 +1,4 @@
-package originals
+package inode
 
 import (
 	"io/fs"

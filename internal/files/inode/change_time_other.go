@@ -1,6 +1,6 @@
 //go:build !linux && !darwin
 
-package originals
+package inode
 
 import (
 	"io/fs"

@@ -1,0 +1,2 @@
+// Package inode reads the attributes of a file that each operating system reports in its own way.
+package inode

@@ -6,7 +6,6 @@ import errno
 import os
 import re
 import ssl
-import threading
 import urllib.request
 from base64 import b64encode
 from collections.abc import Callable, Mapping
@@ -18,6 +17,7 @@ from urllib.parse import unquote, urlsplit
 import urllib3
 from urllib3.util.ssl_ import create_urllib3_context
 
+from ._fork import no_fork
 from ._version import __version__
 
 T = TypeVar("T")
@@ -26,13 +26,6 @@ NETWORK_ERRORS = (urllib3.exceptions.HTTPError, OSError)
 _new_tls_context: Callable[[], ssl.SSLContext] = create_urllib3_context  # untyped in urllib3 1.26
 _IDLE_CONNECTIONS = 32  # per host
 _LOOPBACK = re.compile(r"localhost|127(\.\d+){3}|::1")
-
-# OpenSSL holds global locks while it sets up a context. A child that is forked at that moment would wait for them
-# forever, so a fork waits for this lock.
-_tls_setup = threading.RLock()
-if hasattr(os, "register_at_fork"):  # Windows has no fork
-    os.register_at_fork(before=_tls_setup.acquire,
-                        after_in_parent=_tls_setup.release, after_in_child=_tls_setup.release)
 
 
 class PerProcess(Generic[T]):
@@ -91,7 +84,7 @@ class Connections:
         return urllib3.ProxyManager(proxy, **options)
 
     def _new_context(self) -> ssl.SSLContext:
-        with _tls_setup:
+        with no_fork:
             context = _new_tls_context()
             context.sslsocket_class = _TLSSocket
             if self._ca:
@@ -108,7 +101,7 @@ class Connections:
 
 def check_authorities(file: str) -> None:
     """Raise OSError unless a file has certificates of authorities."""
-    with _tls_setup:
+    with no_fork:
         ssl.create_default_context(cafile=file)
 
 

@@ -8,8 +8,9 @@ import threading
 import time
 from collections.abc import Callable
 from concurrent.futures import FIRST_COMPLETED, Future, wait
-from functools import partial
 from typing import Any
+
+from ._fork import run_as_thread
 
 # All times are in seconds, and equal those of the Go client.
 _FIRST_PROBE = 0.5  # the silence of a request before its node is probed
@@ -76,7 +77,9 @@ def _start(task: Callable[[], None]) -> threading.Thread | None:
     """Run a task in a thread that does not delay the program's exit. Return None if Python refuses new threads."""
     if sys.is_finalizing():  # older versions of Python would wait for the thread forever
         return None
-    thread = threading.Thread(target=partial(contextvars.copy_context().run, task), name="dapple", daemon=True)
+
+    context = contextvars.copy_context()
+    thread = threading.Thread(target=context.run, args=(run_as_thread, task), name="dapple", daemon=True)
     try:
         thread.start()
     except RuntimeError:

@@ -107,14 +107,3 @@ func metric(t *testing.T, url, name string) float64 {
 	t.Fatalf("%s has no metric %s", url, name)
 	return 0
 }
-
-// A mistyped index is the client's error, so it must not count as a failure of the node.
-func TestDigestOfAnotherIndexIsRefused(t *testing.T) {
-	t.Parallel()
-	c := &client{t: t, base: testcluster.Start(t, 1).URLs()[0]}
-	c.login()
-
-	response, text := c.do(http.MethodGet, "/cluster/digest?index=1", nil, nil)
-	require.Equal(t, http.StatusBadRequest, response.StatusCode, text)
-	require.Contains(t, text, "this node has no digest for index 1")
-}

@@ -8,6 +8,7 @@ import threading
 import time
 from collections import deque
 from collections.abc import Callable
+from contextlib import suppress
 
 _EXIT_LIMIT = 2.0  # seconds; a new thread may have the id of one that has exited
 _EXIT_POLL = 0.001
@@ -20,7 +21,9 @@ _exiting: deque[int] = deque(maxlen=256)  # the ids of the threads that finished
 
 def run_as_thread(task: Callable[[], None]) -> None:
     """Run the only task of a new thread. OpenSSL takes a global lock at a thread's first call, and at its exit."""
-    ssl.RAND_bytes(1)  # this first call keeps the interpreter's lock, so no fork can happen during it
+    with suppress(ssl.SSLError):  # plain HTTP works without OpenSSL
+        ssl.RAND_bytes(1)  # this first call keeps the interpreter's lock, so no fork can happen during it
+
     try:
         task()
     finally:

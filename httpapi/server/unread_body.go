@@ -23,9 +23,13 @@ func drainRefusedBody(req *edge.Request) {
 	r, refused, ended := req.Request, req.Writer.Status() >= http.StatusBadRequest, req.BodyEnded()
 	// Set a read deadline for a refused request even if the handler has stopped reading its body: the client may
 	// have stalled in the middle of the body, and net/http would block when it tries to read the rest.
-	if !refused && ended || req.SetUnreadBodyDeadline() != nil {
+	if !refused && ended {
 		return
 	}
+	if err := req.SetUnreadBodyDeadline(); err != nil {
+		return
+	}
+
 	large := r.ContentLength < 0 || r.ContentLength >= netHTTPDrainLimit
 	if !refused || !large || ended || r.ProtoMajor != 1 || r.Header.Get("Expect") != "" {
 		return

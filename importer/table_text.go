@@ -12,7 +12,7 @@ import (
 // textRow is a row of a table in a text.
 type textRow struct {
 	line  int
-	cells []string // nil if the row is no valid CSV
+	cells []string // nil if the row is not valid CSV
 	text  []byte   // the row as it is written, with the empty lines before it; valid until the next row is read
 }
 
@@ -66,7 +66,7 @@ func (t *table) eachRow(name string, from *bufio.Reader, visit func(entry) error
 	}
 }
 
-// parseTextRow checks the shape of a row, and parses it. wrong is the reason why the row is no valid CSV, or nil.
+// parseTextRow checks the shape of a row, and parses it. wrong is the reason why the row is not valid CSV, or nil.
 func (t *table) parseTextRow(r *textRow, wrong *csv.ParseError) (*item, error) {
 	if wrong != nil {
 		return nil, fmt.Errorf("the quotation mark at character %d is in the middle of a text: double it, and put the text into quotation marks", wrong.Column)

@@ -163,7 +163,7 @@ func (req *Request) receiveBody(limit int64) ([]byte, error) {
 // --max-items allows. So the largest bulk requests pass even if their names are short.
 const spareValues, valuesPerItem = 5000, 12
 
-// checkBody refuses a body that is no valid text, or that would take too much memory to decode.
+// checkBody refuses a body that is not valid text, or that would take too much memory to decode.
 func (req *Request) checkBody(body []byte) error {
 	if coding := req.GetHeader("Content-Encoding"); coding != "" && coding != "identity" && !utf8.Valid(body) {
 		return command.Errorf(command.CodeInvalidJSON, "the body has the Content-Encoding '%.64s', which this server does not decode: send it uncompressed", coding)

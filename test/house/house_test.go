@@ -258,7 +258,7 @@ var imports = map[string][]string{
 	"internal/files/inode":       {},
 	"internal/files/watchdog":    {},
 	"internal/files/filetree":    {"internal/files/checksum", "internal/files/watchdog"},
-	"cli/internal/localcopies":   {"client", "mover", "storage", "internal/files/filetree", "internal/cmdline/locations", "cli/internal/progress", "internal/process/timing"},
+	"cli/internal/localcopies":   {"cli/internal/removal", "client", "mover", "storage", "internal/files/filetree", "internal/cmdline/locations", "cli/internal/progress", "internal/process/timing"},
 	"internal/cmdline/locations": {"internal/text/shell", "storage", "command", "dump", "internal/files/marker", "client", "internal/files/filetree", "internal/catalogue/attrname"},
 	"cli/internal/progress":      {},
 	"cli/internal/spool":         {},

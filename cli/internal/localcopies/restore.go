@@ -111,6 +111,8 @@ func (r *Restore) requestBatch(ctx context.Context, entries []client.TrashEntry)
 		}
 	case !errors.Is(err, client.ErrConflict) && !errors.Is(err, client.ErrNotFound) && !errors.Is(err, client.ErrDenied):
 		return err
+	case len(entries) == 1 && errors.Is(err, client.ErrConflict) && r.settleIfOvertaken(ctx, &entries[0]):
+		r.Accepted = append(r.Accepted, entries[0])
 	case len(entries) == 1:
 		r.ReportFailure(&entries[0], err)
 	default:
@@ -124,6 +126,13 @@ func (r *Restore) requestBatch(ctx context.Context, entries []client.TrashEntry)
 
 // stateRestored is the state shown for a trash entry that has left the trash after its restore was requested.
 const stateRestored = "RESTORED"
+
+func markRestored(e *client.TrashEntry) {
+	e.State = stateRestored
+	if e.Withdrawn { // the node's reason says how to restore the file
+		e.Reason = "the file was withdrawn"
+	}
+}
 
 // foundEqualContent reports whether an entry has stayed in the trash although its restore has succeeded. That restore
 // holds the entry, which moves its expiry. Only the stored error tells the outcome if the entry was held already, or if
@@ -194,11 +203,8 @@ func (r *Restore) updateStates(ctx context.Context) error {
 		switch now, found := left[e.ID]; {
 		case e.State != client.TrashRestoring:
 		case !found, now.State == client.TrashKept && foundEqualContent(e, &now):
-			e.State = stateRestored
-			if e.Withdrawn { // the node's reason says how to restore the file
-				e.Reason = "the file was withdrawn"
-			}
-		case now.State != client.TrashRestoring:
+			markRestored(e)
+		case now.State != client.TrashRestoring && !r.settleIfOvertaken(ctx, e):
 			*e = now
 			r.ReportFailure(e, errors.New(cmp.Or(e.Error, "its state is "+e.State)))
 		}

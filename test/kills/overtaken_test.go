@@ -43,6 +43,23 @@ func TestRuleOvertakesRestore(t *testing.T) {
 	}
 }
 
+// Another file with the name and the bytes of the withdrawn file lacks its metadata and datasets.
+func TestNamesakeIsNotTheRestoredFile(t *testing.T) {
+	testrun.Slow(t)
+	t.Parallel()
+
+	s, r := newSite(t, setting{}), rollbackOfTwoCopies
+	r.scene(s)
+	r.runUpTo(s, "POST.trash.restore.1")
+	s.endLeases()
+	require.NoError(t, s.checkUnknown("f"))
+	s.must("put source lab:all --rse BACKUP")
+
+	outcome := s.run(*programFlag, "trash restore --wait --rse BACKUP lab:f", nil)
+	require.NotZero(t, outcome.code)
+	require.Contains(t, outcome.output, "is not restored: the name lab:f")
+}
+
 // overtakeRestore lets a mover make the wanted copies just before or after the node gets a command's request for a restore.
 func (s *site) overtakeRestore(want usable, isAccepted bool) {
 	node := s.proxy.node

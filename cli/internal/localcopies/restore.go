@@ -111,7 +111,7 @@ func (r *Restore) requestBatch(ctx context.Context, entries []client.TrashEntry)
 		}
 	case !errors.Is(err, client.ErrConflict) && !errors.Is(err, client.ErrNotFound) && !errors.Is(err, client.ErrDenied):
 		return err
-	case len(entries) == 1 && errors.Is(err, client.ErrConflict) && r.settleIfOvertaken(ctx, &entries[0]):
+	case len(entries) == 1 && isReplicaInTheWay(err) && r.settleIfOvertaken(ctx, &entries[0]):
 		r.Accepted = append(r.Accepted, entries[0])
 	case len(entries) == 1:
 		r.ReportFailure(&entries[0], err)
@@ -128,7 +128,7 @@ func (r *Restore) requestBatch(ctx context.Context, entries []client.TrashEntry)
 const stateRestored = "RESTORED"
 
 func markRestored(e *client.TrashEntry) {
-	e.State = stateRestored
+	e.State, e.Error = stateRestored, ""
 	if e.Withdrawn { // the node's reason says how to restore the file
 		e.Reason = "the file was withdrawn"
 	}

@@ -2,12 +2,20 @@ package localcopies
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/dapple-catalogue/dapple/cli/internal/removal"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
 )
+
+// isReplicaInTheWay reports whether a node has refused a restore because of a replica at the entry's RSE.
+// The refusal has another class if another file has taken the name.
+func isReplicaInTheWay(err error) bool {
+	refusal, ok := errors.AsType[*client.Error](err)
+	return ok && refusal.Class == "Duplicate"
+}
 
 // settleIfOvertaken marks a held entry as restored if its RSE has a good copy of its content, and reports whether it did.
 // Once a withdrawn file is available again, its rules ask for the missing copies, and these can arrive first.
@@ -35,5 +43,6 @@ func (r *Restore) hasGoodCopy(ctx context.Context, e *client.TrashEntry) bool {
 	}
 
 	file := &files[0]
-	return file.Verdicts[e.RSE] == client.VerdictGood && removal.ContentOf(file).Equals(removal.TrashedContentOf(e))
+	hasSameContent := file.Bytes == e.Bytes && removal.ContentOf(file).Equals(removal.TrashedContentOf(e))
+	return hasSameContent && file.Verdicts[e.RSE] == client.VerdictGood
 }

@@ -4,6 +4,7 @@ const (
 	first, second, third, fourth  = "2344e2c", "f97131b", "cda8fd51", "d985b5e1"
 	fifth, sixth, seventh, eighth = "4fd6846e", "8e82ae73", "d5a42ebd", "3c958973"
 	ninth, tenth, eleventh        = "e597a4f4", "79abfedb", "caf9cbd2"
+	twelfth                       = "7697adcb"
 
 	before020 = first + " " + second
 	since010  = second + " " + third

@@ -109,7 +109,7 @@ func TestBehavesAsTheReleases(t *testing.T) {
 }
 
 // newest is the release whose recording has the most commands.
-const newest = eleventh
+const newest = twelfth
 
 // A step that is added to a script has no effect until it is recorded.
 func TestScriptsAreRecorded(t *testing.T) {

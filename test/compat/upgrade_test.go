@@ -37,6 +37,7 @@ func TestUpgradeListsWhatStartsToAct(t *testing.T) {
 		"e597a4f4": "",
 		"79abfedb": "",
 		"caf9cbd2": "",
+		"7697adcb": "",
 	} {
 		t.Run(release, func(t *testing.T) {
 			t.Parallel()

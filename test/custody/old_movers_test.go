@@ -22,7 +22,7 @@ import (
 // releases has the commits of the releases whose movers take part, by version.
 var releases = map[string]string{
 	"0.2.0": "cda8fd51", "0.3.0": "d985b5e1", "0.4.0": "4fd6846e", "0.5.0": "8e82ae73", "0.6.0": "d5a42ebd", "0.7.0": "3c958973",
-	"0.8.0": "e597a4f4", "0.9.0": "79abfedb", "0.10.0": "caf9cbd2",
+	"0.8.0": "e597a4f4", "0.9.0": "79abfedb", "0.10.0": "caf9cbd2", "0.11.0": "7697adcb",
 }
 
 // testCommand returns the command that runs these tests with the same releases, which a seed needs to repeat its steps.
@@ -109,7 +109,7 @@ func (b *bridge) ServeHTTP(w http.ResponseWriter, request *http.Request) {
 // Only the old mover's own deletions are exempt from the ledger's checks: it may take nothing from the trash without a reason.
 // Nothing is exempt from the guarantee.
 func (r *run) runOldMover() {
-	versions := []string{"0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "0.10.0", "0.10.0"}
+	versions := []string{"0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "0.10.0", "0.11.0", "0.11.0"}
 	version := pick(r, slices.DeleteFunc(versions, func(v string) bool { return r.bridge.programs[v] == "" })...)
 	args := []string{"mover", "--once", "--parallel", "1", "--no-third-party", "--delete-quarantined", "1s", "--url", r.bridge.server.URL, "--user", root}
 	args = append(args, pick(r, nil, []string{"--greedy"}, []string{"--greedy", "--no-copy"}, []string{"--no-delete"})...)

@@ -34,7 +34,7 @@ func TestPutReplace(t *testing.T) {
 	require.GreaterOrEqual(t, total["oracle: purged, trash_days"], runs)
 }
 
-const lastRelease = "0.10.0"
+const lastRelease = "0.11.0"
 
 // programOfLastRelease returns "" in a plain go test, which must not need the repository's history.
 func programOfLastRelease(t *testing.T) string {

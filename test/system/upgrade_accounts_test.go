@@ -35,6 +35,7 @@ func TestRollingUpgradeWithOrdinaryAccounts(t *testing.T) {
 		"d985b5e1": kv.Level10, "4fd6846e": kv.Level11, "8e82ae73": kv.Level12, "d5a42ebd": kv.Level13, "3c958973": kv.Level14, "e597a4f4": kv.Level15,
 		"79abfedb": kv.Level16,
 		"caf9cbd2": kv.Level17,
+		"7697adcb": kv.Level18,
 	} {
 		t.Run(release, func(t *testing.T) {
 			c := newMixedCluster(t, release)

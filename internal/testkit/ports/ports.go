@@ -26,6 +26,7 @@ var recorded = []uint16{
 	33985, 34229, 36939, 37165, 37829, 41221, 41337, 45323,
 	34381, 36523, 39687, 39839, 41601, 42855, 45555, 46351,
 	34059, 34107, 39307, 39545, 40163, 42509, 44679, 46427,
+	33353, 34859, 35299, 40449, 45441, 45669, 46153, 46199,
 }
 
 // IsRecorded reports whether Reserve avoids the port of an address, because a recorded data folder names it.

@@ -18,7 +18,8 @@ const vitalsInterval = time.Second
 // WatchVitals measures this node for Status, and logs its warnings, until ctx ends. Call it once.
 //
 // responses counts the responses to clients since the start, and those that failed by the node's fault. certificates
-// returns the Unix time at which each certificate expires, by its use, and 0 for one that cannot be used.
+// returns the Unix time at which each certificate expires, by its use, and 0 for one that cannot be used. Status
+// calls it too, so it must not wait for a file.
 func (n *Node) WatchVitals(ctx context.Context, responses func() (all, failed uint64), certificates func() map[string]int64) {
 	n.certificateEnds.Store(&certificates)
 	measure := func() {
@@ -53,8 +54,8 @@ func (n *Node) vitalsOf(id string) *vitals.Report {
 	return n.watch.Peer(id).Report.Vitals
 }
 
-// ownVitals returns this node's latest measurements, or nil. It reads the certificates again, because a connection may
-// have put a renewed one into use since.
+// ownVitals returns this node's latest measurements, or nil. It asks for the certificates in use again, because a
+// connection may have put a renewed one into use since.
 func (n *Node) ownVitals() *vitals.Report {
 	latest, ends := n.watch.Own.Report().Vitals, n.certificateEnds.Load()
 	if latest == nil || ends == nil {

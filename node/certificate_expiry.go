@@ -33,12 +33,22 @@ func newCertificateExpiry(https, cluster *certfiles.Loader, checkHost func() err
 func (c *certificateExpiry) Describe(ch chan<- *prometheus.Desc) { ch <- c.desc }
 
 func (c *certificateExpiry) Collect(ch chan<- prometheus.Metric) {
+	c.reload()
 	for use, end := range c.ends() {
 		ch <- prometheus.MustNewConstMetric(c.desc, prometheus.GaugeValue, float64(end), use)
 	}
 }
 
-// ends reads the files, and returns the metric's values by use.
+// reload reads the files again. The loaders log their errors.
+func (c *certificateExpiry) reload() {
+	for _, loader := range [...]*certfiles.Loader{c.https, c.cluster} {
+		if loader != nil {
+			_ = loader.Reload()
+		}
+	}
+}
+
+// ends returns the metric's values by use, for the certificates in use. It reads no file.
 func (c *certificateExpiry) ends() map[string]int64 {
 	ends := map[string]int64{}
 	if c.https != nil {
@@ -52,7 +62,7 @@ func (c *certificateExpiry) ends() map[string]int64 {
 
 // end returns the metric's value for one use. It logs once for each certificate that peers refuse.
 func (c *certificateExpiry) end(use string, loader *certfiles.Loader, by certfiles.Verifier) int64 {
-	if err := loader.Reload(); err != nil {
+	if loader.Problem() != nil {
 		return 0 // the loader has logged the error
 	}
 

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcert"
@@ -18,7 +19,7 @@ import (
 	"github.com/dapple-catalogue/dapple/node"
 )
 
-// The status and the metric follow a renewal at once, and show no end for a certificate that does not work.
+// The status and the metric follow a renewal without a new connection, and show no end for a certificate that does not work.
 func TestStatusAndMetricFollowTheClusterCertificate(t *testing.T) {
 	t.Parallel()
 	authority := testcert.NewAuthority(t)
@@ -50,7 +51,10 @@ func TestStatusAndMetricFollowTheClusterCertificate(t *testing.T) {
 			want = time.Now().Add(renewal.lifetime).Unix()
 		}
 
-		require.InDelta(t, want, certificateEndInStatus(t, c), 120, renewal)
+		// The status reads no file, so it waits for the node's next reading.
+		require.EventuallyWithT(t, func(collect *assert.CollectT) {
+			assert.InDelta(collect, want, certificateEndInStatus(t, c), 120, renewal)
+		}, time.Minute, 50*time.Millisecond)
 		require.InDelta(t, want, certificateEndInMetric(t, c), 120, renewal)
 		if renewal.fault != "" {
 			require.Eventually(t, func() bool { return strings.Contains(log.String(), renewal.fault) }, time.Minute, 10*time.Millisecond)

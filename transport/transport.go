@@ -99,7 +99,7 @@ func New(cfg Config) (*Transport, error) {
 func (t *Transport) Start() {
 	t.running.Go(t.acceptConns)
 	if t.cfg.Key != nil {
-		t.running.Go(t.watchKey)
+		go t.watchKey() // Close does not wait for it, because the file may hang
 	}
 }
 

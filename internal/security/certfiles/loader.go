@@ -2,7 +2,7 @@
 //
 // A Loader reads its files whenever it is asked for the certificate, and compares their contents, because sizes and
 // times do not show every change. While the files are unusable, the last usable contents stay in effect. A file that
-// is not regular at the start, such as a pipe, is read only once.
+// is not regular at the start, such as a pipe, is read only once. A file that hangs delays callers only for a moment.
 package certfiles
 
 import (
@@ -17,9 +17,14 @@ import (
 	"os"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/dapple-catalogue/dapple/internal/files/textfile"
 )
+
+// readTimeout is the maximum time that a caller waits for the files. It is far below the timeouts of handshakes and of
+// calls between nodes.
+const readTimeout = 500 * time.Millisecond
 
 // Files names the PEM files of a certificate chain, its key, and the authorities of its holder's peers. One file may
 // have several of these roles. CA may be "".
@@ -38,10 +43,12 @@ type Loader struct {
 	log   *slog.Logger
 	inUse atomic.Pointer[Credentials]
 
-	mu      sync.Mutex
+	problem atomic.Pointer[error] // the result of the last reading; nil while the files are usable
+	overdue atomic.Int32          // the number of readings that have exceeded readTimeout, and still run
+
+	mu      sync.Mutex        // held while the files are read
 	texts   map[string][]byte // the contents from which inUse was parsed, by file name
 	regular []string          // the files to read again
-	problem string            // the error that was last logged, or "" while the files are usable
 }
 
 // Open loads the files, and fails if they are unusable. log is told of renewals and of unusable files. If it is nil,
@@ -85,27 +92,67 @@ func (l *Loader) Current() *Credentials {
 // InUse returns the last usable credentials, without reading a file.
 func (l *Loader) InUse() *Credentials { return l.inUse.Load() }
 
-// Reload reads the files, and puts their contents into use. If they are unusable, it returns the reason, which it
-// also logs unless that has not changed.
+// Problem returns why the files were unusable when they were last read, or nil. It reads no file.
+func (l *Loader) Problem() error {
+	if problem := l.problem.Load(); problem != nil {
+		return *problem
+	}
+	return nil
+}
+
+// Reload reads the files, puts their contents into use, and returns Problem. It logs a problem unless that has not
+// changed. If the files hang, it leaves the reading behind, and later calls return at once until that has ended.
 func (l *Loader) Reload() error {
+	if l.overdue.Load() > 0 {
+		return l.Problem()
+	}
+
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		l.readFiles()
+	}()
+
+	select {
+	case <-done:
+	case <-time.After(readTimeout):
+		l.leaveBehind(done)
+	}
+	return l.Problem()
+}
+
+// leaveBehind counts a reading as overdue until done is closed.
+func (l *Loader) leaveBehind(done <-chan struct{}) {
+	if l.overdue.Add(1) == 1 {
+		l.logger().Warn("the certificate files do not respond; the old ones stay until they do", "certificate", l.files.Cert)
+	}
+
+	go func() {
+		<-done
+		l.overdue.Add(-1)
+	}()
+}
+
+func (l *Loader) logger() *slog.Logger { return cmp.Or(l.log, slog.Default()) }
+
+func (l *Loader) readFiles() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	log := cmp.Or(l.log, slog.Default())
-	before := l.InUse()
+	before, known := l.InUse(), l.Problem()
 
 	if err := l.loadChanges(); err != nil {
-		if l.problem != err.Error() {
-			l.problem = err.Error()
-			log.Error("the changed certificate files cannot be used; the old ones stay", "certificate", l.files.Cert, "error", err)
+		l.problem.Store(&err)
+		if fmt.Sprint(known) != err.Error() {
+			l.logger().Error("the changed certificate files cannot be used; the old ones stay", "certificate", l.files.Cert, "error", err)
 		}
-		return err
+		return
 	}
 
-	if l.InUse() != before || l.problem != "" {
-		log.Info("certificate files have been read again", "certificate", l.files.Cert)
+	l.problem.Store(nil)
+	hadProblem := known != nil
+	if l.InUse() != before || hadProblem {
+		l.logger().Info("certificate files have been read again", "certificate", l.files.Cert)
 	}
-	l.problem = ""
-	return nil
 }
 
 func (l *Loader) loadChanges() error {

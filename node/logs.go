@@ -34,7 +34,12 @@ func (l *logs) start(to *slog.Logger) *slog.Logger {
 }
 
 // openFiles opens the audit log and the access log. Each is nil if it is not configured.
-func (l *logs) openFiles(cfg Config) (audit, access io.Writer, err error) {
+func (l *logs) openFiles(cfg Config, folder *pinned.Folder) (audit, access io.Writer, err error) {
+	if err := cfg.checkLogsNotReadOnly(); err != nil {
+		return nil, nil, err
+	}
+	cfg.warnOfLogFolders()
+
 	if cfg.AuditLog != "" {
 		file, err := l.openFile("audit", cfg.AuditLog, cfg.Logger)
 		if err != nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/signing"
+	"github.com/dapple-catalogue/dapple/internal/process/halt"
 	"github.com/dapple-catalogue/dapple/internal/security/certfiles"
 	"github.com/dapple-catalogue/dapple/node/internal/tracing"
 	"github.com/dapple-catalogue/dapple/storage"
@@ -28,9 +29,10 @@ func CheckConfig(ctx context.Context, cfg Config) error {
 	}
 
 	warnOfOpenKeys(cfg, cfg.Logger)
-	return errors.Join(
+	cfg.warnOfLogFolders()
+	return halt.ExplainReadOnly(errors.Join(
 		advertiseErr, cfg.checkDataFolder(), cfg.checkListeners(ctx), cfg.checkCluster(), cfg.checkAPI(), cfg.checkLogs(), cfg.checkBackupPlace(),
-	)
+	))
 }
 
 // inSetting adds the name of a setting to an error. It returns nil for nil.

@@ -6,12 +6,14 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"syscall"
 
 	"golang.org/x/sys/unix"
 
 	"github.com/dapple-catalogue/dapple/cluster/nodefile"
 	"github.com/dapple-catalogue/dapple/internal/logging/logfile"
+	"github.com/dapple-catalogue/dapple/internal/process/halt"
 )
 
 // checkDataFolder checks that the node can use or create its data folder, and that the folder is not another node's.
@@ -45,7 +47,7 @@ func checkOwnEntries(dir string) error {
 		stat, known := info.Sys().(*syscall.Stat_t)
 		mayChangeMode := !known || os.Geteuid() == 0 || int(stat.Uid) == os.Geteuid()
 		if info.Mode().Perm()&othersBits != 0 && !mayChangeMode {
-			return fmt.Errorf("%s belongs to another user, so the node cannot make it private", path)
+			return fmt.Errorf("%s belongs to another user, so the node cannot make it private (user id %d)", path, os.Geteuid())
 		}
 		return checkAccess(path, unix.R_OK|unix.W_OK)
 	})
@@ -83,6 +85,41 @@ func (c Config) checkLogFile(path string) error {
 	}
 	if err := checkAccess(cmp.Or(folder, "."), unix.W_OK|unix.X_OK); err != nil {
 		return fmt.Errorf("%s is a link whose target is missing, and cannot be created: %w", path, err)
+	}
+	return nil
+}
+
+// logSetting is a setting that names a log file.
+type logSetting struct{ name, path string }
+
+// rotatedLogs returns the settings that name a log which the node rotates.
+func (c Config) rotatedLogs() []logSetting {
+	all := []logSetting{{"audit-log", c.AuditLog}, {"access-log", c.AccessLog}, {"trace-file", c.TraceFile}}
+	return slices.DeleteFunc(all, func(log logSetting) bool { return log.path == "" || logfile.IsStream(log.path) })
+}
+
+// warnOfLogFolders warns of each log that the node can write, but cannot rotate.
+func (c Config) warnOfLogFolders() {
+	for _, log := range c.rotatedLogs() {
+		target, err := filepath.EvalSymlinks(log.path)
+		if err != nil {
+			continue // the node must create the file, which needs the same right
+		}
+
+		if err := checkAccess(filepath.Dir(target), unix.W_OK|unix.X_OK); err != nil {
+			c.Logger.Warn("the folder of a log is not writable, so the log cannot be rotated, and loses its lines from 100 MiB on",
+				"setting", log.name, "file", target, "error", halt.ExplainReadOnly(err))
+		}
+	}
+}
+
+// checkLogsNotReadOnly returns an error if a log lies on a read-only file system. The errors from opening such a log
+// have only the text of that cause, and may blame a rename.
+func (c Config) checkLogsNotReadOnly() error {
+	for _, log := range c.rotatedLogs() {
+		if err := c.checkLogFile(log.path); errors.Is(err, unix.EROFS) {
+			return inSetting(log.name, err)
+		}
 	}
 	return nil
 }
@@ -130,8 +167,12 @@ func isLink(path string) bool {
 }
 
 func checkAccess(path string, mode uint32) error {
-	if err := unix.Access(path, mode); err != nil {
-		return fmt.Errorf("this user cannot write to %s: %w", path, err)
+	err := unix.Access(path, mode)
+	if errors.Is(err, unix.EROFS) {
+		return fmt.Errorf("cannot write to %s: %w", path, err)
+	}
+	if err != nil {
+		return fmt.Errorf("this user cannot write to %s: %w (user id %d)", path, err, os.Getuid())
 	}
 	return nil
 }

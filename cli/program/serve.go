@@ -73,9 +73,16 @@ func (c *serveCmd) check(ctx context.Context, v *serviceOutput) error {
 		return cli.WithCode(exitUsage, err)
 	}
 
-	_, err := fmt.Fprintf(v.out, "The configuration of node %s is valid.\n", c.NodeID)
+	if _, err := fmt.Fprintf(v.out, "The configuration of node %s is valid.\n", c.NodeID); err != nil {
+		return err
+	}
+	_, err := fmt.Fprintln(v.err, sandboxNote)
 	return err
 }
+
+// sandboxNote goes to standard error, because scripts read the line on standard output.
+const sandboxNote = "note: from a shell, this check runs outside the sandbox of the systemd unit. " +
+	"The unit needs a drop-in for other folders than /var/lib/dapple, and for ports below 1024: see docs/operate/install.md"
 
 // readSecrets reads the settings that have no flag: root's password and the join token.
 func (c *serveCmd) readSecrets() (err error) {

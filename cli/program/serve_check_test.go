@@ -167,7 +167,7 @@ func TestCheckBesideARunningNode(t *testing.T) {
 
 	code, _, messages := runQuietly(t, append(args, "n1")...)
 	require.Zero(t, code, messages)
-	require.Empty(t, messages)
+	require.Equal(t, sandboxNote+"\n", messages)
 
 	code, _, messages = runQuietly(t, append(args, "n2")...)
 	require.Equal(t, exitUsage, code)

@@ -83,6 +83,7 @@ func (n *Node) scheduleBackups(cfg Config, registry *prometheus.Registry) (*sche
 	if err != nil {
 		return nil, markWrongSetting(fmt.Errorf("backup-to: %w", err))
 	}
+	place = checkedPlace{place, n.folder}
 	s := &scheduledBackups{
 		BackupSchedule: cfg.Backups, place: place, source: n.backups, log: cfg.Logger,
 		metrics: newBackupMetrics(), alarm: n.cluster.BackupAlarm,

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"io"
 	"os"
-	"path/filepath"
 
 	"github.com/dapple-catalogue/dapple/backup"
 	"github.com/dapple-catalogue/dapple/catalogue/invariants"
 	"github.com/dapple-catalogue/dapple/fsm"
+	"github.com/dapple-catalogue/dapple/internal/files/pinned"
 )
 
 // CheckBackup reads a complete backup and checks every byte. With a folder for temporary files, it also
@@ -28,12 +28,14 @@ func CheckBackup(ctx context.Context, from io.Reader, temporary string) (s backu
 		return s, err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	err = withState(ctx, filepath.Join(dir, "state"), b, func(m *fsm.Machine) error {
+
+	checkInvariants := func(m *fsm.Machine) error {
 		v, err := m.View()
 		if err != nil {
 			return err
 		}
 		return errors.Join(invariants.Check(v), v.Close())
-	})
+	}
+	err = inFolder(pinned.Open, dir, func(folder *pinned.Folder) error { return withState(ctx, folder, b, checkInvariants) })
 	return b.Summary(), err
 }

@@ -9,17 +9,19 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/dapple-catalogue/dapple/internal/files/pinned"
 	"github.com/dapple-catalogue/dapple/internal/process/halt"
 )
 
 // othersBits are the permissions of all users but the owner.
 const othersBits = 0o077
 
-// secureFolder creates the data folder if it is missing. It removes other users' permissions from the folder
-// and the node's own entries, which include signing seeds and password hashes, and warns if there were any. It
-// returns halt.ErrPermission if the process may not change the permissions.
-func secureFolder(dir string, logger *slog.Logger) error {
-	narrowed, err := narrowFolder(dir)
+// secureFolder removes other users' permissions from the data folder and the node's own entries, which include
+// signing seeds and password hashes, and warns if there were any. It returns halt.ErrPermission if the process may
+// not change the permissions.
+func secureFolder(folder *pinned.Folder, logger *slog.Logger) error {
+	dir := folder.Path()
+	narrowed, err := pinned.Get(folder, func() (int, error) { return narrowFolder(dir) })
 	if err != nil {
 		return halt.Classify(fmt.Errorf("data folder: %w", err))
 	}
@@ -30,10 +32,6 @@ func secureFolder(dir string, logger *slog.Logger) error {
 }
 
 func narrowFolder(dir string) (narrowed int, err error) {
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return 0, err
-	}
-
 	err = walkOwnEntries(dir, func(root *os.Root, name string, info os.FileInfo) error {
 		if info.Mode().Perm()&othersBits == 0 {
 			return nil

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/dapple-catalogue/dapple/internal/files/pinned"
 	"github.com/dapple-catalogue/dapple/internal/logging/logfile"
 	"github.com/dapple-catalogue/dapple/internal/logging/logqueue"
 )
@@ -41,27 +42,44 @@ func (l *logs) openFiles(cfg Config, folder *pinned.Folder) (audit, access io.Wr
 	cfg.warnOfLogFolders()
 
 	if cfg.AuditLog != "" {
-		file, err := l.openFile("audit", cfg.AuditLog, cfg.Logger)
+		file, err := l.openFile("audit", cfg.AuditLog, folder, cfg.Logger)
 		if err != nil {
 			return nil, nil, err
 		}
 		audit = file.Confirmed()
 	}
 	if cfg.AccessLog != "" {
-		if access, err = l.openFile("access", cfg.AccessLog, cfg.Logger); err != nil {
+		if access, err = l.openFile("access", cfg.AccessLog, folder, cfg.Logger); err != nil {
 			return nil, nil, err
 		}
 	}
 	return audit, access, nil
 }
 
-func (l *logs) openFile(name, path string, logger *slog.Logger) (*logfile.File, error) {
-	file, err := logfile.Open(path, logger, nil)
+func (l *logs) openFile(name, path string, folder *pinned.Folder, logger *slog.Logger) (*logfile.File, error) {
+	file, err := logfile.OpenChecked(path, logCheck(folder, path), logger, nil)
 	if err != nil {
 		return nil, err
 	}
 	l.files, l.queues[name] = append(l.files, file), file.Queue
 	return file, nil
+}
+
+// logCheck returns the check to run before each write to a log in the data folder. It returns nil for any other log.
+func logCheck(folder *pinned.Folder, path string) logfile.Checker {
+	if path == "" || logfile.IsStream(path) {
+		return nil
+	}
+	if logfile.CheckRegular(path) != nil {
+		return nil // the log cannot be opened, and its links may form a loop
+	}
+
+	isInFolder := folder.Contains(path) || folder.Contains(followLinks(path))
+	hasLostFolder := folder.Check() != nil // Contains cannot tell then
+	if isInFolder || hasLostFolder {
+		return folder
+	}
+	return nil
 }
 
 // close writes the queued lines, within a few seconds.

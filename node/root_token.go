@@ -32,7 +32,7 @@ func SignRootToken(ctx context.Context, dataDir string) (token auth.RootToken, e
 		return token, err
 	}
 	defer log.Close() //nolint:errcheck // nothing was written
-	stored, err := fsm.OpenStoppedUnverified(filepath.Join(dataDir, "state"))
+	stored, err := fsm.OpenStoppedUnverified(filepath.Join(dataDir, stateName))
 	if err != nil {
 		return token, err
 	}

@@ -29,8 +29,14 @@ type clusterRecoverCmd struct {
 // Run describes the surviving node's data and, with --yes, turns the node into a cluster of one.
 func (r *clusterRecoverCmd) Run(ctx context.Context, s *cli.Streams) error {
 	s = r.Text(s)
-	left, err := node.SurveyRemains(ctx, r.DataDir)
+	checkFolder, release, err := pinStoppedFolder(r.DataDir)
 	if err != nil {
+		return err
+	}
+	defer release()
+
+	left, err := node.SurveyRemains(ctx, r.DataDir)
+	if err = errors.Join(err, checkFolder()); err != nil {
 		return withExitCode(err, r.DataDir)
 	}
 	if err := showRemains(s.Out, &left); err != nil {
@@ -51,6 +57,10 @@ func (r *clusterRecoverCmd) Run(ctx context.Context, s *cli.Streams) error {
 	if !r.Yes {
 		_, err := fmt.Fprintf(s.Out, "\nNothing was changed. %s\n  dapple cluster recover --data-dir %s %s\n", before, shell.Quote(r.DataDir), flags)
 		return r.Print(err, result)
+	}
+
+	if err := checkFolder(); err != nil {
+		return withExitCode(err, r.DataDir)
 	}
 	var cluster string
 	if r.ResetTime {

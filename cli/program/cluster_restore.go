@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/cli"
+	"github.com/dapple-catalogue/dapple/internal/process/halt"
 	"github.com/dapple-catalogue/dapple/node"
 	"github.com/dapple-catalogue/dapple/storage"
 )
@@ -34,6 +35,9 @@ func (r *clusterRestoreCmd) Run(ctx context.Context, s *cli.Streams) error {
 	made, err := r.restoreFolder(ctx, s)
 	if errors.Is(err, node.ErrClockBehind) {
 		err = fmt.Errorf("%w; correct the clock, or give --future-log if that date is wrong", err)
+	}
+	if errors.As(err, new(*halt.SwapError)) {
+		err = fmt.Errorf("%w; repeat the command if you still need it: nothing was written to the folder that has this path now", err)
 	}
 	if err != nil {
 		return fmt.Errorf("restore %s: %w", r.File, err)

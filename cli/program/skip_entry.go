@@ -30,6 +30,12 @@ const skipWarning = "warning: skipping an entry discards its writes, which may h
 // Run prints the log entry. If the operator has passed the entry's digest, Run also marks the entry to be skipped.
 func (c *skipEntryCmd) Run(s *cli.Streams) error {
 	s = c.Text(s)
+	checkFolder, release, err := pinStoppedFolder(c.DataDir)
+	if err != nil {
+		return err
+	}
+	defer release()
+
 	e, err := node.ReadEntry(c.DataDir, c.Index)
 	if err != nil {
 		return withExitCode(err, c.DataDir)
@@ -51,6 +57,10 @@ func (c *skipEntryCmd) Run(s *cli.Streams) error {
 		_, err = fmt.Fprintf(s.Out, "Nothing was changed. If this entry has the same digest on all nodes and all are stopped, skip it on each:\n"+
 			"  dapple skip-entry --data-dir %s --index %d --digest %s\n", shell.Quote(c.DataDir), e.Index, e.Digest)
 		return c.Print(err, result(false))
+	}
+
+	if err := checkFolder(); err != nil {
+		return withExitCode(err, c.DataDir)
 	}
 	if err := node.SkipEntry(c.DataDir, c.Index, c.Digest); err != nil {
 		return withExitCode(err, c.DataDir)

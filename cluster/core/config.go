@@ -18,6 +18,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/voters"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/diagnosis"
+	"github.com/dapple-catalogue/dapple/internal/files/pinned"
 	"github.com/dapple-catalogue/dapple/internal/process/settings"
 	"github.com/dapple-catalogue/dapple/transport"
 )
@@ -68,6 +69,8 @@ type Config struct {
 	NodeID string
 	// DataDir is the folder of the node's own files; it must exist.
 	DataDir string
+	// Folder is DataDir as the process has pinned it. If it is nil, the node follows DataDir wherever that leads.
+	Folder *pinned.Folder
 	// HTTPAdvertise is the URL at which clients reach the node.
 	HTTPAdvertise string
 	// Version is the program's version.
@@ -235,6 +238,9 @@ func (c *Config) setDefaults() {
 	settings.SetDefaults(&c.Timing, &c.Limits)
 	if c.Rules == nil {
 		c.Rules = func() voters.Rules { return voters.Defaults }
+	}
+	if c.Folder == nil {
+		c.Folder = pinned.Unchecked(c.DataDir)
 	}
 	if dir := c.DataDir; c.FreeDisk == nil {
 		c.FreeDisk = func() (health.Space, error) { return health.FreeSpace(dir) }

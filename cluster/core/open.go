@@ -45,13 +45,13 @@ func (c *Core) OpenFolder() (err error) {
 	}
 	if c.identity, err = nodefile.LoadIdentity(c.Config.DataDir); errors.Is(err, nodefile.ErrNoIdentity) {
 		if c.identity, err = nodefile.NewIdentity(c.Config.NodeID); err == nil {
-			err = nodefile.SaveIdentity(c.Config.DataDir, c.identity)
+			err = nodefile.SaveIdentityIn(c.Config.Folder, c.identity)
 		}
 	}
 	if err != nil {
 		return err
 	}
-	if c.Memory, err = nodefile.LoadMemory(c.Config.DataDir, c.identity.Remembers); err != nil {
+	if c.Memory, err = nodefile.LoadMemoryIn(c.Config.Folder, c.identity.Remembers); err != nil {
 		return err
 	}
 	c.Transport.Identify(c.ServerID())
@@ -60,7 +60,7 @@ func (c *Core) OpenFolder() (err error) {
 }
 
 func (c *Core) openStore() (err error) {
-	if c.Store, err = raftlog.Open(c.Config.DataDir, prometheus.ObserverFunc(c.observeAppend)); err != nil {
+	if c.Store, err = raftlog.OpenIn(c.Config.Folder, prometheus.ObserverFunc(c.observeAppend)); err != nil {
 		return err
 	}
 	c.Store.DiskFull, c.Store.WriteFailed = c.Config.Reserve.Free, c.noteFailedWrite

@@ -68,7 +68,7 @@ func TestLostMemoryIsRefused(t *testing.T) {
 	m, err = LoadMemory(dir, true)
 	require.NoError(t, err)
 	require.Equal(t, replication.Mark{Term: 1, Index: 2}, m.Commit())
-	require.NoError(t, os.Remove(m.path))
+	require.NoError(t, os.Remove(filepath.Join(dir, MemoryName)))
 	_, err = LoadMemory(dir, true)
 	require.ErrorIs(t, err, halt.ErrFolderIncomplete)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 
+	"github.com/dapple-catalogue/dapple/internal/files/pinned"
 	"github.com/dapple-catalogue/dapple/internal/process/halt"
 )
 
@@ -270,7 +271,7 @@ func TestAFullJournalGivesWayToBolt(t *testing.T) {
 // The process may have been killed between a write and its sync.
 func TestAJournalIsSyncedAtTheStart(t *testing.T) {
 	_, dir := journaled(t, 3)
-	_, err := openStore(filepath.Join(killed(t, dir), FileName), openBolt, func(s *Store) error {
+	_, err := openStore(pinned.Unchecked(killed(t, dir)), openBolt, func(s *Store) error {
 		s.sync = func(*os.File) error { return syscall.EIO }
 		return s.takeJournal()
 	})

@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.etcd.io/bbolt"
 
+	"github.com/dapple-catalogue/dapple/internal/files/pinned"
 	"github.com/dapple-catalogue/dapple/internal/process/halt"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testmemory"
 )
@@ -25,7 +26,7 @@ const smallPage = 1024
 // openSmall opens a store that has small pages, never waits for the disk, and lays out its file the
 // same way in every run.
 func openSmall(path string) (*Store, error) {
-	s, err := openStore(path, func(path string) (bolt *raftboltdb.BoltStore, err error) {
+	s, err := openStore(pinned.Unchecked(filepath.Dir(path)), func(*pinned.Folder) (bolt *raftboltdb.BoltStore, err error) {
 		err = catchFaults(func() error {
 			options := &bbolt.Options{PageSize: smallPage, NoFreelistSync: true, NoGrowSync: true, NoSync: true}
 			bolt, err = raftboltdb.New(raftboltdb.Options{Path: path, BoltOptions: options, NoSync: true})

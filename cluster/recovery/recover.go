@@ -14,6 +14,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/nodefile"
 	"github.com/dapple-catalogue/dapple/cluster/raftlog"
 	"github.com/dapple-catalogue/dapple/cluster/replication"
+	"github.com/dapple-catalogue/dapple/internal/files/pinned"
 	"github.com/dapple-catalogue/dapple/internal/process/halt"
 )
 
@@ -115,11 +116,11 @@ func SurveyStopped(ctx context.Context, dir string, index, term uint64, members 
 	return r, nil
 }
 
-// Recover turns the stopped node with the data folder dir into the only voter of a new cluster, which keeps all
+// RecoverIn turns the stopped node with a data folder into the only voter of a new cluster, which keeps all
 // data in that folder. It returns the id of the new cluster. If it is interrupted, no node starts from the folder
-// until Recover has run again. With force, it proceeds even if other members of the old cluster respond.
-func Recover(ctx context.Context, dir string, m StateMachine, force bool) (cluster string, err error) {
-	r, err := Survey(ctx, dir, m)
+// until RecoverIn has run again. With force, it proceeds even if other members of the old cluster respond.
+func RecoverIn(ctx context.Context, folder *pinned.Folder, m StateMachine, force bool) (cluster string, err error) {
+	r, err := Survey(ctx, folder.Path(), m)
 	if err != nil {
 		return "", err
 	}
@@ -128,19 +129,19 @@ func Recover(ctx context.Context, dir string, m StateMachine, force bool) (clust
 			return "", fmt.Errorf("%w: something answers at %s, the address of %s", ErrOthersRun, other.Address, other.Name)
 		}
 	}
-	old, err := nodefile.LoadIdentity(dir)
+	old, err := nodefile.LoadIdentity(folder.Path())
 	if err != nil {
 		return "", err
 	}
 	old.Unfinished = Command
-	if err := nodefile.SaveIdentity(dir, old); err != nil {
+	if err := nodefile.SaveIdentityIn(folder, old); err != nil {
 		return "", err
 	}
 	next, err := nodefile.NewIdentity(old.Name)
 	if err != nil {
 		return "", err
 	}
-	return foundCluster(ctx, dir, m, next, r.Last, true)
+	return foundCluster(ctx, folder, m, next, r.Last, true)
 }
 
 // readLog reads the stopped node's Raft log beyond the last entry that was applied to its stored catalogue. It

@@ -33,6 +33,8 @@ type Config struct {
 	// File gets each trace as one line of JSON, unless it is "". It is rotated at 100 MiB, and ten
 	// older files are kept, compressed.
 	File string
+	// BeforeWrite, if set, is asked before each write to File. If it fails, the lines are dropped.
+	BeforeWrite logfile.Checker
 	// Interval is the time for which traces are collected before they are flushed. The default is 10 s.
 	Interval time.Duration
 }
@@ -63,7 +65,7 @@ type access struct{ scope, name, rse string }
 func New(cfg Config, proposer state.Proposer, log *slog.Logger, registry prometheus.Registerer) (*Inbox, error) {
 	in := &Inbox{proposer: proposer, log: log, interval: cmp.Or(cfg.Interval, 10*time.Second), metrics: newMetrics()}
 	if cfg.File != "" {
-		file, err := logfile.Open(cfg.File, log, func(lines int) { in.metrics.countDropped(dropLines, lines) })
+		file, err := logfile.OpenChecked(cfg.File, cfg.BeforeWrite, log, func(lines int) { in.metrics.countDropped(dropLines, lines) })
 		if err != nil {
 			return nil, err
 		}

@@ -1,0 +1,28 @@
+//go:build !windows
+
+package program
+
+import (
+	"fmt"
+
+	"github.com/dapple-catalogue/dapple/internal/files/pinned"
+)
+
+// pinStoppedFolder pins the data folder of a stopped node, for a command that first shows its content and then changes
+// it. check fails once the path leads to another folder than the one that was shown.
+func pinStoppedFolder(dataDir string) (check func() error, release func(), err error) {
+	folder, err := pinned.Open(dataDir)
+	if err != nil {
+		return nil, nil, fmt.Errorf("%s is not the data folder of a node: %w", dataDir, err)
+	}
+
+	releaseState, err := folder.PinSubfolder("state")
+	if err != nil {
+		releaseState = func() {} // the command reports an unusable state itself
+	}
+
+	return folder.Check, func() {
+		releaseState()
+		_ = folder.Close() // the functions of package node have checked their own changes
+	}, nil
+}

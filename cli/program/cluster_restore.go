@@ -37,7 +37,7 @@ func (r *clusterRestoreCmd) Run(ctx context.Context, s *cli.Streams) error {
 		err = fmt.Errorf("%w; correct the clock, or give --future-log if that date is wrong", err)
 	}
 	if errors.As(err, new(*halt.SwapError)) {
-		err = fmt.Errorf("%w; repeat the command if you still need it: nothing was written to the folder that has this path now", err)
+		err = fmt.Errorf("%w; repeat the command if you still need it: it has stopped to leave the other folder intact", err)
 	}
 	if err != nil {
 		return fmt.Errorf("restore %s: %w", r.File, err)

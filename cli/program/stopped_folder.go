@@ -3,7 +3,10 @@
 package program
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
+	"os"
 
 	"github.com/dapple-catalogue/dapple/internal/files/pinned"
 )
@@ -12,8 +15,11 @@ import (
 // it. check fails once the path leads to another folder than the one that was shown.
 func pinStoppedFolder(dataDir string) (check func() error, release func(), err error) {
 	folder, err := pinned.Open(dataDir)
-	if err != nil {
+	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil, fmt.Errorf("%s is not the data folder of a node: %w", dataDir, err)
+	}
+	if err != nil {
+		return nil, nil, fmt.Errorf("user id %d cannot open the data folder: %w", os.Geteuid(), err)
 	}
 
 	releaseState, err := folder.PinSubfolder("state")

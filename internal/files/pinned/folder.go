@@ -11,7 +11,6 @@ import (
 	"os"
 	"path/filepath"
 	"sync/atomic"
-	"syscall"
 
 	"github.com/dapple-catalogue/dapple/internal/process/halt"
 )
@@ -19,8 +18,8 @@ import (
 // Folder is the folder to which a path led when it was pinned. It is safe for concurrent use.
 type Folder struct {
 	path      string
-	handle    *os.File // nil if nothing is checked
-	subfolder atomic.Pointer[os.File]
+	own       *pin // nil if nothing is checked
+	subfolder atomic.Pointer[pin]
 	swap      atomic.Pointer[halt.SwapError] // the first swap that a check has seen
 	isClosed  atomic.Bool
 }
@@ -28,15 +27,18 @@ type Folder struct {
 // Open pins the folder at path. Call it before you lock the folder, and call Close after you have unlocked it.
 func Open(path string) (*Folder, error) {
 	path = filepath.Clean(path)
-	handle, err := openFolder(path)
+	own, err := openPin(path)
 	if err != nil {
 		return nil, err
 	}
-	return &Folder{path: path, handle: handle}, nil
+	return &Folder{path: path, own: own}, nil
 }
 
 // Create is like Open, but first creates a missing folder, which only its owner can access.
 func Create(path string) (*Folder, error) {
+	if path == "" { // cleaned, it would be the working folder
+		return nil, errors.New("the path of the folder is empty")
+	}
 	if err := os.MkdirAll(filepath.Clean(path), folderMode); err != nil {
 		return nil, err
 	}
@@ -47,10 +49,6 @@ func Create(path string) (*Folder, error) {
 // released functions that take only a path. It needs no Close.
 func Unchecked(path string) *Folder { return &Folder{path: path} }
 
-func openFolder(path string) (*os.File, error) {
-	return os.OpenFile(path, os.O_RDONLY|syscall.O_DIRECTORY, 0)
-}
-
 // Path returns the path of the folder, or of the file with the given names below it.
 func (f *Folder) Path(names ...string) string {
 	return filepath.Join(f.path, filepath.Join(names...))
@@ -59,25 +57,25 @@ func (f *Folder) Path(names ...string) string {
 // PinSubfolder pins one folder inside f too, because it may be a mount point or a link itself. Until release is
 // called, a swap of the subfolder counts as a swap of f. release checks once more.
 func (f *Folder) PinSubfolder(name string) (release func(), err error) {
-	handle, err := Get(f, func() (*os.File, error) { return openFolder(f.Path(name)) })
+	subfolder, err := Get(f, func() (*pin, error) { return openPin(f.Path(name)) })
 	if err != nil {
 		return nil, err
 	}
-	f.subfolder.Store(handle)
+	f.subfolder.Store(subfolder)
 
 	return func() {
 		_ = f.Check() // f remembers a swap
 		f.subfolder.Store(nil)
-		handle.Close()
+		subfolder.close()
 	}, nil
 }
 
 // Check returns a *halt.SwapError if the path leads to another folder or to none, or did so at an earlier check.
 // After Close, it returns fs.ErrClosed.
 func (f *Folder) Check() error {
-	for _, handle := range [...]*os.File{f.handle, f.subfolder.Load()} {
-		if handle != nil {
-			f.swap.CompareAndSwap(nil, findSwap(handle))
+	for _, p := range [...]*pin{f.own, f.subfolder.Load()} {
+		if p != nil {
+			f.swap.CompareAndSwap(nil, p.findSwap())
 		}
 	}
 
@@ -90,36 +88,6 @@ func (f *Folder) Check() error {
 	return nil
 }
 
-// findSwap compares an open folder with the one at its path. Any other failure than a missing folder is not a swap:
-// the operation that follows takes the same path, and reports that failure itself.
-func findSwap(handle *os.File) *halt.SwapError {
-	before, err := handle.Stat()
-	if err != nil {
-		return nil
-	}
-
-	found, err := os.Stat(handle.Name())
-	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
-		return &halt.SwapError{Path: handle.Name(), IsMissing: true}
-	}
-	if err != nil {
-		return nil
-	}
-	if os.SameFile(before, found) {
-		return nil
-	}
-
-	// An overlay or FUSE may have given the open folder a new inode number between the two calls.
-	after, err := handle.Stat()
-	if err != nil {
-		return nil
-	}
-	if os.SameFile(after, found) {
-		return nil
-	}
-	return &halt.SwapError{Path: handle.Name()}
-}
-
 // Close releases the folder, and returns the result of a last Check. Operations that outlive it fail.
 func (f *Folder) Close() error {
 	err := f.Check()
@@ -127,6 +95,6 @@ func (f *Folder) Close() error {
 		return nil
 	}
 
-	f.handle.Close()
+	f.own.close()
 	return err
 }

@@ -91,6 +91,11 @@ func TestSubfolderCountsUntilItIsReleased(t *testing.T) {
 	}
 }
 
+func TestEmptyPathIsNotTheWorkingFolder(t *testing.T) {
+	_, err := pinned.Create("")
+	require.Error(t, err)
+}
+
 func TestWorkThatOutlivesCloseFails(t *testing.T) {
 	_, folder := pinBehindLink(t)
 	require.NoError(t, folder.Close())

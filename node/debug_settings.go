@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/dapple-catalogue/dapple/internal/files/textfile"
 	"github.com/dapple-catalogue/dapple/node/internal/redact"
@@ -86,14 +87,13 @@ func collectSecrets(cfg *Config) *redact.Secrets {
 	}
 
 	home, _ := os.UserHomeDir()
-	files := []string{os.Getenv("AWS_SHARED_CREDENTIALS_FILE"), filepath.Join(home, ".aws", "credentials")}
+	secrets.AddFile(readSecret(os.Getenv("AWS_SHARED_CREDENTIALS_FILE")))
+	secrets.AddFile(readSecret(filepath.Join(home, ".aws", "credentials")))
 	for _, secret := range secretFiles(cfg) {
-		files = append(files, secret.file)
-	}
-	for _, file := range files {
-		if info, err := os.Stat(file); err == nil && info.Mode().IsRegular() { // reading a pipe would block
-			content, _ := textfile.Read(file) // the node cannot have a secret that it cannot read
-			secrets.AddFile(content)
+		if secret.isNeverSent {
+			secrets.AddFile(readSecretInTime(secret.file))
+		} else {
+			secrets.AddFile(readSecret(secret.file))
 		}
 	}
 
@@ -109,6 +109,37 @@ func collectSecrets(cfg *Config) *redact.Secrets {
 		}
 	}
 	return secrets
+}
+
+// readSecret returns the content of a regular file, or nil. The node cannot have a secret that it cannot read, and
+// reading a pipe would block.
+func readSecret(file string) []byte {
+	info, err := os.Stat(file)
+	if err != nil {
+		return nil
+	}
+	if !info.Mode().IsRegular() {
+		return nil
+	}
+
+	content, _ := textfile.Read(file)
+	return content
+}
+
+// secretTimeout is the time for which a report waits for the file of a key that no text can contain.
+const secretTimeout = time.Second
+
+// readSecretInTime is like readSecret, but returns nil if the file hangs. A report is most needed then.
+func readSecretInTime(file string) []byte {
+	read := make(chan []byte, 1)
+	go func() { read <- readSecret(file) }()
+
+	select {
+	case content := <-read:
+		return content
+	case <-time.After(secretTimeout):
+		return nil
+	}
 }
 
 // The environment variables from which the node's libraries take secrets.

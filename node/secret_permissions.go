@@ -6,17 +6,21 @@ import (
 )
 
 // secretFile is a setting that names a file with secrets. file is "" if it is not set.
-type secretFile struct{ setting, file string }
+type secretFile struct {
+	setting, file string
+	// isNeverSent is set for a key that the node only uses in proofs, so that no other server can repeat it.
+	isNeverSent bool
+}
 
 // secretFiles lists the files whose contents other users must not read, and that a bug report must not repeat.
 func secretFiles(cfg *Config) []secretFile {
 	return []secretFile{
-		{"cluster-key-file", cfg.ClusterKeyFile},
-		{"cluster-tls-key", cfg.TLSKey},
-		{"http-tls-key", cfg.HTTPTLSKey},
-		{"join-token-file", cfg.JoinTokenFile},
-		{"oidc-client-file", cfg.Auth.OIDCClients},
-		{"store-keys", cfg.StoreKeys},
+		{"cluster-key-file", cfg.ClusterKeyFile, true},
+		{"cluster-tls-key", cfg.TLSKey, true},
+		{"http-tls-key", cfg.HTTPTLSKey, true},
+		{"join-token-file", cfg.JoinTokenFile, false},
+		{"oidc-client-file", cfg.Auth.OIDCClients, false},
+		{"store-keys", cfg.StoreKeys, false},
 	}
 }
 

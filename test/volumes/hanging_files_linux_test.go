@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -66,7 +67,7 @@ func TestClusterWorksWhileTheLeadersCertificateHangs(t *testing.T) {
 	require.NoError(t, err)
 }
 
-func TestNodeStopsWhileItsClusterKeyHangs(t *testing.T) {
+func TestNodeReportsAndStopsWhileItsClusterKeyHangs(t *testing.T) {
 	testrun.Slow(t)
 	t.Parallel()
 	key := filepath.Join(t.TempDir(), "key")
@@ -74,8 +75,18 @@ func TestNodeStopsWhileItsClusterKeyHangs(t *testing.T) {
 	c := newCluster(t, 1, "--cluster-key-file", key)
 	require.NoError(t, c.Start(patient(t)))
 
-	testdisk.BlockOpens(t, key).AwaitBlocked(t)
 	m := c.Members[0]
+	token := logIn(t, m)
+	testdisk.BlockOpens(t, key).AwaitBlocked(t)
+
+	archive, err := send(duringHang(t), m, token, http.MethodGet, "/cluster/debug", "")
+	require.NoError(t, err)
+	list := exec.Command("tar", "-tz")
+	list.Stdin = strings.NewReader(archive)
+	names, err := list.Output()
+	require.NoError(t, err)
+	assert.Contains(t, string(names), "status.json")
+
 	require.NoError(t, m.Running.Process.Signal(syscall.SIGTERM))
 
 	code, said := awaitExit(t, m)

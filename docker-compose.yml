@@ -48,6 +48,7 @@ services:
   prometheus:
     profiles: [monitoring]
     image: prom/prometheus:v3.5.0
+    command: ["--config.file=/etc/prometheus/compose-http.yml", "--storage.tsdb.path=/prometheus"]
     ports: ["127.0.0.1:9090:9090"]
     volumes: ["./monitoring/prometheus:/etc/prometheus:ro"]
   grafana:

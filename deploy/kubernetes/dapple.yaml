@@ -67,6 +67,12 @@ spec:
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
                   matchLabels: {app: dapple}
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway # a cluster with one zone, or without zones, must run the pods too
+          labelSelector:
+            matchLabels: {app: dapple}
       containers:
         - name: dapple
           image: registry.example.org/dapple:VERSION

@@ -86,11 +86,31 @@ func TestManifests(t *testing.T) {
 	if !slices.ContainsFunc(node.Containers[0].VolumeMounts, func(m core.VolumeMount) bool { return m.MountPath == "/tmp" && !m.ReadOnly }) {
 		t.Errorf("a pod has no temporary folder")
 	}
+	checkZones(t, set)
 	checkMaintenance(t, objects["v1/Pod"].(*core.Pod), set, objects["v1/PersistentVolumeClaim"].(*core.PersistentVolumeClaim).Name)
 	monitor := objects["monitoring.coreos.com/v1/PodMonitor"].(*monitoring.PodMonitor)
 	if job := pods[monitor.Spec.JobLabel]; job != "dapple" {
 		t.Errorf("the monitor's job is %q, the alerts expect dapple", job)
 	}
+}
+
+// checkZones checks that the pods prefer different zones, and do not require them.
+func checkZones(t *testing.T, set *apps.StatefulSet) {
+	for _, spread := range set.Spec.Template.Spec.TopologySpreadConstraints {
+		if spread.TopologyKey != core.LabelTopologyZone {
+			continue
+		}
+
+		if spread.MaxSkew != 1 || !reflect.DeepEqual(spread.LabelSelector, set.Spec.Selector) {
+			t.Errorf("the spread over zones is uneven, or counts other pods than the nodes")
+		}
+		if spread.WhenUnsatisfiable != core.ScheduleAnyway {
+			t.Errorf("a pod must also start if there are too few zones")
+		}
+		return
+	}
+
+	t.Errorf("the pods are not spread over zones")
 }
 
 // checkMaintenance checks that the maintenance pod sees the first node's files and the backups as that node does.

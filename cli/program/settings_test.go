@@ -31,10 +31,12 @@ var foreignFlags = []string{
 	"memory", "first", "probe", "no-probe", "closed", "connections", "followers", "gzip", "changes", "pace", "tag", "hash", "reads", "no-block", "build", "work", "beside",
 	"steady", "replicas", "trials", "faults", "timeouts", "certificates", "round-trip", "data-urlencode", "from-env-file", "prune", "alone",
 	"each", "disturbances", "cluster", "stalls", "stall-trials",
+	// of docker and systemctl
+	"attach", "cap-drop", "detach", "env", "init", "mount", "publish", "rm", "signal", "stop-timeout", "tmpfs", "ulimit", "volume",
 }
 
 // testVariables are read by tests alone.
-var testVariables = []string{"DAPPLE_SERVERS", "DAPPLE_MUTATIONS", "DAPPLE_ROUNDS", "DAPPLE_CONFORMANCE_URLS", "DAPPLE_LONG", "DAPPLE_SKIP_RELEASES"}
+var testVariables = []string{"DAPPLE_SERVERS", "DAPPLE_HOSTS", "DAPPLE_MUTATIONS", "DAPPLE_ROUNDS", "DAPPLE_CONFORMANCE_URLS", "DAPPLE_LONG", "DAPPLE_SKIP_RELEASES"}
 
 // documentation returns the manual, the README and the page about the tests, by their paths from the root.
 func documentation(t *testing.T) map[string]string {

@@ -168,6 +168,9 @@ func isLink(path string) bool {
 
 func checkAccess(path string, mode uint32) error {
 	err := unix.Access(path, mode)
+	if errors.Is(err, unix.EACCES) && isOnReadOnlyMount(path) {
+		err = unix.EROFS // access reports the permissions first, but no owner could write there
+	}
 	if errors.Is(err, unix.EROFS) {
 		return fmt.Errorf("cannot write to %s: %w", path, err)
 	}
@@ -175,4 +178,13 @@ func checkAccess(path string, mode uint32) error {
 		return fmt.Errorf("this user cannot write to %s: %w (user id %d)", path, err, os.Getuid())
 	}
 	return nil
+}
+
+func isOnReadOnlyMount(path string) bool {
+	const readOnly = 1 // ST_RDONLY on Linux, MNT_RDONLY on macOS
+	var mount unix.Statfs_t
+	if err := unix.Statfs(path, &mount); err != nil {
+		return false
+	}
+	return mount.Flags&readOnly != 0
 }

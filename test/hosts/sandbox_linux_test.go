@@ -110,9 +110,9 @@ func TestLogFolderAndPort443(t *testing.T) {
 
 	h := s.hosts[1]
 	h.configure(manualCommand(t, "install.md", "access-log: "))
+	h.requireRefusal("ReadWritePaths=")
 	h.run(manualCommand(t, "install.md", "install -d -o dapple -g dapple /var/log"))
 	h.run(checkSettings)
-	h.requireRefusal("ReadWritePaths=")
 	h.addDropIn("install.md", "logs.conf")
 	h.run("systemctl start dapple")
 	h.await("grep 'POST /replicas' /var/log/dapple/access.log")

@@ -92,14 +92,15 @@ func (l *ruleListCmd) Run(ctx context.Context, s *Streams) error {
 			return err
 		}
 		if l.Keeps != nil {
-			noteHiddenRules(ctx, api, s, client.DIDName(*l.Keeps))
+			noteOtherKeepers(ctx, api, s, client.DIDName(*l.Keeps))
 		}
 		return nil
 	})
 }
 
-// noteHiddenRules counts, on standard error, the rules that lock a file and that a confined account may not see.
-func noteHiddenRules(ctx context.Context, api *client.Client, s *Streams, file client.DIDName) {
+// noteOtherKeepers says on standard error if a file outlives its rules. It also counts the rules that lock the file and
+// that a confined account may not see.
+func noteOtherKeepers(ctx context.Context, api *client.Client, s *Streams, file client.DIDName) {
 	if record, err := api.GetDID(ctx, file); err == nil && record.Type != "FILE" { // do not list a collection's files
 		return
 	}
@@ -108,7 +109,12 @@ func noteHiddenRules(ctx context.Context, api *client.Client, s *Streams, file c
 		if err != nil && !errors.Is(err, client.ErrNotFound) {
 			fmt.Fprintln(s.Err, "warning: hidden rules could not be counted:", err)
 		}
-		for _, rule := range cmp.Or(f.Keepers, &client.Keepers{}).Rules {
+
+		keepers := cmp.Or(f.Keepers, &client.Keepers{})
+		if keepers.OutlivesRules {
+			fmt.Fprintln(s.Err, "the file outlives its rules: movers keep its last good copy until you delete the file or set a tombstone")
+		}
+		for _, rule := range keepers.Rules {
 			if rule.ID == "" {
 				hidden++
 			}

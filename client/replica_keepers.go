@@ -12,6 +12,9 @@ type Keepers struct {
 	// Originals names, by RSE, the application that has registered the replica there. It has only stored replicas
 	// without a tombstone. From feature level 14 on, they outlive every rule that does not purge replicas.
 	Originals map[string]string `json:"originals"`
+	// OutlivesRules is set if a restore, a rollback or new content has taken the place of a replica that outlived its
+	// rules. Movers then keep the file's last good copy. It is never set below feature level 19.
+	OutlivesRules bool `json:"outlives_rules,omitempty"`
 }
 
 // KeepingRule is a rule as it concerns one file. ID and Account are "" if the rule is hidden from a confined account.
@@ -43,6 +46,8 @@ func (k *Keepers) decode(all fields) error {
 			all.err = k.addRule(all.nestedFields())
 		case 2:
 			all.err = k.addOriginal(all.nestedFields())
+		case 3:
+			k.OutlivesRules = all.value != 0
 		}
 	}
 	return all.err

@@ -18,6 +18,8 @@ type replicaList struct {
 	Gone []badReplica
 	// Good is the number of RSEs that have a good copy.
 	Good int
+	// OutlivesRules is set if movers keep the file's last good copy, whatever its tombstone says.
+	OutlivesRules bool
 }
 
 // Readable reports whether the API offers any of the copies to clients.
@@ -74,6 +76,7 @@ type listedReplicas struct {
 	// Versions holds the revision of each replica's last change, by RSE.
 	Versions map[string]uint64
 	Verdicts map[string]client.Verdict
+	Keepers  client.Keepers
 	PFNs     map[string]struct{ RSE, Type string }
 }
 
@@ -87,7 +90,7 @@ func (p *page) readReplicas(scope, name string) (l replicaList, err error) {
 	file := []any{map[string]string{"scope": scope, "name": name}}
 	own, err := p.listReplicas(map[string]any{
 		"dids": file, "all_states": true, "ignore_availability": true, "resolve_archives": false, "domain": "wan", "times": true,
-		"versions": true,
+		"versions": true, "keepers": true,
 	}, true)
 	if err != nil {
 		return l, err
@@ -101,6 +104,7 @@ func (p *page) readReplicas(scope, name string) (l replicaList, err error) {
 			l.Good++
 		}
 	}
+	l.OutlivesRules = own.Keepers.OutlivesRules
 	p.markNotCopied(own)
 	for rse, state := range own.States {
 		_, reached := readable.States[rse]

@@ -30,6 +30,7 @@ func (c *invariants) checkDID(key, value []byte) {
 	c.checkHidden(ref, d)
 	c.checkRuledFlag(ref, d)
 	c.checkAwaitedCopy(ref, d)
+	c.checkLasting(d)
 	switch d.Type {
 	case command.TypeFile:
 		c.checkFile(ref, d)

@@ -10,6 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/internal/custody"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/command"
 )
 
 // checkCustody checks that several fields of a replica are consistent with each other: who registered it, whether
@@ -32,6 +33,15 @@ func (c *invariants) checkCustody(ref kv.Ref, d *did.DID, r *did.Replica) {
 		c.requireValue(did.ClaimedKey(r.RSE, ref), nil, "the index of claimed replicas")
 	}
 	c.sumClaims(d, r)
+}
+
+// checkLasting checks the mark of a file that outlives its rules. Earlier releases cannot read a record that has it.
+func (c *invariants) checkLasting(d *did.DID) {
+	if !d.Lasting {
+		return
+	}
+	require(mustGet(kv.Reached(c.v, kv.Level19)), "the file is lasting below feature level 19")
+	require(d.Type == command.TypeFile, "a %s is lasting", d.Type)
 }
 
 // sumClaims adds a replica to the bytes that unprivileged accounts have registered, which are later compared with the

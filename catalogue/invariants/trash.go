@@ -35,6 +35,9 @@ func (c *invariants) checkTrashEntry(key, value []byte) {
 	}
 	_, found := mustGet2(c.v.Get(trash.SnapshotKey(id)))
 	require(found == e.IsReplica(), "it has a snapshot: %t, and was a replica: %t", found, e.IsReplica())
+	if found {
+		c.checkLasting(mustGet(trash.LoadSnapshot(c.v, id)).DID)
+	}
 }
 
 // trashEntryOf returns the trash entry that an index key refers to. The last 8 bytes of the key are the entry's ID.

@@ -19,7 +19,11 @@ func appendKeepers(b []byte, k *query.Keepers) []byte {
 		b = AppendJSONString(AppendComma(b, i), original.RSE)
 		b = AppendJSONString(append(b, ": "...), original.Account)
 	}
-	return append(b, "}}"...)
+	b = append(b, '}')
+	if k.OutlivesRules {
+		b = append(b, `, "outlives_rules": true`...)
+	}
+	return append(b, '}')
 }
 
 func appendKeepingRule(b []byte, r *query.KeepingRule) []byte {
@@ -41,7 +45,7 @@ func appendKeepingRule(b []byte, r *query.KeepingRule) []byte {
 // The numbers of the fields in the messages of docs/reference/replicas.proto that describe keepers.
 const (
 	fileKeepers                                                                  = 10
-	keepersRule, keepersOriginal                                                 = 1, 2
+	keepersRule, keepersOriginal, keepersOutlivesRules                           = 1, 2, 3
 	ruleID, ruleAccount, ruleState, ruleCopies, ruleRSE, ruleTrusted, ruleExpiry = 1, 2, 3, 4, 5, 6, 7
 	originalRSE, originalAccount                                                 = 1, 2
 )
@@ -65,5 +69,6 @@ func encodeKeepers(file []byte, k *query.Keepers) []byte {
 		part = appendText(appendText(part[:0], originalRSE, original.RSE), originalAccount, original.Account)
 		m = appendText(m, keepersOriginal, part)
 	}
+	m = appendNumber(m, keepersOutlivesRules, protowire.EncodeBool(k.OutlivesRules))
 	return protowire.AppendBytes(protowire.AppendTag(file, fileKeepers, protowire.BytesType), m)
 }

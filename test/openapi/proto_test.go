@@ -68,6 +68,9 @@ func TestTheServerFollowsTheProto(t *testing.T) {
 	// A file in an archive has client_extract. Its own replica, which has the version, has no protocol.
 	s.call("POST", "/rses/BARE", "{}")
 	s.call("POST", "/replicas", `{"rse": "BARE", "files": [`+f+`]}`)
+	for _, availability := range []string{"WITHDRAWN", "AVAILABLE"} { // so the file outlives its rules
+		s.call("POST", "/dids/s/f/meta/availability", `{"value": "`+availability+`"}`)
+	}
 	s.call("POST", "/replicas", `{"rse": "DISK", "files": [{"scope": "s", "name": "all.zip", "bytes": 9}]}`)
 	s.call("POST", "/dids/s/all.zip/dids", `{"dids": [`+f+`]}`)
 	s.call("POST", "/dids/s/ds", `{"type": "DATASET", "dids": [`+f+`]}`)
@@ -101,7 +104,7 @@ func TestTheClientFollowsTheProto(t *testing.T) {
 	file := newFile(t)
 	require.NoError(t, protojson.Unmarshal([]byte(`{"scope": "s", "name": "f", "bytes": 5, "adler32": "a", "md5": "m", "sha256": "h", "parents": ["s:ds"],
 		"replicas": [{"rse": "DISK", "state": "COPYING", "version": 7, "updated_at": 8, "verdict": "unvouched"}],
-		"keepers": {"originals": {"DISK": "app"},
+		"keepers": {"originals": {"DISK": "app"}, "outlives_rules": true,
 			"rules": [{"id": "r", "account": "joe", "state": "OK", "copies": 2, "rses": ["DISK"], "trusted": true, "until": 1000000}]},
 		"pfns": [{"url": "u", "rse": "DISK", "domain": "wan", "priority": 3, "client_extract": true}]}`), file))
 	requireComplete(t, file)
@@ -126,7 +129,7 @@ func TestTheClientFollowsTheProto(t *testing.T) {
 		Scope: "s", Name: "f", Bytes: 5, Adler32: "a", MD5: "m", SHA256: "h", Parents: []string{"s:ds"},
 		States: map[string]string{"DISK": "COPYING"}, Versions: map[string]uint64{"DISK": 7}, RSEs: map[string][]string{"DISK": {"u"}},
 		PFNs: map[string]client.PFN{"u": {RSE: "DISK", Domain: "wan", Priority: 3}}, Verdicts: map[string]client.Verdict{"DISK": client.VerdictUnvouched},
-		Keepers: &client.Keepers{Originals: map[string]string{"DISK": "app"}, Rules: []client.KeepingRule{
+		Keepers: &client.Keepers{OutlivesRules: true, Originals: map[string]string{"DISK": "app"}, Rules: []client.KeepingRule{
 			{ID: "r", Account: "joe", State: "OK", Copies: 2, RSEs: []string{"DISK"}, Trusted: true, Until: "Thu, 01 Jan 1970 00:00:01 UTC"},
 		}},
 	}

@@ -125,7 +125,7 @@ func (h Host) findUnkept(ctx context.Context, end *ruleEnd, dids []client.DIDNam
 		case len(f.States) == 0, folders.hasOriginal(&f, named):
 		case f.Keepers == nil:
 			return nil, ErrNoKeepers
-		case !end.leavesRule(&f) && !end.leavesOriginal(&f):
+		case !end.leavesRule(&f) && !end.leavesOriginal(&f) && !end.leavesLastCopy(&f):
 			doubtful = append(doubtful, f)
 		}
 		if len(doubtful) == Batch {
@@ -225,4 +225,10 @@ func (e *ruleEnd) leavesOriginal(f *client.Replicas) bool {
 		}
 	}
 	return false
+}
+
+// leavesLastCopy reports whether a file outlives its rules, and no ending rule purges it.
+func (e *ruleEnd) leavesLastCopy(f *client.Replicas) bool {
+	purges := func(rule client.KeepingRule) bool { return e.rules[rule.ID].PurgeReplicas }
+	return f.Keepers.OutlivesRules && !slices.ContainsFunc(f.Keepers.Rules, purges)
 }

@@ -17,32 +17,38 @@ func isReplicaInTheWay(err error) bool {
 	return ok && refusal.Class == "Duplicate"
 }
 
-// settleIfOvertaken marks a held entry as restored if its RSE has a good copy of its content, and reports whether it did.
-// Once a withdrawn file is available again, its rules ask for the missing copies, and these can arrive first.
-func (r *Restore) settleIfOvertaken(ctx context.Context, e *client.TrashEntry) bool {
-	if !e.Withdrawn || !r.hasGoodCopy(ctx, e) {
+// isOvertaken reports whether the RSE of a held entry has a good copy of its content. Once a withdrawn file is available
+// again, its rules ask for the missing copies. These can arrive first below feature level 19, or if a mover has leased
+// them before the restore was requested.
+func isOvertaken(e *client.TrashEntry, file *locations.File) bool {
+	if !e.Withdrawn || file == nil {
 		return false
 	}
 
-	fmt.Fprintf(r.Err, "%s has another copy of %s by now, so entry %d stays in the trash\n", e.RSE, locations.Quote(FileOf(e)), e.ID)
-	markRestored(e)
-	return true
+	hasSameContent := file.Bytes == e.Bytes && removal.ContentOf(&file.Replicas).Equals(removal.TrashedContentOf(e))
+	return hasSameContent && file.Verdicts[e.RSE] == client.VerdictGood
 }
 
-// hasGoodCopy returns false if the catalogue cannot tell, so that the failure of the restore stands.
-func (r *Restore) hasGoodCopy(ctx context.Context, e *client.TrashEntry) bool {
-	query := client.ReplicaQuery{
-		DIDs: []client.DIDName{{Scope: e.Scope, Name: e.Name}}, AllStates: true, IgnoreAvailability: true, Verdicts: true, OnlyOwn: true,
+func (r *Restore) settleOvertaken(e *client.TrashEntry) {
+	fmt.Fprintf(r.Err, "%s has another copy of %s by now, so entry %d stays in the trash\n", e.RSE, locations.Quote(FileOf(e)), e.ID)
+	markRestored(e)
+}
+
+// settleIfOvertaken marks an entry as restored if a replica of its file is in the way, and isOvertaken. It reports
+// whether it did. It returns false if the catalogue cannot tell, so that the refusal of the restore stands.
+func (r *Restore) settleIfOvertaken(ctx context.Context, e *client.TrashEntry) bool {
+	if !e.Withdrawn {
+		return false
 	}
-	files, err := client.Collect(r.Client.ListReplicas(ctx, query))
+
+	files, err := locations.ReadFiles(ctx, r.Client, []client.DIDName{nameOf(e)})
 	if err != nil {
 		return false
 	}
-	if len(files) != 1 {
+	if !isOvertaken(e, files[nameOf(e)]) {
 		return false
 	}
 
-	file := &files[0]
-	hasSameContent := file.Bytes == e.Bytes && removal.ContentOf(file).Equals(removal.TrashedContentOf(e))
-	return hasSameContent && file.Verdicts[e.RSE] == client.VerdictGood
+	r.settleOvertaken(e)
+	return true
 }

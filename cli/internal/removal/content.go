@@ -28,3 +28,14 @@ func (c Content) Equals(other Content) bool {
 	shares := agree(c.Adler32, other.Adler32) || agree(c.MD5, other.MD5) || agree(c.SHA256, other.SHA256)
 	return shares && !c.DiffersFrom(other)
 }
+
+// HasPresentContent reports whether an entry has a good copy of the content that the withdrawn file f has now. The trash
+// holds no entry from before the withdrawal, or from below feature level 18, but the file may need such an entry too.
+func HasPresentContent(e *client.TrashEntry, f *client.Replicas) bool {
+	if !e.Replica || e.Cause == "bad" || TrashedContentOf(e).DiffersFrom(ContentOf(f)) {
+		return false
+	}
+
+	isEarlier := e.EarlierContent || e.SupersededBy != "" || e.Bytes != f.Bytes
+	return e.Withdrawn || !isEarlier
+}

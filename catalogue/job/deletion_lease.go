@@ -15,6 +15,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rule"
 	"github.com/dapple-catalogue/dapple/catalogue/transfer"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/catalogue/attrname"
 )
 
 // A replica may be deleted once its tombstone, the earliest time for its deletion, has passed. Leasing the deletion
@@ -59,7 +60,8 @@ func LeaseDeletions(tx changes.Tx, at kv.Stamp, c *command.LeaseDeletions) ([]by
 		mover: mover, v: tx, now: at.Time, level9: level9, pending: pending, edits: catalogue.NewReplicaEdits(tx, at), names: kv.ScopeNames{},
 		shared: newGoneReplicas(), limit: jobLimit(c.Limit), looks: deletionLooks, leased: newLease(at, c.Seconds),
 		freed: map[uint32]uint64{}, level10: level >= kv.Level10, level11: level >= kv.Level11, level18: level >= kv.Level18,
-		copies: did.CopySearch{View: tx, Now: at.Time, Trusts: did.Unsuspected, Looks: otherLooks},
+		level19: level >= kv.Level19,
+		copies:  did.CopySearch{View: tx, Now: at.Time, Trusts: did.Unsuspected, Looks: otherLooks},
 	}
 	for _, element := range elements {
 		if err := l.leaseAtRSE(element, true); err != nil {
@@ -109,6 +111,7 @@ type deletionLease struct {
 	level10, level11 bool
 	eviction         command.DeletionCause
 	level18          bool // withdrawn files are not evicted
+	level19          bool // nor deleted in catalogued folders
 	pending          *rule.PendingLocks
 	unmet            unmetRules
 	places           []storedCursor
@@ -198,6 +201,9 @@ func (l *deletionLease) leaseAfter(element *rse.RSE, mustGo bool, after []byte) 
 // leaseReplica leases the deletion of a replica unless it must be kept for now. It reports whether the deletion
 // will free the replica's bytes.
 func (l *deletionLease) leaseReplica(element *rse.RSE, file kv.Ref, r catalogue.EditedReplica) (taken bool, err error) {
+	if l.mayBeEdit(element, r) {
+		return false, nil
+	}
 	if stays, err := l.mustStay(file, r); err != nil || stays {
 		return false, err
 	}
@@ -234,6 +240,17 @@ func (l *deletionLease) leaseReplica(element *rse.RSE, file kv.Ref, r catalogue.
 	l.leased.Jobs = append(l.leased.Jobs, job)
 	l.replicas = append(l.replicas, r)
 	return true, nil
+}
+
+// mayBeEdit reports whether r is a withdrawn file's replica in a catalogued folder, since feature level 19. Its stored
+// file may be the edit that the withdrawal is for. New content drops such a replica without a mover.
+func (l *deletionLease) mayBeEdit(element *rse.RSE, r catalogue.EditedReplica) bool {
+	if !l.level19 || !r.File().Withdrawn {
+		return false
+	}
+
+	inPlace, _ := element.Attribute(attrname.InPlace)
+	return inPlace == "true" && r.Replica.State != command.StateBeingDeleted
 }
 
 // isBeingWritten reports whether a mover may still put a file at the path of a replica: its rule was deleted during the

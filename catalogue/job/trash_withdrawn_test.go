@@ -110,22 +110,40 @@ func TestRestoreOfAHeldCopyEndsTheWithdrawal(t *testing.T) {
 	}
 }
 
-func TestRestoreOfAnEarlierFileEndsTheHold(t *testing.T) {
-	s := newTrashStore(t)
-	var earliest uint64
-	for i := range 25 {
+func TestRestoreOfAnEarlierFileEndsTheHoldOnlyAtLevel18(t *testing.T) {
+	for level, ends := range map[uint64]bool{kv.Level18: true, kv.Level19: false} {
+		s := newTrashStore(t)
+		kv.PutFeatureLevel(s.tx, level)
+		var earliest uint64
+		for i := range 25 {
+			s.registerAt("HERE", "a")
+			if id := s.trashFile("a"); i == 0 {
+				earliest = id
+			}
+		}
 		s.registerAt("HERE", "a")
-		if id := s.trashFile("a"); i == 0 {
-			earliest = id
+		s.mustSetAvailability("a", did.Withdrawn)
+		held := s.trashFile("a")
+
+		s.now += 5 * day
+		s.restore(earliest)
+		require.Equal(t, !ends, s.entry(held).IsWithdrawn(), level)
+		if ends {
+			require.Equal(t, s.now+7*day, s.entry(held).Expires(), "the days in the trash count from the restore")
 		}
 	}
-	s.registerAt("HERE", "a")
-	s.mustSetAvailability("a", did.Withdrawn)
-	held := s.trashFile("a")
+}
 
-	s.now += 5 * day
-	s.restore(earliest)
-	require.Equal(t, s.now+7*day, s.entry(held).Expires(), "the days in the trash count from the restore")
+func TestWithdrawnFileStaysInItsFolderFromLevel19(t *testing.T) {
+	for level, stays := range map[uint64]bool{kv.Level18: false, kv.Level19: true} {
+		s := newTrashStore(t, "a")
+		kv.PutFeatureLevel(s.tx, level)
+		s.mark("HERE", "in_place", "true")
+
+		s.mustSetAvailability("a", did.Withdrawn)
+		s.obsolete("HERE", "a")
+		require.Equal(t, stays, len(s.doomed(&command.LeaseDeletions{})) == 0, level)
+	}
 }
 
 // In any order of these steps, a file that only a withdrawal has marked for deletion keeps its content.

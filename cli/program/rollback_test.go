@@ -206,10 +206,12 @@ func TestHeldEntryNamesTheWayBackIfItsNameIsTaken(t *testing.T) {
 		content      string
 		steps        []string
 		needsRemoval bool
+		// holdsOther is set if the way back withdraws the other file, whose hold no namesake ends.
+		holdsOther bool
 	}{
-		"by another file":        {"another file", []string{put}, false},
-		"by a file in the trash": {"another file", []string{put, remove, "mover --once --named-folders"}, false},
-		"by an equal file":       {"new f", []string{put}, true},
+		"by another file":        {"another file", []string{put}, false, true},
+		"by a file in the trash": {"another file", []string{put, remove, "mover --once --named-folders"}, false, false},
+		"by an equal file":       {"new f", []string{put}, true, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newRollbackScene(t)
@@ -232,7 +234,7 @@ func TestHeldEntryNamesTheWayBackIfItsNameIsTaken(t *testing.T) {
 			advice, _, _ := strings.Cut(after, "\n")
 			s.paste(advice)
 			s.requireServes(map[string]string{"f": "new f"})
-			require.NotContains(t, s.prints("trash list -o {{.reason}}"), "withdrawn")
+			require.Equal(t, c.holdsOther, strings.Contains(s.prints("trash list -o {{.reason}}"), "withdrawn"))
 		})
 	}
 }
@@ -251,6 +253,11 @@ func TestNewFileLeavesTheHoldOnItsName(t *testing.T) {
 
 	s.prints("trash restore --replace lab:f")
 	s.outliveTrash()
+	require.Equal(t, map[string]string{"f": "new f"}, s.served("lab:f"))
+	require.Equal(t, []string{"another file", "new f"}, s.contents("main"), "a namesake ends no hold")
+
+	s.prints("trash empty lab:f --yes")
+	s.moveOnce()
 	require.Equal(t, []string{"new f"}, s.contents("main"))
 }
 
@@ -442,7 +449,7 @@ func TestRollbackOfAFileWithOnlyASHA256(t *testing.T) {
 	s.prints("trash restore --replace lab:f")
 	require.Equal(t, map[string]string{"f": "old"}, s.served("lab:f"))
 	s.outliveTrash()
-	require.Equal(t, []string{"old"}, s.contents("main"))
+	require.Equal(t, []string{"new", "old"}, s.contents("main"), "the trash holds the namesake")
 }
 
 func TestRollbackUsesTheFolderOfItsFlag(t *testing.T) {

@@ -4,16 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"slices"
-	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
-	"github.com/dapple-catalogue/dapple/internal/files/checksum"
-	"github.com/dapple-catalogue/dapple/storage"
 )
 
 // Reinstate undoes Withdraw for the files that have not got other content. It cancels the deletion of their remaining
@@ -102,33 +98,6 @@ func (h Host) cancelUnbegun(ctx context.Context, f *client.Replicas, rse string)
 		return err
 	}
 	return nil
-}
-
-// liesInPlace reports whether this host can read the content of a file at the path of its replica at an RSE.
-func (h Host) liesInPlace(ctx context.Context, f *client.Replicas, rse string) bool {
-	folders, err := h.namedFolders()
-	if err != nil {
-		return false
-	}
-	stored, err := storage.OpenReplicas(folders, h.Web)
-	if err != nil {
-		return false
-	}
-	defer stored.Close()
-
-	file, err := stored.Find(slices.DeleteFunc(slices.Clone(f.RSEs[rse]), func(pfn string) bool {
-		return !strings.HasPrefix(pfn, "file://") && len(h.Hosts) > 0 && !storage.AtHosts(pfn, h.Hosts)
-	}))
-	if err != nil {
-		return false
-	}
-	body, err := file.Open(ctx, false)
-	if err != nil {
-		return false
-	}
-	defer body.Close()
-	_, err = io.Copy(io.Discard, checksum.NewReader(body, locations.SumsOf(f), func(*checksum.Mismatch) error { return storage.ErrDamaged }))
-	return err == nil
 }
 
 // makeAvailable ends the withdrawal of files, and returns the catalogue's refusals by file. A node accepts all files of a

@@ -57,6 +57,9 @@ func (c *restoreCmd) replaceFiles(ctx context.Context, r *localcopies.Restore, f
 	if err != nil {
 		return err
 	}
+	if err := checkEarlierContentStays(ctx, plan, entries); err != nil {
+		return err
+	}
 	return rollBack(ctx, plan, r, entries, advice)
 }
 

@@ -1,0 +1,63 @@
+package trashcmd
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/cli/internal/removal"
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
+)
+
+// checkEarlierContentStays refuses a rollback that would let a mover purge the only content of a file. An expired entry
+// stays only because its file is wanted and has no good copy, and the rollback takes that file out of the catalogue.
+func checkEarlierContentStays(ctx context.Context, plan *removal.Plan, entries []client.TrashEntry) error {
+	if len(plan.Files) == 0 {
+		return nil
+	}
+
+	usages, err := plan.API.TrashUsages(ctx)
+	if err != nil {
+		return err
+	}
+	keepsLastCopies := map[string]bool{}
+	for _, usage := range usages {
+		keepsLastCopies[usage.RSE] = usage.KeepsLastCopies
+	}
+
+	hasSafeEntry := map[client.DIDName]bool{}
+	for _, e := range entries {
+		if e.Replica && (keepsLastCopies[e.RSE] || !mayBeDue(&e)) {
+			hasSafeEntry[nameOf(&e)] = true
+		}
+	}
+
+	exposed := slices.IndexFunc(plan.Files, func(f client.Replicas) bool {
+		return !hasSafeEntry[removal.NameOf(&f)] && !plan.HasGoodCopy(ctx, &f)
+	})
+	if exposed < 0 {
+		return nil
+	}
+
+	f := &plan.Files[exposed]
+	return removal.Refusal("%s has no good copy, and its earlier content has expired, so a mover could purge it during the rollback. "+
+		"Copy that content from its `trash_pfns` in `dapple trash list --json`, and upload it with dapple put --replace", locations.Quote(f.Scope+":"+f.Name))
+}
+
+// mayBeDue reports whether an entry may have expired. The cluster's clock can be ahead of this host's, so the error of a
+// postponed purge counts too.
+func mayBeDue(e *client.TrashEntry) bool {
+	if e.Held {
+		return false
+	}
+	if e.Error != "" || e.State == client.TrashPurging {
+		return true
+	}
+
+	expires, err := time.Parse(time.RFC1123, e.ExpiresAt)
+	if err != nil {
+		return true
+	}
+	return !expires.After(time.Now())
+}

@@ -67,6 +67,8 @@ type copyLease struct {
 	// level10 is set if the cluster has reached feature level 10. From that level on, an RSE's restricted_read and
 	// restricted_write attributes also apply to movers that do not declare their schemes, hosts or folders.
 	level10 bool
+	// hasRestores is the result of mayHaveRestores for the current RSE.
+	hasRestores bool
 	// neighbours finds the movers that have a transfer's source or destination in their local folders. It is nil
 	// until first needed.
 	neighbours *transfer.Neighbours
@@ -85,6 +87,11 @@ func (l *copyLease) leaseAtRSE(element *rse.RSE, lease uint64) error {
 	if err != nil {
 		return err
 	}
+	l.hasRestores, err = mayHaveRestores(l.tx, element.ID)
+	if err != nil {
+		return err
+	}
+
 	rest := l.looks / 2
 	for len(l.leased.Jobs) < l.limit && l.looks > rest {
 		file, found, err := waiting.Next()

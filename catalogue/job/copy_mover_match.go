@@ -26,6 +26,15 @@ func (l *copyLease) suitsMover(element *rse.RSE, file kv.Ref, job *command.Job) 
 	if !l.mover.Says && !l.level10 {
 		return true, nil
 	}
+
+	waits, err := l.awaitsRestore(element.ID, file)
+	if err != nil {
+		return false, err
+	}
+	if waits {
+		return false, nil
+	}
+
 	r, err := transfer.MustLoad(l.tx, file, element.ID)
 	if err != nil {
 		return false, err

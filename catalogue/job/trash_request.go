@@ -108,8 +108,18 @@ func RestoreTrash(tx changes.Tx, at kv.Stamp, c *command.RestoreTrash) ([]byte, 
 	if err := admitRestores(tx, at, entries); err != nil {
 		return nil, err
 	}
+
+	// Since feature level 19, Until dates the request, so that copies can stop waiting for a restore that no mover takes.
+	level19, err := kv.Reached(tx, kv.Level19)
+	if err != nil {
+		return nil, err
+	}
+	var due int64
+	if level19 {
+		due = at.Time
+	}
 	for _, e := range entries {
-		if err := assignTask(tx, e.Entry, trash.TaskRestore); err != nil {
+		if err := assignTask(tx, e.Entry, trash.TaskRestore, due); err != nil {
 			return nil, err
 		}
 	}
@@ -152,7 +162,7 @@ func EmptyTrash(tx changes.Tx, at kv.Stamp, c *command.EmptyTrash) ([]byte, erro
 		}
 	}
 	for _, e := range entries {
-		if err := assignTask(tx, e.Entry, trash.TaskPurge); err != nil {
+		if err := assignTask(tx, e.Entry, trash.TaskPurge, 0); err != nil {
 			return nil, err
 		}
 	}
@@ -161,10 +171,13 @@ func EmptyTrash(tx changes.Tx, at kv.Stamp, c *command.EmptyTrash) ([]byte, erro
 
 // assignTask sets the task, such as restore or purge, that a mover must do for a trash entry. If a mover holds
 // a lease for a different task, that mover's report will be ignored, and no other mover gets the entry until
-// the lease expires.
-func assignTask(tx kv.Writer, e *trash.Entry, task trash.Task) error {
+// the lease expires. due is the log time from which a mover may lease the task, or 0.
+func assignTask(tx kv.Writer, e *trash.Entry, task trash.Task, due int64) error {
 	if e.Lease == 0 && (e.Task == trash.TaskNone || e.Error != "") {
 		e.Until = 0
+	}
+	if due != 0 {
+		e.Until = max(e.Until, due)
 	}
 	// Expiring and purging a trash entry both delete its file. So keep the lease when the task changes from the
 	// first to the second: a mover that is already deleting the file may continue.

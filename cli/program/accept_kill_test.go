@@ -136,7 +136,7 @@ func TestWithdrawnFileIsReinstated(t *testing.T) {
 	l.expect("did meta lab:f availability=WITHDRAWN", cli.ExitConflict, "cannot be withdrawn")
 	l.prints("did reopen lab:all")
 	l.prints("did meta lab:f availability=WITHDRAWN")
-	l.fails(exitFindings, "availability=AVAILABLE, and restore its copies from the trash", "verify lab:all")
+	l.fails(exitFindings, "dapple trash restore --wait lab:f", "verify lab:all")
 	l.fails(cli.ExitConflict, "is withdrawn and cannot be attached", "did add lab:other lab:f")
 	l.prints("mover --once --greedy --named-folders")
 	require.Equal(t, map[string]string{"f": "1"}, l.stored("backup/lab"), "a withdrawn file is not evicted")

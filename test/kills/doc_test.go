@@ -10,7 +10,9 @@
 //   - an RSE still has the file's old or new content, in its trash or outside;
 //   - the manual's command brings the file back, with its metadata and datasets;
 //   - the file also outlives the next expiry of the trash;
-//   - after a run that was not killed, the content that the command has given up does expire.
+//   - after a run that was not killed, the content that the command has given up does expire;
+//   - a file that would outlive its rules before the command still does afterwards, unless the command deletes it. To find
+//     out, the test ends all rules and evicts greedily (protection_test.go), once also in a site that only gets the scene.
 //
 // A new command that deletes or replaces files needs a row. TestEveryCommandIsClassified fails until it has one, or is
 // listed with the reason why it needs none.
@@ -24,4 +26,5 @@
 //	go test ./test/kills -args -stop after                   kill after each write, before its response arrives
 //	go test ./test/kills -args -stop interrupt               send the signal of Ctrl-C instead
 //	go test ./test/kills -args -early                        run the manual's command before the trash expires
+//	go test ./test/kills -args -level 18 -program PATH       with the level and the program of an earlier release
 package kills

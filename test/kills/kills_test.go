@@ -42,6 +42,10 @@ func killAtEachWrite(t *testing.T, table []row, in setting) {
 	for _, r := range table {
 		t.Run(r.name, func(t *testing.T) {
 			t.Parallel()
+			if in.level == 0 && !r.deletesReplica {
+				t.Run("before", func(t *testing.T) { r.isProtected = r.outlivesRulesInScene(newSite(t, in)) })
+			}
+
 			var writes []string
 			t.Run("complete", func(t *testing.T) { writes = r.runToEnd(newSite(t, in)) })
 			if r.onlyCompletes || (r.isExtra && !*allFlag) {
@@ -70,6 +74,12 @@ func (r *row) runToEnd(s *site) []string {
 	s.expireTrash()
 	s.await(func() error { return r.checkExpired(s) })
 	require.NoError(s.t, r.checkOutcome(s, r.finished))
+	r.checkProtection(s, r.finished)
+	if r.isTemporary {
+		s.endRulesAndEvict()
+		require.False(s.t, s.isStored(r.finished.contents...), "the file has outlived its rules; the disks have %v", s.readDisks())
+	}
+
 	if *allFlag {
 		return w.writes
 	}
@@ -114,6 +124,7 @@ func (r *row) recover(s *site) {
 	s.runMover()
 	s.expireTrash()
 	require.NoError(s.t, r.checkOutcome(s, want), "after the next expiry, the disks have %v", s.readDisks())
+	r.checkProtection(s, want)
 }
 
 // runUpTo runs the row's command, and stops it at a write, unless that is "".

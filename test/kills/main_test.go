@@ -15,6 +15,7 @@ var (
 	programFlag = flag.String("program", "", "the dapple that runs the commands; by default, the test builds it")
 	stopFlag    = flag.String("stop", killBefore, "how a command stops at a write: before, after or interrupt")
 	allFlag     = flag.Bool("all", false, "run every row in every setting, also those that add little for their cost")
+	levelFlag   = flag.Uint64("level", 0, "the feature level of the sites, to show what an earlier release fails; by default, the newest")
 	earlyFlag   = flag.Bool("early", false, "run the manual's command once the leases have ended, before the trash expires")
 )
 

@@ -3,9 +3,11 @@
 package kills
 
 import (
+	"errors"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -18,21 +20,33 @@ import (
 	"github.com/dapple-catalogue/dapple/mover"
 )
 
-// The undo of a killed rollback makes the file available, so its rule asks for the copy that is still in the trash.
+// levelWithRace is the last feature level at which a rule's copy does not wait for a restore.
+const levelWithRace = 18
+
+// killBetweenCopies kills a rollback when only one of the two copies is marked, and lets a mover trash that copy.
+func (s *site) killBetweenCopies(r row) {
+	r.scene(s)
+	r.runUpTo(s, "POST.replicas.tombstone.2")
+	s.endLeases()
+}
+
+// Once the file is available, its rule asks for the copy that is still in the trash.
 func TestRuleOvertakesRestore(t *testing.T) {
 	testrun.Slow(t)
 	t.Parallel()
 
-	for name, isAccepted := range map[string]bool{"before the request": false, "after the request": true} {
+	for name, route := range map[string]string{"before the request": "/trash/restore", "after the request": "/dids/bulkdidsmeta"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s, r := newSite(t, setting{onNginx: true}), rollbackOfTwoCopies
-			r.scene(s)
-			r.runUpTo(s, "POST.replicas.tombstone.2")
-			s.endLeases()
+			s, r := newSite(t, setting{onNginx: true, level: levelWithRace}), rollbackOfTwoCopies
+			s.killBetweenCopies(r)
 
 			bothCopies := annotated([]string{newContent}, mainRSE, backupRSE)
-			s.overtakeRestore(bothCopies, isAccepted)
+			s.beforeFirst(route, func() {
+				s.must("did meta lab:f availability=AVAILABLE")
+				s.copyWithoutRestores(func() error { return s.checkUsable(bothCopies) })
+				s.runMover()
+			})
 			outcome := s.run(*programFlag, r.recovery, nil)
 			require.Zero(t, outcome.code)
 			require.Contains(t, outcome.output, "has another copy of lab:f by now")
@@ -43,16 +57,49 @@ func TestRuleOvertakesRestore(t *testing.T) {
 	}
 }
 
+// A mover that only copies runs before each request of the undo, and must leave the original's place to the restore.
+func TestCopyWaitsForTheUndo(t *testing.T) {
+	testrun.Slow(t)
+	t.Parallel()
+
+	s, r := newSite(t, setting{}), rollbackForApplication
+	r.scene(s)
+	s.withdrawOriginal()
+	original := s.readDisks()
+
+	copyAll := func() {
+		s.copyWithoutRestores(func() error {
+			if s.listFile().States[mainRSE] == "" && s.checkMetadata(annotated(nil)) == nil {
+				return errors.New("the file is available, and its rule has yet to ask for a copy")
+			}
+			return nil
+		})
+		s.copyWithoutRestores(func() error { return nil })
+	}
+	s.beforeFirst("/trash/restore", copyAll)
+	s.beforeFirst("/trash/lease", copyAll)
+	s.must(r.recovery)
+	require.Len(t, s.readDisks(), len(original), "the file was copied, and not restored")
+
+	r.isProtected = true
+	r.checkProtection(s, annotated(onlyNew))
+}
+
+// withdrawOriginal leaves the file as a rollback does that is killed after it has marked the replica at MAIN.
+func (s *site) withdrawOriginal() {
+	s.must("did meta lab:f availability=WITHDRAWN")
+	s.setTombstone(mainRSE)
+	s.runMover()
+	require.NotContains(s.t, s.listFile().States, mainRSE)
+}
+
 // Another file with the name and the bytes of the withdrawn file lacks its metadata and datasets.
 func TestNamesakeIsNotTheRestoredFile(t *testing.T) {
 	testrun.Slow(t)
 	t.Parallel()
 
-	s, r := newSite(t, setting{}), rollbackOfTwoCopies
-	r.scene(s)
-	r.runUpTo(s, "POST.trash.restore.1")
-	s.endLeases()
-	require.NoError(t, s.checkUnknown("f"))
+	s := newSite(t, setting{})
+	s.killBeforeRestore()
 	s.must("put source lab:all --rse BACKUP")
 
 	outcome := s.run(*programFlag, "trash restore --wait --rse BACKUP lab:f", nil)
@@ -60,36 +107,30 @@ func TestNamesakeIsNotTheRestoredFile(t *testing.T) {
 	require.Contains(t, outcome.output, "is not restored: the name lab:f")
 }
 
-// overtakeRestore lets a mover make the wanted copies just before or after the node gets a command's request for a restore.
-func (s *site) overtakeRestore(want usable, isAccepted bool) {
+// beforeFirst calls act before the node gets the next request of a command for a route.
+func (s *site) beforeFirst(route string, act func()) {
+	var hasActed atomic.Bool
 	node := s.proxy.node
 	s.proxy.node = http.HandlerFunc(func(response http.ResponseWriter, r *http.Request) {
-		switch {
-		case r.URL.Path != "/trash/restore":
-			node.ServeHTTP(response, r)
-		case isAccepted:
-			node.ServeHTTP(response, r)
-			s.copyWithoutRestores(want)
-			s.runMover()
-		default:
-			s.copyWithoutRestores(want)
-			node.ServeHTTP(response, r)
+		if r.URL.Path == route && !hasActed.Swap(true) {
+			act()
 		}
+		node.ServeHTTP(response, r)
 	})
 }
 
-// copyWithoutRestores runs a mover that gets no jobs of the trash, until the wanted copies exist.
-func (s *site) copyWithoutRestores(want usable) {
+// copyWithoutRestores runs a mover that gets no jobs of the trash, until fault returns nil.
+func (s *site) copyWithoutRestores(fault func() error) {
 	api, err := client.New(client.Config{
 		URLs: []string{s.front.URL}, User: testcluster.User, Password: testcluster.Password, Transport: withoutTrashJobs{s.front.Client().Transport},
 	})
 	require.NoError(s.t, err)
 
 	require.EventuallyWithT(s.t, func(t *assert.CollectT) {
-		m, err := mover.New(mover.Config{Client: api, Copy: true, Once: true, Logger: slog.New(slog.DiscardHandler)})
+		m, err := mover.New(mover.Config{Client: api, Copy: true, Once: true, Folders: []string{s.path("rses")}, Logger: slog.New(slog.DiscardHandler)})
 		require.NoError(t, err)
 		require.NoError(t, m.Run(s.t.Context()))
-		require.NoError(t, s.checkUsable(want))
+		require.NoError(t, fault())
 	}, patience, 20*time.Millisecond)
 }
 

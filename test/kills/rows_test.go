@@ -30,11 +30,16 @@ type row struct {
 	mayBeUndone bool
 	// expires is content that must leave the disks after a complete run, and oldName a name that must leave the catalogue.
 	expires, oldName string
+
+	// deletesReplica is set if the command is meant to remove the replica that outlives the rules. isTemporary is set if the
+	// file must not outlive its rules after a complete run. isProtected is no input: the test finds it out from the scene.
+	deletesReplica, isTemporary, isProtected bool
 }
 
 var (
 	onlyOld, onlyNew = []string{oldContent}, []string{newContent}
 	oldOrNew         = []string{oldContent, newContent}
+	onlySameSize     = []string{sameSizeContent}
 )
 
 // annotated describes the file f with its metadata and both datasets.
@@ -60,11 +65,29 @@ func rollback(name string, scene func(*site), selection, expires string) row {
 	}
 }
 
-var rollbackOfTwoCopies = rollback("rollback of two copies", replacedAndCopied, "lab:f", newContent)
+func (r row) temporary() row {
+	r.isTemporary = true
+	return r
+}
+
+func (r row) extra() row {
+	r.isExtra = true
+	return r
+}
+
+var (
+	rollbackOfTwoCopies    = rollback("rollback of two copies", replacedAndCopied, "lab:f", newContent)
+	rollbackForApplication = rollback("rollback of an application's two copies", replacedByApplication, "lab:f", newContent)
+)
 
 var rollbacks = []row{
-	rollback("rollback of the only copy", replaced, "lab:*", newContent),
+	rollback("rollback of the only copy", replaced, "lab:*", newContent).temporary(),
 	rollbackOfTwoCopies,
+	rollbackForApplication.extra(),
+	{
+		name: "rollback of an overwritten file", scene: overwritten, command: "trash restore --replace lab:f", recovery: "trash restore --wait lab:f",
+		survivors: []string{oldContent, sameSizeContent}, finished: annotated(onlyOld), mayBeUndone: true, expires: sameSizeContent,
+	},
 	rollback("rollback of an accepted edit", accepted, "lab:f", ""), // the edit stays aside in the catalogued folder
 }
 
@@ -84,6 +107,10 @@ var rows = slices.Concat(rollbacks, []row{
 	},
 	{
 		name: "put --replace", scene: uploadedAndCopied, command: putReplace,
+		survivors: oldOrNew, finished: annotated(onlyNew, mainRSE), expires: oldContent, isTemporary: true,
+	},
+	{
+		name: "put --replace by an application", scene: uploadedByApplication, command: putReplace + asApplication, isExtra: true,
 		survivors: oldOrNew, finished: annotated(onlyNew, mainRSE), expires: oldContent,
 	},
 	{
@@ -92,14 +119,14 @@ var rows = slices.Concat(rollbacks, []row{
 	},
 	{
 		name: "add --accept where movers delete", scene: editedWithDeletions, command: accept,
-		survivors: onlyNew, finished: annotated(onlyNew, dataRSE, backupRSE), expires: oldContent,
+		survivors: onlySameSize, finished: annotated(onlySameSize, dataRSE, backupRSE), expires: oldContent,
 	},
 	{
-		name: "add --accept of a removal", scene: removedFromFolder, command: accept,
+		name: "add --accept of a removal", scene: removedFromFolder, command: accept, deletesReplica: true,
 		survivors: onlyOld, finished: annotated(onlyOld, backupRSE).without(dataRSE),
 	},
 	{
-		name: "free", scene: cataloguedAndCopied, command: "free rses/data/f --yes",
+		name: "free", scene: cataloguedAndCopied, command: "free rses/data/f --yes", deletesReplica: true,
 		survivors: onlyOld, finished: annotated(onlyOld, backupRSE).without(dataRSE),
 	},
 	{
@@ -108,7 +135,8 @@ var rows = slices.Concat(rollbacks, []row{
 	},
 	{
 		name: "did rename of a freed file", scene: renamedAndFreed, command: "did rename lab:f lab:g --yes", isExtra: true,
-		survivors: onlyOld, finished: annotated(onlyOld, backupRSE).named("g"), oldName: "f",
+		deletesReplica: true, // that of the old name; free has given up the original of the new name
+		survivors:      onlyOld, finished: annotated(onlyOld, backupRSE).named("g"), oldName: "f",
 	},
 	{
 		name: "rse drain", scene: closedForWriting, command: "rse drain MAIN --to BACKUP --interval 100ms", needsMover: true,

@@ -19,6 +19,7 @@ const (
 
 	oldContent       = "the old content"
 	newContent       = "the content that is new"
+	sameSizeContent  = "the new content" // as long as oldContent
 	bystanderContent = "a bystander"
 
 	// mainRSE takes uploads, dataRSE is a catalogued folder, and backupRSE gets the copies of rules.
@@ -41,8 +42,8 @@ func (s *site) annotate() {
 	require.NoError(s.t, s.api.AttachMany(ctx, []client.Attachment{{Scope: scope, Name: "other", Children: []client.DIDName{did("f")}}}, false))
 }
 
-func (s *site) addRule(dataset, rse string) {
-	rule := map[string]any{"dids": []map[string]string{{"scope": scope, "name": dataset}}, "copies": 1, "rse_expression": rse, "account": "root"}
+func (s *site) addRule(account, dataset, rse string) {
+	rule := map[string]any{"dids": []map[string]string{{"scope": scope, "name": dataset}}, "copies": 1, "rse_expression": rse, "account": account}
 	require.NoError(s.t, s.api.Call(s.t.Context(), http.MethodPost, []string{"rules"}, rule, nil))
 }
 
@@ -53,8 +54,8 @@ func (s *site) awaitBackup(name, content string) {
 	})
 }
 
-func (s *site) backUp() {
-	s.addRule("all", backupRSE)
+func (s *site) backUp(account string) {
+	s.addRule(account, "all", backupRSE)
 	s.awaitBackup("f", oldContent)
 	s.awaitBackup("bystander", bystanderContent)
 }
@@ -76,7 +77,7 @@ func uploaded(s *site) {
 
 func uploadedAndCopied(s *site) {
 	uploaded(s)
-	s.backUp()
+	s.backUp("root")
 }
 
 const putReplace = "put source lab:all --rse MAIN --replace"
@@ -109,7 +110,7 @@ func catalogued(s *site) {
 
 func cataloguedAndCopied(s *site) {
 	catalogued(s)
-	s.backUp()
+	s.backUp("root")
 }
 
 func edited(s *site) {
@@ -117,9 +118,11 @@ func edited(s *site) {
 	s.write("rses/data/f", newContent, time.Minute) // later than the registration, however coarse the clock of the disk is
 }
 
-// editedWithDeletions lets movers delete in the catalogued folder, which has the only copy of the edit.
+// editedWithDeletions lets movers delete in the catalogued folder, which has the only copy of the edit. The edit keeps
+// the file's size, so a mover does not notice it by that.
 func editedWithDeletions(s *site) {
-	edited(s)
+	cataloguedAndCopied(s)
+	s.write("rses/data/f", sameSizeContent, time.Minute)
 	require.NoError(s.t, s.api.UpdateRSE(s.t.Context(), dataRSE, client.RSEUpdate{Deletable: new(true)}))
 	s.makeGreedy(dataRSE)
 }
@@ -153,6 +156,6 @@ func renamedAndFreed(s *site) {
 // closedForWriting has the only copies at MAIN, under the rules of both datasets.
 func closedForWriting(s *site) {
 	uploaded(s)
-	s.addRule("other", mainRSE)
+	s.addRule("root", "other", mainRSE)
 	require.NoError(s.t, s.api.UpdateRSE(s.t.Context(), mainRSE, client.RSEUpdate{Writable: new(false)}))
 }

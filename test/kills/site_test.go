@@ -4,6 +4,7 @@ package kills
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"log/slog"
 	"net/http/httptest"
@@ -90,8 +91,8 @@ func (s *site) configure(cfg *node.Config) {
 	cfg.Logins.TokenLifetime = 100 * day
 	cfg.Console = false
 	cfg.RuleInterval = 10 * time.Millisecond
-	if s.level != 0 {
-		cfg.FeatureLevel = &s.level
+	if level := cmp.Or(s.level, *levelFlag); level != 0 {
+		cfg.FeatureLevel = &level
 	}
 }
 

@@ -47,7 +47,7 @@ func (p *Plan) Reinstate(ctx context.Context, restore func([]client.TrashEntry) 
 			failed[client.DIDName{Scope: e.Scope, Name: e.Name}] = true
 		}
 	}
-	refused, err := p.makeAvailable(ctx, kept)
+	refused, err := p.MakeAvailable(ctx, kept)
 	if err != nil {
 		return errors.Join(failures, err)
 	}
@@ -62,10 +62,9 @@ func (p *Plan) Reinstate(ctx context.Context, restore func([]client.TrashEntry) 
 	return failures
 }
 
-// CancelWithdrawals makes files available that a stopped command has left withdrawn. It first cancels the deletions that
-// no mover has got on with. It returns the catalogue's refusals by file. It needs feature level 18, from which the
-// catalogue cancels the other deletions, and refuses a file whose last copies are on their way to the trash.
-func (h Host) CancelWithdrawals(ctx context.Context, files []client.Replicas) (map[client.DIDName]error, error) {
+// CancelUnbegunDeletions cancels those deletions of withdrawn files that a stopped command has leased, and that no mover has
+// got on with. From feature level 18, MakeAvailable cancels the deletions that were never leased.
+func (h Host) CancelUnbegunDeletions(ctx context.Context, files []client.Replicas) error {
 	for i := range files {
 		f := &files[i]
 		for rse, state := range f.States {
@@ -73,11 +72,11 @@ func (h Host) CancelWithdrawals(ctx context.Context, files []client.Replicas) (m
 				continue
 			}
 			if err := h.cancelUnbegun(ctx, f, rse); err != nil {
-				return nil, err
+				return err
 			}
 		}
 	}
-	return h.makeAvailable(ctx, files)
+	return nil
 }
 
 // cancelUnbegun cancels the deletion of a replica if its lease has ended, and its stored file is known to be good and in
@@ -100,9 +99,9 @@ func (h Host) cancelUnbegun(ctx context.Context, f *client.Replicas, rse string)
 	return nil
 }
 
-// makeAvailable ends the withdrawal of files, and returns the catalogue's refusals by file. A node accepts all files of a
-// request or none, so after a refusal, makeAvailable asks for each half separately.
-func (h Host) makeAvailable(ctx context.Context, files []client.Replicas) (map[client.DIDName]error, error) {
+// MakeAvailable ends the withdrawal of files, and returns the catalogue's refusals by file. A node accepts all files of a
+// request or none, so after a refusal, MakeAvailable asks for each half separately.
+func (h Host) MakeAvailable(ctx context.Context, files []client.Replicas) (map[client.DIDName]error, error) {
 	refused := map[client.DIDName]error{}
 	for batches := slices.Collect(slices.Chunk(files, Batch)); len(batches) > 0; batches = batches[1:] {
 		some := batches[0]

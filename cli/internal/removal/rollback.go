@@ -66,7 +66,7 @@ func (p *Plan) RollBack(ctx context.Context, restore func(context.Context) error
 	// Write the restored version over the user's original files before making the files available again. Otherwise a
 	// rule could request a copy at a path that still holds the replaced version.
 	failures := p.restoreOriginals(ctx)
-	refused, err := p.makeAvailable(ctx, p.Files)
+	refused, err := p.MakeAvailable(ctx, p.Files)
 	failures = errors.Join(failures, err, errors.Join(slices.Collect(maps.Values(refused))...))
 
 	// Attach the files to the datasets that they were in before this call. Moving all replicas of a file to the

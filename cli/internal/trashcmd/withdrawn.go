@@ -15,13 +15,9 @@ import (
 // A rollback that is killed leaves its files withdrawn, with some or all copies in the trash. An administrator's plain
 // restore undoes that. A file may not have a trash entry yet, so the command also looks in the catalogue.
 
-// holdLevel is the feature level from which the trash holds a withdrawn file's copies, and making the file available
-// keeps the others.
-const holdLevel = 18
-
 func holdsWithdrawnFiles(ctx context.Context, api *client.Client) (bool, error) {
 	level, _, err := api.FeatureLevel(ctx)
-	return level >= holdLevel, err
+	return level >= locations.HoldLevel, err
 }
 
 // findWithdrawn returns the withdrawn files that the names and patterns of a plain restore select, if the account may
@@ -100,55 +96,82 @@ func (t *target) listWithdrawn(ctx context.Context, api *client.Client) (files [
 	return files, nil
 }
 
-// undoWithdrawals makes withdrawn files available. It returns the held entries that these files need, and the entries
-// of all other files. If the catalogue refuses a file whose copies are held, their restore makes it available. A file of
-// which the user has chosen an entry by its id counts as another file.
+// undoWithdrawals requests the restores that withdrawn files need, and makes the files available. It returns the entries
+// of all other files. A file of which the user has chosen an entry by its id counts as another file.
 func (c *restoreCmd) undoWithdrawals(
 	ctx context.Context, r *localcopies.Restore, found []client.TrashEntry, withdrawn []client.DIDName,
-) (held, others []client.TrashEntry, _ error) {
-	entries, chosen := map[client.DIDName][]client.TrashEntry{}, map[client.DIDName]bool{}
+) (others []client.TrashEntry, _ error) {
+	chosen := map[client.DIDName]bool{}
 	for _, e := range found {
-		entries[nameOf(&e)] = append(entries[nameOf(&e)], e)
 		chosen[nameOf(&e)] = chosen[nameOf(&e)] || c.Selection.namesID(&e)
 	}
 	withdrawn = slices.DeleteFunc(slices.Clone(withdrawn), func(file client.DIDName) bool { return chosen[file] })
 	if len(withdrawn) == 0 {
-		return nil, found, nil
+		return found, nil
 	}
 
 	host, err := c.newHost(r)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	located, err := host.Locate(ctx, withdrawn)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	refused, err := host.CancelWithdrawals(ctx, located.Files)
-	if err != nil {
-		return nil, nil, err
+	if err := host.CancelUnbegunDeletions(ctx, located.Files); err != nil {
+		return nil, err
 	}
 
-	handled := map[client.DIDName]bool{}
-	for i := range located.Files {
-		f := &located.Files[i]
-		name, text := removal.NameOf(f), locations.Quote(f.Scope+":"+f.Name)
-		needed := slices.DeleteFunc(entries[name], func(e client.TrashEntry) bool { return !isMissingCopy(&e, f) })
-		held, handled[name] = append(held, needed...), true
+	// The restores come first, because rules ask for the missing copies as soon as a file is available.
+	missing, others := findMissingCopies(found, located.Files)
+	if err := r.Request(ctx, localcopies.LatestEntries(missing, c.Selection.namesID)); err != nil {
+		return nil, err
+	}
+	refused, err := host.MakeAvailable(ctx, located.Files)
+	if err != nil {
+		return nil, err
+	}
+
+	reportAvailability(r, located.Files, missing, refused)
+	return others, nil
+}
+
+// findMissingCopies returns the entries that have the content of one of the withdrawn files, for an RSE that lacks it.
+// others are the entries of all other files.
+func findMissingCopies(found []client.TrashEntry, withdrawn []client.Replicas) (missing, others []client.TrashEntry) {
+	files := map[client.DIDName]*client.Replicas{}
+	for i := range withdrawn {
+		files[removal.NameOf(&withdrawn[i])] = &withdrawn[i]
+	}
+
+	for _, e := range found {
+		switch f := files[nameOf(&e)]; {
+		case f == nil:
+			others = append(others, e)
+		case removal.HasPresentContent(&e, f) && f.States[e.RSE] != "AVAILABLE":
+			missing = append(missing, e)
+		}
+	}
+	return missing, others
+}
+
+// reportAvailability says which files are available again. The catalogue's refusal of a file is no failure if one of
+// its missing copies is held, because the restore of that copy makes the file available.
+func reportAvailability(r *localcopies.Restore, files []client.Replicas, missing []client.TrashEntry, refused map[client.DIDName]error) {
+	isHeld := map[client.DIDName]bool{}
+	for _, e := range missing {
+		isHeld[nameOf(&e)] = isHeld[nameOf(&e)] || e.Withdrawn
+	}
+
+	for _, f := range files {
+		name, text := removal.NameOf(&f), locations.Quote(f.Scope+":"+f.Name)
 		switch {
 		case refused[name] == nil:
 			fmt.Fprintf(r.Err, "%s was withdrawn by a command that has not finished, and is available again\n", text)
-		case len(needed) == 0:
+		case !isHeld[name]:
 			r.ReportFileFailure(text, refused[name])
 		}
 	}
-	return held, slices.DeleteFunc(found, func(e client.TrashEntry) bool { return handled[nameOf(&e)] }), nil
-}
-
-// isMissingCopy reports whether an entry holds the content of the withdrawn file f, for an RSE that lacks it.
-func isMissingCopy(e *client.TrashEntry, f *client.Replicas) bool {
-	isOther := removal.TrashedContentOf(e).DiffersFrom(removal.ContentOf(f))
-	return e.Withdrawn && e.Cause != "bad" && !isOther && f.States[e.RSE] != "AVAILABLE"
 }
 
 // preferPending leaves a rollback to finish if its file has left the catalogue, and its restore was already accepted. The

@@ -13,7 +13,8 @@
 //
 // In TestUpkeep, two teams replace and delete files. Every seed runs check with the quarantine, restores by name, a rollback and
 // free (upkeep_test.go). It also has a rollback beside a mover and a killed one (rollback_test.go), and a put of files that a mover
-// is deleting (put_beside_mover_test.go). With -runs or DAPPLE_LONG, a mover of 0.11.0 takes part in every third seed.
+// is deleting (put_beside_mover_test.go). After restores and rollbacks, all rules of the file end (protection_test.go).
+// With -runs or DAPPLE_LONG, a mover of 0.11.0 takes part in every third seed.
 //
 // TestTeams has two confined teams, and an admin who puts the files of each into the collections of the other (teams_test.go).
 //
@@ -32,6 +33,7 @@
 //	deletion   a file that everybody has given up stays on a disk, or in the trash after its time
 //	content    an available replica lacks the present content of a file that an application replaces (TestReplacements, TestPutReplace, TestUpkeep)
 //	dark       check has missed an unknown file, or it or the quarantine has taken an outdated copy for one (TestUpkeep)
+//	protection an application's file has not outlived its rules, after a restore, a rollback or new content (TestUpkeep)
 //	teams      a team has changed or received a file of the other, or has removed a copy that was registered for it (TestTeams)
 //	harness    a request that must succeed has failed, or a mover does not end
 //

@@ -55,28 +55,11 @@ func (u *upkeep) killRollback(f *result) {
 		u.noteRollback(f, before, outdated)
 	case f.present:
 		u.count("upkeep: killed rollbacks that were undone", 1)
-		u.noteSurplusCopy(f)
 		f.place = u.placesOf(f)[u.out]
 	default:
 		u.fail("restore", "after a killed rollback, %s has %v instead of %v or %v: %s", f, found, before, f.present, said)
 	}
 	u.count("upkeep: killed rollbacks", 1)
-}
-
-// noteSurplusCopy allows for a limit that the manual states. If a mover has copied a file to the RSE out while it has
-// also restored the file there, the two lie at different paths, and one of them is dark.
-func (u *upkeep) noteSurplusCopy(f *result) {
-	restored, copied := f.place, (&rse{folder: u.out.folder, algorithm: "hash"}).place(f.team, resultName)
-	if restored == copied || u.onDisks[restored] != f.present.data || u.onDisks[copied] != f.present.data {
-		return
-	}
-
-	surplus := copied
-	if u.placesOf(f)[u.out] == copied {
-		surplus = restored
-	}
-	u.unknown[surplus] = true
-	u.count("upkeep: surplus copies after an undone rollback", 1)
 }
 
 // noteRollback records that a file has some version again, whose copy at the place outdated had become outdated.

@@ -64,6 +64,7 @@ func TestUpkeep(t *testing.T) {
 	for _, what := range []string{
 		"upkeep: checks beside outdated copies", "upkeep: restores by name", "upkeep: attempts to free",
 		"upkeep: rollbacks beside a mover", "upkeep: killed rollbacks", "upkeep: uploads beside a deletion",
+		"upkeep: rollbacks of an overwrite", "upkeep: files that have outlived their rules",
 	} {
 		if !t.Failed() {
 			require.GreaterOrEqual(t, total[what], runs, what)
@@ -73,13 +74,17 @@ func TestUpkeep(t *testing.T) {
 
 func (u *upkeep) play() {
 	u.buildSite()
+	deleteAndRestore, rollBack, killRollback := u.thenEndRules(u.deleteAndRestore), u.thenEndRules(u.rollBack), u.thenEndRules(u.killRollback)
 	actions := []func(*result){
 		u.replace, u.replace, u.replace, u.replace, u.toggleCopy, u.toggleCopy, u.moveFiles, u.moveFiles, u.passDays,
-		u.checkStorage, u.deleteAndRestore, u.deleteAndRestore, u.rollBack, u.freeOriginal, u.endForeignDataset,
-		u.killRollback, u.putBesideDeletion,
+		u.checkStorage, deleteAndRestore, deleteAndRestore, rollBack, u.freeOriginal, u.endForeignDataset,
+		killRollback, u.putBesideDeletion,
 	}
 	// Every seed has each of the commands, at a random step.
-	plan := []func(*result){u.checkStorage, u.deleteAndRestore, u.rollBack, u.freeOriginal, u.rollBackBesideMovers, u.killRollback, u.putBesideDeletion}
+	plan := []func(*result){
+		u.checkStorage, deleteAndRestore, rollBack, u.freeOriginal, u.thenEndRules(u.rollBackBesideMovers), killRollback,
+		u.putBesideDeletion, u.rollBackOverwrite,
+	}
 	for len(plan) < steps/4 {
 		plan = append(plan, pick(u.run, actions...))
 	}
@@ -96,6 +101,7 @@ func (u *upkeep) play() {
 	u.begin(steps)
 	for _, f := range u.results {
 		u.endForeignDataset(f)
+		u.endRules(f)
 	}
 	for range 3 {
 		u.passDays(nil)
@@ -254,8 +260,10 @@ func (u *upkeep) toggleCopy(f *result) {
 	u.advance(pick(u.run, 10, 1000, 1000))
 }
 
-func (u *upkeep) keep(account, scope, dataset string) {
-	u.mustSend(account, "POST /rules", object{"dids": []object{{"scope": scope, "name": dataset}}, "copies": 1, "rse_expression": u.backup.name, "account": account})
+func (u *upkeep) keep(account, scope, dataset string) { u.keepAt(u.backup, account, scope, dataset) }
+
+func (u *upkeep) keepAt(e *rse, account, scope, dataset string) {
+	u.mustSend(account, "POST /rules", object{"dids": []object{{"scope": scope, "name": dataset}}, "copies": 1, "rse_expression": e.name, "account": account})
 }
 
 func (u *upkeep) moveFiles(*result) {

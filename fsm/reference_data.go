@@ -11,11 +11,14 @@ import (
 // Reference data are the small records that almost every request and command reads and that rarely
 // change: accounts, identities, scopes, RSEs. They are cached in generations: a commit that changes
 // one of them ends the generation, and the next one begins empty.
+//
+// Apply and the views have separate caches. A value that a request computes can therefore never
+// enter the state, even if it is wrong.
 
 const (
-	// The size of the block cache, divided by referenceShare, bounds that of the cached reference records and their
-	// keys. A full cache is emptied.
-	referenceShare = 8
+	// The size of the block cache, divided by referenceShare, bounds that of the views' cached reference records and
+	// their keys. applyReferenceShare does the same for apply. A full cache is emptied.
+	referenceShare, applyReferenceShare = 8, 16
 	// maxReferenceRecord is the size of the largest record that is cached.
 	maxReferenceRecord = 64 << 10
 	// referenceOverhead is about what a cached record takes besides its key and value.
@@ -68,23 +71,34 @@ func (g *referenceGeneration) memoOrNil() *kv.ReferenceCache {
 	return &g.memo
 }
 
-// referenceData holds the current generation of the cache of accounts, scopes and RSEs. It holds nil while a
+// referenceData holds the current generation of the caches of accounts, scopes and RSEs. They are nil while a
 // commit changes such a record, because a concurrent reader cannot know whether it sees the old or the new
 // value.
 type referenceData struct {
+	// current is the cache of the views.
 	current atomic.Pointer[referenceGeneration]
+	// ofApply is the cache of commands. Machine.mu guards it, and no view may get it.
+	ofApply *referenceGeneration
 	// last numbers the newest cache of accounts, scopes and RSEs. Each change to them starts a new cache.
 	// Machine.mu guards it.
 	last uint64
 }
 
-// endGeneration discards the cache of accounts, identities, scopes and RSEs. Call it before a change to such a
-// record becomes visible, and call beginGeneration afterwards to start an empty cache.
-func (d *referenceData) endGeneration() { d.current.Store(nil) }
+// endGeneration discards the caches of accounts, identities, scopes and RSEs. Call it before a change to such a
+// record becomes visible, and call beginGeneration afterwards to start empty caches.
+func (d *referenceData) endGeneration() {
+	d.current.Store(nil)
+	d.ofApply = nil
+}
 
 func (d *referenceData) beginGeneration(blockCache int64) {
 	d.last++
-	d.current.Store(&referenceGeneration{number: d.last, values: map[string]referenceValue{}, limit: int(blockCache / referenceShare)})
+	d.current.Store(newReferenceGeneration(d.last, blockCache/referenceShare))
+	d.ofApply = newReferenceGeneration(d.last, blockCache/applyReferenceShare)
+}
+
+func newReferenceGeneration(number uint64, limit int64) *referenceGeneration {
+	return &referenceGeneration{number: number, values: map[string]referenceValue{}, limit: int(limit)}
 }
 
 // readThrough reads a key from r, through the cache g if the key holds reference data (accounts, identities,

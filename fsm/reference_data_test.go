@@ -2,6 +2,8 @@ package fsm
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"sync"
 	"testing"
 
@@ -209,4 +211,40 @@ func TestCacheAfterARefusal(t *testing.T) {
 	require.False(t, shared().AvailableRead)
 	o.rollback()
 	require.True(t, shared().AvailableRead)
+}
+
+// A reader's mistake stays in the readers' cache, whether it is in a decoded record or in the bytes of one.
+func TestApplyTakesNothingFromReaders(t *testing.T) {
+	mistakes := map[string]func(t *testing.T, v *View){
+		"a decoded record": func(t *testing.T, v *View) {
+			element, err := rse.GetShared(v, "ONE")
+			require.NoError(t, err)
+			element.AvailableWrite = false
+		},
+		"the bytes of a record": func(t *testing.T, v *View) {
+			key := kv.TextKey(kv.TableRSEName, "ONE")
+			_, _, err := v.Get(key)
+			require.NoError(t, err)
+
+			cached, known := v.reference.lookUp(key)
+			require.True(t, known)
+			clear(cached.value)
+		},
+	}
+	for _, name := range slices.Sorted(maps.Keys(mistakes)) {
+		t.Run(name, func(t *testing.T) {
+			m := newMachine(t)
+			apply(t, m, configuration(1, "a"), entry(t, 2, genesis(t, 2)))
+			apply(t, m, entry(t, 3, addScope(t, "s"), as(t, command.TypeAddRSE, &command.AddRSE{Name: "ONE", Uuid: make([]byte, 16)})))
+
+			v, err := m.View()
+			require.NoError(t, err)
+			defer v.Close()
+			mistakes[name](t, v)
+
+			add := &command.AddReplicas{Rse: "ONE", Files: []*command.NewFile{{Scope: "s", Name: "f", Bytes: 1}}}
+			results := apply(t, m, entry(t, 4, as(t, command.TypeAddReplicas, add)))
+			require.Equal(t, command.CodeOK, results[0].Code)
+		})
+	}
 }

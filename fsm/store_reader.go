@@ -251,7 +251,7 @@ type commandReader struct {
 
 func (r commandReader) Get(key []byte) ([]byte, bool, error) {
 	if !isRSECounter(key) {
-		return readThrough(r.reference.current.Load(), r.dbReader, key)
+		return readThrough(r.reference.ofApply, r.dbReader, key)
 	}
 	if value, known := r.counters[string(key)]; known {
 		return value, value != nil, nil
@@ -263,10 +263,10 @@ func (r commandReader) Get(key []byte) ([]byte, bool, error) {
 	return value, found, err
 }
 
-// ReferenceCache returns the cache of decoded, rarely changing records such as accounts, scopes and RSEs. It
+// ReferenceCache returns apply's own cache of decoded, rarely changing records such as accounts, scopes and RSEs. It
 // returns nil while one of these records is being changed.
 func (r commandReader) ReferenceCache() *kv.ReferenceCache {
-	return r.reference.current.Load().memoOrNil()
+	return r.reference.ofApply.memoOrNil()
 }
 
 // rseCounters caches the committed file and byte counters of the RSEs and of their trash, by store key. The value

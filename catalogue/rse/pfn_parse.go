@@ -1,7 +1,6 @@
 package rse
 
 import (
-	"regexp"
 	"strconv"
 	"strings"
 
@@ -59,7 +58,7 @@ func parsePFN(pfn, ends string) (PFN, error) {
 		return invalid("contains hidden characters")
 	}
 	scheme, rest, found := strings.Cut(pfn, "://")
-	if !found || !schemePattern.MatchString(scheme) {
+	if !found || !isScheme(scheme) {
 		return invalid("has no scheme")
 	}
 	parsed := PFN{Scheme: strings.ToLower(scheme)}
@@ -94,7 +93,18 @@ func parsePFN(pfn, ends string) (PFN, error) {
 	return parsed, nil
 }
 
-var schemePattern = regexp.MustCompile(`\A[A-Za-z][A-Za-z0-9+.\-_]*\z`)
+// isScheme reports whether a text is a letter, followed by letters, digits and the characters + . - _. A declaration
+// parses each PFN several times, and a regular expression would take most of that time.
+func isScheme(text string) bool {
+	for i, c := range []byte(text) {
+		isLetter := ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z')
+		mayFollow := ('0' <= c && c <= '9') || c == '+' || c == '.' || c == '-' || c == '_'
+		if !isLetter && (i == 0 || !mayFollow) {
+			return false
+		}
+	}
+	return text != ""
+}
 
 // pathOf returns the path after the protocol's prefix, or false if the PFN does not belong to this
 // protocol. A PFN without a port matches any port.
@@ -112,7 +122,7 @@ func (p *Protocol) pathOf(pfn *PFN) (string, bool) {
 
 // cutDirectory removes a directory from the beginning of a path. Several slashes count as one.
 func cutDirectory(path, directory string) (string, bool) {
-	for _, name := range strings.Split(strings.Trim(directory, "/"), "/") {
+	for name := range strings.SplitSeq(strings.Trim(directory, "/"), "/") {
 		if name == "" {
 			continue
 		}

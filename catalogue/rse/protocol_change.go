@@ -216,7 +216,7 @@ func (p *Protocol) validate() error {
 			return command.Errorf(command.CodeInvalidObject, "'%s' is no text of at most %d characters", text.name, text.longest)
 		}
 	}
-	if !schemePattern.MatchString(p.Scheme) {
+	if !isScheme(p.Scheme) {
 		return command.Errorf(command.CodeInvalidObject, "'%.64s' is no scheme", p.Scheme)
 	}
 	if p.Port < 0 || p.Port > maxPort {

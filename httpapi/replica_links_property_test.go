@@ -59,7 +59,7 @@ func (w *linkWorld) addRandomRSE(name string) {
 		}
 	}
 
-	for range 6 {
+	for range 5 {
 		w.addRandomReplica(name, algorithm, folder)
 	}
 }
@@ -75,6 +75,14 @@ func (w *linkWorld) addRandomReplica(rse, algorithm, folder string) {
 		path = name
 	}
 
+	w.addReplica(rse, algorithm, folder, scope, name, path)
+	if scope == "p" && w.random.IntN(2) == 0 { // a namesake in a folder
+		name = pickOne(w.random, "d/", "day 1/", "ab/cd/") + name
+		w.addReplica(rse, algorithm, folder, scope, name, name)
+	}
+}
+
+func (w *linkWorld) addReplica(rse, algorithm, folder, scope, name, path string) {
 	pfn := ""
 	if algorithm == "" {
 		pfn = folder + "/" + path
@@ -147,12 +155,12 @@ func (w *linkWorld) check(text, replica string) {
 	w.Store.Tx = before
 }
 
-func TestEveryLinkLeadsBackToItsReplica(t *testing.T) {
+// forEachLinkWorld calls check with the catalogue of each seed, in a subtest.
+func forEachLinkWorld(t *testing.T, check func(w *linkWorld)) {
 	keys := filepath.Join(t.TempDir(), "keys.json")
 	const key = `{"access_key": "me", "secret_key": "secret", "tempurl_key": "k"}`
 	require.NoError(t, os.WriteFile(keys, []byte(`{"A": `+key+`, "B": `+key+`, "C": `+key+`}`), 0o600))
 
-	checked, all := 0, 0
 	for seed := range uint64(20) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			w := &linkWorld{
@@ -162,18 +170,24 @@ func TestEveryLinkLeadsBackToItsReplica(t *testing.T) {
 			for _, name := range linkRSEs {
 				w.addRandomRSE(name)
 			}
-
-			all += len(w.owners)
-			for _, text := range slices.Sorted(maps.Keys(w.owners)) {
-				replicas := maps.Clone(w.owners[text])
-				maps.Copy(replicas, w.pfnOwners[text])
-				if len(replicas) == 1 {
-					checked++
-					w.check(text, slices.Collect(maps.Keys(replicas))[0])
-				}
-			}
+			check(w)
 		})
 	}
+}
+
+func TestEveryLinkLeadsBackToItsReplica(t *testing.T) {
+	checked, all := 0, 0
+	forEachLinkWorld(t, func(w *linkWorld) {
+		all += len(w.owners)
+		for _, text := range slices.Sorted(maps.Keys(w.owners)) {
+			replicas := maps.Clone(w.owners[text])
+			maps.Copy(replicas, w.pfnOwners[text])
+			if len(replicas) == 1 {
+				checked++
+				w.check(text, slices.Collect(maps.Keys(replicas))[0])
+			}
+		}
+	})
 	require.Greater(t, checked, all*9/10)
 	t.Logf("checked %d of %d URLs", checked, all)
 }

@@ -41,6 +41,7 @@ func (turns guidLookups) listParentsByGUID(req *edge.Request) {
 			return err
 		}
 		if !indexed {
+			req.EndViewTurn()
 			select {
 			case turns <- struct{}{}:
 				defer func() { <-turns }()

@@ -51,7 +51,7 @@ func newFolderLines(req *edge.Request, v kv.View, q *query.FolderQuery, places *
 	if !pfns {
 		return l, nil
 	}
-	if l.sorter, err = places.NewSorter(req.Context(), v, geo.ByPlace, geo.Client{Address: req.ClaimedAddress()}, false); err != nil {
+	if l.sorter, err = places.NewSorter(sortingContext(req, places), v, geo.ByPlace, geo.Client{Address: req.ClaimedAddress()}, false); err != nil {
 		return nil, err
 	}
 	l.replicas, err = query.NewReplicaList(v, query.ReplicaQuery{Domain: rse.DomainWAN, IgnoreAvailability: true, Verdicts: true})

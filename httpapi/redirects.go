@@ -92,7 +92,7 @@ func (r *replicaLists) bestURL(req *edge.Request, v *edge.QueryView, l *replicaL
 	if err != nil {
 		return "", err
 	}
-	sorter, err := r.places.NewSorter(req.Context(), v, l.order, l.client, false)
+	sorter, err := r.places.NewSorter(sortingContext(req, r.places), v, l.order, l.client, false)
 	if err != nil {
 		return "", err
 	}

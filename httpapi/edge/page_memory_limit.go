@@ -126,6 +126,8 @@ func (req *Request) awaitPage(part pagePart) error {
 		return errOwnPages
 	}
 	defer req.Node.waits.Release(req.Issuer(), 1)
+
+	req.EndViewTurn()
 	began := time.Now()
 	waiting, cancel := context.WithTimeout(req.Context(), pageWait)
 	defer cancel()
@@ -180,9 +182,10 @@ func (m *pageMemory) shrinkTo(bytes int64) {
 	}
 }
 
-// ReleasePage releases the memory of the request's page, and the compressor of a stream that a panic has left
-// unfinished. Call it once the handler has ended.
+// ReleasePage releases the memory of the request's page, and the turn and the compressor that a panic has left with it.
+// Call it once the handler has ended.
 func (req *Request) ReleasePage() {
+	req.EndViewTurn()
 	req.releaseEncoder()
 	if req.wanted != nil {
 		req.wanted.memory.shrinkTo(0)

@@ -86,6 +86,13 @@ func (p *Places) locateAddress(address netip.Addr) (coordinates, bool) {
 	return coordinates{*at.Latitude, *at.Longitude}, true
 }
 
+type beforeResolveKey struct{}
+
+// WithBeforeResolve returns a context for NewSorter. The sorter calls f before it waits for the addresses of a host.
+func WithBeforeResolve(ctx context.Context, f func()) context.Context {
+	return context.WithValue(ctx, beforeResolveKey{}, f)
+}
+
 // locateHost returns the location of a host name or address. It resolves an uncached name within ctx.
 // Meanwhile, other callers get no location for that host.
 func (p *Places) locateHost(ctx context.Context, host string) (coordinates, bool) {
@@ -99,6 +106,9 @@ func (p *Places) locateHost(ctx context.Context, host string) (coordinates, bool
 		return found.place, found.known
 	}
 	found := hostPlace{until: p.now().Add(missingLifetime)}
+	if beforeResolve, isSet := ctx.Value(beforeResolveKey{}).(func()); isSet {
+		beforeResolve()
+	}
 	addresses, err := p.Resolve(ctx, host)
 	if err != nil {
 		return coordinates{}, false

@@ -57,7 +57,7 @@ func TestFieldsOfOpenCommandsArePinned(t *testing.T) {
 	requirePinned(t, "testdata/command_fields.txt", lines, "If a new field can name anything of another scope, confine.Admit must check it.")
 }
 
-// Only the method View of a request filters the catalogue.
+// Only a request's own views filter the catalogue, unless they are opened as unconfined.
 func TestUnfilteredViewsArePinned(t *testing.T) {
 	var lines []string
 	require.NoError(t, fs.WalkDir(os.DirFS("../.."), "httpapi", func(name string, _ fs.DirEntry, err error) error {
@@ -74,7 +74,9 @@ func TestUnfilteredViewsArePinned(t *testing.T) {
 				function = node.Name.Name
 			case *ast.CallExpr:
 				called := types.ExprString(node.Fun)
-				if strings.HasSuffix(called, ".View") && !strings.HasSuffix(called, "req.View") {
+				opensStore := strings.HasSuffix(called, ".View") && !strings.HasSuffix(called, "req.View")
+				skipsFilter := slices.ContainsFunc(node.Args, func(arg ast.Expr) bool { return strings.Contains(types.ExprString(arg), "unconfined") })
+				if opensStore || skipsFilter {
 					lines = append(lines, filepath.Dir(name)+" "+function)
 				}
 			}

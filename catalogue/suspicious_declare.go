@@ -51,10 +51,11 @@ func DeclareSuspicious(tx changes.Tx, at kv.Stamp, c *command.DeclareSuspicious)
 	return writeDeclarations(tx, edits, &answer)
 }
 
-// RsesOf returns the RSEs that an expression selects in ascending order of name. "" selects all.
+// RsesOf returns the RSEs that an expression selects in ascending order of name. "" selects all. The RSEs may come from
+// a cache, so the caller must not modify them.
 func RsesOf(v kv.View, expression string) ([]*rse.RSE, error) {
 	if expression != "" {
 		return rse.ResolveExpression(v, expression)
 	}
-	return kv.Collect(rse.All(v))
+	return kv.Collect(rse.AllShared(v))
 }

@@ -6,7 +6,6 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/dapple-catalogue/dapple/catalogue"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
@@ -79,12 +78,23 @@ func requireAll(reader *did.Reader, dids []did.FullName) error {
 // rsesOf returns the names of the RSEs that an expression matches, keyed by internal RSE id. An empty expression
 // matches all RSEs.
 func rsesOf(v kv.View, expression string) (map[uint32]string, error) {
-	found, err := catalogue.RsesOf(v, expression)
-	names := make(map[uint32]string, len(found))
-	for _, r := range found {
+	names := map[uint32]string{}
+	if expression != "" {
+		found, err := rse.ResolveExpression(v, expression)
+		for _, r := range found {
+			names[r.ID] = r.Name
+		}
+		return names, err
+	}
+
+	// Keep none of the RSEs. Shared ones would stay in the own cache of each confined account.
+	for r, err := range rse.All(v) {
+		if err != nil {
+			return nil, err
+		}
 		names[r.ID] = r.Name
 	}
-	return names, err
+	return names, nil
 }
 
 // existenceLines encodes the lines of a response without encoding/json, since there are thousands. It

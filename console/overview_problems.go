@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/dapple-catalogue/dapple/internal/diagnosis/attention"
 )
 
 // concern is a problem that the overview lists for an operator's attention.
@@ -39,29 +41,36 @@ func limitConcerns[T any](o *overview, all []T) []T {
 
 // findConcerns fills o.Concerns, the most urgent first.
 func (o *overview) findConcerns() {
-	o.Concerns = slices.Concat(o.alarmConcerns(), o.warningConcerns(), o.pausedDeletions(), o.lostFiles(), o.badReplicas(), o.stuckRules(), o.awayRSEs(), o.crowdedRSEs(), o.failedCopies(), o.lateCopies(), o.overdueMaintenance())
+	o.Concerns = slices.Concat(o.clusterConcerns(), o.pausedDeletions(), o.lostFiles(), o.badReplicas(), o.stuckRules(), o.awayRSEs(), o.crowdedRSEs(), o.failedCopies(), o.lateCopies(), o.overdueMaintenance())
 	o.Concerns = append(o.Concerns, limitConcerns(o, withdrawnConcerns(o.Withdrawn, time.Now()))...)
 	slices.SortStableFunc(o.Concerns, func(a, b concern) int { return cmp.Compare(b.Tone, a.Tone) })
 }
 
-// alarmConcerns returns a concern per alarm of a member.
-func (o *overview) alarmConcerns() (found []concern) {
+// clusterConcerns returns a concern per problem in the cluster's status.
+func (o *overview) clusterConcerns() (found []concern) {
 	if o.Cluster == nil {
 		return nil
 	}
-	for _, a := range o.Cluster.Alarms {
-		found = append(found, concern{Tone: toneNow, Label: stateLabel(a.Reason), Where: o.memberName(a.Member), Why: a.Message, Since: a.Since})
-	}
-	return found
-}
 
-// warningConcerns returns a concern per warning of a member.
-func (o *overview) warningConcerns() (found []concern) {
-	if o.Cluster == nil {
-		return nil
-	}
-	for _, w := range o.Cluster.Warnings {
-		found = append(found, concern{Tone: toneSoon, Label: stateLabel(w.Reason), Where: o.memberName(w.Member), Why: w.Message, Since: w.Since})
+	for _, p := range attention.List(*o.Cluster) {
+		c := concern{Tone: toneNow, Where: p.Member, Why: p.Message}
+		if p.Since != "" {
+			c.Since = p.Since
+		}
+
+		switch p.Kind {
+		case attention.WritesRefused, attention.VoterDown:
+			continue // the headline and a banner show these
+		case attention.CannotWrite:
+			c.Label, c.Text = "Cannot write", p.Text
+		case attention.StaleReads:
+			c.Label, c.Text = "Behind", p.Text
+		case attention.Alarm:
+			c.Label = stateLabel(p.Reason)
+		case attention.Warning:
+			c.Label, c.Tone = stateLabel(p.Reason), toneSoon
+		}
+		found = append(found, c)
 	}
 	return found
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/diagnosis/attention"
 )
 
 // The reasons of the warnings and the alarm that colour a cell in the table of nodes.
@@ -89,7 +90,7 @@ func (o overview) hasWarning(name, reason string) bool {
 		return false
 	}
 	return slices.ContainsFunc(o.Cluster.Warnings, func(w client.MemberWarning) bool {
-		return w.Reason == reason && o.memberName(w.Member) == name
+		return w.Reason == reason && attention.MemberName(*o.Cluster, w.Member) == name
 	})
 }
 

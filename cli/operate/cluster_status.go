@@ -18,7 +18,7 @@ import (
 type clusterStatusCmd struct {
 	cli.Session `embed:""`
 	cli.Format  `embed:""`
-	Check       bool `env:"-" help:"Exit with 4, also with --json, if writes are refused, a voter is down, or a member has an alarm or a warning."`
+	Check       bool `env:"-" help:"Exit with 4, also with --json, if writes are refused, a voter is down or cannot write, or a member cannot serve fresh reads or has an alarm or a warning."`
 }
 
 // Run prints the members and the problems that need an operator. If the cluster refuses writes, it exits with
@@ -45,10 +45,9 @@ func (c *clusterStatusCmd) Run(ctx context.Context, s *cli.Streams) error {
 	})
 }
 
-// mayPass reports whether the status shows an election or, with --check, a voter that may only have missed one poll.
+// mayPass reports whether the status shows an election or, with --check, a member that may only be late.
 func (c *clusterStatusCmd) mayPass(status client.ClusterStatus) bool {
-	awaitsVoter := c.Check && slices.ContainsFunc(status.Members, hasJustGone)
-	return isElecting(status) || awaitsVoter
+	return isElecting(status) || (c.Check && mayRecoverSoon(status))
 }
 
 func (c *clusterStatusCmd) printResult(ctx context.Context, s *cli.Streams, api *client.Client, status client.ClusterStatus) error {

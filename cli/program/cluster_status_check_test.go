@@ -68,6 +68,25 @@ func TestStatusCheck(t *testing.T) {
 	}
 }
 
+func TestStatusCheckWaitsForAMemberThatIsBehind(t *testing.T) {
+	for problem, response := range map[string]string{
+		"only 1 of 2 voters can write":                statusWith(reachableVoter, `, "voters": {"total": 2, "reachable": 2, "writing": 1}`),
+		"n2 is refusing reads":                        statusWith(`"role": "learner", "reachable": true, "reads": "refused"`, ""),
+		"n2 serves reads that may miss recent writes": statusWith(reachableVoter+`, "reads": "fall_back"`, ""),
+	} {
+		_, messages, code := statusAt(t, response, statusWith(reachableVoter, ""))("--check")
+		require.Zero(t, code, "for a moment: %s", messages)
+		_, messages, code = statusAt(t, response)()
+		require.Zero(t, code, "without --check: %s", messages)
+
+		if !testing.Short() { // it asks again for 3 s
+			_, messages, code = statusAt(t, response)("--check")
+			require.Equal(t, cli.ExitUnhealthy, code)
+			require.Contains(t, messages, "the cluster needs attention: "+problem+"\n")
+		}
+	}
+}
+
 func TestStatusCheckForgivesOneMissedPoll(t *testing.T) {
 	status := statusAt(t, statusWith(`"role": "voter", "unreachable_seconds": 1`, ""), statusWith(reachableVoter, ""))
 	_, messages, code := status("--check")

@@ -25,6 +25,9 @@ func (n *Node) WatchVitals(ctx context.Context, responses func() (all, failed ui
 	measure := func() {
 		reading := vitals.Reading{Certificates: certificates(), FreeDisk: n.freeDisk()}
 		reading.Responses, reading.Failures = responses()
+		if n.core.Raft() != nil { // until then, the store may be replaced
+			reading.RunningSync = n.core.Store.Stuck()
+		}
 
 		n.watch.Own.SetVitals(n.core.Vitals.Report(time.Now(), reading, n.core.Config.Logger))
 	}

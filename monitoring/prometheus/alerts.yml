@@ -186,6 +186,7 @@ groups:
       # Each window counts with its most free space, which hides compactions. That space must have shrunk twice in a row,
       # each time fast enough to reach the minimum, so one import is not a trend. The first part looks a day ahead: 27
       # hours from the start of the last window. The second part notices sooner if the space lasts under 6 hours.
+      # The third part sees one burst per day. It skips a day between its two losses, so that no import lies in both.
       - alert: DappleDiskFillsUp
         expr: |
           (
@@ -196,6 +197,10 @@ groups:
             max_over_time(dapple_cluster_disk_free_bytes[1h]) - dapple_cluster_disk_min_free_bytes
               < 7 * (max_over_time(dapple_cluster_disk_free_bytes[1h] offset 1h) - max_over_time(dapple_cluster_disk_free_bytes[1h]))
               < 7 * (max_over_time(dapple_cluster_disk_free_bytes[1h] offset 2h) - max_over_time(dapple_cluster_disk_free_bytes[1h] offset 1h))
+          ) or (
+            max_over_time(dapple_cluster_disk_free_bytes[3h]) - dapple_cluster_disk_min_free_bytes
+              < 1.25 * (max_over_time(dapple_cluster_disk_free_bytes[3h] offset 1d) - max_over_time(dapple_cluster_disk_free_bytes[3h]))
+              < 1.25 * (max_over_time(dapple_cluster_disk_free_bytes[27h] offset 2d) - max_over_time(dapple_cluster_disk_free_bytes[3h] offset 2d))
           )
         for: 30m
         labels: {severity: warning}
@@ -204,8 +209,22 @@ groups:
           summary: The disk of {{ $labels.instance }} will be nearly full within a day. Writes are refused then.
           runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/operate/troubleshooting.md#a-disk-is-nearly-full
 
+      # The second part sees a disk that hangs again and again: slow syncs fill over 15 % of the time. It counts each slow
+      # sync with the middle of its bucket, and one of over 4 s as 10 s.
       - alert: DappleSlowDisk
-        expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(dapple_raft_log_store_seconds_bucket[5m]))) > 0.25
+        expr: |
+          histogram_quantile(0.99, sum by (job, instance, le) (rate(dapple_raft_log_store_seconds_bucket[5m]))) > 0.25
+          or (
+            histogram_quantile(1, sum by (job, instance, le) (rate(dapple_raft_log_store_seconds_bucket[5m])))
+            and (
+              10 * sum by (job, instance) (rate(dapple_raft_log_store_seconds_bucket{le="+Inf"}[5m]))
+              - 6.928 * sum by (job, instance) (rate(dapple_raft_log_store_seconds_bucket{le="4.096"}[5m]))
+              - 1.536 * sum by (job, instance) (rate(dapple_raft_log_store_seconds_bucket{le="2.048"}[5m]))
+              - 0.768 * sum by (job, instance) (rate(dapple_raft_log_store_seconds_bucket{le="1.024"}[5m]))
+              - 0.384 * sum by (job, instance) (rate(dapple_raft_log_store_seconds_bucket{le="0.512"}[5m]))
+              - 0.384 * sum by (job, instance) (rate(dapple_raft_log_store_seconds_bucket{le="0.256"}[5m]))
+            ) > 0.15
+          )
         for: 10m
         labels: {severity: warning}
         # Syncs above 250 ms delay writes. If the node leads, run `dapple cluster transfer-leader`. Then look for a

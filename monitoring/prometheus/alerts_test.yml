@@ -218,6 +218,32 @@ tests:
               summary: The disk of a will be nearly full within a day. Writes are refused then.
               runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/operate/troubleshooting.md#a-disk-is-nearly-full
 
+  - name: a disk that hangs for 4 s in every 15 is slow, but one stall is not
+    interval: 1m
+    input_series:
+      - {series: 'dapple_raft_log_store_seconds_bucket{job="dapple",instance="a",le="0.128"}', values: "0+6000x30"}
+      - {series: 'dapple_raft_log_store_seconds_bucket{job="dapple",instance="a",le="0.256"}', values: "0+6000x30"}
+      - {series: 'dapple_raft_log_store_seconds_bucket{job="dapple",instance="a",le="0.512"}', values: "0+6000x30"}
+      - {series: 'dapple_raft_log_store_seconds_bucket{job="dapple",instance="a",le="1.024"}', values: "0+6000x30"}
+      - {series: 'dapple_raft_log_store_seconds_bucket{job="dapple",instance="a",le="2.048"}', values: "0+6000x30"}
+      - {series: 'dapple_raft_log_store_seconds_bucket{job="dapple",instance="a",le="4.096"}', values: "0+6004x30"}
+      - {series: 'dapple_raft_log_store_seconds_bucket{job="dapple",instance="a",le="+Inf"}', values: "0+6004x30"}
+      - {series: 'dapple_raft_log_store_seconds_bucket{job="dapple",instance="b",le="0.128"}', values: "0+6000x30"}
+      - {series: 'dapple_raft_log_store_seconds_bucket{job="dapple",instance="b",le="0.256"}', values: "0+6000x30"}
+      - {series: 'dapple_raft_log_store_seconds_bucket{job="dapple",instance="b",le="0.512"}', values: "0+6000x30"}
+      - {series: 'dapple_raft_log_store_seconds_bucket{job="dapple",instance="b",le="1.024"}', values: "0+6000x30"}
+      - {series: 'dapple_raft_log_store_seconds_bucket{job="dapple",instance="b",le="2.048"}', values: "0+6000x30"}
+      - {series: 'dapple_raft_log_store_seconds_bucket{job="dapple",instance="b",le="4.096"}', values: "0+6000x30"}
+      - {series: 'dapple_raft_log_store_seconds_bucket{job="dapple",instance="b",le="+Inf"}', values: "0+6000x9 60001+6000x20"}
+    alert_rule_test:
+      - alertname: DappleSlowDisk
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: dapple, instance: a}
+            exp_annotations:
+              summary: a takes 4.096s to write its log to disk.
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
+
   - name: slow writes of the log
     interval: 1m
     input_series:

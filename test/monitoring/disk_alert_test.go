@@ -36,6 +36,14 @@ func importing(free, begin float64) disk {
 	return func(hour float64) float64 { return free * (1 - 0.1*min(1, max(0, hour-begin)*3)) }
 }
 
+// bursting returns a disk that loses 1 GiB in the first half hour of each day, from the second day on.
+func bursting(free float64) disk {
+	return func(hour float64) float64 {
+		days := math.Floor(hour / 24)
+		return min(free, free-(days-1)-min(1, (hour-24*days)*2))
+	}
+}
+
 // compacting adds a compaction to each period of some hours. It takes up to a third of the free space within the
 // last part of its period, and then returns it.
 func (d disk) compacting(period, lasts float64) disk {
@@ -93,6 +101,11 @@ func TestDiskAlertComesInTimeAndOnlyThen(t *testing.T) {
 		check(fmt.Sprint(free, " GiB fill in 6 hours"), filling(free, 10, 6), true, 14, 16)
 		check(fmt.Sprint(free, " GiB last a month"), filling(free, 0, 720), false, 0, 24)
 	}
+
+	check("a burst per day", bursting(minFree+4.5), true, 5*24-12, 5*24)
+	check("a burst per day, long before the end", bursting(minFree+10), false, 0, 5*24)
+	longImport := func(hour float64) float64 { return 11 - 3*min(2, max(0, hour-50)) }
+	check("one long import, days ago", longImport, false, 60, 5*24)
 
 	for _, free := range []float64{1.2, 3, 200} {
 		for _, begin := range []float64{0, 1, 2.9, 10} {

@@ -2,6 +2,7 @@ package system
 
 import (
 	"bytes"
+	"context"
 	"crypto/rand"
 	"encoding/json"
 	"fmt"
@@ -19,6 +20,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/dapple-catalogue/dapple/internal/process/timing"
 	"github.com/dapple-catalogue/dapple/internal/testkit/environ"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testcert"
 	"github.com/dapple-catalogue/dapple/test/compat"
@@ -146,7 +148,7 @@ func TestStatusNamesTheCause(t *testing.T) {
 	onlyLong(t)
 	t.Parallel()
 	for name, stage := range map[string]func(*testing.T){
-		"cut link": stageCutLink, "slow disk": stageSlowDisk, "ending certificate": stageEndingCertificate,
+		"cut link": stageCutLink, "slow disk": stageSlowDisk, "hanging disk": stageHangingDisk, "ending certificate": stageEndingCertificate,
 		"nearly full disk": stageNearlyFullDisk, "failing requests": stageFailingRequests, "lost majority": stageLostMajority,
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -193,6 +195,32 @@ func stageSlowDisk(t *testing.T) {
 	repair()
 	o.awaitAllClear()
 	require.Regexp(t, `warning is over.* reason=slow_disk`, slow.logText())
+}
+
+// stageHangingDisk freezes a follower's disk for 4 s in every 15.
+func stageHangingDisk(t *testing.T) {
+	c := newCluster(t, 3)
+	disk := c.nodes[1].mountDisk()
+	o := startHealthy(c, c.nodes[2])
+	writeSteadily(t, c.nodes[0])
+
+	ctx, cancel := context.WithCancel(t.Context())
+	var hanging sync.WaitGroup
+	defer hanging.Wait()
+	defer cancel()
+	hanging.Go(func() {
+		for ctx.Err() == nil {
+			assert.NoError(t, disk.Freeze())
+			_ = timing.Sleep(ctx, 4*time.Second)
+			assert.NoError(t, disk.Thaw())
+			_ = timing.Sleep(ctx, 11*time.Second)
+		}
+	})
+
+	o.awaitCause(90*time.Second, `\nwarning slow_disk: the disk of n2 is slow`)
+
+	cancel()
+	o.awaitAllClear()
 }
 
 func stageEndingCertificate(t *testing.T) {

@@ -22,12 +22,14 @@ const (
 type tally struct {
 	all, bad       uint64
 	total, longest time.Duration
+	badTime        time.Duration // the part of total that the bad events took
 }
 
 func (t *tally) add(other tally) {
 	t.all += other.all
 	t.bad += other.bad
 	t.total += other.total
+	t.badTime += other.badTime
 	t.longest = max(t.longest, other.longest)
 }
 

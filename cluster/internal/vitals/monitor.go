@@ -22,6 +22,8 @@ type Reading struct {
 	// FreeDisk and Certificates are as in Report.
 	FreeDisk     *uint64
 	Certificates map[string]int64
+	// RunningSync is the age of the append to the log that is running, or 0.
+	RunningSync time.Duration
 	// Responses counts the responses to clients since the node's start, and Failures those that failed by its fault.
 	Responses, Failures uint64
 }
@@ -37,6 +39,7 @@ type Monitor struct {
 	previous       Reading
 	logSync        *time.Duration
 	disk, requests episode
+	stalls         stalls
 	endingSince    map[string]time.Time // by the use of the certificate
 	logged         map[topic]bool
 }
@@ -64,7 +67,7 @@ func NewMonitor(name string, started time.Time) *Monitor {
 func (m *Monitor) Appended(took time.Duration) {
 	one := tally{all: 1, total: took, longest: took}
 	if took > slowSync {
-		one.bad = 1
+		one.bad, one.badTime = 1, took
 	}
 
 	m.mu.Lock()
@@ -88,28 +91,42 @@ func (m *Monitor) Report(now time.Time, r Reading, log *slog.Logger) *Report {
 		m.logSync = new(recent.total / time.Duration(recent.all))
 	}
 
+	logSync, hanging := m.logSync, time.Duration(0)
+	if r.RunningSync > slowSync {
+		logSync, hanging = new(r.RunningSync), r.RunningSync
+	}
+	recurring := m.stalls.observe(now, appends.badTime, hanging)
+
 	m.requests.observe(now, tally{all: r.Responses - m.previous.Responses, bad: r.Failures - m.previous.Failures})
 	m.previous = r
 
-	found := slices.Concat(m.slowDisk(), m.failingRequests(), m.endingCertificates(now, r.Certificates))
+	found := slices.Concat(m.slowDisk(recurring), m.failingRequests(), m.endingCertificates(now, r.Certificates))
 	m.logChanges(found, log)
 
-	report := &Report{Uptime: now.Sub(m.started), FreeDisk: r.FreeDisk, LogSync: m.logSync, Certificates: r.Certificates}
+	report := &Report{Uptime: now.Sub(m.started), FreeDisk: r.FreeDisk, LogSync: logSync, Certificates: r.Certificates}
 	for _, f := range found {
 		report.Warnings = append(report.Warnings, Warning{Reason: f.reason, Message: f.message, Since: f.since})
 	}
 	return report
 }
 
-func (m *Monitor) slowDisk() []finding {
-	if !m.disk.hasLasted() {
+func (m *Monitor) slowDisk(recurring *recurrence) []finding {
+	var evidence string
+	var since time.Time
+	switch syncs := m.disk.evidence; {
+	case m.disk.hasLasted():
+		since = m.disk.began
+		evidence = fmt.Sprintf("%d of %d recent syncs of its log took over %d ms, and up to %d ms",
+			syncs.bad, syncs.all, slowSync.Milliseconds(), syncs.longest.Milliseconds())
+	case recurring != nil:
+		since = recurring.began
+		evidence = fmt.Sprintf("syncs of its log hang again and again, for %d %% of the time", int64(100*recurring.stalled/recurring.period))
+	default:
 		return nil
 	}
 
-	syncs := m.disk.evidence
-	message := fmt.Sprintf("the disk of %s is slow: %d of %d recent syncs of its log took over %d ms, and up to %d ms; look for a busy disk or a throttled CPU",
-		m.name, syncs.bad, syncs.all, slowSync.Milliseconds(), syncs.longest.Milliseconds())
-	return []finding{{topic{reason: SlowDisk}, message, m.disk.began}}
+	message := fmt.Sprintf("the disk of %s is slow: %s; look for a busy disk or a throttled CPU", m.name, evidence)
+	return []finding{{topic{reason: SlowDisk}, message, since}}
 }
 
 func (m *Monitor) failingRequests() []finding {

@@ -71,6 +71,8 @@ func TestOnlyLastingFaultsCauseWarnings(t *testing.T) {
 			for range bad {
 				n.monitor.Appended(251 * time.Millisecond)
 			}
+			// These loads have more appends than fit into a second. TestRecurringStalls covers their time.
+			n.monitor.appends.badTime = 0
 		},
 		FailingRequests: func(n *node, good, bad int) {
 			n.reading.Responses += uint64(good + bad)

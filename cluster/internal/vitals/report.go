@@ -9,7 +9,8 @@ type Report struct {
 	Uptime time.Duration `json:"uptime"`
 	// FreeDisk is the free space of the data folder's file system in bytes, or nil if it cannot be measured.
 	FreeDisk *uint64 `json:"free_disk,omitempty"`
-	// LogSync is the mean duration of the latest appends to the Raft log, or nil before the first one.
+	// LogSync is the mean duration of the latest appends to the Raft log, or nil before the first one. While a
+	// slow append runs, it is the age of that append.
 	LogSync *time.Duration `json:"log_sync,omitempty"`
 	// Certificates has the Unix time at which each certificate expires, by its use. 0 stands for one that cannot be used.
 	Certificates map[string]int64 `json:"certificates,omitempty"`

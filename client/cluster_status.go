@@ -94,10 +94,14 @@ type Member struct {
 	// Reads is "refused" while the member refuses default reads, because it cannot catch up with the leader. It is
 	// "fall_back" while they fall back, because the member knows no leader. Otherwise it is empty.
 	Reads string `json:"reads,omitempty"`
+	// RoundTripSeconds is the time of a round trip from the leader to the member. It is nil for the leader, and if unknown.
+	RoundTripSeconds *float64 `json:"round_trip_seconds,omitempty"`
 
 	// UptimeSeconds is the time since the member's start. It is nil, and the fields below are unknown, if the member
 	// cannot be reached or runs release 0.10.0 or earlier.
 	UptimeSeconds *float64 `json:"uptime_seconds,omitempty"`
+	// StartedAfterCrash says whether the member's last run ended in a crash or a kill. It is nil if unknown.
+	StartedAfterCrash *bool `json:"started_after_crash,omitempty"`
 	// DiskFreeBytes is the free space of the data folder's file system, or nil if unknown.
 	DiskFreeBytes *uint64 `json:"disk_free_bytes,omitempty"`
 	// LogSyncSeconds is the mean time of the member's latest syncs of its log, or nil if unknown.

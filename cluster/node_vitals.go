@@ -27,6 +27,7 @@ func (n *Node) WatchVitals(ctx context.Context, responses func() (all, failed ui
 		reading.Responses, reading.Failures = responses()
 		if n.core.Raft() != nil { // until then, the store may be replaced
 			reading.RunningSync = n.core.Store.Stuck()
+			reading.Crashed = n.crashed()
 		}
 
 		n.watch.Own.SetVitals(n.core.Vitals.Report(time.Now(), reading, n.core.Config.Logger))
@@ -34,6 +35,15 @@ func (n *Node) WatchVitals(ctx context.Context, responses func() (all, failed ui
 
 	measure()
 	timing.Repeat(ctx, vitalsInterval, measure)
+}
+
+// crashed reports whether the node's last run ended in a crash or a kill. It returns nil without a journal, because only
+// that shows a crash.
+func (n *Node) crashed() *bool {
+	if n.core.Config.MayJournal == nil {
+		return nil
+	}
+	return new(n.core.Store.Crashed)
 }
 
 // freeDisk returns the free bytes of the data folder's file system, or nil if they are unknown.

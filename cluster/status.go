@@ -82,6 +82,8 @@ type Member struct {
 	UnreachableSince time.Time `json:"unreachable_since,omitzero"`
 	// Contact is the number of seconds since the member last responded to the leader; nil if unknown.
 	Contact *float64 `json:"contact,omitempty"`
+	// RoundTrip is the time of a round trip from the leader to the member, or 0 if it is unknown.
+	RoundTrip time.Duration `json:"round_trip,omitempty"`
 	// Waits says why a learner is not promoted yet.
 	Waits string `json:"waits,omitempty"`
 	// Writes is set if the member is healthy enough to count towards the majority that commits writes. Fault
@@ -290,6 +292,7 @@ func (n *Node) describeMember(s raft.Server, v core.View, commit uint64) Member 
 			m.Contact = new(time.Since(p.At).Seconds())
 		}
 		m.UnreachableSince = n.watch.Peer(m.ID).Failing
+		m.RoundTrip = n.core.RoundTrip(m.ID)
 	default:
 		p := n.watch.Peer(m.ID)
 		applied, reachable, m.UnreachableSince = p.Applied, p.Answered, p.Failing

@@ -30,13 +30,28 @@ func printVitals(s *cli.Streams, members []client.Member) error {
 	}
 
 	fmt.Fprintln(s.Out)
-	return cli.PrintList(s, &cli.Format{}, cli.Each(members),
+	err := cli.PrintList(s, &cli.Format{}, cli.Each(members),
 		cli.Col("NAME", func(m *client.Member) string { return m.Name }),
 		cli.Col("UPTIME", uptimeOf),
 		cli.Col("FREE DISK", freeDiskOf),
 		cli.Col("LOG SYNC", logSyncOf),
 		cli.Col("CERTIFICATE ENDS", certificateEndOf),
+		cli.Col("ROUND TRIP", roundTripOf),
 	)
+
+	for _, m := range members {
+		if m.StartedAfterCrash != nil && *m.StartedAfterCrash {
+			fmt.Fprintf(s.Out, "the last run of %s ended in a crash or a kill\n", m.Name)
+		}
+	}
+	return err
+}
+
+func roundTripOf(m *client.Member) string {
+	if m.Leader {
+		return "-"
+	}
+	return formatMilliseconds(m.RoundTripSeconds)
 }
 
 func uptimeOf(m *client.Member) string {
@@ -61,11 +76,13 @@ func freeDiskOf(m *client.Member) string {
 	return humanize.Bytes(*m.DiskFreeBytes)
 }
 
-func logSyncOf(m *client.Member) string {
-	if m.LogSyncSeconds == nil {
+func logSyncOf(m *client.Member) string { return formatMilliseconds(m.LogSyncSeconds) }
+
+func formatMilliseconds(seconds *float64) string {
+	if seconds == nil {
 		return unknownVital
 	}
-	return fmt.Sprintf("%.1f ms", *m.LogSyncSeconds*1000)
+	return fmt.Sprintf("%.1f ms", *seconds*1000)
 }
 
 func certificateEndOf(m *client.Member) string {

@@ -15,13 +15,13 @@ import (
 func TestVitalsOfASilentMemberAreUnknown(t *testing.T) {
 	var members []client.Member
 	require.NoError(t, json.Unmarshal([]byte(`[
-		{"name": "n1", "uptime_seconds": 7265, "disk_free_bytes": 66000000000, "log_sync_seconds": 0.0012},
+		{"name": "n1", "uptime_seconds": 7265, "disk_free_bytes": 66000000000, "log_sync_seconds": 0.0012, "round_trip_seconds": 0.15, "started_after_crash": true},
 		{"name": "n2"}]`), &members))
 
 	var out strings.Builder
 	require.NoError(t, printVitals(&cli.Streams{Out: &out, Err: &out}, members))
 
 	table := strings.Join(strings.Fields(out.String()), " ")
-	require.Contains(t, table, "n1 2h1m 66 GB 1.2 ms no certificate")
-	require.Contains(t, table, "n2 unknown unknown unknown unknown")
+	require.Contains(t, table, "n1 2h1m 66 GB 1.2 ms no certificate 150.0 ms")
+	require.Contains(t, table, "n2 unknown unknown unknown unknown unknown the last run of n1 ended in a crash")
 }

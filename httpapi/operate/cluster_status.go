@@ -49,6 +49,9 @@ func newStatus(s cluster.Status) client.ClusterStatus {
 		if m.Reachable {
 			shown.Lag = &m.Lag
 		}
+		if m.Reachable && m.RoundTrip > 0 {
+			shown.RoundTripSeconds = new(m.RoundTrip.Round(time.Microsecond).Seconds())
+		}
 		if since := m.UnreachableSince; !since.IsZero() {
 			seconds := math.Round(time.Since(since).Seconds()*10) / 10
 			shown.UnreachableSince, shown.UnreachableSeconds = since.UTC().Format(rucio.TimeLayout), &seconds

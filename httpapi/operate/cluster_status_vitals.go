@@ -16,6 +16,7 @@ func addVitals(status *client.ClusterStatus, shown *client.Member, m cluster.Mem
 	}
 
 	shown.UptimeSeconds = new(v.Uptime.Round(time.Second).Seconds())
+	shown.StartedAfterCrash = v.Crashed
 	shown.DiskFreeBytes = v.FreeDisk
 	if v.LogSync != nil {
 		shown.LogSyncSeconds = new(v.LogSync.Round(time.Microsecond).Seconds())

@@ -276,6 +276,22 @@ func stageFailingRequests(t *testing.T) {
 	require.NotContains(t, c.nodes[0].logText()+c.nodes[2].logText(), "reason=failing_requests")
 }
 
+func TestStatusHasRoundTripsAndCrashes(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 3, "--heartbeat-timeout", "2s") // a busy machine must not cause an election
+	o := startHealthy(c, c.nodes[2])
+	c.nodes[1].kill()
+	c.nodes[1].start()
+	c.waitReady(c.nodes[1])
+
+	require.Eventually(t, func() bool {
+		members := o.members()
+		hasCrashes := members["n2"]["started_after_crash"] == true && members["n3"]["started_after_crash"] == false
+		return hasCrashes && members["n2"]["round_trip_seconds"] != nil && members["n3"]["round_trip_seconds"] != nil
+	}, patience, 500*time.Millisecond)
+	o.awaitAllClear()
+}
+
 func stageLostMajority(t *testing.T) {
 	c := newCluster(t, 3)
 	o := startHealthy(c, c.nodes[2])

@@ -19,7 +19,8 @@ const (
 
 // Reading holds the measurements that a Monitor does not make itself.
 type Reading struct {
-	// FreeDisk and Certificates are as in Report.
+	// FreeDisk, Crashed and Certificates are as in Report.
+	Crashed      *bool
 	FreeDisk     *uint64
 	Certificates map[string]int64
 	// RunningSync is the age of the append to the log that is running, or 0.
@@ -103,7 +104,7 @@ func (m *Monitor) Report(now time.Time, r Reading, log *slog.Logger) *Report {
 	found := slices.Concat(m.slowDisk(recurring), m.failingRequests(), m.endingCertificates(now, r.Certificates))
 	m.logChanges(found, log)
 
-	report := &Report{Uptime: now.Sub(m.started), FreeDisk: r.FreeDisk, LogSync: logSync, Certificates: r.Certificates}
+	report := &Report{Uptime: now.Sub(m.started), FreeDisk: r.FreeDisk, LogSync: logSync, Crashed: r.Crashed, Certificates: r.Certificates}
 	for _, f := range found {
 		report.Warnings = append(report.Warnings, Warning{Reason: f.reason, Message: f.message, Since: f.since})
 	}

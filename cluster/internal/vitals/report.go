@@ -12,6 +12,8 @@ type Report struct {
 	// LogSync is the mean duration of the latest appends to the Raft log, or nil before the first one. While a
 	// slow append runs, it is the age of that append.
 	LogSync *time.Duration `json:"log_sync,omitempty"`
+	// Crashed says whether the previous process of the node did not close its log. It is nil without a journal.
+	Crashed *bool `json:"crashed,omitempty"`
 	// Certificates has the Unix time at which each certificate expires, by its use. 0 stands for one that cannot be used.
 	Certificates map[string]int64 `json:"certificates,omitempty"`
 	Warnings     []Warning        `json:"warnings,omitempty"`

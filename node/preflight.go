@@ -31,7 +31,7 @@ func CheckConfig(ctx context.Context, cfg Config) error {
 	warnOfOpenKeys(cfg, cfg.Logger)
 	cfg.warnOfLogFolders()
 	return halt.ExplainReadOnly(errors.Join(
-		advertiseErr, cfg.checkDataFolder(), cfg.checkListeners(ctx), cfg.checkCluster(), cfg.checkAPI(), cfg.checkLogs(), cfg.checkBackupPlace(),
+		advertiseErr, cfg.checkDataFolder(), cfg.checkListeners(ctx), cfg.checkCluster(), cfg.checkAPI(), cfg.checkLogs(ctx), cfg.checkBackupPlace(),
 	))
 }
 
@@ -144,10 +144,10 @@ func (c Config) checkHTTPS() error {
 }
 
 // checkLogs checks the log files and the address of the collector of traces.
-func (c Config) checkLogs() error {
+func (c Config) checkLogs(ctx context.Context) error {
 	var collectorErr error
 	if c.OTLPEndpoint != "" {
-		collectorErr = inSetting("otlp-endpoint", tracing.CheckEndpoint(c.OTLPEndpoint))
+		collectorErr = inSetting("otlp-endpoint", tracing.Check(ctx, tracing.Config{Endpoint: c.OTLPEndpoint, Node: c.NodeID, Logger: c.Logger}))
 	}
 
 	return errors.Join(

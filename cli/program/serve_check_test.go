@@ -42,6 +42,19 @@ func TestCheckAcceptsEveryKindOfFileAndCreatesNone(t *testing.T) {
 	require.Equal(t, before, describeBelow(t, dir))
 }
 
+func TestCheckWarnsOfMalformedAttributesOfSpans(t *testing.T) {
+	t.Setenv("OTEL_RESOURCE_ATTRIBUTES", "site=north,production")
+	code, _, messages := runQuietly(t, append(newNodeFlags(t, t.TempDir()), "--check", "--otlp-endpoint", "http://127.0.0.1:1")...)
+	require.Zero(t, code, messages)
+	require.Contains(t, messages, "OTEL_RESOURCE_ATTRIBUTES")
+}
+
+func TestCheckRefusesAnAuthorityForAPlainCollector(t *testing.T) {
+	t.Setenv("OTEL_EXPORTER_OTLP_CERTIFICATE", testcert.Loopback(t).CA)
+	code, _, messages := runQuietly(t, append(newNodeFlags(t, t.TempDir()), "--check", "--otlp-endpoint", "http://127.0.0.1:1")...)
+	require.Equal(t, exitUsage, code, messages)
+}
+
 // Each mistake is refused by the check. A real start is the oracle: it fails too, unless the node reads the file later.
 func TestCheckFindsMistakes(t *testing.T) {
 	testrun.Slow(t)
@@ -68,6 +81,7 @@ func TestCheckFindsMistakes(t *testing.T) {
 		"log is a link":  {args: []string{"--access-log", brokenLink}, want: "whose target is missing"},
 		"log ends in /":  {args: []string{"--audit-log", t.TempDir() + "/logs/"}, want: "path of a folder"},
 		"slow request":   {args: []string{"--slow-request=-1s"}, want: "slow-request"},
+		"connections":    {args: []string{"--max-connections-per-source=-1"}, want: "max-connections-per-source"},
 		"no port":        {args: []string{"--admin-addr", "127.0.0.1"}, want: "admin-addr"},
 		"port too high":  {args: []string{"--admin-addr", "127.0.0.1:70000"}, want: "admin-addr"},
 		"one port twice": {args: []string{"--admin-addr", "127.0.0.1:7", "--debug-addr", "127.0.0.1:7"}, want: "same port"},

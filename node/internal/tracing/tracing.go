@@ -3,6 +3,7 @@ package tracing
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net/url"
@@ -38,19 +39,13 @@ type Tracing struct {
 // Start returns the Tracing of a node. It does not wait for the collector. The variables OTEL_* for
 // exporters and resources apply too.
 func Start(ctx context.Context, cfg Config) (*Tracing, error) {
-	endpoint, err := traceURL(cfg.Endpoint)
+	sender, err := newSender(ctx, cfg.Endpoint)
 	if err != nil {
 		return nil, err
 	}
-	sender, err := otlptracehttp.New(ctx, otlptracehttp.WithEndpointURL(endpoint))
+	of, err := describeNode(ctx, cfg)
 	if err != nil {
-		return nil, fmt.Errorf("collector %s: %w", endpoint, err)
-	}
-	of, err := resource.New(ctx, resource.WithAttributes(
-		semconv.ServiceName("dapple"), semconv.ServiceInstanceID(cfg.Node), semconv.ServiceVersion(cfg.Version),
-	), resource.WithFromEnv())
-	if err != nil {
-		return nil, fmt.Errorf("resource of the spans: %w", err)
+		return nil, err
 	}
 	out := newOutbox(sender, cfg.Logger)
 	return &Tracing{
@@ -61,10 +56,44 @@ func Start(ctx context.Context, cfg Config) (*Tracing, error) {
 	}, nil
 }
 
-// CheckEndpoint returns the error with which Start would refuse a collector's URL.
-func CheckEndpoint(endpoint string) error {
-	_, err := traceURL(endpoint)
-	return err
+// Check returns the error with which Start would refuse a configuration, and logs the same warnings.
+func Check(ctx context.Context, cfg Config) error {
+	sender, err := newSender(ctx, cfg.Endpoint)
+	if err != nil {
+		return err
+	}
+
+	_, err = describeNode(ctx, cfg)
+	return errors.Join(err, sender.Shutdown(ctx))
+}
+
+// newSender returns the exporter to a collector. It does not connect yet.
+func newSender(ctx context.Context, collector string) (sdktrace.SpanExporter, error) {
+	endpoint, err := traceURL(collector)
+	if err != nil {
+		return nil, err
+	}
+
+	sender, err := otlptracehttp.New(ctx, otlptracehttp.WithEndpointURL(endpoint))
+	if err != nil {
+		return nil, fmt.Errorf("collector %s: %w", endpoint, err)
+	}
+	return sender, nil
+}
+
+// describeNode returns the attributes of all spans. It leaves out malformed ones from the environment, with a warning.
+func describeNode(ctx context.Context, cfg Config) (*resource.Resource, error) {
+	described, err := resource.New(ctx, resource.WithAttributes(
+		semconv.ServiceName("dapple"), semconv.ServiceInstanceID(cfg.Node), semconv.ServiceVersion(cfg.Version),
+	), resource.WithFromEnv())
+	if errors.Is(err, resource.ErrPartialResource) {
+		cfg.Logger.Warn("the spans lack a part of OTEL_RESOURCE_ATTRIBUTES: write each attribute as KEY=VALUE", "error", err)
+		return described, nil
+	}
+	if err != nil {
+		return nil, fmt.Errorf("resource of the spans: %w", err)
+	}
+	return described, nil
 }
 
 // traceURL returns the URL to which spans are posted.

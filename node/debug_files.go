@@ -44,6 +44,7 @@ func (n *Node) debugSources(ctx context.Context, cfg *Config) map[string]func() 
 		"metrics.txt":  func() ([]byte, error) { return n.metricsText(secrets()) },
 		"settings.json": func() ([]byte, error) {
 			settings, known := describe()
+			settings["min-free-disk"] = minFreeDiskInEffect(cfg) // only here, because the disk may hang
 			return known.JSON(settings)
 		},
 		"cluster-settings.json": func() ([]byte, error) { return n.clusterSettingsJSON(secrets()) },

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dapple-catalogue/dapple/cluster/health"
 	"github.com/dapple-catalogue/dapple/internal/files/textfile"
 	"github.com/dapple-catalogue/dapple/node/internal/redact"
 	"github.com/dapple-catalogue/dapple/node/internal/warnings"
@@ -25,8 +26,23 @@ func describeSettings(ctx context.Context, cfg *Config) (map[string]any, *redact
 	describeFlags(described, reflect.ValueOf(cfg).Elem(), secrets)
 
 	described["log-level"] = strings.ToLower(warnings.Level(ctx, cfg.Logger).String())
+	described["log-format"] = cfg.LoggerFormat
 	described["memory-limit"] = cfg.MemoryLimit
 	return described, secrets
+}
+
+// minFreeDiskInEffect returns the value of --min-free-disk that has the effect of the node's setting.
+func minFreeDiskInEffect(cfg *Config) any {
+	setting := cfg.ClusterLimits.MinFreeDisk
+	if setting != 0 {
+		return max(setting, 0) // as a flag, 0 turns the check off
+	}
+
+	space, err := health.FreeSpace(cfg.DataDir)
+	if err != nil {
+		return "auto"
+	}
+	return health.Report{}.Next(space, setting).Wanted
 }
 
 func describeFlags(into map[string]any, v reflect.Value, secrets *redact.Secrets) {

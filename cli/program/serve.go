@@ -48,6 +48,7 @@ func (c *serveCmd) Run(ctx context.Context, v *serviceOutput, parsed *kong.Conte
 		return cli.WithCode(exitUsage, err)
 	}
 	c.FlagsForNewNodes = printedFlags(parsed)
+	c.LoggerFormat = c.LogFormat
 	c.DiskReserve = true
 	c.Version = version.String()
 	c.fitContainer(parsed)

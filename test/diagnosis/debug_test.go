@@ -110,6 +110,8 @@ func TestArchiveWithoutALeader(t *testing.T) {
 		assert.Contains(t, files["members/n2/"+name], want, name)
 	}
 	require.Contains(t, files["members/n2/settings.json"], `"log-level": "error"`)
+	require.Contains(t, files["members/n2/settings.json"], `"log-format": "text"`)
+	require.Regexp(t, `"min-free-disk": [1-9]`, files["members/n2/settings.json"])
 
 	lines, err := os.ReadFile(audit)
 	require.NoError(t, err)
@@ -269,7 +271,7 @@ func requireEveryFlag(t *testing.T, settingsFile string) {
 
 	flags := regexp.MustCompile("(?m)^\\| `--([a-z0-9-]+)").FindAllStringSubmatch(string(manual), -1)
 	require.Greater(t, len(flags), 60)
-	ofTheProcess := []string{"config", "check", "log-format", "root-password-file"}
+	ofTheProcess := []string{"config", "check", "root-password-file"}
 	for _, flag := range flags {
 		if _, found := settings[flag[1]]; !found {
 			assert.Contains(t, ofTheProcess, flag[1])

@@ -33,6 +33,20 @@ type Load struct {
 	// Busiest is the route on which an account has spent the most time. For a route or a member, it is the account
 	// with the most time.
 	Busiest string `json:"busiest"`
+	// Bytes is the size of the bodies of the finished requests and their responses, as they were transferred. Members of
+	// release 0.11.0 count none.
+	Bytes int64 `json:"bytes"`
+}
+
+// MostBytes returns the account with the most bytes, or false if none has any. Its large requests may delay the
+// accounts that have the most time.
+func (t ClusterTop) MostBytes() (most Load, found bool) {
+	for _, account := range t.Accounts {
+		if account.Bytes > most.Bytes {
+			most = account
+		}
+	}
+	return most, most.Bytes > 0
 }
 
 // MissedMember is a member that has sent no report.

@@ -13,6 +13,8 @@ const topRows = 20
 type topPage struct {
 	Missed []client.MissedMember
 	Tables []topTable
+	// MostBytes is the account with the most bytes. Its name is "" if there is none.
+	MostBytes client.Load
 }
 
 // topTable ranks the accounts, the routes or the members.
@@ -44,7 +46,8 @@ func showTop(p *page) error {
 		}
 	}
 
-	return p.renderUnless(nil, "top", topPage{Missed: top.Missed, Tables: []topTable{
+	mostBytes, _ := top.MostBytes()
+	return p.renderUnless(nil, "top", topPage{Missed: top.Missed, MostBytes: mostBytes, Tables: []topTable{
 		accounts,
 		newTopTable("Routes", "Route", "Busiest account", top.Routes),
 		newTopTable("Nodes", "Node", "Busiest account", top.Members),

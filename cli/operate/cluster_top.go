@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"strconv"
 
+	"github.com/dustin/go-humanize"
+
 	"github.com/dapple-catalogue/dapple/cli"
 	"github.com/dapple-catalogue/dapple/client"
 )
@@ -28,6 +30,7 @@ func (c *clusterTopCmd) Run(ctx context.Context, s *cli.Streams) error {
 			return err
 		}
 
+		largest, hasBytes := top.MostBytes() // --limit may cut it off
 		if c.Limit > 0 {
 			top.Accounts = top.Accounts[:min(c.Limit, len(top.Accounts))]
 			top.Routes = top.Routes[:min(c.Limit, len(top.Routes))]
@@ -35,7 +38,14 @@ func (c *clusterTopCmd) Run(ctx context.Context, s *cli.Streams) error {
 		if c.ForPrograms() {
 			return cli.PrintIndented(s, &c.Format, top)
 		}
-		return printTop(s, top)
+
+		if err := printTop(s, top); err != nil {
+			return err
+		}
+		if hasBytes && isTerminal(s.Out) { // scripts read the tables
+			fmt.Fprintf(s.Out, "\nmost bytes: %s, with %s in %d requests and their responses\n", largest.Name, humanize.Bytes(uint64(largest.Bytes)), largest.Requests)
+		}
+		return nil
 	})
 }
 

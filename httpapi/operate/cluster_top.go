@@ -67,7 +67,7 @@ func (r ranking) rows() []client.Load {
 	for name, row := range r {
 		rows = append(rows, client.Load{
 			Name: name, Requests: row.Requests, Failed: row.Failed, ClientErrors: row.ClientErrors, Running: row.Running,
-			Seconds: float64(row.Time.Microseconds()) / 1e6, Busiest: row.busiestPart(),
+			Seconds: float64(row.Time.Microseconds()) / 1e6, Bytes: row.Bytes, Busiest: row.busiestPart(),
 		})
 	}
 	slices.SortFunc(rows, func(a, b client.Load) int {

@@ -31,7 +31,7 @@ func (s *Server) endLoad(timed *timedRequest, elapsed time.Duration) {
 		return
 	}
 
-	counts := diagnosis.Counts{Requests: 1, Time: timed.load.Active(elapsed)}
+	counts := diagnosis.Counts{Requests: 1, Time: timed.load.Active(elapsed), Bytes: timed.load.Bytes()}
 	switch req.Outcome() {
 	case edge.OutcomeFailed:
 		counts.Failed = 1

@@ -162,6 +162,11 @@ func TestLoadCountsOutcomesWithoutProbes(t *testing.T) {
 		ts.Do("GET", "/panic", "", apitest.As("joe"))
 		ts.Do("BREW", "/nothing/here", "")
 
+		loads := ts.RecentLoad()
+		for i := range loads {
+			require.Positive(t, loads[i].Bytes, "each has sent an error")
+			loads[i].Bytes = 0
+		}
 		require.Equal(t, []diagnosis.Load{
 			{
 				Source: diagnosis.Source{Account: "joe", Method: "GET", Route: "/r"},
@@ -169,7 +174,7 @@ func TestLoadCountsOutcomesWithoutProbes(t *testing.T) {
 			},
 			{Source: diagnosis.Source{Method: "other", Route: "unmatched"}, Counts: diagnosis.Counts{Requests: 1, ClientErrors: 1}},
 			{Source: diagnosis.Source{Account: "joe", Method: "GET", Route: "/panic"}, Counts: diagnosis.Counts{Requests: 1, Failed: 1}},
-		}, ts.RecentLoad())
+		}, loads)
 		require.NotContains(t, ts.Logs.String(), slowLine)
 	})
 }

@@ -50,6 +50,8 @@ type Counts struct {
 	Running int64 `json:"running"`
 	// Time is the time that finished and running requests have taken, without their waits for clients.
 	Time time.Duration `json:"time"`
+	// Bytes is the size of the bodies of the finished requests and their responses, as they were transferred.
+	Bytes int64 `json:"bytes"`
 }
 
 // Add adds other to c.
@@ -59,6 +61,7 @@ func (c *Counts) Add(other Counts) {
 	c.ClientErrors += other.ClientErrors
 	c.Running += other.Running
 	c.Time += other.Time
+	c.Bytes += other.Bytes
 }
 
 // Load is the load that one account causes on one route.

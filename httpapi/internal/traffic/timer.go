@@ -18,6 +18,8 @@ const bufferedBytes = 2 << 10
 type Timer struct {
 	gin.ResponseWriter
 	begin time.Time
+	// received is the size of the body that was read. Only the request's own goroutine uses it.
+	received int
 
 	mu       sync.Mutex
 	paused   time.Duration // the sum of the pauses that have ended
@@ -56,6 +58,16 @@ func (t *Timer) Resume() {
 	t.paused += time.Since(t.begin) - t.pausedAt
 	t.isPaused = false
 }
+
+// Received counts bytes of the request's body.
+func (t *Timer) Received(bytes int) {
+	if t != nil {
+		t.received += bytes
+	}
+}
+
+// Bytes returns the size of the request's body and of its response, as far as they were transferred.
+func (t *Timer) Bytes() int64 { return int64(t.received + max(t.Size(), 0)) }
 
 // Active returns the part of the request's elapsed time in which it was not paused.
 func (t *Timer) Active(elapsed time.Duration) time.Duration {

@@ -1,8 +1,10 @@
 package server
 
 import (
+	"cmp"
 	"time"
 
+	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/internal/traffic"
 	"github.com/dapple-catalogue/dapple/internal/diagnosis"
@@ -12,6 +14,25 @@ import (
 type timedRequest struct {
 	edge.Request
 	load traffic.Request
+	// refusedAccount is the account of a request that was refused before its login was checked. It grants nothing.
+	refusedAccount string
+}
+
+// account returns the account for which the request counts, or "".
+func (r *timedRequest) account() string { return cmp.Or(r.Issuer(), r.refusedAccount) }
+
+// accountKnower is the optional interface of an authenticator that names a request's account without a wait.
+type accountKnower interface {
+	KnownAccount(req *edge.Request) string
+}
+
+// noteRefusedAccount lets a request that has failed to wait for the leader count for its token's account.
+func (s *Server) noteRefusedAccount(timed *timedRequest, refusal error) {
+	needsLogin := timed.Route != nil && timed.Route.Access != edge.AccessPublic
+	wasJudged := timed.Principal != nil || edge.CodeOf(refusal) == command.CodeCannotAuthenticate
+	if knower, ok := s.Authenticator.(accountKnower); ok && needsLogin && !wasJudged {
+		timed.refusedAccount = knower.KnownAccount(&timed.Request)
+	}
 }
 
 // RecentLoad returns the requests of the last minute at this node, by account and route, without probes.
@@ -20,7 +41,7 @@ func (s *Server) RecentLoad() []diagnosis.Load { return s.load.Loads() }
 // beginLoad counts a request as running, once its account is known.
 func (s *Server) beginLoad(timed *timedRequest) {
 	if !timed.IsProbe() {
-		s.load.Begin(&timed.load, sourceOf(&timed.Request))
+		s.load.Begin(&timed.load, sourceOf(timed))
 	}
 }
 
@@ -38,13 +59,14 @@ func (s *Server) endLoad(timed *timedRequest, elapsed time.Duration) {
 	case edge.OutcomeClientError:
 		counts.ClientErrors = 1
 	}
-	s.load.End(&timed.load, sourceOf(req), elapsed, counts)
+	s.load.End(&timed.load, sourceOf(timed), elapsed, counts)
 
 	if counts.Time > s.Limits().SlowRequest && !isLongByDesign(req) {
-		s.slow.warn(req, counts.Time, elapsed)
+		s.slow.warn(timed, counts.Time, elapsed)
 	}
 }
 
-func sourceOf(req *edge.Request) diagnosis.Source {
-	return diagnosis.Source{Account: req.Issuer(), Method: edge.MethodLabel(req.Request.Method), Route: req.RoutePath()}
+func sourceOf(timed *timedRequest) diagnosis.Source {
+	req := &timed.Request
+	return diagnosis.Source{Account: timed.account(), Method: edge.MethodLabel(req.Request.Method), Route: req.RoutePath()}
 }

@@ -39,11 +39,13 @@ type slowLog struct {
 }
 
 // warn logs a slow request. active is the part of the elapsed time in which it did not wait for its client.
-func (l *slowLog) warn(req *edge.Request, active, elapsed time.Duration) {
+func (l *slowLog) warn(timed *timedRequest, active, elapsed time.Duration) {
 	if !l.admitLine() {
 		return
 	}
-	l.log.Warn("slow request", "method", edge.MethodLabel(req.Request.Method), "route", req.RoutePath(), "account", req.Issuer(),
+
+	req := &timed.Request
+	l.log.Warn("slow request", "method", edge.MethodLabel(req.Request.Method), "route", req.RoutePath(), "account", timed.account(),
 		"address", req.ClientAddress().String(), "request", apikey.Hide(req.ID()), "status", req.RecordedStatus(),
 		"took", active.Round(time.Microsecond), "client_wait", (elapsed - active).Round(time.Millisecond))
 }

@@ -41,6 +41,8 @@ type ending struct {
 	outcome RequestOutcome
 	// failedByLeaving is set if the response has a 5xx status only because the client has left.
 	failedByLeaving bool
+	// awaitedFuture is set if the node was up to date, and the client has waited in vain for an index that the log lacks.
+	awaitedFuture bool
 }
 
 // Outcome returns how the request has ended. Call it after the handler has returned, and Aborted is set.
@@ -103,7 +105,7 @@ func (req *Request) noteError(err error, row errorRow) {
 	over, isOverLimit := errors.AsType[*LimitError](err)
 
 	switch {
-	case isOverLimit && over.isOwnShare:
+	case isOverLimit && over.isOwnShare, req.ending.awaitedFuture:
 		req.setOutcome(OutcomeClientError)
 	case isMistake(row.code) && req.Context().Err() != nil: // such as a body that has broken off
 		req.setOutcome(OutcomeClientLeft)

@@ -112,6 +112,7 @@ func (o *Operator) showDigest(req *edge.Request) {
 	}
 	ctx, cancel := context.WithTimeout(req.Context(), req.Limits().Stall)
 	defer cancel()
+	_ = req.WaitApplied(index) // it finds out whether the client has asked for an index that the log lacks
 	digest, err := o.StateDigest(ctx, index)
 	// The state hash for this log index is not ready yet. Tell the client to retry with the index, because a
 	// request without it would start computing a new hash.

@@ -50,3 +50,22 @@ func (s *site) awaitLog(pattern string) (log string) {
 	}, patience, poll, pattern)
 	return log
 }
+
+func TestFutureIndexIsTheClientsErrorOnlyAtANodeThatIsUpToDate(t *testing.T) {
+	s := newSite(t, 2, "--index-timeout", "3s")
+	s.start()
+	s.awaitVoters()
+	token := s.addAccount("early")
+	readAt := func(node int) {
+		status, _ := s.send(node, token, "GET /rses/", "", minIndex, futureIndex)
+		require.Equal(t, 503, status)
+	}
+
+	readAt(0)
+	readAt(1)
+	require.EqualValues(t, 2, s.loadOf("early").ClientErrors)
+
+	_ = s.Members[1].Stop(os.Kill)
+	readAt(0)
+	require.EqualValues(t, 1, s.loadOf("early").Failed, "no leader has confirmed an index")
+}

@@ -31,7 +31,7 @@ func (s *Service) finishOIDC(req *edge.Request) {
 	if err == nil {
 		err = s.deliverToken(req, &login)
 	}
-	s.countLogin(methodOIDC, err)
+	s.recordLogin(req, methodOIDC, err)
 	if err != nil {
 		s.writeFailurePage(req, &login, err)
 	}

@@ -54,7 +54,7 @@ func (s *Service) verifyOIDC(ctx context.Context, issuer, text string) (*oidc.ID
 	var expired *oidc.TokenExpiredError
 	switch {
 	case errors.As(err, &expired):
-		return nil, errCannotAuthenticate("the token has expired")
+		return nil, expiredError{errCannotAuthenticate("the token has expired")}
 	case err != nil:
 		return nil, errCannotAuthenticate("%.512s", err.Error())
 	}

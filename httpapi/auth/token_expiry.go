@@ -35,7 +35,7 @@ func (held *claims) hasExpired(now time.Time) bool { return !now.Before(held.Exp
 // refusalOf converts a validation error of package jwt into a CodeCannotAuthenticate error for the client.
 func refusalOf(err error) error {
 	if errors.Is(err, jwt.ErrTokenExpired) {
-		return errCannotAuthenticate("the token has expired")
+		return expiredError{errCannotAuthenticate("the token has expired")}
 	}
 	return errCannotAuthenticate("the token is not one of this cluster")
 }

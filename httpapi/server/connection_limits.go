@@ -5,6 +5,7 @@ import (
 	"net/netip"
 
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
+	"github.com/dapple-catalogue/dapple/httpapi/internal/refusallog"
 	"github.com/dapple-catalogue/dapple/internal/limits/connlimit"
 )
 
@@ -13,9 +14,12 @@ const limitConnShare edge.Limit = "connections_share"
 
 // limitListener limits a listener's connections in total and per client network.
 func (s *Server) limitListener(l net.Listener, most, perSource int) net.Listener {
-	return connlimit.Listen(l, connlimit.Config{
-		Max: most, PerSource: perSource, Source: s.sourceOf, Refused: func() { s.Refused(limitConnShare) },
-	})
+	log := refusallog.New(s.Logger(), "a connection was refused, because its source has its share of the port")
+	refused := func(source string) {
+		s.Refused(limitConnShare)
+		log.Add(func() []any { return []any{"address", source, "limit", perSource} })
+	}
+	return connlimit.Listen(l, connlimit.Config{Max: most, PerSource: perSource, Source: s.sourceOf, Refused: refused})
 }
 
 // sourceOf returns the client network that a connection counts against, or "" for a trusted proxy.

@@ -20,7 +20,7 @@ type Config struct {
 	// Source returns the key by which PerSource counts a connection, or "" to exempt the connection.
 	Source func(net.Conn) string
 	// Refused is called for each connection beyond PerSource. It is required if Source is set.
-	Refused func()
+	Refused func(source string)
 }
 
 // limitedListener bounds the connections of a port, in total and per source. It closes a new connection
@@ -83,7 +83,7 @@ func (l *limitedListener) admitConn(c *limitedConn) (bool, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if c.source != "" && l.sources[c.source] >= l.cfg.PerSource {
-		l.cfg.Refused()
+		l.cfg.Refused(c.source)
 		return false, nil
 	}
 	for len(l.open) >= l.cfg.Max && !l.closed {

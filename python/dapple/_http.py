@@ -46,9 +46,9 @@ class PerProcess(Generic[T]):
 class _TLSSocket(ssl.SSLSocket):
     """A server may refuse a request before its end. urllib3 reads that response only after BrokenPipeError."""
 
-    def send(self, data: Any, flags: int = 0) -> int:
+    def send(self, *arguments: Any, **options: Any) -> int:  # under gevent, it also takes a timeout
         try:
-            return super().send(data, flags)
+            return super().send(*arguments, **options)
         except (ssl.SSLEOFError, ConnectionResetError) as error:
             raise BrokenPipeError(errno.EPIPE, "the server has closed the connection") from error
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-const issuersFlag = "--oidc-issuer="
+const issuersFlag, endpointFlag = "--oidc-issuer=", "--s3-endpoint="
 
 // JoinFlags returns the flags that a new node needs, and those with which it behaves like this node. They contain no
 // secret.
@@ -14,9 +14,14 @@ func (c operatedCluster) JoinFlags() []string {
 	return slices.Concat(withoutSecrets(c.Node.JoinFlags()), c.moreFlags)
 }
 
-// withoutSecrets removes the secrets from the flags that members compare. Only the issuers' URLs can hold one.
+// withoutSecrets removes the secrets from the flags that members compare. Only the URLs of issuers and of the object
+// store can hold one.
 func withoutSecrets(flags []string) (public []string) {
 	for _, flag := range flags {
+		if endpoint, found := strings.CutPrefix(flag, endpointFlag); found {
+			flag = endpointFlag + withoutUser(endpoint)
+		}
+
 		issuers, hasIssuers := strings.CutPrefix(flag, issuersFlag)
 		if !hasIssuers {
 			public = append(public, flag)
@@ -25,6 +30,22 @@ func withoutSecrets(flags []string) (public []string) {
 		}
 	}
 	return public
+}
+
+// withoutUser removes the user and password from an endpoint. It cuts at the last @, because a password may contain
+// characters that make the URL malformed.
+func withoutUser(endpoint string) string {
+	at := strings.LastIndexByte(endpoint, '@')
+	if at < 0 {
+		return endpoint
+	}
+
+	for _, scheme := range []string{"http://", "https://"} {
+		if strings.HasPrefix(strings.ToLower(endpoint), scheme) {
+			return scheme + endpoint[at+1:]
+		}
+	}
+	return endpoint[at+1:]
 }
 
 // publicIssuers returns a list of URL=AUDIENCE;URL=AUDIENCE without user names and passwords. It omits an issuer

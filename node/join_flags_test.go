@@ -25,3 +25,14 @@ func TestJoinFlagsHaveNoSecretOfAnIssuer(t *testing.T) {
 
 	require.Empty(t, withoutSecrets([]string{"--oidc-issuer=https://a.example.org?key=secret=dapple"}))
 }
+
+func TestJoinFlagsHaveNoSecretOfTheObjectStore(t *testing.T) {
+	for given, want := range map[string]string{
+		"https://store.example.org:9000":         "https://store.example.org:9000",
+		"http://ann:secret@store.example.org":    "http://store.example.org",
+		"https://ann:se/c@ret@store.example.org": "https://store.example.org",
+		"ann:se://cret@store.example.org":        "store.example.org",
+	} {
+		require.Equal(t, []string{"--s3-endpoint=" + want}, withoutSecrets([]string{"--s3-endpoint=" + given}))
+	}
+}

@@ -18,17 +18,19 @@ const watchPause = time.Second
 const watchClient = "(watch)"
 
 // watch repeats the wait of a default read until ctx ends, even if no client reads, and records the result in the node's
-// KeepingUp. It leaves the mode of reads alone, so that a node logs only the refusals and fallbacks that clients get.
+// KeepingUp and in the status. It leaves the mode of reads alone, so that a node logs only the refusals and fallbacks that clients get.
 func (f *freshReads) watch(ctx context.Context) {
 	for pause := watchPause; timing.Sleep(ctx, pause) == nil; {
-		failing := false
+		failing, wouldRefuse := false, false
 		if !f.isSingle() && f.node.RequireCluster() == nil {
 			waiting, cancel := context.WithTimeout(ctx, f.node.Limits().Wait)
 			mode, _ := f.tryCatchUp(waiting, watchClient)
 			cancel()
 			failing = mode != modeWait && ctx.Err() == nil
+			wouldRefuse = failing && mode == modeRefuse && !f.defaultReadsSkipWait
 		}
 		f.node.KeepingUp.SetFailing(failing)
+		f.setWouldRefuse(wouldRefuse)
 		if pause = watchPause; failing {
 			pause = recoveryPause
 		}

@@ -37,7 +37,7 @@ func TestNodeClosesConnectionsWhileItCannotCatchUp(t *testing.T) {
 			ts.leaderFails(nil)
 			ts.wantClosing(t, 2*recoveryPause, false)
 
-			// The test is no read: nothing is reported or counted as a fallback.
+			// The test is no read: nothing is logged or counted as a fallback.
 			require.NotContains(t, ts.Logs.String(), "level=WARN")
 			require.Zero(t, testutil.ToFloat64(ts.fresh.fallbacks))
 		}, defaultOf(level))
@@ -57,6 +57,19 @@ func TestNodeKeepsConnectionsThroughAShortFaultAndAsASingleServer(t *testing.T) 
 		go ts.fresh.watch(t.Context())
 		ts.wantClosing(t, time.Minute, false)
 	})
+}
+
+func TestStatusShowsThatReadsWouldBeRefusedWithoutAnyRead(t *testing.T) {
+	for level, want := range map[consistencyLevel]string{levelFresh: "refused", levelLinearizable: "refused", levelSession: ""} {
+		behindLeader(t, func(t *testing.T, ts *routeServer) {
+			go ts.fresh.watch(t.Context())
+			time.Sleep(watchPause + indexTimeout)
+			ts.wantReported(t, want)
+
+			ts.Store.Advance(9)
+			ts.wantReported(t, "")
+		}, defaultOf(level))
+	}
 }
 
 func TestLoginsAreNotCountedAsFallbacks(t *testing.T) {

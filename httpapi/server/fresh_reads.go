@@ -49,6 +49,8 @@ type freshReads struct {
 	isSingle func() bool
 	// member is nil if the node's cluster cannot tell whether there is a leader.
 	member state.Member
+	// defaultReadsSkipWait is set if default reads have the level session, so that the node never refuses them.
+	defaultReadsSkipWait bool
 	// serving ends when the server has shut down.
 	serving context.Context
 	stop    context.CancelFunc
@@ -62,6 +64,8 @@ type freshReads struct {
 	mu   sync.Mutex
 	// since is the time at which the mode last changed.
 	since time.Time
+	// wouldRefuse is set while the watch finds that a default read would be refused, even if no client sends one.
+	wouldRefuse bool
 }
 
 func newFreshReads(node *edge.Node) (*freshReads, error) {
@@ -195,6 +199,25 @@ func (f *freshReads) setMode(mode readMode, cause error) {
 		log.Warn("this node is refusing reads: it cannot catch up with the leader", "cause", cause)
 	case modeFallBack:
 		log.Warn("reads fall back, and may miss recent writes: this node knows no leader", "cause", cause)
+	}
+	f.reportReads()
+}
+
+// setWouldRefuse records the result of the watch, and shows it in the cluster's status.
+func (f *freshReads) setWouldRefuse(wouldRefuse bool) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	if f.wouldRefuse != wouldRefuse {
+		f.wouldRefuse = wouldRefuse
+		f.reportReads()
+	}
+}
+
+// reportReads tells the cluster's status what the node does with default reads. The caller holds mu.
+func (f *freshReads) reportReads() {
+	mode := f.mode.Load()
+	if mode == modeWait && f.wouldRefuse {
+		mode = modeRefuse
 	}
 	if f.member != nil {
 		f.member.ReportReads(modeNames[mode])

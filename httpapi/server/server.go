@@ -69,6 +69,7 @@ func New(cfg edge.Config) (*Server, error) {
 	if s.fresh, err = newFreshReads(node); err != nil {
 		return nil, err
 	}
+	s.fresh.defaultReadsSkipWait = s.defaultLevel == levelSession
 	s.Metrics.AddLimits(limitConnShare)
 	s.startReadsAtZero()
 

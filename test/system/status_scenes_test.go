@@ -148,7 +148,7 @@ func TestStatusNamesTheCause(t *testing.T) {
 	onlyLong(t)
 	t.Parallel()
 	for name, stage := range map[string]func(*testing.T){
-		"cut link": stageCutLink, "slow disk": stageSlowDisk, "hanging disk": stageHangingDisk, "ending certificate": stageEndingCertificate,
+		"cut link": stageCutLink, "thin link": stageThinLink, "slow disk": stageSlowDisk, "hanging disk": stageHangingDisk, "ending certificate": stageEndingCertificate,
 		"nearly full disk": stageNearlyFullDisk, "failing requests": stageFailingRequests, "lost majority": stageLostMajority,
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -165,6 +165,18 @@ func stageCutLink(t *testing.T) {
 	l.deafen(l.nodes[1], l.nodes[2])
 	l.deafen(l.nodes[2], l.nodes[1])
 	o.awaitCause(3*time.Minute, `alarm link_broken: (n2 cannot open a new connection to n3|n3 cannot open a new connection to n2)`)
+}
+
+// stageThinLink lets a follower that gets no requests fall behind.
+func stageThinLink(t *testing.T) {
+	l := newHosts(t, 3, "--cluster-insecure")
+	o := startHealthy(l.cluster, l.nodes[0])
+
+	l.slowDown(l.nodes[1], login(t, l.nodes[0]))
+	o.awaitCause(90*time.Second, `\nn2 is refusing reads`)
+
+	l.heal()
+	o.awaitAllClear()
 }
 
 func stageSlowDisk(t *testing.T) {

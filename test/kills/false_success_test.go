@@ -121,6 +121,23 @@ func TestUndoRestoresAnEntryThatIsNotHeld(t *testing.T) {
 	require.Equal(t, "AVAILABLE", s.listFile().States[backupRSE])
 }
 
+func TestUndoLeavesADeletedCopyIfAnotherIsGood(t *testing.T) {
+	s := newSlowSite(t)
+	cataloguedAndCopied(s)
+	s.must("rse add ELSEWHERE " + s.newFolder("ELSEWHERE"))
+	s.must("did add lab:kept")
+	s.must("did attach lab:kept lab:f")
+	s.must("rule add lab:kept 1 ELSEWHERE --wait")
+	s.must("did detach lab:all lab:f")
+	s.setTombstone(backupRSE)
+	s.awaitEntry(backupRSE)
+	s.must("did meta lab:f availability=WITHDRAWN")
+
+	s.must("trash restore --wait lab:f")
+	require.NotContains(t, s.listFile().States, backupRSE)
+	require.Equal(t, "AVAILABLE", s.listFile().States["ELSEWHERE"])
+}
+
 func TestDrainFailsForAWithdrawnFile(t *testing.T) {
 	const drain = "rse drain BACKUP --to ELSEWHERE --interval 100ms"
 	for name, scene := range map[string]func(*site){"held": (*site).killBeforeRestore, "not held": withdrawnWithoutHold} {

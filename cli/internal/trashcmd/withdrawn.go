@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 
 	"github.com/dapple-catalogue/dapple/cli/internal/localcopies"
@@ -124,6 +125,9 @@ func (c *restoreCmd) undoWithdrawals(
 
 	// The restores come first, because rules ask for the missing copies as soon as a file is available.
 	missing, others := findMissingCopies(found, located.Files)
+	if missing, err = dropSpareEntries(ctx, host.API, r.Err, missing, located.Files); err != nil {
+		return nil, err
+	}
 	if err := r.Request(ctx, localcopies.LatestEntries(missing, c.Selection.namesID)); err != nil {
 		return nil, err
 	}
@@ -153,6 +157,57 @@ func findMissingCopies(found []client.TrashEntry, withdrawn []client.Replicas) (
 		}
 	}
 	return missing, others
+}
+
+// dropSpareEntries drops the entries that the trash does not hold, if their file has a held entry or a good copy. Somebody
+// may have deleted such a copy on purpose, and its RSE may have no mover any more.
+func dropSpareEntries(
+	ctx context.Context, api *client.Client, notes io.Writer, missing []client.TrashEntry, files []client.Replicas,
+) ([]client.TrashEntry, error) {
+	if !slices.ContainsFunc(missing, func(e client.TrashEntry) bool { return !e.Withdrawn }) {
+		return missing, nil
+	}
+	isSafe, err := findFilesWithGoodCopy(ctx, api, files)
+	if err != nil {
+		return nil, err
+	}
+	for _, e := range missing {
+		isSafe[nameOf(&e)] = isSafe[nameOf(&e)] || e.Withdrawn
+	}
+
+	var needed []client.TrashEntry
+	for _, e := range missing {
+		if e.Withdrawn || !isSafe[nameOf(&e)] {
+			needed = append(needed, e)
+			continue
+		}
+		fmt.Fprintf(notes, "entry %d stays in the trash, because %s has another copy: give its id to restore it too\n", e.ID, locations.Quote(e.Scope+":"+e.Name))
+	}
+	return needed, nil
+}
+
+// findFilesWithGoodCopy does not count a copy in a catalogued folder, which may be the edit that the withdrawal was for.
+func findFilesWithGoodCopy(ctx context.Context, api *client.Client, files []client.Replicas) (map[client.DIDName]bool, error) {
+	isFolder := map[string]bool{}
+	for rse, err := range api.ListRSEs(ctx, locations.InPlace) {
+		if errors.Is(err, client.ErrInvalid) { // the expression matches no RSE
+			break
+		}
+		if err != nil {
+			return nil, err
+		}
+		isFolder[rse.RSE] = true
+	}
+
+	found := map[client.DIDName]bool{}
+	for _, f := range files {
+		for rse, verdict := range f.Verdicts {
+			if verdict == client.VerdictGood && !isFolder[rse] {
+				found[removal.NameOf(&f)] = true
+			}
+		}
+	}
+	return found, nil
 }
 
 // reportAvailability says which files are available again. The catalogue's refusal of a file is no failure if one of

@@ -51,7 +51,10 @@ func (p *restore) wasLasting(v kv.View) (bool, error) {
 		if err != nil {
 			return false, err
 		}
-		if snapshot.DID.Lasting {
+
+		// A rollback restores a content from before the held one. Any later file of that name is unrelated.
+		isRelated := e.Deleted >= p.Deleted || snapshot.DID.Created == p.snapshot.DID.Created
+		if isRelated && snapshot.DID.Lasting {
 			return true, nil
 		}
 	}

@@ -2,10 +2,12 @@ package node
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"io"
+	"syscall"
 
 	"github.com/dapple-catalogue/dapple/internal/files/pinned"
-	"github.com/dapple-catalogue/dapple/internal/process/halt"
 	"github.com/dapple-catalogue/dapple/storage"
 )
 
@@ -20,7 +22,12 @@ func (p checkedPlace) Put(ctx context.Context, name string, write func(io.Writer
 	if err := p.check(); err != nil {
 		return err
 	}
-	return halt.ExplainReadOnly(p.Place.Put(ctx, name, write))
+
+	err := p.Place.Put(ctx, name, write)
+	if errors.Is(err, syscall.EROFS) { // the share itself must not become a condition for starting
+		return fmt.Errorf("%w (under systemd, name the local folder above the share in ReadWritePaths=, as docs/operate/backup-and-restore.md shows)", err)
+	}
+	return err
 }
 
 func (p checkedPlace) Delete(ctx context.Context, name string) error {

@@ -89,16 +89,25 @@ const sandboxNote = "note: from a shell, this check runs outside the sandbox of 
 func (c *serveCmd) readSecrets() (err error) {
 	c.JoinToken = os.Getenv(joinTokenVariable)
 	c.RootPassword, err = rootPassword(c.RootPasswordFile)
-	if errors.Is(err, os.ErrNotExist) && !c.mustFormCluster() {
-		c.Logger.Info("root's password file is missing, so this node cannot form a new cluster", "file", c.RootPasswordFile)
-		return nil
+	if !errors.Is(err, os.ErrNotExist) {
+		return err
 	}
-	return err
+
+	if c.mustFormCluster() {
+		return fmt.Errorf("%w\nThe node needs it only because it has found no data in %s, and would form a new, empty cluster. "+
+			"If it has data, check data-dir and its mount instead", err, c.DataDir)
+	}
+	c.Logger.Info("root's password file is missing, so this node cannot form a new cluster", "file", c.RootPasswordFile)
+	return nil
 }
 
-// mustFormCluster reports whether the node has neither data nor other nodes to join.
+// mustFormCluster reports whether the node has neither data nor other nodes to join. A folder that it may not read can
+// have data, and causes an error of its own later.
 func (c *serveCmd) mustFormCluster() bool {
-	files, _ := os.ReadDir(c.DataDir) // a missing folder has no data
+	files, err := os.ReadDir(c.DataDir)
+	if errors.Is(err, os.ErrPermission) {
+		return false
+	}
 	return len(files) == 0 && len(c.Join) == 0
 }
 

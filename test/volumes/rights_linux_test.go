@@ -101,6 +101,21 @@ func TestForeignFolderNamesTheUserID(t *testing.T) {
 	}
 }
 
+// The manual deletes root's password file, so an error must not send the operator after that file.
+func TestMistakenDataFolderIsNotBlamedOnThePassword(t *testing.T) {
+	testrun.Slow(t)
+	t.Parallel()
+	own := publicFolder(t, 0o777)
+
+	for folder, want := range map[string]string{own + "/typo": "no data in " + own + "/typo", publicFolder(t, 0o000): "user id"} {
+		cmd := command(t, "serve", "--node-id", "n1", "--data-dir", folder, "--root-password-file", own+"/deleted")
+		asOrdinaryUser(cmd)
+		said, err := cmd.CombinedOutput()
+		assert.Error(t, err)
+		assert.Contains(t, string(said), want)
+	}
+}
+
 func TestLogThatCannotBeRotatedCausesAWarning(t *testing.T) {
 	testrun.Slow(t)
 	t.Parallel()

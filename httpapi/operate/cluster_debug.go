@@ -4,9 +4,11 @@ import (
 	"archive/tar"
 	"bytes"
 	"compress/gzip"
+	"context"
 	"encoding/json"
 	"errors"
 	"maps"
+	"net/http"
 	"path"
 	"slices"
 	"time"
@@ -29,8 +31,40 @@ func (o *Operator) sendDebugArchive(req *edge.Request) {
 		return
 	}
 
+	archive, err := o.awaitArchive(req)
+	if err != nil {
+		req.Fail(err)
+		return
+	}
+
+	req.Header("Content-Disposition", `attachment; filename="dapple-debug.tar.gz"`)
+	req.Write(http.StatusOK, "application/gzip", archive)
+}
+
+// awaitArchive returns the archive that another request is collecting, or collects a new one. So a crowd costs each
+// member no more than one request does. The caller must not modify the archive.
+func (o *Operator) awaitArchive(req *edge.Request) ([]byte, error) {
+	defer pauseForMembers(req)()
+
+	ctx := req.Context()
+	for ctx.Err() == nil {
+		archive, err, _ := o.archives.Do("", func() (any, error) { return o.collectArchive(ctx) })
+		if errors.Is(err, context.Canceled) { // the client of the collecting request has left
+			continue
+		}
+
+		packed, _ := archive.([]byte)
+		return packed, err
+	}
+	return nil, ctx.Err()
+}
+
+func (o *Operator) collectArchive(ctx context.Context) (archive []byte, err error) {
 	summary := diagnosis.Summary{Time: time.Now().UTC().Truncate(time.Second), Node: o.node, Version: o.version, Members: []string{}, Missed: map[string]string{}}
-	reports, missed := collectReports[debugFiles](o, req, diagnosis.TopicDebug, diagnosis.DebugTime+time.Second)
+	reports, missed := collectReports[debugFiles](ctx, o, diagnosis.TopicDebug, diagnosis.DebugTime+time.Second)
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
 	for _, member := range missed {
 		summary.Missed[member.Name] = member.Reason
 	}
@@ -42,19 +76,11 @@ func (o *Operator) sendDebugArchive(req *edge.Request) {
 			files[path.Join(diagnosis.ArchiveFolder, "members", report.member, path.Base(name))] = content
 		}
 	}
-	if files[diagnosis.SummaryFile], err = json.MarshalIndent(summary, "", "  "); err != nil {
-		req.Fail(err)
-		return
-	}
 
-	archive, err := packFiles(files, summary.Time)
-	if err != nil {
-		req.Fail(err)
-		return
+	if files[diagnosis.SummaryFile], err = json.MarshalIndent(summary, "", "  "); err != nil {
+		return nil, err
 	}
-	req.Header("Content-Disposition", `attachment; filename="dapple-debug.tar.gz"`)
-	st := req.Stream("application/gzip").Uncompressed()
-	st.Finish(st.Put(append(st.Open(), archive...)))
+	return packFiles(files, summary.Time)
 }
 
 // packFiles returns a gzipped tar archive whose files only their owner can read.

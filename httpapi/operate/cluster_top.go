@@ -24,7 +24,10 @@ func (o *Operator) showTop(req *edge.Request) {
 		req.Fail(err)
 		return
 	}
-	reports, missed := collectReports[[]diagnosis.Load](o, req, diagnosis.TopicLoad, topWait)
+
+	resume := pauseForMembers(req)
+	reports, missed := collectReports[[]diagnosis.Load](req.Context(), o, diagnosis.TopicLoad, topWait)
+	resume()
 
 	accounts, routes, members := ranking{}, ranking{}, ranking{}
 	for _, report := range reports {

@@ -33,20 +33,24 @@ type memberReport[T any] struct {
 	content T
 }
 
+// pauseForMembers stops the request's timer until resume is called. A wait for the members' reports is not load, and not
+// slowness of this node.
+func pauseForMembers(req *edge.Request) (resume func()) {
+	timer := traffic.TimerOf(req.Writer)
+	timer.Pause()
+	return timer.Resume
+}
+
 // collectReports asks all members for a report. It returns the reports, and the members that have sent none.
-func collectReports[T any](o *Operator, req *edge.Request, topic diagnosis.Topic, wait time.Duration) ([]memberReport[T], []client.MissedMember) {
+func collectReports[T any](ctx context.Context, o *Operator, topic diagnosis.Topic, wait time.Duration) ([]memberReport[T], []client.MissedMember) {
 	collector, canAsk := o.Cluster.(reportCollector)
 	if !canAsk {
 		return nil, []client.MissedMember{{Name: o.node, Reason: "this server cannot ask members for reports"}}
 	}
 
-	timer := traffic.TimerOf(req.Writer) // the wait for the members is not load, and not slowness of this node
-	timer.Pause()
-	defer timer.Resume()
-
 	var reports []memberReport[T]
 	missed := []client.MissedMember{}
-	for _, report := range collector.CollectReports(req.Context(), topic, wait) {
+	for _, report := range collector.CollectReports(ctx, topic, wait) {
 		if report.Missed != "" {
 			missed = append(missed, client.MissedMember{Name: report.Member, Reason: report.Missed})
 			continue

@@ -24,7 +24,7 @@ paths:
       description: >-
         The gzipped tar archive has each member's status, metrics, settings, load, recent warnings, and profiles of goroutines, heap and CPU.
         Its `summary.json` names the members that were missed. It has no password, key or token, but names accounts and files.
-        The request needs no leader, and takes 5 to 20 s. API keys cannot use it.
+        The request needs no leader, and takes up to 20 s. Concurrent requests at one node get the same archive. API keys cannot use it.
       parameters: [{$ref: '#/components/parameters/Consistency'}, {$ref: '#/components/parameters/ConsistencyHeader'},
         {$ref: '#/components/parameters/MaxStale'}, {$ref: '#/components/parameters/MaxStaleHeader'}, {$ref: '#/components/parameters/MinIndex'}]
       responses:

@@ -11,6 +11,7 @@ import (
 	"slices"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"golang.org/x/sync/singleflight"
 
 	"github.com/dapple-catalogue/dapple/cluster"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
@@ -47,6 +48,8 @@ type Operator struct {
 	Config
 	node, version string
 	metrics       http.Handler
+	// archives lets concurrent requests share one archive for a bug report.
+	archives singleflight.Group
 }
 
 // New returns the Operator of a node. It fails if the configuration is incomplete.

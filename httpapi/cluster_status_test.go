@@ -1,7 +1,9 @@
 package httpapi
 
 import (
+	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"testing"
 	"time"
@@ -53,6 +55,18 @@ func TestClusterDigest(t *testing.T) {
 	}
 	ts.Do("GET", "/cluster/digest", "", apitest.As("joe")).Want(t, 401, "AccessDenied")
 	ts.Do("GET", "/cluster/status", "", apitest.As("joe")).Want(t, 401, "AccessDenied")
+}
+
+// The state machine leaves out a digest while too many are pending.
+func TestDigestThatIsLeftOutIsARefusal(t *testing.T) {
+	ts := newTestServer(t, func(c *Config) {
+		c.Operate.StateDigest = func(context.Context, uint64) (string, error) { return "", errors.New("no digest of this index") }
+	})
+
+	got := ts.Do("GET", "/cluster/digest", "").Want(t, 503, "ResourceTemporaryUnavailable")
+	require.NotEmpty(t, got.Header().Get("Retry-After"))
+
+	ts.Do("GET", "/cluster/digest?index=1", "").Want(t, 500, "RucioException") // a retry cannot help
 }
 
 // A node that is ready names the members that do not answer, and the status says since when.

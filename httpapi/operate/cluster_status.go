@@ -103,13 +103,16 @@ func (o *Operator) showDigest(req *edge.Request) {
 		req.Fail(err)
 		return
 	}
-	if index == 0 {
+
+	isNew := index == 0
+	if isNew {
 		result, ok := req.Propose(command.TypeDigest, &command.Digest{})
 		if !ok {
 			return
 		}
 		index = result.Index
 	}
+
 	ctx, cancel := context.WithTimeout(req.Context(), req.Limits().Stall)
 	defer cancel()
 	_ = req.WaitApplied(index) // it finds out whether the client has asked for an index that the log lacks
@@ -118,6 +121,10 @@ func (o *Operator) showDigest(req *edge.Request) {
 	// request without it would start computing a new hash.
 	if errors.Is(err, context.DeadlineExceeded) {
 		err = command.Errorf(command.CodeDeadline, "the digest is not ready yet: ask again with ?index=%d", index)
+	}
+	wasLeftOut := isNew && err != nil && edge.CodeOf(err) == command.CodeInternal
+	if wasLeftOut {
+		err = command.Errorf(command.CodeOverloaded, "the node has made no digest, because too many were requested at once or for a reason in its log: try again")
 	}
 	if err != nil {
 		req.Fail(err)

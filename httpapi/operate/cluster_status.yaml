@@ -21,6 +21,7 @@ paths:
       description: >-
         All nodes compute a digest at one log index, and their digests must be equal. If the computation takes longer than
         `--stream-timeout`, the response is 503 and names the log index. Send that index in `index` to get the digest later.
+        A node has at most 16 digests pending, and responds to further requests with 503 too.
       parameters:
         - name: index
           in: query

@@ -78,10 +78,13 @@ func (c *routeCrowd) sendAtOnce(ctx context.Context, clients int, request func(n
 
 	var wrong []routeResponse
 	for _, got := range responses {
-		if got.err == nil {
-			c.part.Statuses[got.status]++
+		if got.err != nil {
+			wrong = append(wrong, got)
+			continue
 		}
-		if got.err != nil || !accepts(got) {
+
+		c.part.Statuses[got.status]++
+		if !accepts(got) {
 			wrong = append(wrong, got)
 		}
 	}

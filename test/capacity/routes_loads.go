@@ -74,7 +74,10 @@ func (c *routeCrowd) crowdRoute(ctx context.Context, o *requests.Operation) erro
 		isRepeated := !isRead(o) && (got.status == http.StatusNotFound || got.status == http.StatusConflict)
 		return got.status < http.StatusBadRequest || isRepeated || got.status == errorStatuses[o.String()]
 	}
-	if alone.err != nil || !isOutcome(alone) {
+	if alone.err != nil {
+		return fmt.Errorf("%s fails even alone: %w", all[0].target, alone.err)
+	}
+	if !isOutcome(alone) {
 		return fmt.Errorf("%s fails even alone, with %s; give the route better values in routes_requests.go", all[0].target, alone)
 	}
 

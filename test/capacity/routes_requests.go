@@ -17,12 +17,10 @@ var routesWithoutCrowd = map[string][]string{
 	"it is a login, which has limits of its own, and needs a password, a certificate or an issuer": {
 		`GET /auth/(oidc(_code|_redirect|_refresh)?|userpass|x509(/webui|_proxy)?)`,
 	},
-	"it always fails before it opens a view":                                                                 {`GET /dids/new`, `GET /replicas/*`, `GET /rules/*/history`},
-	"it needs a client certificate, or waits in a queue of passwords":                                        {`PUT /identities/*/(userpass|x509)`, `POST /accounts/*/api-keys/*`},
-	"a known fault: each of an admin's requests builds a whole archive, and this crowd kills the node":       {`GET /cluster/debug`},
-	"a known fault: a node computes only a few digests at a time, and responds to further requests with 500": {`GET /cluster/digest`},
-	"it would end the crowd's tokens":                                                                        {`PUT /auth/password`, `POST /auth/revoke`, `(POST /cluster/signing-keys|DELETE /cluster/signing-keys/*)`},
-	"it changes the members or the time of a cluster, which a single node refuses":                           {`PUT /cluster/(leader|time)`, `(PUT|DELETE) /cluster/members/*`},
+	"it always fails before it opens a view":                                       {`GET /dids/new`, `GET /replicas/*`, `GET /rules/*/history`},
+	"it needs a client certificate, or waits in a queue of passwords":              {`PUT /identities/*/(userpass|x509)`, `POST /accounts/*/api-keys/*`},
+	"it would end the crowd's tokens":                                              {`PUT /auth/password`, `POST /auth/revoke`, `(POST /cluster/signing-keys|DELETE /cluster/signing-keys/*)`},
+	"it changes the members or the time of a cluster, which a single node refuses": {`PUT /cluster/(leader|time)`, `(PUT|DELETE) /cluster/members/*`},
 }
 
 func routePattern(pattern string) *regexp.Regexp {

@@ -129,6 +129,15 @@ func TestAcceptLosesNothingAtAnyRequest(t *testing.T) {
 	}
 }
 
+func TestVerifyNamesAWithdrawnFileBesideOtherFindings(t *testing.T) {
+	l := newBackedUp(t, map[string]string{"f": "1"})
+	l.prints("did meta lab:f availability=WITHDRAWN")
+	l.write("data", map[string]string{"f": "edited"})
+
+	l.fails(exitFindings, "dapple trash restore --wait lab:f", "verify lab:all")
+	l.fails(exitFindings, "dapple trash restore --wait lab:f", "verify lab:f")
+}
+
 func TestWithdrawnFileIsReinstated(t *testing.T) {
 	l := newBackedUp(t, map[string]string{"f": "1"})
 	l.fails(cli.ExitFailure, "must be WITHDRAWN or AVAILABLE", "did meta lab:f availability=LOST")

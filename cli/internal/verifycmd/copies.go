@@ -229,6 +229,7 @@ func (r *run) printAdvice(ctx context.Context, s *cli.Streams, result *summary) 
 		fmt.Fprintln(s.Err, findings.UnreadableAdvice)
 	}
 	if result.Damaged+result.Missing+result.Changed > explained {
+		r.adviseOnWithdrawn(ctx, s)
 		fmt.Fprintln(s.Err, "to replace damaged and missing copies with good ones, run a mover or, for folders:", wait)
 		fmt.Fprintln(s.Err, "a changed file, and any file in a catalogued folder, is replaced only after: dapple replica bad RSE SCOPE:NAME --reason TEXT")
 		fmt.Fprintln(s.Err, "if no rule keeps that file in its folder, move the file away instead, and run: dapple get DATASET FOLDER")

@@ -1,8 +1,10 @@
 package trashcmd
 
 import (
+	"cmp"
 	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/cli/internal/removal"
@@ -26,9 +28,14 @@ func checkEarlierContentStays(ctx context.Context, plan *removal.Plan, entries [
 		keepsLastCopies[usage.RSE] = usage.KeepsLastCopies
 	}
 
-	hasSafeEntry := map[client.DIDName]bool{}
+	hasSafeEntry, rseOf := map[client.DIDName]bool{}, map[client.DIDName]string{}
 	for _, e := range entries {
-		if e.Replica && (keepsLastCopies[e.RSE] || !mayBeDue(&e)) {
+		if !e.Replica {
+			continue
+		}
+
+		rseOf[nameOf(&e)] = e.RSE
+		if keepsLastCopies[e.RSE] || !mayBeDue(&e) {
 			hasSafeEntry[nameOf(&e)] = true
 		}
 	}
@@ -42,16 +49,16 @@ func checkEarlierContentStays(ctx context.Context, plan *removal.Plan, entries [
 
 	f := &plan.Files[exposed]
 	return removal.Refusal("%s has no good copy, and its earlier content has expired, so a mover could purge it during the rollback. "+
-		"Copy that content from its `trash_pfns` in `dapple trash list --json`, and upload it with dapple put --replace", locations.Quote(f.Scope+":"+f.Name))
+		"Protect it with dapple rse attribute %s keep_last_copies=true, and run this command again", locations.Quote(f.Scope+":"+f.Name), cmp.Or(rseOf[removal.NameOf(f)], "RSE"))
 }
 
 // mayBeDue reports whether an entry may have expired. The cluster's clock can be ahead of this host's, so the error of a
-// postponed purge counts too.
+// postponed purge counts too. That of a failed restore does not.
 func mayBeDue(e *client.TrashEntry) bool {
 	if e.Held {
 		return false
 	}
-	if e.Error != "" || e.State == client.TrashPurging {
+	if strings.HasPrefix(e.Error, "not purged") || e.State == client.TrashPurging {
 		return true
 	}
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"slices"
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/cli/internal/removal"
@@ -12,25 +11,57 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/cmdline/locations"
 )
 
-// checkWithdrawn returns an error if an entry in the RSE's trash has the content of a withdrawn file, and no other RSE
-// has a good copy of that content. Such a file may have left the catalogue, so findLeftovers does not see it.
-func (d *drain) checkWithdrawn(ctx context.Context, others *otherStorages, entries []client.TrashEntry) error {
-	var needed []client.TrashEntry
-	for some := range slices.Chunk(entries, removal.Batch) {
-		found, err := d.findNeededEntries(ctx, others, some)
-		if err != nil {
-			return fmt.Errorf("no rule needs %s, but its trash may have the last copies of withdrawn files: %w", d.RSE, err)
-		}
-		needed = append(needed, found...)
+// withdrawnCheck looks for entries in the RSE's trash that have the content of a withdrawn file, of which no other RSE
+// has a good copy. Such a file may have left the catalogue, so findLeftovers does not see it. The trash may have all
+// files of the RSE, so the check holds only one batch of entries.
+type withdrawnCheck struct {
+	drain  *drain
+	others *otherStorages
+	batch  []client.TrashEntry
+	// needed counts the entries that were found, and example is the first one.
+	needed  int
+	example client.TrashEntry
+}
+
+func (c *withdrawnCheck) add(ctx context.Context, e client.TrashEntry) error {
+	c.batch = append(c.batch, e)
+	if len(c.batch) < removal.Batch {
+		return nil
 	}
-	if len(needed) == 0 {
+	return c.checkBatch(ctx)
+}
+
+func (c *withdrawnCheck) checkBatch(ctx context.Context) error {
+	if len(c.batch) == 0 {
 		return nil
 	}
 
-	e := &needed[0]
+	found, err := c.drain.findNeededEntries(ctx, c.others, c.batch)
+	if err != nil {
+		return fmt.Errorf("no rule needs %s, but its trash may have the last copies of withdrawn files: %w", c.drain.RSE, err)
+	}
+
+	if c.needed == 0 && len(found) > 0 {
+		c.example = found[0]
+	}
+	c.needed += len(found)
+	c.batch = c.batch[:0]
+	return nil
+}
+
+// finish returns an error if any of the added entries is needed.
+func (c *withdrawnCheck) finish(ctx context.Context) error {
+	if err := c.checkBatch(ctx); err != nil {
+		return err
+	}
+	if c.needed == 0 {
+		return nil
+	}
+
+	e := &c.example
 	return fmt.Errorf("no rule needs %s, but its trash has %d copies of withdrawn files that have no good copy elsewhere, such as entry %d. "+
 		"Bring that file back with dapple trash restore --wait %s, or give it up with dapple trash empty %[3]d, and run this command again",
-		d.RSE, len(needed), e.ID, locations.Quote(e.Scope+":"+e.Name))
+		c.drain.RSE, c.needed, e.ID, locations.Quote(e.Scope+":"+e.Name))
 }
 
 func (d *drain) findNeededEntries(ctx context.Context, others *otherStorages, entries []client.TrashEntry) (needed []client.TrashEntry, _ error) {

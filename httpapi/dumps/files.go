@@ -7,6 +7,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/query"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 	"github.com/dapple-catalogue/dapple/httpapi/state"
@@ -15,11 +16,14 @@ import (
 // sendFiles sends every file with its replicas and datasets, as package importer reads them. If onlyScopes is not
 // nil, it sends only the files of those scopes.
 func sendFiles(v state.View, st *edge.Stream, onlyScopes []string) error {
-	rses, err := findDumpRSEs(v, "")
-	if err != nil {
-		return err
+	lines := &fileLines{rses: dumpRSEs{}, pathScopes: map[string]bool{}}
+	for r, err := range rse.All(v) { // shared RSEs would stay in the own cache of each confined account
+		if err != nil {
+			return err
+		}
+		lines.rses.add(r)
 	}
-	lines := &fileLines{rses: rses, pathScopes: map[string]bool{}}
+
 	for scope, err := range account.AllScopes(v) {
 		if err != nil {
 			return err

@@ -83,7 +83,7 @@ func (c *Config) checkNumbers() error {
 		return fmt.Errorf("otlp-ratio is %g, it must be from 0 to 1", c.OTLPRatio)
 	case c.Limits.SlowRequest < 0:
 		return fmt.Errorf("slow-request is %s, it must not be negative; a long time, such as 24h, turns the warnings off", c.Limits.SlowRequest)
-	case c.Limits.ConnectionsPerSource < 0 && len(c.TrustedProxies) == 0: // with proxies, it admits only them
+	case c.Limits.ConnectionsPerSource < 0 && len(c.TrustedProxies) == 0 && c.AdminAddr == "": // proxies and that port are exempt
 		return fmt.Errorf("max-connections-per-source is %d, it must not be negative, or the node would reset every connection", c.Limits.ConnectionsPerSource)
 	case c.SigningKeyAge < 0:
 		return fmt.Errorf("signing-key-age is %s, it must not be negative; 0 leaves the rotation of keys to you", c.SigningKeyAge)

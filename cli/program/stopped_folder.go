@@ -9,6 +9,7 @@ import (
 	"os"
 
 	"github.com/dapple-catalogue/dapple/internal/files/pinned"
+	"github.com/dapple-catalogue/dapple/internal/process/halt"
 )
 
 // pinStoppedFolder pins the data folder of a stopped node, for a command that first shows its content and then changes
@@ -19,7 +20,7 @@ func pinStoppedFolder(dataDir string) (check func() error, release func(), err e
 		return nil, nil, fmt.Errorf("%s is not the data folder of a node: %w", dataDir, err)
 	}
 	if err != nil {
-		return nil, nil, fmt.Errorf("user id %d cannot open the data folder: %w", os.Geteuid(), err)
+		return nil, nil, explainUnopenedFolder(dataDir, err)
 	}
 
 	releaseState, err := folder.PinSubfolder("state")
@@ -31,4 +32,14 @@ func pinStoppedFolder(dataDir string) (check func() error, release func(), err e
 		releaseState()
 		_ = folder.Close() // the functions of package node have checked their own changes
 	}, nil
+}
+
+// explainUnopenedFolder gives the exit code for missing permissions only if the user can enter the folder. Otherwise,
+// nothing shows that it is a data folder.
+func explainUnopenedFolder(dataDir string, cause error) error {
+	err := fmt.Errorf("user id %d cannot open the data folder: %w", os.Geteuid(), cause)
+	if _, notEntered := os.Stat(dataDir + "/."); notEntered != nil {
+		return err
+	}
+	return withExitCode(halt.Classify(err), dataDir)
 }

@@ -1,6 +1,7 @@
 package storagecheck
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -51,6 +52,20 @@ func parseMeasure(text string) (m measure) {
 	return m
 }
 
+// merge takes the known parts of a further row. A value that they replace with another one goes to replaced.
+func (m *measure) merge(row measure, replaced *measure) {
+	mergePart := func(part *string, value string, replaced *string) {
+		if value != "" && value != *part {
+			*replaced, *part = *part, value
+		}
+	}
+
+	mergePart(&m.bytes, row.bytes, &replaced.bytes)
+	mergePart(&m.adler32, row.adler32, &replaced.adler32)
+	mergePart(&m.md5, row.md5, &replaced.md5)
+	mergePart(&m.sha256, row.sha256, &replaced.sha256)
+}
+
 // describeDifference says how a file's size or checksum in a storage listing (m) differs from that in the catalogue
 // (known), or returns "".
 func (m measure) describeDifference(known measure) string {
@@ -66,8 +81,12 @@ func (m measure) describeDifference(known measure) string {
 
 // lacksChecksum reports whether m has a checksum, but known has none of the same algorithm.
 func (m measure) lacksChecksum(known measure) bool {
-	shared := m.adler32 != "" && known.adler32 != "" || m.md5 != "" && known.md5 != "" || m.sha256 != "" && known.sha256 != ""
-	return m.adler32+m.md5+m.sha256 != "" && !shared
+	return m.adler32+m.md5+m.sha256 != "" && !m.sharesChecksum(known)
+}
+
+// sharesChecksum reports whether both measures have a checksum of the same algorithm.
+func (m measure) sharesChecksum(known measure) bool {
+	return (m.adler32 != "" && known.adler32 != "") || (m.md5 != "" && known.md5 != "") || (m.sha256 != "" && known.sha256 != "")
 }
 
 // hasFurtherChecksum reports whether m has a checksum of an algorithm that known lacks.
@@ -75,25 +94,31 @@ func (m measure) hasFurtherChecksum(known measure) bool {
 	return (m.adler32 != "" && known.adler32 == "") || (m.md5 != "" && known.md5 == "") || (m.sha256 != "" && known.sha256 == "")
 }
 
+// queuedFile is a listed file with a kind of checksum that the dump lacks.
+type queuedFile struct {
+	entry
+	isReported bool // it differs from the dump already
+}
+
 // compareMeasures compares the size and checksums of a file in a storage listing with those in a dump of the
 // catalogue's replicas. A dump has only one checksum per file. If the listing uses another algorithm, the file is
 // queued for a lookup in the live catalogue.
 func (c *check) compareMeasures(e *entry) error {
-	if e.listed == (measure{}) || e.before != available || e.after != available {
+	isReported := c.reportDifference(e)
+	if !e.listed.hasFurtherChecksum(e.known) {
+		c.countCompared(e, e.listed.depthWith(e.known))
 		return nil
 	}
-	if c.reportDifference(e) || !e.listed.hasFurtherChecksum(e.known) {
-		return nil
-	}
-	unsure := *e
-	if c.needChecksums = append(c.needChecksums, &unsure); len(c.needChecksums) < actBatch {
+
+	c.needChecksums = append(c.needChecksums, queuedFile{*e, isReported})
+	if len(c.needChecksums) < actBatch {
 		return nil
 	}
 	return c.compareQueued()
 }
 
 func (c *check) reportDifference(e *entry) bool {
-	why := e.listed.describeDifference(e.known)
+	why := cmp.Or(e.listed.describeDifference(e.known), e.rival.describeDifference(e.known))
 	if why != "" {
 		c.summary.Differing++
 		if c.Differs != nil {
@@ -109,8 +134,8 @@ func (c *check) compareQueued() error {
 		return nil
 	}
 	query := client.ReplicaQuery{AllStates: true, OnlyOwn: true}
-	for _, e := range unsure {
-		query.DIDs = append(query.DIDs, client.DIDName{Scope: e.scope, Name: e.name})
+	for i := range unsure {
+		query.DIDs = append(query.DIDs, client.DIDName{Scope: unsure[i].scope, Name: unsure[i].name})
 	}
 	known := map[client.DIDName]measure{}
 	for file, err := range c.Client.ListReplicas(c.ctx, query) {
@@ -124,17 +149,26 @@ func (c *check) compareQueued() error {
 		}
 		known[client.DIDName{Scope: file.Scope, Name: file.Name}] = knownMeasure(file.Bytes, file.Adler32, file.MD5, file.SHA256)
 	}
-	for i, e := range unsure {
-		// If the dump has confirmed a checksum, the live catalogue counts only if it still has that content.
-		live := known[query.DIDs[i]]
-		isSameContent := live != (measure{}) && live.describeDifference(e.known) == ""
-		if isSameContent || e.listed.lacksChecksum(e.known) {
-			e.known = live
-		}
-
-		if !c.reportDifference(e) && e.listed.lacksChecksum(e.known) {
-			c.summary.Uncompared++
-		}
+	for i := range unsure {
+		c.compareWithLive(&unsure[i], known[query.DIDs[i]])
 	}
 	return nil
+}
+
+// compareWithLive finishes the comparison of a queued file. live is empty if the live catalogue does not know it.
+func (c *check) compareWithLive(file *queuedFile, live measure) {
+	e := &file.entry
+	withDump := e.listed.depthWith(e.known)
+
+	// If the dump has confirmed a checksum, the live catalogue counts only if it still has that content.
+	isSameContent := live != (measure{}) && live.describeDifference(e.known) == ""
+	if isSameContent || e.listed.lacksChecksum(e.known) {
+		e.known = live
+	}
+	c.countCompared(e, max(withDump, e.listed.depthWith(e.known)))
+
+	differs := file.isReported || c.reportDifference(e)
+	if !differs && e.listed.lacksChecksum(e.known) {
+		c.summary.Uncompared++
+	}
 }

@@ -31,6 +31,9 @@ type Config struct {
 	Differs     func(file client.DIDName, why string)
 	// Warning, if set, is called once for each column or kind of row in that file that Run does not understand.
 	Warning func(text string)
+	// Compared, if set, is called at the end of a successful Run. It counts each listed path once: by checksum if the
+	// listing and the catalogue have one of the same algorithm, else by size if both have that, and else by name.
+	Compared func(byChecksum, bySize, byName int64)
 	// Exists, if set, is called for each file that the listing lacks. A file is lost only if the
 	// storage confirms that it is missing. Doubtful is called for the other files, one at a time:
 	// err is nil if the file exists although it was not listed, and otherwise says why the storage
@@ -105,14 +108,15 @@ var ErrConfig = errors.New("wrong setting")
 // check holds the state of one comparison of an RSE's storage with the catalogue.
 type check struct {
 	Config
-	ctx     context.Context // the context of Run
-	folders folders
-	others  overlaps
-	dark    darkPaths
-	summary Summary
-	changed *changedFiles
-	prover  prover
-	listed  Witnesses
+	ctx      context.Context // the context of Run
+	folders  folders
+	others   overlaps
+	dark     darkPaths
+	summary  Summary
+	compared comparedFiles
+	changed  *changedFiles
+	prover   prover
+	listed   Witnesses
 	// missing holds the catalogued files that the storage's listing lacks, in ascending order. The storage is asked
 	// about each of them before it counts as lost.
 	missing []*entry
@@ -135,7 +139,7 @@ type check struct {
 	// storage is listed live. measures is set if that file has sizes or checksums.
 	mapping       *pathMapping
 	measures      bool
-	needChecksums []*entry // files whose checksums must be fetched from the catalogue
+	needChecksums []queuedFile // files whose checksums must be fetched from the catalogue
 }
 
 // The steps of a check, as passed to Progress.
@@ -201,7 +205,12 @@ func Run(ctx context.Context, cfg Config) (Summary, error) {
 	if cfg.Witnesses != nil {
 		*cfg.Witnesses = c.listed
 	}
-	return c.summary, cmp.Or(c.refusal, err)
+
+	err = cmp.Or(c.refusal, err)
+	if err == nil && cfg.Compared != nil {
+		cfg.Compared(c.compared[depthChecksum], c.compared[depthSize], c.compared[depthName])
+	}
+	return c.summary, err
 }
 
 // checkHealth returns an error if the storage's responses cannot be trusted. An empty storage has no file by which to
@@ -392,13 +401,16 @@ func (c *check) classifyPath(e *entry) (err error) {
 	case e.trashed && e.isUnregistered():
 		c.summary.Listed -= int64(len(e.stored))
 		c.summary.Trashed += int64(len(e.stored))
+		return nil
 	case e.isDark() && (e.foreign || c.others.isInner(e.path)):
 		c.summary.Foreign += int64(len(e.stored))
 	case e.isDark():
 		c.dark.add(e)
-	default:
-		err = c.compareMeasures(e)
+	case e.listed != (measure{}) && e.before == available && e.after == available:
+		return c.compareMeasures(e)
 	}
+
+	c.countCompared(e, depthName)
 	return err
 }
 

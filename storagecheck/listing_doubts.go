@@ -9,8 +9,8 @@ type listingDoubts struct {
 }
 
 type listingDoubt struct {
-	text             string
-	firstLine, lines int
+	text                       string
+	firstLine, lastLine, lines int
 }
 
 func (d *listingDoubts) add(line int, text string) {
@@ -21,7 +21,11 @@ func (d *listingDoubts) add(line int, text string) {
 		d.byText[text] = &listingDoubt{text: text, firstLine: line}
 		d.all = append(d.all, d.byText[text])
 	}
-	d.byText[text].lines++
+
+	if doubt := d.byText[text]; doubt.lastLine != line { // a line of JSON can have many objects
+		doubt.lastLine = line
+		doubt.lines++
+	}
 }
 
 // report calls warn once per cause. name is that of the listing.

@@ -33,6 +33,7 @@ func (c *check) readListed(ctx context.Context, add func(record) error) error {
 	var head []listing.Row
 	var failed error // an error from reading the catalogue, not from a line of the listing
 	var doubts listingDoubts
+	var hosts listingHosts
 	begin := func() error {
 		c.mapping = newPathMapping(c.folders, head)
 		c.measures = slices.ContainsFunc(head, func(r listing.Row) bool { return r.Unusable || measureOf(&r.Entry) != measure{} })
@@ -50,6 +51,7 @@ func (c *check) readListed(ctx context.Context, add func(record) error) error {
 		return nil
 	}
 	visit := func(r listing.Row) error {
+		hosts.add(r.Host)
 		if c.mapping != nil {
 			return c.addListed(&r, add)
 		}
@@ -63,16 +65,17 @@ func (c *check) readListed(ctx context.Context, add func(record) error) error {
 	if err == nil && c.mapping == nil {
 		err = begin()
 	}
-	c.warnOfListing(&doubts)
+	c.warnOfListing(&doubts, &hosts)
 	return cmp.Or(failed, err)
 }
 
-func (c *check) warnOfListing(doubts *listingDoubts) {
+func (c *check) warnOfListing(doubts *listingDoubts, hosts *listingHosts) {
 	if c.Warning == nil {
 		return
 	}
 
 	doubts.report(c.ListingName, c.Warning)
+	hosts.report(c.ListingName, c.Warning)
 	if c.mapping != nil && c.mapping.usesFallback {
 		c.Warning(c.ListingName + ": the column with the paths or URLs matches nothing in the catalogue, so a second column, such as name, gives the paths")
 	}

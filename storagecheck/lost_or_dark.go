@@ -80,7 +80,10 @@ type entry struct {
 	scope, name string // the DID of the replica at this path
 	own         string // path of the replica as the catalogue writes it
 
-	listed, known measure
+	// listed has the size and checksums from all rows of the path. Where rows contradict each other, rival has a second
+	// value. Further values need no place, because one of two already differs from the catalogue's.
+	listed, rival measure
+	known         measure
 }
 
 // add merges a record into the entry. said is the part of the record after the path and the zero
@@ -101,7 +104,7 @@ func (e *entry) add(said string) error {
 		e.mayBeStored = true
 		return nil
 	case listedMeasure:
-		e.listed = parseMeasure(said[1:])
+		e.listed.merge(parseMeasure(said[1:]), &e.rival)
 		return nil
 	case catalogued:
 		e.known = parseMeasure(said[1:])

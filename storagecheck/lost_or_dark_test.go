@@ -194,3 +194,29 @@ func TestLimit(t *testing.T) {
 		require.Error(t, l.UnmarshalText([]byte(text)), text)
 	}
 }
+
+// The rows of a path meet again, even if they were sorted in different chunks on disk.
+func TestRepeatedPathOnDisk(t *testing.T) {
+	t.Parallel()
+	produce := func(_ context.Context, add func(record) error) error {
+		records := []record{measure{bytes: "1"}.toRecord("a", listedMeasure), measure{bytes: "2"}.toRecord("a", catalogued)}
+		for i := range sortedRecords {
+			records = append(records, useRecord(possible, fmt.Sprint(i)))
+		}
+		records = append(records, measure{bytes: "2"}.toRecord("a", listedMeasure))
+
+		for _, r := range records {
+			if err := add(r); err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+
+	c := &check{}
+	require.NoError(t, comparePaths(t.Context(), produce, func(e *entry) error {
+		c.reportDifference(e)
+		return nil
+	}))
+	require.EqualValues(t, 1, c.summary.Differing)
+}

@@ -1,6 +1,7 @@
 package storagecheck
 
 import (
+	"bytes"
 	"fmt"
 	"io"
 	"strings"
@@ -59,6 +60,16 @@ func (r *dumpReader) addReplica(replica *dump.Replica, add func(record) error) e
 	return add(r.recordOf(replica))
 }
 
+// eachFilledLine visits the lines of a dump that have more than white space.
+func eachFilledLine(name string, from io.Reader, visit func(line []byte) error) error {
+	return dump.EachLine(name, from, func(_ int, line []byte) error {
+		if len(bytes.TrimSpace(line)) == 0 {
+			return nil
+		}
+		return visit(line)
+	})
+}
+
 // readDump calls add with the records of a replica dump and returns the number of available replicas. doubtful is set
 // if any of them was updated after the storage was listed.
 func (r *dumpReader) readDump(from io.Reader, add func(record) error) (count int64, doubtful bool, err error) {
@@ -67,7 +78,7 @@ func (r *dumpReader) readDump(from io.Reader, add func(record) error) (count int
 		limit = dump.FormatTime(r.cutoff)
 	}
 	found, other := false, "" // whether r.rse occurs, and the name of another RSE that does
-	err = dump.EachLine(r.name, from, func(_ int, text []byte) error {
+	err = eachFilledLine(r.name, from, func(text []byte) error {
 		replica, err := dump.ParseReplica(string(text))
 		if err != nil {
 			return err

@@ -6,11 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/dump"
 )
 
 // Files is a set of file DIDs, identified by scope and name.
@@ -22,6 +22,11 @@ type Files map[client.DIDName]struct{}
 func UndoLost(ctx context.Context, c *client.Client, rse string, lost io.Reader, refused func(string)) (Files, error) {
 	back := Files{}
 	err := inBatches(lost, func(lines []string) error {
+		lines = slices.DeleteFunc(lines, func(line string) bool { return strings.TrimSpace(line) == "" })
+		if len(lines) == 0 {
+			return nil
+		}
+
 		names := make([]client.DIDName, len(lines))
 		for i, line := range lines {
 			scope, rest, _ := strings.Cut(line, "\t")
@@ -103,7 +108,7 @@ func AttachAgain(ctx context.Context, c *client.Client, files Files, from io.Rea
 		attached, batch = attached+some, batch[:0]
 		return err
 	}
-	err = dump.EachLine("dump", from, func(_ int, line []byte) error {
+	err = eachFilledLine("dump", from, func(line []byte) error {
 		var file struct {
 			client.DIDName
 			Datasets []client.DIDName `json:"datasets"`

@@ -68,3 +68,17 @@ func TestUndoLost(t *testing.T) {
 	require.Len(t, refused, 2)
 	require.EqualValues(t, 2, attached)
 }
+
+func TestUndoSkipsBlankLines(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	s.register(t, "a")
+	refused := func(why string) { t.Error(why) }
+
+	files, err := UndoLost(t.Context(), s.Client, rse, strings.NewReader("  \ndata\ta\tx/a\n\t\r\n"), refused)
+	require.NoError(t, err)
+	require.Equal(t, Files{{Scope: "data", Name: "a"}: {}}, files)
+
+	_, err = AttachAgain(t.Context(), s.Client, files, strings.NewReader(" \n"+`{"scope":"data","name":"a"}`), refused)
+	require.NoError(t, err)
+}

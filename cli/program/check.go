@@ -88,6 +88,8 @@ type checkResult struct {
 	// Warnings are also printed to standard error.
 	Warnings []string `json:"warnings,omitempty"`
 
+	// compared says how many files were compared in which way. It is printed only to standard error.
+	compared  string
 	witnesses storagecheck.Witnesses
 	// suspects is set if the check reports the lost files as suspicious.
 	suspects bool
@@ -160,6 +162,9 @@ func (k *checkCmd) checkStorage(ctx context.Context, s *cli.Streams, c *client.C
 		return result, err
 	}
 	doubts.warnOfFolders()
+	if !k.scheduled { // a mover's check always compares only names
+		fmt.Fprintln(s.Err, result.compared)
+	}
 	if result.Trashed > 0 {
 		fmt.Fprintf(s.Err, "%d files are in the trash, and were left out\n", result.Trashed)
 	}
@@ -305,10 +310,13 @@ func (k *checkCmd) writeLists(
 		}
 	}
 	warn := func(text string) { files.addWarning(terminal, "warning: %s", text) }
+	compared := func(byChecksum, bySize, byName int64) {
+		files.compared = fmt.Sprintf("listed files compared: %d by checksum, %d by size only, %d by name only", byChecksum, bySize, byName)
+	}
 	show, done := startProgress(terminal)
 	summary, err = storagecheck.Run(ctx, storagecheck.Config{
 		Client: c, RSE: k.RSE, Listing: tree.List, Exists: tree.Exists, Doubtful: doubtful, Folders: k.Prefix, Before: k.BeforeDump, After: k.AfterDump, ListedAt: k.ListedAt.Time, MinAge: time.Duration(k.MinAge),
-		ListingName: k.StorageDump, Differs: differs, Warning: warn, MaxLost: most, Suspect: files.suspects, Witnesses: &files.witnesses, Lost: lost, Dark: dark, Progress: func(step string, files int64) {
+		ListingName: k.StorageDump, Differs: differs, Warning: warn, Compared: compared, MaxLost: most, Suspect: files.suspects, Witnesses: &files.witnesses, Lost: lost, Dark: dark, Progress: func(step string, files int64) {
 			if show != nil {
 				show(fmt.Sprintf("%s: %d files", step, files), 0)
 			}

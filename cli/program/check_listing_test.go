@@ -63,7 +63,7 @@ func TestCheckReadsListingsOfSites(t *testing.T) {
 		{"[", `{"Path":"PATH","Size":1000,"IsDir":false},`, `{"Path":"empty","Size":-1,"IsDir":true}]`},
 	} {
 		listing := form[0] + strings.Replace(form[1], "PATH", "mc/aa/f1", 1) + strings.Replace(form[1], "PATH", "mc/aa/dark", 1) + form[2]
-		require.Empty(t, check(0, listing), listing)
+		require.Regexp(t, "^listed files compared: .*\n$", check(0, listing), listing)
 		for ending, want := range map[string]string{".lost": "mc\tlost\tmc/aa/lost\n", ".dark": "mc/aa/dark\n"} {
 			got, err := os.ReadFile(output + ending)
 			require.NoError(t, err)

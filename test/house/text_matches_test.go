@@ -69,15 +69,15 @@ var textMatches = map[string]struct {
 
 // noMatches lists the functions that the scan finds although they rely on the wording of no error or reason.
 var noMatches = map[string]string{
-	"httpapi/auth.distinguishedNames":    "it parses a certificate's subject",
-	"internal/files/listing.FindForm":    "it parses a listing",
-	"internal/files/listing.Parse":       "it parses a listing",
-	"internal/files/listing.checkRemark": "it parses a listing",
-	"internal/files/listing.findHeader":  "it parses a listing",
-	"internal/files/listing.findTable":   "it parses a listing",
-	"internal/files/listing.fitsLines":   "it parses a listing",
-	"internal/files/listing.readRows":    "it parses a listing",
-	"mover.proveDamage":                  "it compares the results of two reads with each other",
+	"httpapi/auth.distinguishedNames":      "it parses a certificate's subject",
+	"internal/files/listing.FindForm":      "it parses a listing",
+	"internal/files/listing.checkRemark":   "it parses a listing",
+	"internal/files/listing.findHeader":    "it parses a listing",
+	"internal/files/listing.findTable":     "it parses a listing",
+	"internal/files/listing.fitsLines":     "it parses a listing",
+	"internal/files/listing.parseWithHost": "it parses a listing",
+	"internal/files/listing.readRows":      "it parses a listing",
+	"mover.proveDamage":                    "it compares the results of two reads with each other",
 }
 
 func TestNoNewDecisionRestsOnAText(t *testing.T) {

@@ -25,8 +25,8 @@ var forms = []Form{
 		`\S+ +\S+ +(?P<size>[0-9]+) +` + dateTime + `) (?P<path>.+)$`)},
 	{Name: "aws s3 ls", pattern: regexp.MustCompile(`^(?:` + dateTime + ` +(?P<size>[0-9.]+ (?:Bytes?|[KMGTP]iB)|[0-9]+)| +PRE) (?P<path>.+)$`)},
 	{Name: rcloneLs, pattern: regexp.MustCompile(`^(?P<size>[ 0-9]{8}[0-9]+) (?:` + dateTime + `\.[0-9]{9} )?(?P<path>.+)$`)},
-	{Name: "an S3 inventory", pattern: regexp.MustCompile(`^"[a-z0-9][a-z0-9._-]*","(?P<path>[^"]+)"(?P<more>(?:,"[^"]*")*)\s*$`), finish: parseInventoryColumns, isInventory: true},
-	{Name: "an S3 inventory that a spreadsheet has saved", pattern: regexp.MustCompile(`^"?[a-z0-9][a-z0-9._-]*"?[,;\t]"?(?P<path>[^",;\t]+)"?[,;\t]"?(?P<size>[0-9]+)"?[,;\t]"?[0-9-]{10}T`), finish: parseInventoryColumns, isInventory: true},
+	{Name: "an S3 inventory", pattern: regexp.MustCompile(`^"(?P<bucket>[a-z0-9][a-z0-9._-]*)","(?P<path>[^"]+)"(?P<more>(?:,"[^"]*")*)\s*$`), finish: parseInventoryColumns, isInventory: true},
+	{Name: "an S3 inventory that a spreadsheet has saved", pattern: regexp.MustCompile(`^"?(?P<bucket>[a-z0-9][a-z0-9._-]*)"?[,;\t]"?(?P<path>[^",;\t]+)"?[,;\t]"?(?P<size>[0-9]+)"?[,;\t]"?[0-9-]{10}T`), finish: parseInventoryColumns, isInventory: true},
 	{Name: "path|size|time|checksum", pattern: regexp.MustCompile(`^(?P<path>.+?) *\| *(?P<size>[0-9]+) *(?:\|(?P<time>[^|]*)(?:\|(?P<sum>[^|]*).*)?)?$`), finish: checkBars, separator: '|'},
 	{Name: "paths and sizes with tabs", pattern: regexp.MustCompile(`^(?P<path>[^\t]+)\t(?P<size>[0-9]+) *(?:\t(?P<time>[^\t]*)(?:\t(?P<sum>[^\t]*).*)?)?$`), finish: checkColumns, separator: '\t'},
 }

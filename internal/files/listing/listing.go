@@ -53,9 +53,15 @@ func Read(name string, from io.Reader, visit func(Entry) error) error {
 
 	switch {
 	case beginXML.Match(head):
-		err = readSynCat(text, visit)
+		err = readSynCat(text, func(r Row) error { return visit(r.Entry) })
 	case beginJSON.Match(head):
-		err = readObjects(text, visit)
+		err = readObjects(text, head, func(object []byte, _ func() int) error {
+			e, err := ParseObject(object)
+			if err != nil {
+				return err
+			}
+			return visit(e)
+		})
 	default:
 		form := FindForm(head)
 		return dump.EachLine(name, text, func(_ int, line []byte) error {
@@ -66,6 +72,11 @@ func Read(name string, from io.Reader, visit func(Entry) error) error {
 			return visit(e)
 		})
 	}
+	return withName(name, err)
+}
+
+// withName puts the name of the listing before an error, if there is one.
+func withName(name string, err error) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
@@ -95,7 +106,7 @@ type Form struct {
 	separator   rune
 	isInventory bool
 	// pattern matches one line. It has the named group "path" and, depending on the format, "size", "sum",
-	// "algorithm", "time", "kind" and "more".
+	// "algorithm", "time", "kind", "bucket" and "more".
 	pattern *regexp.Regexp
 	// finish, if set, fills in further fields of a parsed entry. group returns the text that a named group of pattern
 	// matched.
@@ -174,19 +185,25 @@ func areNumbered(lines []string) bool {
 var nonEntry = regexp.MustCompile(`^\s*$|^#|^(?i)\W*(bucket\W+)?(path|name|key|file)\W+(size|bytes)\b|^\s*Total (Objects|Size): `)
 
 // Parse reads a line without its line break. The path is "" if the line names no file.
-func (f Form) Parse(line string) (e Entry, err error) {
+func (f Form) Parse(line string) (Entry, error) {
+	e, _, err := f.parseWithHost(line)
+	return e, err
+}
+
+// parseWithHost is like Parse, but also returns the host of a URL, or the bucket of an inventory.
+func (f Form) parseWithHost(line string) (e Entry, host string, err error) {
 	if f.pattern == nil {
-		if strings.TrimSpace(line) != "" {
+		if !isBlank(line) {
 			e.setPath(line)
 		}
-		return e, nil
+		return e, hostOf(line), nil
 	}
 	part := f.pattern.FindStringSubmatch(line)
 	if part == nil {
 		if nonEntry.MatchString(line) {
-			return e, nil
+			return e, "", nil
 		}
-		return e, fmt.Errorf("%.200q is not a line of %s, as the other lines are", line, f.Name)
+		return e, "", fmt.Errorf("%.200q is not a line of %s, as the other lines are", line, f.Name)
 	}
 	group := func(name string) string {
 		for i, found := range f.pattern.SubexpNames() {
@@ -203,5 +220,11 @@ func (f Form) Parse(line string) (e Entry, err error) {
 	if f.finish != nil {
 		f.finish(&e, group)
 	}
-	return e, nil
+
+	if f.isInventory {
+		return e, group("bucket"), nil
+	}
+	return e, hostOf(group("path")), nil
 }
+
+func isBlank(line string) bool { return strings.TrimSpace(line) == "" }

@@ -17,6 +17,8 @@ type Row struct {
 	// Fallback is the place according to a second column, such as name beside url. It is empty if there is none.
 	// It counts if Path and Written are both "".
 	Fallback Place
+	// Host is the host of the row's URL, in a form that is the same for all its spellings, or "".
+	Host string
 }
 
 // Place holds the readings of a cell with a path, as Row has them.
@@ -40,20 +42,26 @@ type Visitor struct {
 	Doubt func(line int, text string)
 }
 
-// ReadRows is like Read, but also reads a table by the titles of its header, and keeps a row with an unusable cell.
+// ReadRows is like Read, but also reads a table by the titles of its header and JSON objects by their keys, and keeps
+// a row with an unusable cell.
 func ReadRows(name string, from io.Reader, to Visitor) error {
 	text, head, err := peekHead(name, from)
 	if err != nil {
 		return err
 	}
 
-	if beginXML.Match(head) || beginJSON.Match(head) {
-		return Read(name, text, func(e Entry) error { return to.Row(Row{Entry: e}) })
+	if beginXML.Match(head) { // XML declares its encoding, and its reader checks that
+		return withName(name, readSynCat(text, to.Row))
+	}
+
+	checked := &encodingCheck{from: text, doubt: to.Doubt}
+	if beginJSON.Match(head) {
+		return withName(name, readObjectRows(checked, head, to))
 	}
 
 	form := FindForm(head)
 	if t := findTable(string(head), form); t != nil {
-		return t.read(name, text, to)
+		return t.read(name, checked, to)
 	}
-	return form.readRows(name, text, form.countColumns(string(head)), to)
+	return form.readRows(name, checked, form.countColumns(string(head)), to)
 }

@@ -105,8 +105,7 @@ func (t *table) parseRow(l *tableLine) (Row, error) {
 		place = Place{Path: strings.TrimPrefix(place.Path, `"`), Written: place.Path}
 	}
 
-	row := Row{Entry: Entry{Path: place.Path}, Written: place.Written, Literal: place.Literal, Fallback: fallback}
-	row.IsDir = strings.HasSuffix(path, "/") && strings.HasSuffix(cmp.Or(fallback.Path, path), "/")
+	row := t.newRow(l.cells, place, fallback)
 	if !row.IsDir {
 		t.readMeasures(&row.Entry, l)
 	}
@@ -116,6 +115,16 @@ func (t *table) parseRow(l *tableLine) (Row, error) {
 		return Row{Written: path}, nil
 	}
 	return row, nil
+}
+
+// newRow returns a row without size and checksums. place and fallback are the readings of its two columns with paths.
+func (t *table) newRow(from cells, place, fallback Place) Row {
+	row := Row{Entry: Entry{Path: place.Path}, Written: place.Written, Literal: place.Literal, Fallback: fallback}
+	row.Host = cmp.Or(hostOf(from.at(t.path).value), hostOf(from.at(t.fallback).value))
+
+	path := cmp.Or(place.Path, fallback.Path)
+	row.IsDir = strings.HasSuffix(path, "/") && strings.HasSuffix(cmp.Or(fallback.Path, path), "/")
+	return row
 }
 
 // canHaveBareQuotes reports whether the table's separator is one with which programs write paths as they are.

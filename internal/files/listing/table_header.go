@@ -15,6 +15,8 @@ type table struct {
 	separator rune
 	titles    []string
 	line      int // of the header, from 1
+	// hasKeys is set if the titles are the keys of a JSON object.
+	hasKeys bool
 	// path is the column that the import would take for the place of a file, and fallback the next best.
 	path, fallback int
 	sizes          []int
@@ -80,21 +82,8 @@ func findTable(head string, form Form) (best *table) {
 func newTable(header cells, separator rune, mayHaveUsualOrder bool) *table {
 	t := &table{separator: separator, titles: header.values()}
 	t.titles[0] = strings.TrimPrefix(t.titles[0], "\ufeff") // where two files were joined
-	meanings := make([]Meaning, len(t.titles))
-	for n, title := range t.titles {
-		meanings[n] = MeaningOf(strings.Join(strings.Fields(title), " "))
-	}
-
+	meanings := t.readTitles()
 	places := t.listPlaces(meanings)
-	for n, meaning := range meanings {
-		switch meaning {
-		case Size:
-			t.sizes = append(t.sizes, n)
-		case Checksum, MD5, SHA256:
-			t.checksums = append(t.checksums, checksumColumn{at: n, meaning: meaning})
-		default:
-		}
-	}
 
 	hasMeasure := len(t.sizes)+len(t.checksums) > 0
 	if mayHaveUsualOrder && hasMeasure && len(meanings) > sizePosition {
@@ -104,12 +93,33 @@ func newTable(header cells, separator rune, mayHaveUsualOrder bool) *table {
 		return nil
 	}
 
+	t.assignColumns(meanings, places)
+	return t
+}
+
+// readTitles returns the meanings of the titles, and notes the columns with sizes and checksums.
+func (t *table) readTitles() []Meaning {
+	meanings := make([]Meaning, len(t.titles))
+	for n, title := range t.titles {
+		meanings[n] = MeaningOf(strings.Join(strings.Fields(title), " "))
+		switch meanings[n] {
+		case Size:
+			t.sizes = append(t.sizes, n)
+		case Checksum, MD5, SHA256:
+			t.checksums = append(t.checksums, checksumColumn{at: n, meaning: meanings[n]})
+		default:
+		}
+	}
+	return meanings
+}
+
+// assignColumns takes the two best places for the paths, and sorts the remaining columns.
+func (t *table) assignColumns(meanings []Meaning, places []int) {
 	t.path, t.fallback = places[0], -1
 	if len(places) > 1 {
 		t.fallback = places[1]
 	}
 	t.sortOtherColumns(meanings)
-	return t
 }
 
 // listPlaces returns the columns that say where a file is, in the order in which the import prefers them.
@@ -207,9 +217,24 @@ func (t *table) title(column int) string {
 // describe names a column in a message.
 func (t *table) describe(column int) string {
 	if t.title(column) == "" {
-		return fmt.Sprintf("column %d", column+1)
+		return fmt.Sprintf("%s %d", t.columnWord(), column+1)
 	}
-	return fmt.Sprintf("the column %.100q", t.title(column))
+	return fmt.Sprintf("the %s %.100q", t.columnWord(), t.title(column))
+}
+
+// describeCells begins a message about some cells of a column.
+func (t *table) describeCells(column int) string {
+	if t.hasKeys {
+		return t.describe(column) + " has values"
+	}
+	return t.describe(column) + " has cells"
+}
+
+func (t *table) columnWord() string {
+	if t.hasKeys {
+		return "key"
+	}
+	return "column"
 }
 
 // isInventory reports whether the header is that of an S3 inventory, whose paths have escapes.

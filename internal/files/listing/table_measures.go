@@ -51,12 +51,12 @@ func (t *table) readMeasures(e *Entry, l *tableLine) {
 func (t *table) readSize(e *Entry, l *tableLine, column int) {
 	switch size, err := units.ParseFileSize(l.at(column).value); {
 	case err != nil:
-		l.doubt(t.describe(column) + " has cells that are not an exact size, and are not compared")
+		l.doubt(t.describeCells(column) + " that are not an exact size, and are not compared")
 		e.Unusable = true
 	case !e.Sized:
 		e.Bytes, e.Sized = size, true
 	case e.Bytes != size:
-		l.doubt(t.describe(column) + " contradicts an earlier column, and is not compared")
+		t.doubtContradiction(l, column)
 	}
 }
 
@@ -68,18 +68,31 @@ func (t *table) readChecksum(e *Entry, l *tableLine, column checksumColumn) {
 
 	sum := t.parseChecksum(e, l.cells, column)
 	if sum.Adler32+sum.MD5+sum.SHA256 == "" {
-		l.doubt(t.describe(column.at) + " has cells that are not an Adler-32, MD5 or SHA-256 as its title says, and are not compared")
+		l.doubt(t.describeCells(column.at) + " that are not an Adler-32, MD5 or SHA-256 as its title says, and are not compared")
 		e.Unusable = true
 		return
 	}
 
-	for _, pair := range [...][2]*string{{&e.Adler32, &sum.Adler32}, {&e.MD5, &sum.MD5}, {&e.SHA256, &sum.SHA256}} {
+	if !e.addChecksums(&sum) {
+		t.doubtContradiction(l, column.at)
+	}
+}
+
+func (t *table) doubtContradiction(l *tableLine, column int) {
+	l.doubt(t.describe(column) + " contradicts an earlier " + t.columnWord() + ", and is not compared")
+}
+
+// addChecksums takes the checksums that the entry lacks from another one, and reports whether the others agree.
+func (e *Entry) addChecksums(from *Entry) (agree bool) {
+	agree = true
+	for _, pair := range [...][2]*string{{&e.Adler32, &from.Adler32}, {&e.MD5, &from.MD5}, {&e.SHA256, &from.SHA256}} {
 		earlier, found := *pair[0], *pair[1]
 		if earlier != "" && found != "" && earlier != found {
-			l.doubt(t.describe(column.at) + " contradicts an earlier column, and is not compared")
+			agree = false
 		}
 		*pair[0] = cmp.Or(earlier, found)
 	}
+	return agree
 }
 
 // parseChecksum returns an entry with only the checksum in a cell, or with none. file has the row's size.
@@ -139,7 +152,7 @@ func (t *table) doubtOtherCells(l *tableLine) {
 		case isUntitled:
 			l.doubt(t.describe(n) + " has no title, and is not compared")
 		case slices.Contains(t.times, n) && !looksLikeTime(c.value):
-			l.doubt(t.describe(n) + " has cells that are not times, and is not compared")
+			l.doubt(t.describeCells(n) + " that are not times, and is not compared")
 		}
 	}
 }

@@ -24,7 +24,7 @@ func (f Form) readRows(name string, from io.Reader, width int, to Visitor) error
 	hadEntry := false
 	return dump.EachLine(name, from, func(number int, text []byte) error {
 		line := string(text)
-		e, err := f.Parse(line)
+		e, host, err := f.parseWithHost(line)
 
 		cells := f.splitColumns(line)
 		if len(cells) == width && hasUnusableSize(cells, err != nil, hadEntry) && !nonEntry.MatchString(line) {
@@ -34,7 +34,7 @@ func (f Form) readRows(name string, from io.Reader, width int, to Visitor) error
 			}
 
 			cells[sizePosition] = "0"
-			e, err = f.Parse(strings.Join(cells, string(f.separator)))
+			e, host, err = f.parseWithHost(strings.Join(cells, string(f.separator)))
 			e.Sized, e.Unusable = false, true
 		}
 
@@ -49,13 +49,13 @@ func (f Form) readRows(name string, from io.Reader, width int, to Visitor) error
 		for _, doubt := range f.listDoubts(&e, cells) {
 			to.Doubt(number, byPosition+doubt)
 		}
-		return to.Row(Row{Entry: e})
+		return to.Row(Row{Entry: e, Host: host})
 	})
 }
 
-// splitColumns returns the cells of a line, or nil if the format has no columns.
+// splitColumns returns the cells of a line, or nil if the line is blank or the format has no columns.
 func (f Form) splitColumns(line string) []string {
-	if f.separator == 0 || !strings.ContainsRune(line, f.separator) {
+	if f.separator == 0 || !strings.ContainsRune(line, f.separator) || isBlank(line) {
 		return nil
 	}
 	return strings.Split(line, string(f.separator))

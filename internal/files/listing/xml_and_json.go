@@ -1,7 +1,7 @@
 package listing
 
 import (
-	"bufio"
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"encoding/xml"
@@ -31,7 +31,7 @@ type synCatEntry struct {
 	} `xml:"checksum"`
 }
 
-func readSynCat(from io.Reader, visit func(Entry) error) error {
+func readSynCat(from io.Reader, visit func(Row) error) error {
 	limited := &io.LimitedReader{R: from}
 	decoder := xml.NewTokenDecoder(xmlstream.NewReader(limited))
 	for {
@@ -54,7 +54,7 @@ func readSynCat(from io.Reader, visit func(Entry) error) error {
 		if given.Name == "" {
 			return errors.New("an entry has no name")
 		}
-		if err := visit(given.toEntry()); err != nil {
+		if err := visit(Row{Entry: given.toEntry(), Host: hostOf(given.Name)}); err != nil {
 			return err
 		}
 	}
@@ -70,12 +70,21 @@ func (s *synCatEntry) toEntry() (e Entry) {
 	return e
 }
 
-// readObjects reads the output of rclone lsjson: objects, in an array or not.
-func readObjects(from *bufio.Reader, visit func(Entry) error) error {
-	head, _ := from.Peek(from.Buffered())
-	inArray := strings.HasPrefix(strings.TrimSpace(string(head)), "[")
+// lineBreaks counts the line breaks that are written to it.
+type lineBreaks int
+
+func (n *lineBreaks) Write(text []byte) (int, error) {
+	*n += lineBreaks(bytes.Count(text, []byte{'\n'}))
+	return len(text), nil
+}
+
+// readObjects visits JSON objects, in an array or not. line returns the number of the line in which the object begins.
+// head has the first bytes of the text.
+func readObjects(from io.Reader, head []byte, visit func(object []byte, line func() int) error) error {
+	inArray := bytes.HasPrefix(bytes.TrimSpace(head), []byte("["))
 	limited := &io.LimitedReader{R: from, N: maxEntry}
-	decoder := json.NewDecoder(limited)
+	var read lineBreaks
+	decoder := json.NewDecoder(io.TeeReader(limited, &read))
 	if inArray {
 		_, _ = decoder.Token() // consume the "[", which was already peeked, so this cannot fail
 	}
@@ -85,11 +94,13 @@ func readObjects(from *bufio.Reader, visit func(Entry) error) error {
 		if err := decoder.Decode(&text); err != nil {
 			return fmt.Errorf("object %d: %w: %w", number, errBreaksOff, err)
 		}
-		e, err := ParseObject(text)
-		if err == nil {
-			err = visit(e)
+
+		line := func() int {
+			var later lineBreaks
+			_, _ = io.Copy(&later, decoder.Buffered()) // cannot fail: both are in memory
+			return 1 + int(read-later) - bytes.Count(text, []byte{'\n'})
 		}
-		if err != nil {
+		if err := visit(text, line); err != nil {
 			return fmt.Errorf("object %d: %w", number, err)
 		}
 	}

@@ -66,7 +66,7 @@ var fixedValues = [...]struct {
 	{"POST", "/replicas/list", listA + `, "schemes": "nosuch"}`, 400, "ValueError", "nosuch", "root"},
 	{"POST", "/replicas/list", listA + `, "all_states": "maybe"}`, 400, "TypeError", "maybe", "true or false"},
 	{"POST", "/replicas/list", `{"dids": [{"scope": "s", "name": "a", "type": "file"}]}`, 400, "InvalidObject", "file", "DATASET, CONTAINER, FILE, F"},
-	{"GET", "/replicas/s/a?limit=few", "", 400, "ValueError", "few", "whole number"},
+	{"GET", "/replicas/s/a?limit=few", "", 400, "ValueError", "few", "non-negative integer"},
 	{"GET", "/replicas/s/a?consistency=strong", "", 400, "ValueError", "strong", "local, session, bounded or linearizable"},
 	{"GET", "/replicas/s/ds/datasets?deep=maybe", "", 400, "TypeError", "maybe", "true or false"},
 	// States and types of replicas and DIDs.
@@ -85,7 +85,7 @@ var fixedValues = [...]struct {
 	{"GET", "/dids/s/a/files?long=maybe", "", 400, "TypeError", "maybe", "true or false"},
 	{"GET", "/dids/s/?recursive=maybe", "", 400, "TypeError", "maybe", "true or false"},
 	{"GET", "/dids/s/dids/search?type=set", "", 409, "UnsupportedOperation", "set", "all, collection, container, dataset, file"},
-	{"GET", "/dids/s/dids/search?limit=few", "", 400, "ValueError", "few", "whole number"},
+	{"GET", "/dids/s/dids/search?limit=few", "", 400, "ValueError", "few", "non-negative integer"},
 	{"GET", "/dids/s/a/meta?plugin=MINE", "", 400, "UnsupportedMetadataPlugin", "MINE", "DID_COLUMN, JSON and ALL"},
 	{"POST", "/dids/bulkmeta", `{"dids": [], "plugin": "MINE"}`, 400, "UnsupportedMetadataPlugin", "MINE", "DID_COLUMN, JSON and ALL"},
 	{"PUT", "/dids/s/ds/status", `{"closed": true}`, 409, "UnsupportedStatus", "closed", "open"},

@@ -115,7 +115,7 @@ func (req *Request) QueryCount(key string, absent int) (int, error) {
 	}
 	n, err := strconv.ParseUint(text, 10, 31)
 	if err != nil {
-		return 0, command.Errorf(command.CodeInvalidValue, "'%s' must be a whole number from 0 on, not '%.64s'", key, text)
+		return 0, command.Errorf(command.CodeInvalidValue, "'%s' must be a non-negative integer, not '%.64s'", key, text)
 	}
 	return int(n), nil
 }

@@ -149,7 +149,7 @@ func readNumbers(body *rucio.Fields, o *command.RuleOptions) (err error) {
 
 // decodePriority reads a priority, which must fit Rucio's signed 32-bit integer.
 func decodePriority(raw json.RawMessage) (uint32, error) {
-	priority, err := rucio.DecodeField[uint32](raw, "priority", "an integer from 0 on")
+	priority, err := rucio.DecodeField[uint32](raw, "priority", "a non-negative integer")
 	if err == nil && priority > math.MaxInt32 {
 		err = command.Errorf(command.CodeInvalidObject, "'priority' is over %d", math.MaxInt32)
 	}

@@ -1,5 +1,5 @@
 # The documentation as a small site: `make docs`. The pages are in reading order, as in docs/tasks.md.
-# The hook adds the pages from outside docs/ (README, CONTRIBUTING, SECURITY, CHANGELOG, test/README.md, the DESIGN files)
+# The hook adds the pages from outside docs/ (README, CONTRIBUTING, SECURITY, CHANGELOG, test/*.md, the DESIGN files)
 # and adapts their links.
 site_name: Dapple
 site_description: A replicated catalogue of file replicas that speaks Rucio's REST API
@@ -97,7 +97,8 @@ nav:
   - Develop:
       - Contributing: contributing.md
       - Architecture: develop/architecture.md
-      - Tests and measurements: develop/tests.md
+      - Tests: develop/tests.md
+      - Measurements: develop/measurements.md
       - Design:
           - fsm: design/fsm.md
           - transport: design/transport.md

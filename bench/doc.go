@@ -1,4 +1,5 @@
-// Package bench drives a server with a workload, and reports throughput and latency (test/README.md).
+// Package bench drives a server with a workload, and reports throughput and latency
+// (test/MEASUREMENTS.md).
 //
 // It uses only Rucio's REST API, so it measures Dapple and Rucio alike. It never reads the server's metrics or
 // its data folder.

@@ -38,11 +38,11 @@ var foreignFlags = []string{
 // testVariables are read by tests alone.
 var testVariables = []string{"DAPPLE_SERVERS", "DAPPLE_HOSTS", "DAPPLE_MUTATIONS", "DAPPLE_ROUNDS", "DAPPLE_CONFORMANCE_URLS", "DAPPLE_LONG", "DAPPLE_SKIP_RELEASES"}
 
-// documentation returns the manual, the README and the page about the tests, by their paths from the root.
+// documentation returns the manual, the README and the pages about tests and measurements, by their paths from the root.
 func documentation(t *testing.T) map[string]string {
 	t.Helper()
 	root := os.DirFS("../..")
-	names := []string{"README.md", "test/README.md"}
+	names := []string{"README.md", "test/README.md", "test/MEASUREMENTS.md"}
 	require.NoError(t, fs.WalkDir(root, "docs", func(name string, _ fs.DirEntry, err error) error {
 		if name == "docs/releases" { // their pages name spellings of earlier versions
 			return fs.SkipDir

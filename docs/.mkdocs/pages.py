@@ -15,6 +15,7 @@ ADDED = {
     "SECURITY.md": "reporting.md",
     "CHANGELOG.md": "changelog.md",
     "test/README.md": "develop/tests.md",
+    "test/MEASUREMENTS.md": "develop/measurements.md",
 }
 for design in ROOT.glob("**/DESIGN.md"):
     folder = design.parent.relative_to(ROOT)

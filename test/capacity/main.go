@@ -1,5 +1,5 @@
 // Command capacity measures clusters of processes on this machine: at size, with little memory, beside costly requests,
-// and for hours under faults. scripts/measure runs it; test/README.md says what its figures mean.
+// and for hours under faults. scripts/measure runs it; test/MEASUREMENTS.md says what its figures mean.
 package main
 
 import (

@@ -24,7 +24,7 @@ func TestStrangersRuleChangesNoVerdictOfVerify(t *testing.T) {
 	l.expect("verify lab:all", exitFindings, "3 not copied yet") // they are Joe's own rules
 
 	l.prints("context use default")
-	l.expect("verify lab:all", 0, "left out 2 rules of a stranger")
+	l.expect("verify lab:all", 0, "left out 2 rules of another account")
 	l.expect("verify joe:mine", exitFindings, "2 not copied yet")
 
 	l.prints("account quota root FULL=2")

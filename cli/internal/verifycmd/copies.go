@@ -223,7 +223,7 @@ func (r *run) printAdvice(ctx context.Context, s *cli.Streams, result *summary) 
 		fmt.Fprintf(s.Err, "note: left out %s that only a stranger has registered\n", findings.Number(ignored, "copy/copies"))
 	}
 	if ignored := len(r.ignoredRules); ignored > 0 {
-		fmt.Fprintf(s.Err, "note: left out %s of a stranger, for which copies are missing\n", findings.Number(int64(ignored), "rule/rules"))
+		fmt.Fprintf(s.Err, "note: left out %s of another account, for which copies are missing\n", findings.Number(int64(ignored), "rule/rules"))
 	}
 	if r.metIOError.Load() {
 		fmt.Fprintln(s.Err, findings.UnreadableAdvice)

@@ -27,7 +27,6 @@ func dapple(binary string) system {
 			"list", "list-binary", "state", "delete", "exists", "mixed", "register-half",
 		},
 		start: dappleStarter(binary, clusterSize), startSingle: dappleStarter(binary, 1), leaderGauge: "dapple_raft_is_leader",
-		startSteady: dappleStarter(binary, clusterSize, "--log-bytes", steadyLogBytes), open: openDapple,
 		startFailover: dappleForFailover(binary),
 		measure: func(ctx context.Context, n *nodes, w workload, d time.Duration) (httpload.Result, error) {
 			switch w.name {
@@ -61,10 +60,10 @@ func baseline(context.Context) (system, error) {
 	return s, err
 }
 
-func dappleStarter(binary string, size int, flags ...string) func(context.Context, string) (*nodes, error) {
+func dappleStarter(binary string, size int) func(context.Context, string) (*nodes, error) {
 	return func(ctx context.Context, folder string) (*nodes, error) {
 		return startCluster(ctx, size, folder, "/readyz", func(m member) (env, command []string) {
-			return dappleCommand(binary, m, flags)
+			return dappleCommand(binary, m, nil)
 		})
 	}
 }

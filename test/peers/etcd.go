@@ -28,7 +28,7 @@ func etcd(ctx context.Context) (system, error) {
 		name: "etcd", runs: []string{"register", "register-bulk", bulkUnordered, "lookup", "lookup-local", writeRead, "list", "register-half"},
 		leaderGauge: "etcd_server_is_leader",
 		start:       func(ctx context.Context, folder string) (*nodes, error) { return startEtcd(ctx, binary, folder) }, measure: measureEtcd,
-		open: openEtcd, startFailover: etcdForFailover(binary),
+		startFailover: etcdForFailover(binary),
 	}, err
 }
 

@@ -1,5 +1,5 @@
 // Command peers measures Dapple beside etcd, PostgreSQL and Rucio on this machine,
-// and prints a table. See test/README.md.
+// and prints a table. See test/MEASUREMENTS.md.
 package main
 
 import (
@@ -16,15 +16,14 @@ import (
 
 // options are the command line.
 type options struct {
-	Workloads []string      `arg:"" optional:"" name:"workload" help:"Workloads to run; by default all but lookup-large. rse-dumps, folders, queries, failover, elections, silent-node or slowest must be the only one."`
-	Files     int           `default:"5000000" help:"Files of lookup-large, rse-dumps and folders, with two replicas each. queries and slowest load at most 1,000,000."`
-	Rounds    int           `short:"r" default:"5" help:"How often each is measured."`
-	Seconds   int           `short:"d" default:"10" help:"Seconds of each measurement."`
-	Steady    time.Duration `default:"2m" help:"Length of each measurement of slowest."`
-	Systems   []string      `short:"s" help:"Systems to measure, with commas between them; all where none is named."`
-	Binary    string        `default:"dapple" help:"The dapple binary."`
-	Scripts   string        `default:"scripts" help:"The folder of scripts."`
-	Hello     string        `hidden:"" help:"Measure nothing, but be the server at this address that says hello."`
+	Workloads []string `arg:"" optional:"" name:"workload" help:"Workloads to run; by default all but lookup-large. queries, failover, elections or silent-node must be the only one."`
+	Files     int      `default:"5000000" help:"Files of lookup-large, with two replicas each. queries loads at most 1,000,000."`
+	Rounds    int      `short:"r" default:"5" help:"How often each is measured."`
+	Seconds   int      `short:"d" default:"10" help:"Seconds of each measurement."`
+	Systems   []string `short:"s" help:"Systems to measure, with commas between them; all where none is named."`
+	Binary    string   `default:"dapple" help:"The dapple binary."`
+	Scripts   string   `default:"scripts" help:"The folder of scripts."`
+	Hello     string   `hidden:"" help:"Measure nothing, but be the server at this address that says hello."`
 
 	Failover  failoverOptions `embed:"" group:"failover"`
 	Elections electionOptions `embed:"" group:"elections"`
@@ -34,15 +33,6 @@ type options struct {
 func (c *options) Run(ctx context.Context) error {
 	if c.Hello != "" {
 		return serveHello(ctx, c.Hello)
-	}
-	if slices.Equal(c.Workloads, []string{rseDumps}) {
-		return c.measureRSEDumps(ctx)
-	}
-	if slices.Equal(c.Workloads, []string{folders}) {
-		return c.measureFolders(ctx)
-	}
-	if slices.Equal(c.Workloads, []string{slowest}) {
-		return c.measureSlowest(ctx)
 	}
 	if slices.Equal(c.Workloads, []string{failover}) {
 		return c.measureFailover(ctx)

@@ -118,11 +118,6 @@ func ask(ctx context.Context, method, url string, body []byte) ([]byte, error) {
 
 // askAs is ask with a token of Dapple, unless that is empty.
 func askAs(ctx context.Context, token, method, url string, body []byte) ([]byte, error) {
-	return askWith(ctx, http.DefaultClient, token, method, url, body)
-}
-
-// askWith is askAs on the connections of web.
-func askWith(ctx context.Context, web *http.Client, token, method, url string, body []byte) ([]byte, error) {
 	r, err := http.NewRequestWithContext(ctx, method, url, bytes.NewReader(body))
 	if err != nil {
 		return nil, err
@@ -131,7 +126,7 @@ func askWith(ctx context.Context, web *http.Client, token, method, url string, b
 	if token != "" {
 		r.Header.Set("X-Rucio-Auth-Token", token)
 	}
-	answer, err := web.Do(r)
+	answer, err := http.DefaultClient.Do(r)
 	if err != nil {
 		return nil, err
 	}

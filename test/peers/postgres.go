@@ -28,7 +28,7 @@ func postgres() (system, error) {
 	account, err := postgresAccount()
 	return system{
 		name: "postgres", runs: []string{"register", "register-bulk", bulkUnordered, bulkMeta, bulkKeys, "lookup", "lookup-single", "list", "list-binary", lookupLarge},
-		measure: programs.measure, open: openPostgres,
+		measure: programs.measure,
 		start: func(ctx context.Context, folder string) (*nodes, error) {
 			return programs.start(ctx, folder, account, clusterSize)
 		},

@@ -270,14 +270,32 @@ func (t queryTimer) readCompactions(ctx context.Context, n *nodes) (finished []s
 	if t.build == "" {
 		return nil, false, nil
 	}
-	metrics := map[string]string{"finished": "dapple_pebble_compactions_total", "running": "dapple_pebble_compactions_running"}
+
 	for _, address := range n.urls {
-		marks, err := metricMarks(&nodes{urls: []string{address}}, metrics)(ctx)
+		metrics, err := ask(ctx, http.MethodGet, address+"/metrics", nil)
 		if err != nil {
 			return nil, false, err
 		}
-		finished = append(finished, marks["finished"])
-		running = running || marks["running"] != "0"
+
+		total, errTotal := metricValue(string(metrics), "dapple_pebble_compactions_total")
+		current, errCurrent := metricValue(string(metrics), "dapple_pebble_compactions_running")
+		if err := errors.Join(errTotal, errCurrent); err != nil {
+			return nil, false, fmt.Errorf("%s: %w", address, err)
+		}
+
+		finished = append(finished, total)
+		running = running || current != "0"
 	}
 	return finished, running, nil
+}
+
+// metricValue returns the value of a metric without labels from a node's metrics.
+func metricValue(metrics, name string) (string, error) {
+	_, rest, found := strings.Cut(metrics, "\n"+name+" ")
+	if !found {
+		return "", fmt.Errorf("no metric %s", name)
+	}
+
+	value, _, _ := strings.Cut(rest, "\n")
+	return value, nil
 }

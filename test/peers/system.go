@@ -23,14 +23,10 @@ type system struct {
 	start func(ctx context.Context, folder string) (*nodes, error)
 	// startSingle starts one server instead, for the workloads that need that.
 	startSingle func(ctx context.Context, folder string) (*nodes, error)
-	// startSteady, if set, replaces start in the measurement slowest.
-	startSteady func(ctx context.Context, folder string) (*nodes, error)
 	// leaderGauge is the metric that tells the leader from the followers, or "" if the system elects none.
 	leaderGauge string
 	// measure runs a workload against nodes that have just been started, or have run others where it is slow.
 	measure func(ctx context.Context, n *nodes, w workload, d time.Duration) (httpload.Result, error)
-	// open prepares nodes that have just been started for the measurement slowest. It is nil if the system cannot take it.
-	open func(ctx context.Context, n *nodes) (steadyTarget, error)
 	// startFailover starts a cluster for the measurement failover. It is nil if the system elects no leader.
 	startFailover func(ctx context.Context, folder string, p placement) (*nodes, writeAt, error)
 }

@@ -20,7 +20,7 @@ func TestBansCoverTheStateMachine(t *testing.T) {
 	clockBan := clockBanPattern(t)
 	module := goList(t, "-m")[0] + "/"
 	checked := 0
-	for _, dependency := range goList(t, append([]string{"-deps"}, stateMachinePackages()...)...) {
+	for _, dependency := range goList(t, append([]string{"-deps"}, stateMachinePackages(t)...)...) {
 		pkg, ours := strings.CutPrefix(dependency, module)
 		if !ours {
 			continue
@@ -37,10 +37,11 @@ func TestBansCoverTheStateMachine(t *testing.T) {
 }
 
 // stateMachinePackages returns the folders of catalogue and fsm, without the helpers of tests.
-func stateMachinePackages() (folders []string) {
-	for pkg := range imports {
-		if within(pkg, "catalogue") || within(pkg, "fsm") {
-			folders = append(folders, "./"+pkg)
+func stateMachinePackages(t *testing.T) (folders []string) {
+	t.Helper()
+	for _, pkg := range productPackages(t) {
+		if within(pkg.folder, "catalogue") || within(pkg.folder, "fsm") {
+			folders = append(folders, "./"+pkg.folder)
 		}
 	}
 	return folders

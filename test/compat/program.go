@@ -43,7 +43,7 @@ func IsSkipped(commit string) bool { return skipReason(commit) != "" }
 
 func skipReason(commit string) string {
 	if slices.Contains(strings.Split(os.Getenv(SkipVariable), ","), commit) {
-		return SkipVariable + " lists " + commit
+		return SkipVariable + " lists this release"
 	}
 	if testrun.Long() {
 		return ""

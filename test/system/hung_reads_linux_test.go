@@ -211,7 +211,8 @@ func (s *coldCluster) stage(read coldRead, whileHanging func()) (pause time.Dura
 func (s *coldCluster) hangIn(read coldRead, whileHanging func()) (pause time.Duration, hasHung bool) {
 	throttle, err := s.disk.Throttle(s.hung.cmd.Process.Pid)
 	if err != nil {
-		s.t.Skipf("SKIPPED, this machine cannot throttle a device: %v", err)
+		s.t.Log(err)
+		s.t.Skip("this machine cannot throttle a device")
 	}
 	defer func() { require.NoError(s.t, throttle.Close()) }()
 

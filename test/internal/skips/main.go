@@ -3,7 +3,7 @@
 //
 //	go test -json ./... | go run ./test/internal/skips [FILE]
 //
-// FILE lists the expected reasons, one per line. Without it, every reason is accepted.
+// FILE lists the expected reasons, each whole on a line. Without it, every reason is accepted.
 package main
 
 import (
@@ -20,13 +20,13 @@ func main() {
 }
 
 func run(args []string) error {
-	expected := []string{""} // every reason contains it
+	isExpected := func(string) bool { return true }
 	if len(args) > 0 {
 		list, err := os.ReadFile(args[0])
 		if err != nil {
 			return err
 		}
-		expected = parseReasons(string(list))
+		isExpected = listedIn(string(list))
 	}
 
 	skips, err := printEvents(os.Stdout, os.Stdin)
@@ -34,17 +34,18 @@ func run(args []string) error {
 		return err
 	}
 
-	return report(os.Stdout, skips, expected)
+	return report(os.Stdout, skips, isExpected)
 }
 
-// parseReasons returns the lines of a list, without comments and empty lines.
-func parseReasons(list string) (reasons []string) {
+// listedIn returns a function that reports whether a reason is a line of the list. Comments and empty lines do not count.
+func listedIn(list string) func(reason string) bool {
+	reasons := map[string]bool{}
 	for line := range strings.Lines(list) {
 		line = strings.TrimSpace(line)
 		if line != "" && !strings.HasPrefix(line, "#") {
-			reasons = append(reasons, line)
+			reasons[line] = true
 		}
 	}
 
-	return reasons
+	return func(reason string) bool { return reasons[reason] }
 }

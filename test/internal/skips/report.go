@@ -5,17 +5,14 @@ import (
 	"io"
 	"maps"
 	"slices"
-	"strings"
 )
 
-// report prints each reason once. A skip whose reason contains none of the expected texts is printed as a failed test,
-// and causes an error.
-func report(out io.Writer, skips []skip, expected []string) error {
+// report prints each reason once. A skip with an unexpected reason is printed as a failed test, and causes an error.
+func report(out io.Writer, skips []skip, isExpected func(reason string) bool) error {
 	testsByReason := map[string][]string{}
 	unexpected := 0
 	for _, s := range skips {
-		isExpected := slices.ContainsFunc(expected, func(text string) bool { return strings.Contains(s.reason, text) })
-		if isExpected {
+		if isExpected(s.reason) {
 			testsByReason[s.reason] = append(testsByReason[s.reason], s.test)
 			continue
 		}

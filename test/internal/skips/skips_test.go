@@ -51,7 +51,7 @@ func TestOnlyExpectedSkipsPass(t *testing.T) {
 	assert.Regexp(t, `^a line of make\nok +\tsample\t.*\n$`, out.String())
 
 	out.Reset()
-	require.Error(t, report(&out, skips, parseReasons("# nginx\n\nis slow\n")))
+	require.Error(t, report(&out, skips, listedIn("# nginx is not here\n\nit is slow\nbalancer\n")))
 	assert.Equal(t, `--- FAIL: sample.TestSilent must run here, but was skipped: it gives no reason
 --- FAIL: sample.TestPart must run here, but was skipped: SKIP the balancer
 --- FAIL: sample.TestParent/child must run here, but was skipped: nginx is not here
@@ -59,7 +59,17 @@ func TestOnlyExpectedSkipsPass(t *testing.T) {
 SKIP sample.TestSlow (1 in all): it is slow
 `, out.String())
 
-	require.NoError(t, report(&out, skips, []string{"is slow", "no reason", "balancer", "nginx", "mounts"}))
+	const all = "it is slow\nit gives no reason\nSKIP the balancer\nnginx is not here\nSKIP: the mounts"
+	require.NoError(t, report(&out, skips, listedIn(all)))
+}
+
+func TestOnlyWholeReasonsMatch(t *testing.T) {
+	isExpected := listedIn("# a comment\n\n-short\n")
+
+	assert.True(t, isExpected("-short"))
+	for _, reason := range []string{"cluster-shortage", "-shortage", "with -short", "short", "# a comment", ""} {
+		assert.False(t, isExpected(reason), reason)
+	}
 }
 
 func TestFailuresKeepTheirOutput(t *testing.T) {

@@ -6,12 +6,14 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
+	"github.com/dapple-catalogue/dapple/storage"
 )
 
 // Files go from a folder over a WebDAV server into another folder, and away again when their rules end.
@@ -172,16 +174,49 @@ func TestStoppedMoverGivesJobsBack(t *testing.T) {
 	require.Zero(t, jobs[0].Attempts)
 }
 
+// On a busy machine, a short Stall also passes for work that does not hang. So the markers keep the long one, and the
+// source is a server: a late job in a folder would count as one on a hanging disk.
 func TestStalledCopyFails(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	s.cfg.Stall = 50 * time.Millisecond
-	one := s.folder("ONE")
+	one := t.TempDir()
+	s.addRSE("ONE", startWebDAV(t, one))
 	s.addRSE("SLOW", startHanging(t))
 	file := s.put("ONE", one, "f", "content")
 	s.want(file, "SLOW")
-	require.EqualValues(t, 1, s.run().Failed)
+
+	s.cfg.NoThirdParty = true
+	m, err := New(s.cfg)
+	require.NoError(t, err)
+	m.markers = newWorker(m.cfg, m.replicas).markers
+	m.cfg.Stall = 50 * time.Millisecond
+
+	require.NoError(t, m.Run(t.Context()))
+	require.EqualValues(t, 1, m.Progress().Failed)
 	require.Contains(t, s.failure(file, "SLOW"), "no progress for 50ms")
+}
+
+// An upload from a folder ends when Stall has passed, and the folder's disk is not blamed.
+func TestStalledUploadBlamesNoDisk(t *testing.T) {
+	t.Parallel()
+	m, folder, _ := newDeleter(t)
+	job := copyOf("http://127.0.0.1:1/d/f", "file://localhost"+filepath.Join(folder, "d", "f"))
+	from, err := m.replicas.Find(job.Sources[0].PFNs)
+	require.NoError(t, err)
+	to, err := m.replicas.Find(job.PFNs)
+	require.NoError(t, err)
+
+	synctest.Test(t, func(t *testing.T) {
+		upload := func(ctx context.Context, _ storage.Content) error {
+			<-ctx.Done()
+			time.Sleep(DefaultStall / 2) // the mover asks meanwhile whether the disk hangs
+			return ctx.Err()
+		}
+
+		began := time.Now()
+		require.EqualError(t, m.copier.writeFile(t.Context(), from, to, upload, job), "no progress for 2m0s")
+		require.Equal(t, DefaultStall+DefaultStall/2, time.Since(began))
+	})
 }
 
 // A mover gives up a copy if another mover holds the lease by now.

@@ -152,10 +152,17 @@ func TestSilentOtherStorageIsLeftAlone(t *testing.T) {
 	require.NoError(t, os.WriteFile(file, nil, 0o600))
 	job := &deletionJob{Unproven: true, Others: []client.Source{{RSE: "SLOW", PFNs: []string{other.URL + "/d/f"}}}}
 	job.PFNs = []string{"file://localhost" + file}
+	stored, pfn, err := m.findFile(job.PFNs)
+	require.NoError(t, err)
+
+	// Only the comparison gets the short Stall. On a busy machine, it could also pass for the look at the file itself.
 	m.cfg.Stall = 50 * time.Millisecond
-	require.ErrorIs(t, m.deleter.deleteReplica(t.Context(), job, soon()), errStalled)
+	require.ErrorIs(t, m.deleter.compareWith(t.Context(), &deletion{deletionJob: job, file: stored, pfn: pfn}, job.Others[0]), errStalled)
+	m.cfg.Stall = time.Minute
 	require.ErrorIs(t, m.deleter.deleteReplica(t.Context(), job, soon()), errSilent)
-	m.cfg.Stall, job.Unproven = time.Minute, false
+	require.FileExists(t, file)
+
+	job.Unproven = false
 	require.NoError(t, m.deleter.deleteReplica(t.Context(), job, soon()))
 	require.NoFileExists(t, file)
 }

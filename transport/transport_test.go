@@ -272,34 +272,53 @@ func TestInboundIsCapped(t *testing.T) {
 
 // Invalid input closes its connection and affects no other.
 func TestHostileBytes(t *testing.T) {
-	b := open(t, Config{HandshakeTimeout: 100 * time.Millisecond, MaxFrame: 1 << 10}, clusterA)
+	b := open(t, Config{HandshakeTimeout: time.Hour, MaxFrame: 1 << 10}, clusterA)
 	var good bytes.Buffer
 	require.NoError(t, writeHello(&good, hello{kind: kindInternal, version: protocolVersion, cluster: clusterA}))
 	inputs := map[string]string{
-		"nothing":       "",
-		"http":          "GET / HTTP/1.1\r\n\r\n",
-		"half a hello":  good.String()[:10],
+		"http":          "GET / HTTP/1.1\r\nHost: node\r\n\r\n",
 		"long frame":    good.String() + "\xff\xff\xff\xff",
 		"short frame":   good.String() + "\x00\x00\x00\x01x",
 		"version 9":     "I\x09" + strings.Repeat("\x00", 18),
 		"raft as guest": "R\x01" + strings.Repeat("\x00", 18),
 	}
 	for name, input := range inputs {
-		t.Run(name, func(t *testing.T) {
-			c, err := net.Dial("tcp", b.Addr().String())
-			require.NoError(t, err)
-			defer func() { _ = c.Close() }()
-			_, err = c.Write([]byte(input))
-			require.NoError(t, err)
-			require.NoError(t, c.SetReadDeadline(time.Now().Add(5*time.Second)))
-			_, err = bytes.NewBuffer(nil).ReadFrom(c)
-			var slow net.Error
-			require.False(t, errors.As(err, &slow) && slow.Timeout(), "the connection stays open")
-		})
+		t.Run(name, func(t *testing.T) { requireClosedAfter(t, b, input) })
 	}
 	a := open(t, Config{}, clusterA)
 	_, _, err := a.Call(callTime(t), b.Addr().String(), echo, []byte("x"))
 	require.NoError(t, err)
+}
+
+// A hello that never ends closes its connection, and the port goes on.
+func TestUnfinishedHello(t *testing.T) {
+	a, b := open(t, Config{}, clusterA), open(t, Config{HandshakeTimeout: 100 * time.Millisecond}, clusterA)
+	var good bytes.Buffer
+	require.NoError(t, writeHello(&good, hello{kind: kindInternal, version: protocolVersion, cluster: clusterA}))
+
+	for _, input := range []string{"", good.String()[:10], "GET / HTTP/1.1\r\n\r\n"} {
+		requireClosedAfter(t, b, input)
+	}
+
+	require.Eventually(t, func() bool { // on a busy machine, a good hello can be late too
+		_, _, err := a.Call(callTime(t), b.Addr().String(), echo, []byte("x"))
+		return err == nil
+	}, time.Minute, 5*time.Millisecond)
+}
+
+// requireClosedAfter sends input over a new connection, and waits until the transport closes it.
+func requireClosedAfter(t *testing.T, tr *Transport, input string) {
+	t.Helper()
+	c, err := net.Dial("tcp", tr.Addr().String())
+	require.NoError(t, err)
+	defer func() { _ = c.Close() }()
+
+	_, err = c.Write([]byte(input))
+	require.NoError(t, err)
+	require.NoError(t, c.SetReadDeadline(time.Now().Add(time.Minute)))
+	_, err = bytes.NewBuffer(nil).ReadFrom(c)
+	var slow net.Error
+	require.False(t, errors.As(err, &slow) && slow.Timeout(), "the connection stays open after %q", input)
 }
 
 // Raft's connections are for one server id of the same cluster.

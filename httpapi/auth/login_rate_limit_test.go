@@ -73,7 +73,7 @@ func TestGuessesBehindASharedAddress(t *testing.T) {
 // The node hashes no password for a client that may not add identities, and new passwords never
 // delay logins.
 func TestNewPasswordsDoNotStopLogins(t *testing.T) {
-	ts := newLoginServer(t, func(c *loginConfig) { c.Limits.Wait = 50 * time.Millisecond })
+	ts := newLoginServer(t, func(c *loginConfig) { c.Limits.Wait = time.Minute })
 	ts.Command(command.TypeAddAccount, &command.AddAccount{Name: "ann", Type: "USER"})
 	joe, root := ts.Token("joe"), ts.Token("root")
 	leave := takeAllTurns(t, ts.who.hashQueue)
@@ -84,6 +84,7 @@ func TestNewPasswordsDoNotStopLogins(t *testing.T) {
 	index := ts.Store.AppliedIndex()
 	require.Equal(t, map[int]int{401: 60}, atOnce(60, func(int) int { return add(joe) }), "permission comes first")
 	require.Equal(t, index, ts.Store.AppliedIndex(), "and writes nothing to the log")
+	ts.Limits().Wait = 50 * time.Millisecond
 	require.Equal(t, 503, add(root), "there is no turn")
 	ts.Limits().Wait = time.Minute
 	require.Equal(t, 200, ts.login("1.1.1.1", "ddmlab", "secret"))

@@ -21,7 +21,8 @@ paths:
         Registering an existing replica gets 201 and changes nothing. At a non-deterministic RSE, the replica keeps its path even if you
         send another PFN. To change the path, send PUT `/replicas` with `path`. To change the tombstone, send PUT `/replicas/tombstone`.
 
-        The header `X-Dapple-Ignored-Parameters` names each key that had no effect in at least one item.
+        The header `X-Dapple-Ignored-Parameters` names each key that had no effect in at least one item. It also names `pfn` if the
+        registration has dropped a PFN's query, such as `?versionId=1`, unless that query was only a signature.
       parameters:
         - {$ref: '#/components/parameters/IdempotencyKey'}
         - name: on_error

@@ -20,36 +20,36 @@ func CheckBody(body []byte, maxKeys int) error {
 		return command.Errorf(command.CodeTooManyItems, "the objects of the body have more than %d keys: send it in parts", maxKeys)
 	}
 	if !utf8.Valid(body) {
-		return command.Errorf(command.CodeInvalidJSON, "the body is not valid UTF-8")
+		return command.Errorf(command.CodeInvalidJSON, "the body is not valid UTF-8: %s", describeFault(body))
 	}
-	if hasLoneSurrogate(body) {
-		return command.Errorf(command.CodeInvalidJSON, "the body has half of a surrogate pair, which is not a character")
+	if at := indexLoneSurrogate(body); at >= 0 {
+		return command.Errorf(command.CodeInvalidJSON, "the body has half of a surrogate pair, which is not a character: %s", faultAt(body, at))
 	}
 	return nil
 }
 
-// hasLoneSurrogate reports whether JSON has an escape for half of a surrogate pair without the other half. It
-// need not track strings, because JSON has no backslash outside them.
-func hasLoneSurrogate(body []byte) bool {
+// indexLoneSurrogate returns the offset of the first escape for half of a surrogate pair without the other half, or -1.
+// It need not track strings, because JSON has no backslash outside them.
+func indexLoneSurrogate(body []byte) int {
 	for at := bytes.IndexByte(body, '\\'); at >= 0 && at+1 < len(body); {
 		next := at + 2
 		switch unit, ok := escapedUnit(body[at:]); {
 		case ok && isHighSurrogate(unit):
 			low, paired := escapedUnit(body[at+6:])
 			if !paired || !isLowSurrogate(low) {
-				return true
+				return at
 			}
 			next = at + 12
 		case ok && isLowSurrogate(unit):
-			return true
+			return at
 		}
 		step := bytes.IndexByte(body[min(next, len(body)):], '\\')
 		if step < 0 {
-			return false
+			return -1
 		}
 		at = next + step
 	}
-	return false
+	return -1
 }
 
 // escapedUnit returns the number in an escape such as \u00e9 at the beginning of a text.

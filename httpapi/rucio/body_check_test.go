@@ -38,6 +38,6 @@ func TestLoneSurrogates(t *testing.T) {
 		`"\ud800"`: true, `"\uD800"`: true, `"\udc00"`: true, `"\ud800x"`: true, `"\ud800\ud800"`: true, `"\ud83d\ude00\udfff"`: true,
 		`"\\\ud800"`: true, `"\ud800\n"`: true, `\`: false, `"\ud8`: false, `"\ud800`: true,
 	} {
-		require.Equal(t, lone, hasLoneSurrogate([]byte(body)), body)
+		require.Equal(t, lone, indexLoneSurrogate([]byte(body)) >= 0, body)
 	}
 }

@@ -1,0 +1,68 @@
+package rucio
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"unicode/utf8"
+)
+
+// byteOrderMarks are those of UTF-8 and UTF-16. They also begin that of little-endian UTF-32.
+var byteOrderMarks = []string{"\xef\xbb\xbf", "\xff\xfe", "\xfe\xff"}
+
+// describeFault says where a text stops being JSON in UTF-8. It copies nothing, and quotes nothing, because the text
+// may be large or hold a password.
+func describeFault(text []byte) string {
+	if len(text) == 0 {
+		return "the body is empty"
+	}
+	for _, mark := range byteOrderMarks {
+		if bytes.HasPrefix(text, []byte(mark)) {
+			return "it begins with a byte order mark, so send UTF-8 without one"
+		}
+	}
+	if !utf8.Valid(text) {
+		return faultAt(text, validUTF8Length(text))
+	}
+
+	// Unmarshal checks the syntax of the whole text before it decodes anything.
+	syntax, found := errors.AsType[*json.SyntaxError](json.Unmarshal(text, new(struct{})))
+	switch {
+	case !found:
+		return "the position of the error is unknown"
+	case syntax.Error() == "unexpected end of JSON input":
+		return "it ends too early, at " + describePosition(text, len(text))
+	}
+	return faultAt(text, int(syntax.Offset)-1)
+}
+
+func faultAt(text []byte, offset int) string {
+	return "the error is at " + describePosition(text, offset)
+}
+
+// describePosition returns the line, column and byte of an offset. All count from 1, and a column is a character.
+func describePosition(text []byte, offset int) string {
+	before := text[:offset]
+	line, column := 1+bytes.Count(before, []byte{'\n'}), 1
+
+	// utf8.RuneCount would copy a line that is not ASCII.
+	for _, b := range before[bytes.LastIndexByte(before, '\n')+1:] {
+		if utf8.RuneStart(b) {
+			column++
+		}
+	}
+	return fmt.Sprintf("line %d, column %d (byte %d)", line, column, offset+1)
+}
+
+// validUTF8Length returns the offset of the first byte that is not UTF-8, or the length of the text.
+func validUTF8Length(text []byte) (offset int) {
+	for offset < len(text) {
+		r, size := utf8.DecodeRune(text[offset:])
+		if r == utf8.RuneError && size == 1 {
+			break
+		}
+		offset += size
+	}
+	return offset
+}

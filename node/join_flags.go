@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-const issuersFlag, endpointFlag = "--oidc-issuer=", "--s3-endpoint="
+const issuersFlag, endpointFlag, backupFlag = "--oidc-issuer=", "--s3-endpoint=", "--backup-to="
 
 // JoinFlags returns the flags that a new node needs, and those with which it behaves like this node. They contain no
 // secret.
@@ -14,12 +14,15 @@ func (c operatedCluster) JoinFlags() []string {
 	return slices.Concat(withoutSecrets(c.Node.JoinFlags()), c.moreFlags)
 }
 
-// withoutSecrets removes the secrets from the flags that members compare. Only the URLs of issuers and of the object
-// store can hold one.
+// withoutSecrets removes the secrets from the flags that members compare. Only the URLs of issuers, of the object
+// store and of the backups can hold one.
 func withoutSecrets(flags []string) (public []string) {
 	for _, flag := range flags {
 		if endpoint, found := strings.CutPrefix(flag, endpointFlag); found {
 			flag = endpointFlag + withoutUser(endpoint)
+		}
+		if location, found := strings.CutPrefix(flag, backupFlag); found {
+			flag = backupFlag + publicLocation(location)
 		}
 
 		issuers, hasIssuers := strings.CutPrefix(flag, issuersFlag)
@@ -46,6 +49,17 @@ func withoutUser(endpoint string) string {
 		}
 	}
 	return endpoint[at+1:]
+}
+
+// publicLocation removes the user and password from a backup location. A folder or a prefix may contain @, but the name
+// of a bucket has no @, and no colon.
+func publicLocation(location string) string {
+	scheme, rest, _ := strings.Cut(location, "://")
+	bucket, _, _ := strings.Cut(rest, "/")
+	if !strings.ContainsAny(bucket, "@:") {
+		return location
+	}
+	return scheme + "://" + rest[strings.LastIndexByte(rest, '@')+1:]
 }
 
 // publicIssuers returns a list of URL=AUDIENCE;URL=AUDIENCE without user names and passwords. It omits an issuer

@@ -36,3 +36,17 @@ func TestJoinFlagsHaveNoSecretOfTheObjectStore(t *testing.T) {
 		require.Equal(t, []string{"--s3-endpoint=" + want}, withoutSecrets([]string{"--s3-endpoint=" + given}))
 	}
 }
+
+func TestJoinFlagsHaveNoSecretOfTheBackupLocation(t *testing.T) {
+	for given, want := range map[string]string{
+		"s3://bucket/dapple":                   "s3://bucket/dapple",
+		"s3://bucket/ann@site":                 "s3://bucket/ann@site",
+		"/mnt/ann:a@site":                      "/mnt/ann:a@site",
+		"s3://key:secret@bucket/dapple":        "s3://bucket/dapple",
+		"s3://key:se/cret@bucket/dapple":       "s3://bucket/dapple",
+		"s3://secret@bucket":                   "s3://bucket",
+		"https://ann:secret@store.example.org": "https://store.example.org",
+	} {
+		require.Equal(t, []string{"--backup-to=" + want}, withoutSecrets([]string{"--backup-to=" + given}))
+	}
+}

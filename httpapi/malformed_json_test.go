@@ -14,12 +14,12 @@ func TestMalformedJSONNamesItsPosition(t *testing.T) {
 	const rucioText = "cannot decode json parameter dictionary: "
 
 	for body, want := range map[string]string{
-		`{"rse": "STORE",}`:          rucioText + "the error is at line 1, column 17 (byte 17)",
+		`{"rse": "STORE",}`:          rucioText + "the error is at the end, at line 1, column 17 (byte 17)",
 		"{\r\n\"é\": 1,\n  \"ü\" 2}": rucioText + "the error is at line 3, column 7 (byte 20)",
 		"{\"a\": \"b\nc\"}":          rucioText + "the error is at line 1, column 9 (byte 9)",
 		`{"a": é}`:                   rucioText + "the error is at line 1, column 7 (byte 7)",
 		`{} {}`:                      rucioText + "the error is at line 1, column 4 (byte 4)",
-		`{"files": [`:                rucioText + "it ends too early, at line 1, column 12 (byte 12)",
+		`{"files": [`:                rucioText + "the error is at the end, at line 1, column 11 (byte 11)",
 		"\ufeff{}":                   rucioText + "it begins with a byte order mark, so send UTF-8 without one",
 		"":                           rucioText + "the body is empty, so send at least {}",
 		"\xff\xfe{\x00}\x00":         "the body is not valid UTF-8: it begins with a byte order mark, so send UTF-8 without one",

@@ -28,13 +28,16 @@ func describeFault(text []byte) string {
 
 	// Unmarshal checks the syntax of the whole text before it decodes anything.
 	syntax, found := errors.AsType[*json.SyntaxError](json.Unmarshal(text, new(struct{})))
-	switch {
-	case !found:
+	if !found {
 		return "the position of the error is unknown"
-	case syntax.Error() == "unexpected end of JSON input":
-		return "it ends too early, at " + describePosition(text, len(text))
 	}
-	return faultAt(text, int(syntax.Offset)-1)
+
+	// A text that ends too early has the same offset as one whose last byte is wrong.
+	offset := int(syntax.Offset) - 1
+	if offset == len(text)-1 {
+		return "the error is at the end, at " + describePosition(text, offset)
+	}
+	return faultAt(text, offset)
 }
 
 func faultAt(text []byte, offset int) string {

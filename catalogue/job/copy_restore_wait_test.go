@@ -39,6 +39,19 @@ func TestCopyStopsWaitingForARestoreThatNoMoverTakes(t *testing.T) {
 	require.Len(t, s.lease(10), 1)
 }
 
+func TestCopyWaitsForARestoreThatAMoverHasReturned(t *testing.T) {
+	s := newRestoringStore(t, kv.Level19, 0)
+	s.reportTrash(s.leaseTrash(s.now), command.JobReturned)
+	require.Empty(t, s.lease(10))
+
+	returnedAgain := s.leaseTrash(s.now)
+	require.Len(t, returnedAgain.Ids, 1, "the next mover gets the restore at once")
+	s.reportTrash(returnedAgain, command.JobReturned)
+
+	s.now += 3601 * second
+	require.Len(t, s.lease(10), 1)
+}
+
 func TestCopyWaitsForALeasedRestoreUntilItFails(t *testing.T) {
 	s := newRestoringStore(t, kv.Level19, 0)
 	s.now += day

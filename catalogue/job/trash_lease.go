@@ -300,7 +300,7 @@ func endTrashLease(tx changes.Tx, at kv.Stamp, e *trash.Entry, report *command.T
 	}
 	switch outcome := command.JobOutcome(report.Outcome); {
 	case outcome == command.JobReturned:
-		e.Until = 0
+		makeDue(e, level, at.Time)
 	case outcome == command.JobFailed && e.Task == trash.TaskRestore:
 		abandonRestore(e, level, at.Time, shortenReason(report.Reason))
 	case outcome == command.JobFailed && e.Task == trash.TaskExpire && e.Tried != 0:
@@ -315,7 +315,7 @@ func endTrashLease(tx changes.Tx, at kv.Stamp, e *trash.Entry, report *command.T
 	case e.Task == trash.TaskRestore && *work >= reportWork:
 		// The command has used up its work limit, so leave this restore unfinished and let a mover lease the entry
 		// again. Keep the lease number, which shows that the file may already have been moved out of the trash.
-		e.Until = 0
+		makeDue(e, level, at.Time)
 		return trash.Put(tx, e)
 	case e.Task == trash.TaskRestore:
 		return finishRestore(tx, at, e, unmoved && level >= kv.Level15, work)
@@ -330,6 +330,15 @@ func endTrashLease(tx changes.Tx, at kv.Stamp, e *trash.Entry, report *command.T
 	}
 	e.Lease = 0
 	return trash.Put(tx, e)
+}
+
+// makeDue lets the next mover lease an entry at once. Since feature level 19, a restore records the time, from which
+// copies wait for it (see restoreHeadStart).
+func makeDue(e *trash.Entry, level uint64, now int64) {
+	e.Until = 0
+	if level >= kv.Level19 && e.Task == trash.TaskRestore {
+		e.Until = now
+	}
 }
 
 // entriesPerFile is the maximum number of trash entries that a command examines for one file.

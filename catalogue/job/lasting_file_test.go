@@ -243,6 +243,19 @@ func TestTemporaryFileExpiresAsAtLevel18AfterASwap(t *testing.T) {
 	require.NotZero(t, freed)
 }
 
+func TestLaterNamesakeOfAHeldFileExpiresWithItsRule(t *testing.T) {
+	h := &history{store: newTrashStore(t, "f")}
+	h.mustSetAvailability("f", did.Withdrawn)
+	held := h.trashFile("f")
+
+	h.now += day
+	h.cache("HERE", "f")
+	h.restore(h.trashFile("f"))
+	h.keep("f", &command.RuleOptions{RseExpression: "HERE"})
+	require.True(t, h.entry(held).IsWithdrawn())
+	require.False(t, h.outlives())
+}
+
 func TestInvariantsRefuseTheMarkBelowLevel19(t *testing.T) {
 	s := newTrashStore(t, "a")
 	s.mustSetAvailability("a", did.Withdrawn)

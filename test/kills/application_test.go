@@ -54,18 +54,29 @@ func replacedByApplication(s *site) {
 // overwritten has new content of the same size at the original's path. Only the trash of BACKUP has the old content.
 func overwritten(s *site) {
 	uploadedByApplication(s)
-	f := s.listFile()
-	pfn := f.RSEs[mainRSE][0]
-	require.NoError(s.t, os.WriteFile(s.storedPath(pfn), []byte(sameSizeContent), 0o644))
+	s.overwrite(s.logInApplication())
+}
 
+func (s *site) logInApplication() *client.Client {
 	api, err := client.New(client.Config{URLs: []string{s.front.URL}, User: application, Password: testcluster.Password})
 	require.NoError(s.t, err)
-	defer api.Close()
-	require.NoError(s.t, api.AddReplicas(s.t.Context(), mainRSE, []client.NewFile{{
-		Scope: scope, Name: "f", PFN: pfn, Bytes: uint64(len(sameSizeContent)), MD5: fmt.Sprintf("%x", md5.Sum([]byte(sameSizeContent))),
-		Replace: true, IfVersion: f.Versions[mainRSE],
-	}}))
+	s.t.Cleanup(func() { api.Close() })
+	return api
+}
+
+// overwrite writes the stored file at MAIN, registers its new content, and waits for the rule's new copy.
+func (s *site) overwrite(api *client.Client) {
+	f := s.listFile()
+	changed := describeFile(f.RSEs[mainRSE][0], sameSizeContent)
+	changed.Replace, changed.IfVersion = true, f.Versions[mainRSE]
+
+	require.NoError(s.t, os.WriteFile(s.storedPath(changed.PFN), []byte(sameSizeContent), 0o644))
+	require.NoError(s.t, api.AddReplicas(s.t.Context(), mainRSE, []client.NewFile{changed}))
 	s.awaitBackup("f", sameSizeContent)
+}
+
+func describeFile(pfn, content string) client.NewFile {
+	return client.NewFile{Scope: scope, Name: "f", PFN: pfn, Bytes: uint64(len(content)), MD5: fmt.Sprintf("%x", md5.Sum([]byte(content)))}
 }
 
 func (s *site) listFile() client.Replicas {

@@ -12,7 +12,8 @@
 //   - the file also outlives the next expiry of the trash;
 //   - after a run that was not killed, the content that the command has given up does expire;
 //   - a file that would outlive its rules before the command still does afterwards, unless the command deletes it. To find
-//     out, the test ends all rules and evicts greedily (protection_test.go), once also in a site that only gets the scene.
+//     out, the test ends all rules and evicts greedily (protection_test.go), once also in a site that only gets the scene;
+//   - a temporary file is still evicted once its rules have ended.
 //
 // A new command that deletes or replaces files needs a row. TestEveryCommandIsClassified fails until it has one, or is
 // listed with the reason why it needs none.

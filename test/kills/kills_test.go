@@ -42,8 +42,10 @@ func killAtEachWrite(t *testing.T, table []row, in setting) {
 	for _, r := range table {
 		t.Run(r.name, func(t *testing.T) {
 			t.Parallel()
-			if in.level == 0 && !r.deletesReplica {
-				t.Run("before", func(t *testing.T) { r.isProtected = r.outlivesRulesInScene(newSite(t, in)) })
+			if in.level != 0 {
+				r.isProtected = false // earlier levels lack the file's mark
+			} else if !r.deletesReplica {
+				t.Run("before", func(t *testing.T) { r.checkScene(newSite(t, in)) })
 			}
 
 			var writes []string
@@ -75,9 +77,8 @@ func (r *row) runToEnd(s *site) []string {
 	s.await(func() error { return r.checkExpired(s) })
 	require.NoError(s.t, r.checkOutcome(s, r.finished))
 	r.checkProtection(s, r.finished)
-	if r.isTemporary {
-		s.endRulesAndEvict()
-		require.False(s.t, s.isStored(r.finished.contents...), "the file has outlived its rules; the disks have %v", s.readDisks())
+	if r.eviction != unchecked {
+		s.checkEviction(r.finished)
 	}
 
 	if *allFlag {
@@ -125,6 +126,9 @@ func (r *row) recover(s *site) {
 	s.expireTrash()
 	require.NoError(s.t, r.checkOutcome(s, want), "after the next expiry, the disks have %v", s.readDisks())
 	r.checkProtection(s, want)
+	if r.eviction == afterEveryRun {
+		s.checkEviction(want)
+	}
 }
 
 // runUpTo runs the row's command, and stops it at a write, unless that is "".

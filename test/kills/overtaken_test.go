@@ -81,7 +81,6 @@ func TestCopyWaitsForTheUndo(t *testing.T) {
 	s.must(r.recovery)
 	require.Len(t, s.readDisks(), len(original), "the file was copied, and not restored")
 
-	r.isProtected = true
 	r.checkProtection(s, annotated(onlyNew))
 }
 

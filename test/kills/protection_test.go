@@ -4,13 +4,13 @@ package kills
 
 import (
 	"fmt"
+	"os"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 )
 
 // endRulesAndEvict ends all rules, lets greedy movers evict what they may, and lets the trash expire.
@@ -41,11 +41,11 @@ func (s *site) listRules() []client.Rule {
 	return rules
 }
 
-// outlivesRulesInScene reports whether the row's file outlives its rules if the command never runs.
-func (r *row) outlivesRulesInScene(s *site) bool {
+// checkScene fails unless the row says rightly whether its file outlives its rules if the command never runs.
+func (r *row) checkScene(s *site) {
 	r.scene(s)
 	s.endRulesAndEvict()
-	return s.isStored(r.survivors...)
+	require.Equal(s.t, r.isProtected, s.isStored(r.survivors...), "whether the file outlives its rules; the disks have %v", s.readDisks())
 }
 
 // checkProtection fails if the file would have outlived its rules before the command, and no longer does.
@@ -60,19 +60,124 @@ func (r *row) checkProtection(s *site, want usable) {
 	require.NoError(s.t, s.checkUsable(want), "the file has not outlived its rules; the disks have %v", s.readDisks())
 }
 
-func TestSpaceOfARolledBackFileCanBeFreed(t *testing.T) {
-	testrun.Slow(t)
-	t.Parallel()
-
-	s := newSite(t, setting{})
-	overwritten(s)
-	s.must("trash restore --replace lab:f")
-	require.Contains(t, s.run(*programFlag, "rule list --keeps lab:f", nil).output, "the file outlives its rules")
+// checkEviction fails if the file outlives its rules.
+func (s *site) checkEviction(want usable) {
+	s.t.Helper()
 	s.endRulesAndEvict()
-	require.NoError(t, s.checkUsable(annotated(onlyOld)))
+	require.False(s.t, s.isStored(want.contents...), "the file has outlived its rules; the disks have %v", s.readDisks())
+}
+
+// registerAndCopy gives the file a replica at MAIN that no rule locks, and a copy at BACKUP under an account's rule.
+func (s *site) registerAndCopy(api *client.Client, account string) {
+	s.write("rses/main/lab/f", oldContent, -day)
+	file := describeFile("file://"+s.path("rses/main/lab/f"), oldContent)
+	require.NoError(s.t, api.AddReplicas(s.t.Context(), mainRSE, []client.NewFile{file}))
+
+	s.must("did add lab:all lab:f")
+	s.annotate()
+	s.addRule(account, "all", backupRSE)
+	s.awaitBackup("f", oldContent)
+}
+
+func (s *site) registerAsAdministrator() {
+	require.NoError(s.t, s.api.AddPathScope(s.t.Context(), "root", scope))
+	s.registerAndCopy(s.api, "root")
+}
+
+func TestPermanentReplicaIsSwapped(t *testing.T) {
+	for name, swap := range map[string]func(*site){
+		"rollback of an administrator's replica":  rollBackAdministratorsReplica,
+		"rollback of an original without a trash": rollBackOriginalWithoutTrash,
+		"restore of a substitute":                 restoreSubstitute,
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newSlowSite(t)
+			beforeUpload(s)
+			swap(s)
+			s.await(func() error { return s.checkUsable(annotated(onlyOld, backupRSE).without(mainRSE)) })
+
+			s.endRulesAndEvict()
+			require.NoError(t, s.checkUsable(annotated(onlyOld)), "the file has not outlived its rules; the disks have %v", s.readDisks())
+		})
+	}
+}
+
+func rollBackAdministratorsReplica(s *site) {
+	s.registerAsAdministrator()
+	s.overwrite(s.api)
+	s.must("trash restore --replace lab:f")
+}
+
+func rollBackOriginalWithoutTrash(s *site) {
+	require.NoError(s.t, s.api.SetRSEAttribute(s.t.Context(), mainRSE, "trash_days", "0"))
+	s.addApplication()
+	api := s.logInApplication()
+	s.registerAndCopy(api, application)
+	s.overwrite(api)
+	s.must("trash restore --replace lab:f")
+}
+
+// restoreSubstitute deletes the file after its copy at BACKUP has become the substitute for a bad replica.
+func restoreSubstitute(s *site) {
+	s.registerAsAdministrator()
+	require.NoError(s.t, os.Remove(s.path("rses/main/lab/f")))
+	_, err := s.api.DeclareBadAt(s.t.Context(), mainRSE, []client.DIDName{did("f")}, "a test")
+	require.NoError(s.t, err)
 
 	s.must("did delete lab:f --yes")
-	s.runMover()
-	s.expireTrash()
-	require.False(t, s.isStored(oldContent, sameSizeContent), "the disks have %v", s.readDisks())
+	s.await(func() error { return s.checkUnknown("f") })
+	s.must("trash restore --wait --rse BACKUP lab:f")
+	s.must("did attach lab:all lab:f")
+	s.must("did attach lab:other lab:f")
+	s.must("rule wait lab:all")
+}
+
+func TestSpaceOfARolledBackFileCanBeFreed(t *testing.T) {
+	for name, giveUp := range map[string]func(*site){
+		"did delete": func(s *site) { s.must("did delete lab:f --yes") },
+		"tombstone":  func(s *site) { s.setTombstone(backupRSE) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newSlowSite(t)
+			overwritten(s)
+			s.must("trash restore --replace lab:f")
+			require.Contains(t, s.run(*programFlag, "rule list --keeps lab:f", nil).output, "the file outlives its rules")
+			s.endRulesAndEvict()
+			require.NoError(t, s.checkUsable(annotated(onlyOld, backupRSE).without(mainRSE)))
+
+			giveUp(s)
+			s.runMover()
+			s.expireTrash()
+			require.False(t, s.isStored(oldContent, sameSizeContent), "the disks have %v", s.readDisks())
+		})
+	}
+}
+
+// The rollback marks the file, and free gives up its permanent replica.
+func TestFreedFileExpiresAfterARollback(t *testing.T) {
+	s := newSlowSite(t)
+	accepted(s)
+	s.must("trash restore --replace lab:f")
+	s.awaitBackup("f", oldContent)
+	s.must("free rses/data/f --yes")
+
+	s.checkEviction(annotated(onlyOld))
+}
+
+func TestWarningsKnowTheMark(t *testing.T) {
+	s := newSlowSite(t)
+	beforeUpload(s)
+	rollBackAdministratorsReplica(s)
+	s.must("rule wait lab:all")
+
+	end := "rule update " + s.listRules()[0].ID + " --lifetime 30d"
+	outcome := s.run(*programFlag, end, nil)
+	require.Zero(t, outcome.code)
+	require.NotContains(t, outcome.output, "movers may delete the last copies")
+
+	s.must("rse add ELSEWHERE " + s.newFolder("ELSEWHERE"))
+	s.must("rse update BACKUP --no-write")
+	withMover := row{needsMover: true}
+	outcome = withMover.run(s, *programFlag, "rse drain BACKUP --to ELSEWHERE --interval 100ms", nil)
+	require.Contains(t, outcome.output, "only BACKUP keeps 1 files for good")
 }

@@ -3,6 +3,7 @@
 package kills
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -21,7 +22,7 @@ func TestRollbackOfTheRelease(t *testing.T) {
 	killAtEachWrite(t, chooseRollbacks(), setting{release: compat.ProgramOf(t, release)})
 }
 
-// Before the upgrade is finished, each command does its work. Only the rollback needs the new level to survive a kill.
+// Before the upgrade is finished, each command does its work. Only the rollback needs level 18 to survive a kill.
 func TestCommandsAtTheLevelOfTheRelease(t *testing.T) {
 	testrun.Slow(t)
 	var table []row
@@ -29,7 +30,11 @@ func TestCommandsAtTheLevelOfTheRelease(t *testing.T) {
 		r.onlyCompletes = r.mayBeUndone || !*allFlag
 		table = append(table, r)
 	}
-	killAtEachWrite(t, table, setting{level: releaseLevel})
+
+	t.Parallel()
+	for _, level := range []uint64{releaseLevel, levelWithRace} {
+		t.Run(fmt.Sprint(level), func(t *testing.T) { killAtEachWrite(t, table, setting{level: level}) })
+	}
 }
 
 // At that level, the restore after a killed rollback does what the release does, or names the level that it needs.

@@ -31,10 +31,21 @@ type row struct {
 	// expires is content that must leave the disks after a complete run, and oldName a name that must leave the catalogue.
 	expires, oldName string
 
-	// deletesReplica is set if the command is meant to remove the replica that outlives the rules. isTemporary is set if the
-	// file must not outlive its rules after a complete run. isProtected is no input: the test finds it out from the scene.
-	deletesReplica, isTemporary, isProtected bool
+	// deletesReplica is set if the command is meant to remove the replica that outlives the rules. isProtected is set if
+	// the file outlives its rules before the command.
+	deletesReplica, isProtected bool
+	eviction                    eviction
 }
+
+// eviction says after which runs a row's file must leave the disks once its rules have ended.
+type eviction int
+
+const (
+	unchecked eviction = iota
+	// afterCompleteRun is for a command whose kill can leave a dark file, or a restored replica without a tombstone.
+	afterCompleteRun
+	afterEveryRun
+)
 
 var (
 	onlyOld, onlyNew = []string{oldContent}, []string{newContent}
@@ -65,8 +76,13 @@ func rollback(name string, scene func(*site), selection, expires string) row {
 	}
 }
 
-func (r row) temporary() row {
-	r.isTemporary = true
+func (r row) evicted(when eviction) row {
+	r.eviction = when
+	return r
+}
+
+func (r row) protected() row {
+	r.isProtected = true
 	return r
 }
 
@@ -76,19 +92,20 @@ func (r row) extra() row {
 }
 
 var (
-	rollbackOfTwoCopies    = rollback("rollback of two copies", replacedAndCopied, "lab:f", newContent)
-	rollbackForApplication = rollback("rollback of an application's two copies", replacedByApplication, "lab:f", newContent)
+	rollbackOfTwoCopies    = rollback("rollback of two copies", replacedAndCopied, "lab:f", newContent).evicted(afterCompleteRun)
+	rollbackForApplication = rollback("rollback of an application's two copies", replacedByApplication, "lab:f", newContent).protected()
 )
 
 var rollbacks = []row{
-	rollback("rollback of the only copy", replaced, "lab:*", newContent).temporary(),
+	rollback("rollback of the only copy", replaced, "lab:*", newContent).evicted(afterEveryRun),
 	rollbackOfTwoCopies,
 	rollbackForApplication.extra(),
 	{
 		name: "rollback of an overwritten file", scene: overwritten, command: "trash restore --replace lab:f", recovery: "trash restore --wait lab:f",
 		survivors: []string{oldContent, sameSizeContent}, finished: annotated(onlyOld), mayBeUndone: true, expires: sameSizeContent,
+		isProtected: true,
 	},
-	rollback("rollback of an accepted edit", accepted, "lab:f", ""), // the edit stays aside in the catalogued folder
+	rollback("rollback of an accepted edit", accepted, "lab:f", "").protected(), // the edit stays aside in the catalogued folder
 }
 
 var rows = slices.Concat(rollbacks, []row{
@@ -98,39 +115,39 @@ var rows = slices.Concat(rollbacks, []row{
 		finished: usable{name: "f", contents: onlyOld, hasColour: true}, // did delete has detached it for good
 	},
 	{
-		name: "put", scene: beforeUpload, command: "put source lab:all --rse MAIN",
+		name: "put", scene: beforeUpload, command: "put source lab:all --rse MAIN", eviction: afterEveryRun,
 		finished: usable{name: "f", contents: onlyOld, at: []string{mainRSE}, datasets: []string{"all"}},
 	},
 	{
-		name: "put from a catalogued folder", scene: catalogued, command: "put rses/data lab:all",
+		name: "put from a catalogued folder", scene: catalogued, command: "put rses/data lab:all", isProtected: true,
 		survivors: onlyOld, finished: annotated(onlyOld, dataRSE, backupRSE),
 	},
 	{
 		name: "put --replace", scene: uploadedAndCopied, command: putReplace,
-		survivors: oldOrNew, finished: annotated(onlyNew, mainRSE), expires: oldContent, isTemporary: true,
+		survivors: oldOrNew, finished: annotated(onlyNew, mainRSE), expires: oldContent, eviction: afterCompleteRun,
 	},
 	{
 		name: "put --replace by an application", scene: uploadedByApplication, command: putReplace + asApplication, isExtra: true,
-		survivors: oldOrNew, finished: annotated(onlyNew, mainRSE), expires: oldContent,
+		survivors: oldOrNew, finished: annotated(onlyNew, mainRSE), expires: oldContent, isProtected: true,
 	},
 	{
-		name: "add --accept of an edit", scene: edited, command: accept,
+		name: "add --accept of an edit", scene: edited, command: accept, isProtected: true,
 		survivors: onlyNew, finished: annotated(onlyNew, dataRSE, backupRSE), expires: oldContent,
 	},
 	{
-		name: "add --accept where movers delete", scene: editedWithDeletions, command: accept,
+		name: "add --accept where movers delete", scene: editedWithDeletions, command: accept, isProtected: true,
 		survivors: onlySameSize, finished: annotated(onlySameSize, dataRSE, backupRSE), expires: oldContent,
 	},
 	{
-		name: "add --accept of a removal", scene: removedFromFolder, command: accept, deletesReplica: true,
+		name: "add --accept of a removal", scene: removedFromFolder, command: accept, deletesReplica: true, eviction: afterEveryRun,
 		survivors: onlyOld, finished: annotated(onlyOld, backupRSE).without(dataRSE),
 	},
 	{
-		name: "free", scene: cataloguedAndCopied, command: "free rses/data/f --yes", deletesReplica: true,
+		name: "free", scene: cataloguedAndCopied, command: "free rses/data/f --yes", deletesReplica: true, eviction: afterEveryRun,
 		survivors: onlyOld, finished: annotated(onlyOld, backupRSE).without(dataRSE),
 	},
 	{
-		name: "did rename", scene: renamed, command: "did rename lab:f lab:g --yes",
+		name: "did rename", scene: renamed, command: "did rename lab:f lab:g --yes", isProtected: true,
 		survivors: onlyOld, finished: annotated(onlyOld, dataRSE, backupRSE).named("g"), oldName: "f",
 	},
 	{
@@ -140,7 +157,7 @@ var rows = slices.Concat(rollbacks, []row{
 	},
 	{
 		name: "rse drain", scene: closedForWriting, command: "rse drain MAIN --to BACKUP --interval 100ms", needsMover: true,
-		survivors: onlyOld, finished: annotated(onlyOld, backupRSE),
+		survivors: onlyOld, finished: annotated(onlyOld, backupRSE), eviction: afterEveryRun,
 	},
 })
 

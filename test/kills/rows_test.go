@@ -42,7 +42,7 @@ type eviction int
 
 const (
 	unchecked eviction = iota
-	// afterCompleteRun is for a command whose kill can leave a dark file, or a restored replica without a tombstone.
+	// afterCompleteRun is for a command whose kill can leave a dark file.
 	afterCompleteRun
 	afterEveryRun
 )
@@ -76,8 +76,8 @@ func rollback(name string, scene func(*site), selection, expires string) row {
 	}
 }
 
-func (r row) evicted(when eviction) row {
-	r.eviction = when
+func (r row) temporary() row {
+	r.eviction = afterEveryRun
 	return r
 }
 
@@ -91,13 +91,14 @@ func (r row) extra() row {
 	return r
 }
 
+// The file of rollbackOfTwoCopies need not expire: a restored replica that fills one for which a rule waits is permanent.
 var (
-	rollbackOfTwoCopies    = rollback("rollback of two copies", replacedAndCopied, "lab:f", newContent).evicted(afterCompleteRun)
+	rollbackOfTwoCopies    = rollback("rollback of two copies", replacedAndCopied, "lab:f", newContent)
 	rollbackForApplication = rollback("rollback of an application's two copies", replacedByApplication, "lab:f", newContent).protected()
 )
 
 var rollbacks = []row{
-	rollback("rollback of the only copy", replaced, "lab:*", newContent).evicted(afterEveryRun),
+	rollback("rollback of the only copy", replaced, "lab:*", newContent).temporary(),
 	rollbackOfTwoCopies,
 	rollbackForApplication.extra(),
 	{

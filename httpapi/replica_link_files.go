@@ -13,6 +13,7 @@ import (
 func filesAtURLs(v kv.View, rseName string, texts []string) iter.Seq2[did.PFNFile, error] {
 	return kv.Rows(func(yield func(did.PFNFile) bool) error {
 		out := linkedFiles{yield: yield, finder: sync.OnceValues(func() (*linkFinder, error) { return newLinkFinder(v, rseName) })}
+		out.strayCheck = sync.OnceValues(func() (*strayCheck, error) { return newStrayCheck(v, len(texts)) })
 		rest := texts
 		for file, err := range did.FilesAtPFNs(v, rseName, texts) {
 			if err != nil {
@@ -37,12 +38,25 @@ func filesAtURLs(v kv.View, rseName string, texts []string) iter.Seq2[did.PFNFil
 
 // linkedFiles yields the files of links. Its methods return false if the list must end, also with an error.
 type linkedFiles struct {
-	yield  func(did.PFNFile) bool
-	finder func() (*linkFinder, error)
+	yield      func(did.PFNFile) bool
+	finder     func() (*linkFinder, error)
+	strayCheck func() (*strayCheck, error)
 }
 
 // yieldMatched yields a file that did.PFNFinder has found.
 func (l *linkedFiles) yieldMatched(file did.PFNFile) (more bool, err error) {
+	check, err := l.strayCheck()
+	if err != nil {
+		return false, err
+	}
+	strays, err := check.strays(file.PFN, file.FullName)
+	if err != nil {
+		return false, err
+	}
+	if strays {
+		return l.yieldUnmatched([]string{file.PFN})
+	}
+
 	if !mayBeMisread(file.PFN) {
 		return l.yield(file), nil
 	}
@@ -62,7 +76,7 @@ func (l *linkedFiles) yieldMatched(file did.PFNFile) (more bool, err error) {
 	return l.yield(file), nil
 }
 
-// yieldUnmatched yields the file of each text that is a link. The texts must match no PFN.
+// yieldUnmatched yields the file of each text that is a link. The texts must match no PFN, or stray.
 func (l *linkedFiles) yieldUnmatched(texts []string) (more bool, err error) {
 	for _, text := range texts {
 		finder, err := l.finder()

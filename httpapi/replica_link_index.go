@@ -30,6 +30,11 @@ type topFolder struct {
 
 func newLinkIndex() *linkIndex { return &linkIndex{folders: map[string][]*topFolder{}} }
 
+// sharedLinkIndex returns the index of all RSEs.
+func sharedLinkIndex(v kv.View) (*linkIndex, error) {
+	return kv.Cached(kv.CacheOf(v), kv.CacheLinkIndex, struct{}{}, func() (*linkIndex, error) { return indexAllRSEs(v) })
+}
+
 func indexAllRSEs(v kv.View) (*linkIndex, error) {
 	index := newLinkIndex()
 	for element, err := range rse.AllShared(v) {

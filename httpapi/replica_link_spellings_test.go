@@ -3,6 +3,8 @@ package httpapi
 import (
 	"fmt"
 	"maps"
+	"net/url"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -14,7 +16,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/testkit/apitest"
 )
 
-var percentEscape = regexp.MustCompile(`%[0-9A-F]{2}`)
+var percentEscape = regexp.MustCompile(`%[0-9A-Fa-f]{2}`)
 
 // spellingsOf returns a URL, and the forms in which clients send it back.
 func spellingsOf(text string) []string {
@@ -23,6 +25,7 @@ func spellingsOf(text string) []string {
 
 	all := []string{
 		text,
+		text + "/",
 		folder + "/" + name,
 		strings.Replace(text, "/p/", "/p//", 1),
 		strings.Replace(text, "/d/", "//d/", 1),
@@ -42,8 +45,14 @@ func spellingsOf(text string) []string {
 	return slices.Compact(all)
 }
 
-// spellingsByReplica returns the spellings of each replica's URLs. It omits those that another replica has too, such as
-// the PFN of "a%20b", which is the link of "a b".
+// locationOf returns a URL without the differences that do not matter to a web server, other than escapes.
+func locationOf(text string) string {
+	scheme, rest, _ := strings.Cut(browserURL(text), "://")
+	return scheme + "://" + path.Clean(strings.Replace(rest, ":443/", "/", 1))
+}
+
+// spellingsByReplica returns the spellings of each replica's URLs. It omits those that another replica has too, or that
+// are another replica's PFN with escapes. An example is the PFN of "a%20b", which is the link of "a b".
 func (w *linkWorld) spellingsByReplica() map[string][]string {
 	owners := map[string]map[string]bool{}
 	for _, given := range []map[string]map[string]bool{w.owners, w.pfnOwners} {
@@ -55,6 +64,20 @@ func (w *linkWorld) spellingsByReplica() map[string][]string {
 				maps.Copy(owners[spelling], replicas)
 			}
 		}
+	}
+
+	located := map[string]map[string]bool{}
+	for pfn, replicas := range w.pfnOwners {
+		if !strings.HasPrefix(pfn, "root") { // its clients do not escape
+			located[locationOf(pfn)] = replicas
+		}
+	}
+	for spelling, replicas := range owners {
+		decoded := percentEscape.ReplaceAllStringFunc(strings.TrimPrefix(spelling, viaNear), func(escape string) string {
+			character, _ := url.PathUnescape(escape)
+			return character
+		})
+		maps.Copy(replicas, located[locationOf(decoded)])
 	}
 
 	byReplica := map[string][]string{}
@@ -167,6 +190,60 @@ func TestOnlyAFilesOwnPathOrAPlainFormNamesIt(t *testing.T) {
 	texts := []string{folder + "p/log", folder + "p/00/00/5%", own, folder + "p/day/log"}
 	require.Equal(t, map[string]any{"A": []any{texts[3] + " Unknown replica"}}, ts.sendURLs("bad", "", texts).Want(t, 201, "").Value(t))
 	require.Equal(t, []string{"A p:5%", "A p:log", "A user.joe:dir/a"}, ts.declared("BAD"))
+}
+
+func TestAPathIsDecodedAtMostOnce(t *testing.T) {
+	const folder = "https://h.example:443/d/"
+	newServer := func(names ...string) linkServer {
+		ts := newLinkServer(t)
+		ts.addRSE("A", `{"deterministic": false}`, "https://h.example:443/d", "root://h.example:1094/d")
+		for _, name := range names {
+			ts.register("A", name, folder+name)
+		}
+		return ts
+	}
+
+	ts := newServer("a/b", "a b", "c%2Fd")
+	for _, text := range []string{folder + "a%252Fb", folder + "a%2520b", folder + "a%2520%62/", folder + "c/d", "root://h.example:1094/d/a%20b"} {
+		ts.requireUnknown(text, "A", text)
+	}
+
+	// With more texts than escaped paths, the handlers look up only the texts that have one of these paths.
+	texts := []string{folder + "a/b", folder + "c/d", folder + "a b"}
+	require.Len(t, ts.sendURLs("dids", anyRSE, texts).Want(t, 200, "").Lines(t), 2)
+	require.Equal(t, map[string]any{"A": []any{texts[1] + " Unknown replica"}}, ts.sendURLs("bad", "", texts).Want(t, 201, "").Value(t))
+	require.Equal(t, []string{"A p:a b", "A p:a/b"}, ts.declared("BAD"))
+
+	for text, name := range map[string]string{
+		"https://h.example/d/a%252Fb": "a%2Fb",
+		folder + "a//%62/":            "a/b",
+		folder + "5%%20x":             "5% x",
+		folder + "c%252F%64":          "c%2Fd",
+		folder + "c%2Fd/":             "c%2Fd",
+	} {
+		ts = newServer("a/b", "a%2Fb", "5% x", "c%2Fd")
+		(&linkWorld{linkServer: ts}).check(text, "A p:"+name)
+	}
+
+	ts = newServer("a/b", "a%2Fb")
+	ts.requireUnknown(folder+"a%2Fb/", "A", folder+"a%2Fb/") // it fits both
+
+	// In other scopes, all these spellings are one path.
+	ts = newServer()
+	ts.create("/replicas", `{"rse": "A", "files": [{"scope": "s", "name": "f", "bytes": 5, "pfn": "`+folder+`x%20y"}]}`)
+	for _, path := range []string{"x y", "x%20y", "x%2520y"} {
+		(&linkWorld{linkServer: ts}).check(folder+path, "A s:f")
+	}
+}
+
+func TestAStaleSignedLinkNamesNoFileWithItsEscapes(t *testing.T) {
+	const link = "https://h.example:443/d/p/a%20b?X-Amz-Date=1&X-Amz-Signature=0"
+	for settings, pfn := range map[string]string{byName: "", `{"deterministic": false}`: "https://h.example:443/d/p/a%20b"} {
+		ts := newLinkServer(t)
+		ts.addRSE("A", settings, "https://h.example:443/d")
+		ts.register("A", "a%20b", pfn)
+		ts.requireUnknown(link, "A", link)
+	}
 }
 
 func TestTheStalePFNOfACacheNamesNoOrigin(t *testing.T) {

@@ -80,6 +80,9 @@ func (w *linkWorld) addRandomReplica(rse, algorithm, folder string) {
 		name = pickOne(w.random, "d/", "day 1/", "ab/cd/") + name
 		w.addReplica(rse, algorithm, folder, scope, name, name)
 	}
+	if twin := url.PathEscape(name); scope == "p" && twin != name && w.random.IntN(2) == 0 { // such as "d%2Fa" beside "d/a"
+		w.addReplica(rse, algorithm, folder, scope, twin, twin)
+	}
 }
 
 func (w *linkWorld) addReplica(rse, algorithm, folder, scope, name, path string) {

@@ -406,6 +406,7 @@ func (c *check) classifyPath(e *entry) (err error) {
 		c.summary.Foreign += int64(len(e.stored))
 	case e.isDark():
 		c.dark.add(e)
+		return nil // it is counted once it is known to be no folder
 	case e.listed != (measure{}) && e.before == available && e.after == available:
 		return c.compareMeasures(e)
 	}

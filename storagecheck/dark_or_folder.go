@@ -60,6 +60,8 @@ func (c *check) flushDarkBefore(path string) error {
 			c.summary.Listed -= int64(len(first.stored))
 			continue
 		}
+
+		c.countCompared(&entry{path: first.path, stored: first.stored}, depthName)
 		for _, own := range first.stored {
 			c.summary.Dark++
 			if _, err := fmt.Fprintln(c.Dark, pathLine(own)); err != nil {

@@ -38,6 +38,7 @@ func TestCheckCountsWhatItCompares(t *testing.T) {
 
 	for text, want := range map[string][3]int{
 		"a\nb\n":                                  {0, 0, 2},
+		"a\nb\ndir\ndir/dark\n":                   {0, 0, 3},
 		"a\t1200\nb\t3400\n":                      {0, 2, 0},
 		"<md5>  a\n<md5>  b\n":                    {2, 0, 0},
 		"<md5>  a\n<md5>  a\n<md5>  dark\n":       {1, 0, 1},
@@ -69,6 +70,7 @@ func TestCheckComparesAJSONManifest(t *testing.T) {
 
 	for _, a := range []string{
 		`{"path":"a","bytes":17}`, `{"path":"a","bytes":1200,"sha256":"<othersha>"}`, `{"PATH":"a","File Size":"1200","MD5":"<low>"}`,
+		`{"pfn":"https://cdn.example/old/a","path":"a","size":17}`, `{"path":"a","bytes":1200,"size":17}`,
 	} {
 		result := s.check(exitFindings, shortSums.Replace(a+"\n"+b))
 		assert.Equal(t, [3]int64{0, 0, 1}, result.findings(), a)
@@ -81,8 +83,13 @@ func TestCheckComparesEveryRowOfAPath(t *testing.T) {
 	const right = "a,1200,<md5>,\n"
 
 	for _, rows := range [][]string{
-		{right, "a,1200,<low>,\n"}, {right, "a,1200,<high>,\n"}, {right, "./a,1,<md5>,\n"}, {right, "a,,,<othersha>\n"},
-		{right, "a,1200,<low>,\n", "a,1200,<high>,\n"}, {right, right, "a,1200,<low>,\n"}, {"a,1,,\n", "a,2,,\n", "a,3,,\n"},
+		{right, "a,1200,<low>,\n"},
+		{right, "a,1200,<high>,\n"},
+		{right, "./a,1,<md5>,\n"},
+		{right, "a,,,<othersha>\n"},
+		{right, "a,1200,<low>,\n", "a,1200,<high>,\n"},
+		{right, right, "a,1200,<low>,\n"},
+		{"a,1,,\n", "a,2,,\n", "a,3,,\n"},
 	} {
 		for range 2 {
 			text := "path,size,md5,sha256\nb,3400,,\n" + strings.Join(rows, "")
@@ -111,6 +118,12 @@ func TestCheckWarnsOfSeveralHosts(t *testing.T) {
 			assert.NotContains(t, stderr, "warning", form)
 		}
 	}
+}
+
+func TestCheckWarnsOfSeveralHostsBesidePaths(t *testing.T) {
+	t.Parallel()
+	_, stderr := newComparedSite(t).checkAsText(0, "path,url,size\na,https://store.example/a,1200\nb,https://mirror.example/b,3400\n")
+	assert.Contains(t, stderr, "several hosts")
 }
 
 func TestCheckWarnsOfOtherEncodings(t *testing.T) {

@@ -58,6 +58,8 @@ func (tables objectTables) parseRow(text []byte, doubt func(text string)) (Row, 
 		for _, text := range t.doubts {
 			doubt(text)
 		}
+		t.doubts = nil // as for a header, once is enough
+
 		t.readMeasures(&row.Entry, l)
 		fields.addHashes(&row.Entry, doubt)
 	}
@@ -107,6 +109,8 @@ func (tables objectTables) tableOf(members []member) *table {
 	if len(places) == 0 {
 		return nil
 	}
+	t.preferTitle(places, "path")
+	t.preferTitle(t.sizes, "size")
 	t.assignColumns(meanings, places)
 
 	if len(tables) == maxShapes {
@@ -114,6 +118,14 @@ func (tables objectTables) tableOf(members []member) *table {
 	}
 	tables[string(shape)] = t
 	return t
+}
+
+// preferTitle moves the column with a title to the front. The keys path and size are also rclone's, and so always count.
+func (t *table) preferTitle(columns []int, title string) {
+	at := slices.IndexFunc(columns, func(column int) bool { return strings.EqualFold(t.titles[column], title) })
+	if at > 0 {
+		columns[0], columns[at] = columns[at], columns[0]
+	}
 }
 
 // isFromRclone reports whether an object has the two keys that rclone always writes, and no size or checksum

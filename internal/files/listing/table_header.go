@@ -19,9 +19,11 @@ type table struct {
 	hasKeys bool
 	// path is the column that the import would take for the place of a file, and fallback the next best.
 	path, fallback int
-	sizes          []int
-	checksums      []checksumColumn
-	times          []int
+	// url is the column with the title url. It shows the host, even if another column has the path.
+	url       int
+	sizes     []int
+	checksums []checksumColumn
+	times     []int
 	// hasUsualOrder is set if the listing could be read without its header, as path, size, time and checksum.
 	// A column whose title is unknown or missing then keeps the meaning of its position.
 	hasUsualOrder bool
@@ -119,6 +121,7 @@ func (t *table) assignColumns(meanings []Meaning, places []int) {
 	if len(places) > 1 {
 		t.fallback = places[1]
 	}
+	t.url = slices.IndexFunc(t.titles, func(title string) bool { return strings.EqualFold(title, TitleURL) })
 	t.sortOtherColumns(meanings)
 }
 

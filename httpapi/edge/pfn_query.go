@@ -9,7 +9,7 @@ var (
 	// signaturePrefixes begin the parameters that sign a URL of S3, Google Cloud Storage or Swift.
 	signaturePrefixes = []string{"X-Amz-", "X-Goog-", "temp_url_"}
 	// signatureNames are the other parameters that sign a URL.
-	signatureNames = strings.Fields("AWSAccessKeyId GoogleAccessId Signature Key-Pair-Id sig")
+	signatureNames = strings.Fields("AWSAccessKeyId GoogleAccessId OSSAccessKeyId Signature Key-Pair-Id sig")
 	// signatureTerms say how a signed URL may be used. Those in the second line are Azure's.
 	signatureTerms = strings.Fields(`Expires Policy x-id
 		sv ss srt sr sp st se sip spr si sdd ses skoid sktid skt ske sks skv saoid suoid scid rscc rscd rsce rscl rsct`)

@@ -54,7 +54,7 @@ func (req *Request) noteDroppedQueries(message proto.Message, result command.Res
 func queriedPFNs(message proto.Message) (queried []queriedPFN) {
 	var item uint32
 	visitNewFiles(message, func(element string, f *command.NewFile) {
-		if selectsContent(queryOf(f.GetPfn())) {
+		if f.GetPfn() != "" && selectsContent(queryOf(f.Pfn)) {
 			queried = append(queried, queriedPFN{item, element, f.Scope, f.Name, f.Pfn})
 		}
 		item++

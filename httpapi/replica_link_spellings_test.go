@@ -68,9 +68,7 @@ func (w *linkWorld) spellingsByReplica() map[string][]string {
 
 	located := map[string]map[string]bool{}
 	for pfn, replicas := range w.pfnOwners {
-		if !strings.HasPrefix(pfn, "root") { // its clients do not escape
-			located[locationOf(pfn)] = replicas
-		}
+		located[locationOf(pfn)] = replicas
 	}
 	for spelling, replicas := range owners {
 		decoded := percentEscape.ReplaceAllStringFunc(strings.TrimPrefix(spelling, viaNear), func(escape string) string {
@@ -204,9 +202,11 @@ func TestAPathIsDecodedAtMostOnce(t *testing.T) {
 	}
 
 	ts := newServer("a/b", "a b", "c%2Fd")
-	for _, text := range []string{folder + "a%252Fb", folder + "a%2520b", folder + "a%2520%62/", folder + "c/d", "root://h.example:1094/d/a%20b"} {
+	for _, text := range []string{folder + "a%252Fb", folder + "a%2520b", folder + "a%2520%62/", folder + "c/d"} {
 		ts.requireUnknown(text, "A", text)
 	}
+
+	(&linkWorld{linkServer: newServer("a b")}).check("root://h.example:1094/d/a%20b", "A p:a b") // some clients escape every PFN
 
 	// With more texts than escaped paths, the handlers look up only the texts that have one of these paths.
 	texts := []string{folder + "a/b", folder + "c/d", folder + "a b"}

@@ -110,7 +110,7 @@ func (c *strayCheck) strays(text string, matched did.FullName) (bool, error) {
 
 		for _, path := range pathsOf(element, text) {
 			mayBeLiteral := !isSigned(text) || strings.Contains(path, "?") // a name may end like a signature
-			fitsDecoded := decodedOnce(text, path) == names.LiteralPath(stored)
+			fitsDecoded := decodedOnce(path) == names.LiteralPath(stored)
 			switch {
 			case mayBeLiteral && names.LiteralPath(path) == names.LiteralPath(stored):
 				return false, nil
@@ -152,13 +152,11 @@ func pathsOf(element *rse.RSE, text string) []string {
 	return []string{path, whole}
 }
 
-// decodedOnce returns the path of a text as a web server reads it. XRootD decodes nothing.
-func decodedOnce(text, path string) string {
-	if !strings.HasPrefix(text, "root") {
-		path = anyEscape.ReplaceAllStringFunc(path, func(escape string) string { // a client may leave a lone % as it is
-			character, _ := url.PathUnescape(escape)
-			return character
-		})
-	}
+// decodedOnce returns a path as a web server reads it.
+func decodedOnce(path string) string {
+	path = anyEscape.ReplaceAllStringFunc(path, func(escape string) string { // a client may leave a lone % as it is
+		character, _ := url.PathUnescape(escape)
+		return character
+	})
 	return names.LiteralPath(path)
 }

@@ -5,6 +5,7 @@ package program
 import (
 	"os"
 	"regexp"
+	"strings"
 	"testing"
 	"time"
 
@@ -21,6 +22,12 @@ func TestAdviceForExpiredContentWorks(t *testing.T) {
 	expires, err := time.Parse(time.RFC1123+"\n", l.prints("trash list lab:f -o {{.expires_at}}"))
 	require.NoError(t, err)
 	time.Sleep(time.Until(expires))
+
+	// A host whose clock is behind sees the expiry only by this text.
+	require.Eventually(t, func() bool {
+		l.run("mover --once --named-folders")
+		return strings.HasPrefix(l.prints("trash list lab:f -o {{.error}}"), "not purged")
+	}, time.Minute, 200*time.Millisecond)
 
 	code, _, messages := l.run("trash restore --replace lab:f")
 	require.NotZero(t, code, messages)

@@ -26,6 +26,7 @@ var textMatches = map[string]struct {
 	"mover.isFromVerify":                         {1, "cli/program.TestFindingsOfVerifyAreRepaired"},
 	"cli/internal/localcopies.lacksQuota":        {1, "cli/program.TestHintsFollowRealErrors"},
 	"cli/internal/localcopies.foundEqualContent": {1, "cli/program.TestRestoreOntoEqualContentHoldsTheEntry"},
+	"cli/internal/trashcmd.mayBeDue":             {1, "cli/program.TestAdviceForExpiredContentWorks"},
 	"httpapi/edge.adviceFor":                     {4, "httpapi.TestAdviceFollowsTheRefusalsOfApply"},
 	"internal/catalogue/confine.showRuleError":   {1, "httpapi.TestTeamSeesEachCauseThatApplyStores"},
 	"internal/catalogue/confine.hasBareName":     {3, "httpapi.TestRefusalWithABareNameIsWithheld"},

@@ -47,6 +47,9 @@ func (v copiedView) Get(key []byte) ([]byte, bool, error) {
 func (r *copyingReader) freeze(t *testing.T, onGet func()) {
 	v, err := r.Reader.View()
 	require.NoError(t, err)
+
+	// The store in memory sorts its keys at the first scan, and only reads afterwards.
+	require.NoError(t, v.Scan([]byte{0}, nil, func(_, _ []byte) (bool, error) { return false, nil }))
 	v.Close()
 	r.copy, r.onGet = v, onGet
 }

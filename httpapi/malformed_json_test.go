@@ -21,6 +21,7 @@ func TestMalformedJSONNamesItsPosition(t *testing.T) {
 		`{} {}`:                      rucioText + "the error is at line 1, column 4 (byte 4)",
 		`{"files": [`:                rucioText + "the error is at the end, at line 1, column 11 (byte 11)",
 		"\ufeff{}":                   rucioText + "it begins with a byte order mark, so send UTF-8 without one",
+		"word":                       "cannot decode json parameter dictionary",
 		"":                           rucioText + "the body is empty, so send at least {}",
 		"\xff\xfe{\x00}\x00":         "the body is not valid UTF-8: it begins with a byte order mark, so send UTF-8 without one",
 		"\xfe\xff\x00{\x00}":         "the body is not valid UTF-8: it begins with a byte order mark, so send UTF-8 without one",

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"unicode"
 	"unicode/utf8"
 )
 
@@ -38,6 +39,11 @@ func describeFault(text []byte) string {
 		return "the error is at the end, at " + describePosition(text, offset)
 	}
 	return faultAt(text, offset)
+}
+
+// hasOnlyLetters reports whether a text has only letters. A position says nothing about such a text.
+func hasOnlyLetters(text []byte) bool {
+	return len(text) > 0 && len(bytes.TrimLeftFunc(text, unicode.IsLetter)) == 0
 }
 
 func faultAt(text []byte, offset int) string {

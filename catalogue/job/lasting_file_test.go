@@ -228,6 +228,26 @@ func TestLastCopyOfALastingFileIsExaminedOnce(t *testing.T) {
 	require.False(t, h.exists())
 }
 
+func TestRestoreOfALastCopyBringsTheMarkBack(t *testing.T) {
+	h := &history{store: newHistoryBase(t)}
+	h.issuer = "root"
+	h.finishCopies()
+	h.mustSetAvailability("f", did.Withdrawn)
+	h.obsolete("HERE", "f")
+	h.evict()
+	h.mustSetAvailability("f", "AVAILABLE")
+	h.end(txtest.UUID(1))
+
+	h.obsolete("THERE", "f")
+	h.evict()
+	require.False(t, h.exists())
+
+	entries := h.allEntries()
+	h.restore(entries[len(entries)-1].ID)
+	h.keep("f", &command.RuleOptions{RseExpression: "THERE"})
+	require.True(t, h.outlives())
+}
+
 // The histories have no rule with purge_replicas. Its end gives a file up only through a copy that is not a spare one.
 func TestTemporaryFileExpiresAsAtLevel18AfterASwap(t *testing.T) {
 	base, freed := newHistoryBase(t), 0

@@ -55,8 +55,14 @@ func MarkIfOriginal(v kv.View, d *did.DID, r *did.Replica) error {
 // GiveUp lets a lasting file expire. Call it before an account's own act makes the replica r deletable. It does nothing
 // for a stranger's replica, for a rule's spare copy, and during a withdrawal, whose command marks all replicas.
 func GiveUp(d *did.DID, r *did.Replica) {
-	if KeepsLastCopy(d) && r.Claimant == 0 && !isSpareCopy(d, r) {
-		d.Lasting = false
+	if !KeepsLastCopy(d) || r.Claimant != 0 || isSpareCopy(d, r) {
+		return
+	}
+	d.Lasting = false
+
+	// A restore undoes the act, and finds the protection only in the replica. An original shows it by its registrant.
+	if len(r.Locks) == 0 && r.Registrant == 0 {
+		r.Substitute = true
 	}
 }
 

@@ -379,6 +379,7 @@ func TestRollbackRefusesAFileWithoutACopy(t *testing.T) {
 	s := newRollbackScene(t)
 	s.putTwice("f")
 	s.prints("replica bad MAIN lab:f --reason unreadable")
+	s.outliveTrash()
 
 	var writes atomic.Int64
 	s.beforeWrite.Store(new(func(string) bool { return writes.Add(1) < 3 }))

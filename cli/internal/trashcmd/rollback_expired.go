@@ -3,6 +3,7 @@ package trashcmd
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -41,7 +42,9 @@ func checkEarlierContentStays(ctx context.Context, plan *removal.Plan, entries [
 	}
 
 	exposed := slices.IndexFunc(plan.Files, func(f client.Replicas) bool {
-		return !hasSafeEntry[removal.NameOf(&f)] && !plan.HasGoodCopy(ctx, &f)
+		// The rollback refuses a file without an available copy in any case, and gives the advice that works for it.
+		hasAvailableCopy := slices.Contains(slices.Collect(maps.Values(f.States)), "AVAILABLE")
+		return hasAvailableCopy && !hasSafeEntry[removal.NameOf(&f)] && !plan.HasGoodCopy(ctx, &f)
 	})
 	if exposed < 0 {
 		return nil

@@ -75,7 +75,8 @@ type Replica struct {
 	Original bool
 	// Substitute is set, since feature level 15, if the replica has taken the place of a bad permanent one, or was
 	// restored as a permanent one under the locks of rules. Since feature level 19, it is also set when an account gives
-	// up a lasting file through this replica. Every rule only borrows a substitute, unless it has a tombstone.
+	// up a lasting file through an unlocked replica without a Registrant. Every rule only borrows a substitute, unless it
+	// has a tombstone.
 	Substitute bool
 	// MadeByRule is set, since feature level 16, if a rule has created the replica. It is cleared if a rule finds that
 	// the replica has been kept since, for example by the removal of its tombstone.

@@ -244,6 +244,8 @@ func TestRestoreOfALastCopyBringsTheMarkBack(t *testing.T) {
 
 	entries := h.allEntries()
 	h.restore(entries[len(entries)-1].ID)
+	require.True(t, h.file("f").Lasting)
+
 	h.keep("f", &command.RuleOptions{RseExpression: "THERE"})
 	require.True(t, h.outlives())
 }

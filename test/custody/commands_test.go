@@ -86,7 +86,7 @@ func (r *run) verify(did string) string {
 		scrubbing := r.verifying
 		r.verifying = true
 		r.scan()
-		r.verifying = scrubbing
+		r.verifying, r.beforeScrub = scrubbing, nil
 	}
 	return output
 }

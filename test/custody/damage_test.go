@@ -130,7 +130,8 @@ func (r *run) overlook(rses ...*rse) { r.overlooked = append(r.overlooked, rses.
 // endAlibis drops the alibis that a mover may no longer rely on. No mover may be running.
 func (r *run) endAlibis() {
 	r.noteMarkers()
-	r.overlooked, r.verifying = nil, false
+	r.overlooked = nil
+	r.endScrub()
 	for _, f := range those(r.files, func(f *file) bool { return len(f.alibis) > 0 && f.data != "" }) {
 		r.writeOff(f)
 		states := r.states(f)

@@ -26,6 +26,11 @@ type record struct {
 	discarded map[string]bool
 	// verified has, by place, the content that was there during the last verify or scrub.
 	verified map[string]sighting
+	// beforeScrub is verified as it was when a scrub began. It counts until a verify, or until a scrub has run to its end,
+	// because a running or killed scrub may not have read a file.
+	beforeScrub map[string]sighting
+	// killed is set from the kill of a mover until no mover runs.
+	killed bool
 	// verifying is set during a verify, and from the start of a scrub until no mover runs.
 	verifying bool
 	// catalogued has the paths of originals that lie outside the disks.
@@ -121,12 +126,30 @@ func (c *record) isCatalogued(data string) bool {
 // wasVerifiedAndLost reports whether a lost copy on a keeping disk was verified since some time, and a running mover
 // cannot read its place.
 func (r *run) wasVerifiedAndLost(contents []string, since time.Time) bool {
-	for place, seen := range r.verified {
-		d := r.diskOf(mounted(place))
-		unreadable := d.away || d.dead || d.failing > 0 || slices.ContainsFunc(r.overlooked, func(e *rse) bool { return e.disk == d })
-		if d.keeps && unreadable && place == origin(place) && slices.Contains(contents, seen.data) && !seen.at.Before(since) {
-			return true
+	for _, sightings := range []map[string]sighting{r.verified, r.beforeScrub} {
+		for place, seen := range sightings {
+			d := r.diskOf(mounted(place))
+			unreadable := d.away || d.dead || d.failing > 0 || slices.ContainsFunc(r.overlooked, func(e *rse) bool { return e.disk == d })
+			if d.keeps && unreadable && place == origin(place) && slices.Contains(contents, seen.data) && !seen.at.Before(since) {
+				return true
+			}
 		}
 	}
 	return false
+}
+
+// beginScrub records that a mover may verify any file from now on.
+func (c *record) beginScrub() {
+	if !c.verifying {
+		c.beforeScrub = maps.Clone(c.verified)
+	}
+	c.verifying = true
+}
+
+// endScrub records that no mover runs.
+func (c *record) endScrub() {
+	if c.verifying && !c.killed {
+		c.beforeScrub = nil
+	}
+	c.verifying, c.killed = false, false
 }

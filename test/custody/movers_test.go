@@ -129,7 +129,9 @@ func (r *run) startMover(cfg mover.Config) {
 		p.name, cfg.Copy, cfg.Delete, cfg.Greedy, cfg.Scrub > 0, cfg.Quarantined > 0, cfg.Folders, cfg.Hosts, cfg.RSEExpression)
 	r.movers = append(r.movers, p)
 	r.moversMayRead()
-	r.verifying = r.verifying || cfg.Scrub > 0
+	if cfg.Scrub > 0 {
+		r.beginScrub()
+	}
 	go func() {
 		defer close(p.ended)
 		err := m.Run(ctx)
@@ -248,6 +250,7 @@ func (r *run) killMover() {
 	if p := pick(r, r.movers...); p != nil {
 		r.note("%s is killed", p.name)
 		r.count("mover: killed", 1)
+		r.killed = true
 		p.dead.Store(true)
 		p.cancel()
 	}

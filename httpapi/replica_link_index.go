@@ -36,11 +36,13 @@ func sharedLinkIndex(v kv.View) (*linkIndex, error) {
 }
 
 func indexAllRSEs(v kv.View) (*linkIndex, error) {
+	elements, err := kv.Collect(rse.AllShared(v))
+	if err != nil {
+		return nil, err
+	}
+
 	index := newLinkIndex()
-	for element, err := range rse.AllShared(v) {
-		if err != nil {
-			return nil, err
-		}
+	for _, element := range elements {
 		index.addRSE(element, !element.Staging)
 	}
 	return index, nil

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -81,12 +82,23 @@ func (c *routeCrowd) crowdRoute(ctx context.Context, o *requests.Operation) erro
 		return fmt.Errorf("%s fails even alone, with %s; give the route better values in routes_requests.go", all[0].target, alone)
 	}
 
+	if isRead(o) {
+		if err := c.clearReferenceCache(ctx); err != nil {
+			return err
+		}
+	}
+
 	accepts := func(got routeResponse) bool {
 		// Nothing limits the work of an administrator's writes, so they can exceed --write-timeout.
 		hasTimedOut := asRoot && !isRead(o) && got.status == http.StatusGatewayTimeout
 		return isOutcome(got) || got.isRefusal || hasTimedOut
 	}
 	return c.sendAtOnce(ctx, len(c.clients), func(n int) routeRequest { return all[n%len(all)] }, accepts)
+}
+
+// clearReferenceCache changes an RSE, so that the crowd finds no index that an earlier request has built.
+func (c *routeCrowd) clearReferenceCache(ctx context.Context) error {
+	return c.root.post(ctx, 0, "/rses/"+spareRSE+"/attr/load", object{"value": strconv.FormatInt(time.Now().UnixNano(), 10)})
 }
 
 func hasStatus(status int) func(routeResponse) bool {

@@ -136,12 +136,19 @@ func Folders(v kv.View) ([]string, error) {
 	return slices.Compact(folders), err
 }
 
+// loadRoots returns the top folders of all RSEs by their server. The result is shared, and must not be modified.
 func loadRoots(v kv.View) (map[string][]root, error) {
+	return kv.Cached(kv.CacheOf(v), kv.CacheStorageRoots, struct{}{}, func() (map[string][]root, error) { return indexRoots(v) })
+}
+
+func indexRoots(v kv.View) (map[string][]root, error) {
+	elements, err := kv.Collect(rse.AllShared(v))
+	if err != nil {
+		return nil, err
+	}
+
 	roots := map[string][]root{}
-	for r, err := range rse.AllShared(v) {
-		if err != nil {
-			return nil, err
-		}
+	for _, r := range elements {
 		for i := range r.Protocols {
 			p := locationOf(r.Protocols[i].PFN(""))
 			roots[p.server] = append(roots[p.server], root{r, p.path})

@@ -16,12 +16,12 @@ import (
 // sendFiles sends every file with its replicas and datasets, as package importer reads them. If onlyScopes is not
 // nil, it sends only the files of those scopes.
 func sendFiles(v state.View, st *edge.Stream, onlyScopes []string) error {
-	lines := &fileLines{rses: dumpRSEs{}, pathScopes: map[string]bool{}}
+	lines := &fileLines{rses: map[uint32]*fileRSE{}, pathScopes: map[string]bool{}}
 	for r, err := range rse.All(v) { // shared RSEs would stay in the own cache of each confined account
 		if err != nil {
 			return err
 		}
-		lines.rses.add(r)
+		lines.rses[r.ID] = newFileRSE(r)
 	}
 
 	for scope, err := range account.AllScopes(v) {
@@ -47,9 +47,23 @@ func sendFiles(v state.View, st *edge.Stream, onlyScopes []string) error {
 	return nil
 }
 
+// fileRSE is all that a file dump keeps of an RSE, because each running dump keeps it for all RSEs.
+type fileRSE struct {
+	name string
+	// pfns is nil at a deterministic RSE, and at one without a protocol.
+	pfns *rse.PFNBuilder
+}
+
+func newFileRSE(r *rse.RSE) *fileRSE {
+	if r.Deterministic {
+		return &fileRSE{name: r.Name}
+	}
+	return &fileRSE{name: r.Name, pfns: pfnBuilderOf(r)}
+}
+
 // fileLines encodes the lines of a file dump. It avoids encoding/json, because a dump has millions of lines.
 type fileLines struct {
-	rses  dumpRSEs
+	rses  map[uint32]*fileRSE
 	texts kv.TextArena
 	// pathScopes is the set of scopes that accept any file path as a DID name.
 	pathScopes map[string]bool
@@ -95,9 +109,9 @@ func (l *fileLines) appendName(b []byte, name did.FullName) []byte {
 // RSE, because elsewhere an import of the dump can compute the path.
 func (l *fileLines) appendReplica(b []byte, r *did.Replica) []byte {
 	at := l.rses[r.RSE]
-	b = rucio.AppendJSONString(append(b, `{"rse":`...), at.Name)
+	b = rucio.AppendJSONString(append(b, `{"rse":`...), at.name)
 	b = rucio.AppendJSONString(append(b, `,"state":`...), r.State.String())
-	if !at.Deterministic && at.pfns != nil {
+	if at.pfns != nil {
 		b = rucio.AppendJSONString(append(b, `,"pfn":`...), at.pfns.PFN(&l.texts, r.Path))
 	}
 	return append(b, '}')

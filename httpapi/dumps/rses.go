@@ -25,19 +25,20 @@ func findDumpRSEs(v kv.View, expression string) (dumpRSEs, error) {
 	all, err := catalogue.RsesOf(v, expression)
 	found := make(dumpRSEs, len(all))
 	for _, r := range all {
-		found.add(r)
+		found[r.ID] = &dumpRSE{RSE: r, algorithm: r.PathAlgorithm(), pfns: pfnBuilderOf(r)}
 	}
 	return found, err
 }
 
-func (e dumpRSEs) add(r *rse.RSE) {
-	one := &dumpRSE{RSE: r, algorithm: r.PathAlgorithm()}
+// pfnBuilderOf returns the builder of the PFNs that a dump shows for an RSE, or nil if the RSE has no protocol.
+func pfnBuilderOf(r *rse.RSE) *rse.PFNBuilder {
 	if writing := r.ProtocolsFor(rse.OperationWrite, rse.DomainAll); len(writing) > 0 {
-		one.pfns = new(writing[0].PFNBuilder())
-	} else if len(r.Protocols) > 0 {
-		one.pfns = new(r.Protocols[0].PFNBuilder())
+		return new(writing[0].PFNBuilder())
 	}
-	e[r.ID] = one
+	if len(r.Protocols) > 0 {
+		return new(r.Protocols[0].PFNBuilder())
+	}
+	return nil
 }
 
 // pathOf returns a replica's path below the prefix of the RSE's protocols, without a leading slash. The caller

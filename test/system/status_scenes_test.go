@@ -270,7 +270,9 @@ func stageNearlyFullDisk(t *testing.T) {
 
 	free := c.nodes[1].leaveFree(4)
 	o.awaitCause(time.Minute, `\nalarm disk_low: the disk of n2 is nearly full`)
-	require.Less(t, o.members()["n2"]["disk_free_bytes"], float64(16<<20), "4 MiB and the node's reserve")
+	require.EventuallyWithT(t, func(t *assert.CollectT) { // the vitals are measured once per second, and may follow the alarm
+		assert.Less(t, o.members()["n2"]["disk_free_bytes"], float64(16<<20), "4 MiB and the node's reserve")
+	}, patience, time.Second)
 
 	free()
 	o.awaitAllClear()

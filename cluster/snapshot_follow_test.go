@@ -8,11 +8,11 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/cluster/raftlog"
 	"github.com/dapple-catalogue/dapple/internal/process/halt"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/transport"
 )
 
@@ -199,17 +199,23 @@ func TestSnapshotOfEntriesThatTheLogHas(t *testing.T) {
 }
 
 // A candidate that remembered the sender of a snapshot as its leader would refuse all votes when that one is gone.
-func TestSnapshotMakesAFollowerOfACandidate(t *testing.T) {
-	testrun.Slow(t)
+// The node's state does not show this: it may stand for election again just before it installs the snapshot, and then
+// forgets the leader only when it is asked for a vote.
+func TestCandidateVotesAfterASnapshot(t *testing.T) {
 	t.Parallel()
-	// This leader sends no heartbeats. On a busy machine, a short timeout could make the node a candidate again before the snapshot arrives.
-	l := newLed(t, func(cfg *Config) { cfg.Heartbeat, cfg.Election = 3*time.Second, 3*time.Second })
-	const term = 50
+	l := newLed(t)
+	const index, term = 1000, 50
 	require.True(t, l.append(l.last, l.term, 1, term))
-	r := l.core.Raft()
-	eventually(t, func() bool { return r.State() == raft.Candidate }, "it does not stand for election")
-	l.install(1000, term)
-	eventually(t, func() bool { _, leader := r.LeaderWithID(); return leader == "" }, "it never misses its leader")
+	eventually(t, func() bool { return l.core.Raft().State() == raft.Candidate }, "it does not stand for election")
+	l.install(index, term)
+
+	rival := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte("c"), Addr: []byte("127.0.0.1:1")}
+	request := &raft.RequestPreVoteRequest{RPCHeader: rival, Term: term + 1, LastLogIndex: index, LastLogTerm: term}
+	eventually(t, func() bool {
+		var response raft.RequestPreVoteResponse
+		assert.NoError(t, l.trans.RequestPreVote("", l.address, request, &response))
+		return response.Granted
+	}, "it never misses its leader")
 }
 
 // Raft would believe that the entries are still there, and refuse all that follow.

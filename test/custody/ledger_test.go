@@ -1,6 +1,7 @@
 package custody
 
 import (
+	"errors"
 	"io/fs"
 	"maps"
 	"os"
@@ -179,7 +180,21 @@ func (l *ledger) holders(data string) (places []string) {
 }
 
 // readDisks returns the content of each file by its place, also on the disks that are not mounted.
+//
+// A command's process may rename a file during a walk, which can then miss it at both places. So a change counts only once
+// two walks in a row agree.
 func (r *run) readDisks() map[string]string {
+	previous := r.onDisks
+	for {
+		found := r.walkDisks()
+		if maps.Equal(found, previous) {
+			return found
+		}
+		previous = found
+	}
+}
+
+func (r *run) walkDisks() map[string]string {
 	found := map[string]string{}
 	clear(r.spellings)
 	r.dropCache()
@@ -187,10 +202,17 @@ func (r *run) readDisks() map[string]string {
 		if r.binds[name] {
 			return fs.SkipDir
 		}
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil
+		}
 		if err != nil || !entry.Type().IsRegular() {
 			return err
 		}
+
 		data, err := os.ReadFile(name)
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil
+		}
 		found[r.noteSpelling(strings.TrimPrefix(name, r.base+"/"))] = string(data)
 		return err
 	}))

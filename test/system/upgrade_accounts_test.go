@@ -147,9 +147,13 @@ func (c *mixedCluster) replace(p *process, program string) {
 
 // sendSnapshot keeps a follower down until the leader's log no longer has the entries that the follower lacks.
 func (c *mixedCluster) sendSnapshot(leader, follower *process) {
+	// The leader keeps one request of up to 16 entries until the follower returns, even if it cuts them from its log.
+	// The follower may also have a few entries that were not committed yet.
+	const beyondCommit = 50
+
 	c.lead(c.root, leader)
 	follower.kill()
-	last := leader.metric("dapple_raft_commit_index")
+	last := leader.metric("dapple_raft_commit_index") + beyondCommit
 	for slices.ContainsFunc(c.others(follower), func(p *process) bool { return p.metric("dapple_raft_first_index") <= last+1 }) {
 		registerSingly(c.t, c.root.at(leader), "filler", "A_SCRATCHDISK", c.fillers, 100, 1)
 		c.fillers += 100

@@ -138,6 +138,7 @@ nav:
           - Last copies by content: adr/0012-last-copies-by-content.md
   - Releases:
       - Changelog: changelog.md
+      - 0.12.0: releases/0.12.0.md
       - 0.11.0: releases/0.11.0.md
       - 0.10.0: releases/0.10.0.md
       - 0.9.0: releases/0.9.0.md

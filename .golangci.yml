@@ -73,9 +73,9 @@ linters:
       # The speed of compactions is not part of the state either.
       - {path: fsm/disk/compaction_throttle\.go, linters: [forbidigo]}
       # Searches use this package to read times. Only a message of the commands has the clock.
-      - {path: internal/text/units/duration\.go, linters: [forbidigo]}
+      - {path: internal/units/duration\.go, linters: [forbidigo]}
       # Only the state machine must be without clock and chance. test/house checks that this pattern has all that it imports.
-      - path-except: ^(catalogue|fsm|command|internal/catalogue|internal/process/halt|internal/text/shell|internal/text/units)/
+      - path-except: ^(catalogue|fsm|command|internal/(halt|shell|units))/
         linters: [forbidigo]
       - path: _test\.go
         linters: [forbidigo, cyclop, errcheck, unparam]

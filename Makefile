@@ -17,11 +17,11 @@ demo: build ## build bin/dapple, and run a cluster of three nodes with example d
 PER_PROCESSOR = 2
 GO_TEST = . scripts/go-env && GOGC=$${GOGC:-400} go test -p $$(($(PER_PROCESSOR) * $$(nproc 2>/dev/null || echo 2))) -timeout 30m
 SHORT = $(if $(DAPPLE_LONG),,-short)
-UNIT_PACKAGES = $$(go list ./... | grep -v /dapple/test/) ./test/conformance ./test/house
+UNIT_PACKAGES = $$(go list ./... | grep -v /dapple/test/) ./test/kit/... ./test/conformance ./test/house
 # The other packages below test are slow or need other programs. Linking each takes seconds, so a short run leaves them out.
 SHORT_PACKAGES = $(UNIT_PACKAGES) ./test/goclient ./test/reference ./test/system
 PACKAGES = $(if $(SHORT),$(SHORT_PACKAGES),./...)
-OTHER_PACKAGES = $$(go list ./test/... | grep -vE '/test/(conformance|house)$$')
+OTHER_PACKAGES = $$(go list ./test/... | grep -vE '/test/(kit/.*|conformance|house)$$')
 
 test: ## run the short tests, with a real cluster that loses its leader (TEST has more flags; DAPPLE_LONG=1 runs all at full size)
 	$(GO_TEST) $(SHORT) $(TEST) $(PACKAGES)

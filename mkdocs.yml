@@ -107,9 +107,9 @@ nav:
           - command: design/command.md
           - node: design/node.md
           - Releases: design/test-compat.md
-          - mover: design/mover.md
-          - migration: design/migration.md
-          - storagecheck: design/storagecheck.md
+          - mover: design/tools-mover.md
+          - migration: design/tools-migration.md
+          - storagecheck: design/tools-storagecheck.md
           - cluster: design/cluster.md
           - cluster/core: design/cluster-core.md
           - cluster/join: design/cluster-join.md
@@ -120,7 +120,7 @@ nav:
           - cluster/watch: design/cluster-watch.md
           - cluster/raftlog: design/cluster-raftlog.md
           - cluster/replication: design/cluster-replication.md
-          - cluster/internal/clock: design/cluster-internal-clock.md
+          - cluster/clock: design/cluster-clock.md
           - cluster/recovery: design/cluster-recovery.md
       - Decision records:
           - Index: adr/README.md

@@ -2,7 +2,6 @@ package catalogue
 
 import (
 	"github.com/dapple-catalogue/dapple/catalogue/did"
-	"github.com/dapple-catalogue/dapple/catalogue/internal/graph"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
 )
@@ -19,8 +18,8 @@ func (c *didChanges) checkCycles() error {
 	// Give the cycle search enough extra budget to scan the parent and the child of each new attachment once, so
 	// that the number of attachments alone cannot exhaust it.
 	work.Left += 2 * did.ScanWork * len(c.written)
-	above := graph.NewCycleSearch(c.storedParents, up, work)
-	below := graph.NewCycleSearch(c.storedChildren, down, work)
+	above := did.NewCycleSearch(c.storedParents, up, work)
+	below := did.NewCycleSearch(c.storedChildren, down, work)
 	defer func() { kv.CountObjects(c.v, above.Visited+below.Visited) }()
 	told := true
 	for _, e := range edges {

@@ -3,9 +3,8 @@ package catalogue
 import (
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
+	"github.com/dapple-catalogue/dapple/catalogue/custody"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
-	"github.com/dapple-catalogue/dapple/catalogue/internal/custody"
-	"github.com/dapple-catalogue/dapple/catalogue/internal/graph"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/command"
@@ -301,7 +300,7 @@ func (c *didChanges) inArchive(e edge) (bool, error) {
 }
 
 func (c *didChanges) findAncestors(ref kv.Ref) (map[kv.Ref]bool, error) {
-	return graph.Above(ref, c.newParents(), c.storedParents)
+	return did.Above(ref, c.newParents(), c.storedParents)
 }
 
 func (c *didChanges) newParents() parentMap {
@@ -323,7 +322,7 @@ func (c *didChanges) archivesAbove(ref kv.Ref) (map[kv.Ref]bool, error) {
 	if c.holders == nil {
 		c.holders = newParentMap(c.archive, c.packed)
 	}
-	return graph.Above(ref, c.holders, func(file kv.Ref, visit func(kv.Ref) (bool, error)) error {
+	return did.Above(ref, c.holders, func(file kv.Ref, visit func(kv.Ref) (bool, error)) error {
 		return did.ScanArchiveRefs(c.v, file, visit)
 	})
 }

@@ -5,15 +5,15 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
+	"github.com/dapple-catalogue/dapple/catalogue/custody"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
-	"github.com/dapple-catalogue/dapple/catalogue/internal/custody"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/catalogue/rseattr"
 	"github.com/dapple-catalogue/dapple/catalogue/transfer"
+	"github.com/dapple-catalogue/dapple/catalogue/trash"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/catalogue/attrname"
-	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
 )
 
 // When a file gets new content, its other copies are outdated. Each becomes a trash entry whose file stays at its path,
@@ -69,7 +69,7 @@ func (c *planCheck) planOutdatedCopies(p *plannedFile, f *command.NewFile, path 
 
 // trashObstacle says why an outdated copy at an RSE cannot go to the trash, or returns "".
 func trashObstacle(element *rse.RSE) string {
-	switch inPlace, _ := element.Attribute(attrname.InPlace); {
+	switch inPlace, _ := element.Attribute(rseattr.InPlace); {
 	case inPlace == "true":
 		return "is a catalogued folder"
 	case !element.AvailableDelete:

@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/testdns"
+	"github.com/dapple-catalogue/dapple/test/kit/testdns"
 )
 
 const service = "_dapple._tcp.test"

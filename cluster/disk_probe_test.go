@@ -13,7 +13,6 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cluster/members"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/security/login"
 )
 
 // readers has the claims of a write, by the first step in which the write reads the leader's state.
@@ -25,7 +24,7 @@ const silenceAndElection = 8 * time.Second
 
 // writeAs sends one write, and returns how long it took.
 func (s *stalling) writeAs(claims, name string, limit time.Duration) (time.Duration, error) {
-	ctx, cancel := context.WithTimeout(login.With(context.Background(), claims), limit)
+	ctx, cancel := context.WithTimeout(command.WithLogin(context.Background(), claims), limit)
 	defer cancel()
 
 	began := time.Now()

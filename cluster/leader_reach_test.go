@@ -16,9 +16,9 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/members"
 	"github.com/dapple-catalogue/dapple/cluster/voters"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testfirewall"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testlog"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
+	"github.com/dapple-catalogue/dapple/test/kit/testfirewall"
+	"github.com/dapple-catalogue/dapple/test/kit/testlog"
+	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
 
 // walled is a fleet behind a firewall, with the log of each node. Its timeouts are long, so that a busy machine

@@ -13,9 +13,9 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/core"
 	"github.com/dapple-catalogue/dapple/cluster/watch"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/security/authority"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testdns"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
+	"github.com/dapple-catalogue/dapple/internal/certfiles"
+	"github.com/dapple-catalogue/dapple/test/kit/testdns"
+	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 	"github.com/dapple-catalogue/dapple/transport"
 )
 
@@ -29,7 +29,7 @@ func (m *moving) rotate(names ...string) {
 		if m.certs != "" {
 			host, _, err := net.SplitHostPort(m.addrs[name])
 			require.NoError(m.t, err)
-			_, _, err = authority.Issue(m.certs, name, []string{host}, time.Hour)
+			_, _, err = certfiles.IssueCertificate(m.certs, name, []string{host}, time.Hour)
 			require.NoError(m.t, err)
 		}
 	}

@@ -16,8 +16,8 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/join"
 	"github.com/dapple-catalogue/dapple/cluster/members"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/security/authority"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
+	"github.com/dapple-catalogue/dapple/internal/certfiles"
+	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 	"github.com/dapple-catalogue/dapple/transport"
 )
 
@@ -37,7 +37,7 @@ func newMoving(t *testing.T, security string, names ...string) *moving {
 		m.fleet = newKeyed(t, names...).fleet
 	case "certificates":
 		m.certs = t.TempDir()
-		require.NoError(t, authority.Create(m.certs, time.Hour))
+		require.NoError(t, certfiles.CreateAuthority(m.certs, time.Hour))
 		m.tweak = func(c *Config) { c.TLS = m.files(c.NodeID) }
 	}
 	for _, name := range names {
@@ -48,7 +48,7 @@ func newMoving(t *testing.T, security string, names ...string) *moving {
 
 func (m *moving) files(name string) *transport.TLSFiles {
 	return &transport.TLSFiles{
-		Cert: filepath.Join(m.certs, name+".pem"), Key: filepath.Join(m.certs, name+"-key.pem"), CA: filepath.Join(m.certs, authority.CertFile),
+		Cert: filepath.Join(m.certs, name+".pem"), Key: filepath.Join(m.certs, name+"-key.pem"), CA: filepath.Join(m.certs, certfiles.AuthorityCertFile),
 	}
 }
 
@@ -63,7 +63,7 @@ func (m *moving) move(name string) {
 	m.addrs[name] = net.JoinHostPort(host, port)
 	m.net.Name(m.addrs[name], name)
 	if m.certs != "" {
-		_, _, err = authority.Issue(m.certs, name, []string{host}, time.Hour)
+		_, _, err = certfiles.IssueCertificate(m.certs, name, []string{host}, time.Hour)
 		require.NoError(m.t, err)
 	}
 }
@@ -192,7 +192,7 @@ func TestMovedMemberWithoutItsName(t *testing.T) {
 			require.NoError(t, err)
 			key, err := os.ReadFile(m.files(gone).Key)
 			require.NoError(t, err)
-			_, _, err = authority.Issue(m.certs, "web", []string{host}, time.Hour)
+			_, _, err = certfiles.IssueCertificate(m.certs, "web", []string{host}, time.Hour)
 			require.NoError(t, err)
 			require.NoError(t, os.Rename(m.files("web").Cert, m.files(gone).Cert))
 			require.NoError(t, os.Rename(m.files("web").Key, m.files(gone).Key))

@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/cluster/core"
-	"github.com/dapple-catalogue/dapple/cluster/internal/vitals"
+	"github.com/dapple-catalogue/dapple/cluster/vitals"
 	"github.com/dapple-catalogue/dapple/cluster/watch"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/process/timing"
+	"github.com/dapple-catalogue/dapple/internal/timing"
 )
 
 // vitalsInterval is the interval at which a node measures itself.

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/testlog"
+	"github.com/dapple-catalogue/dapple/test/kit/testlog"
 )
 
 // A node repeats the notice of its start while a member is away. If it fails meanwhile, it gives

@@ -11,8 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/cluster/alarm"
-	"github.com/dapple-catalogue/dapple/internal/process/halt"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
+	"github.com/dapple-catalogue/dapple/internal/halt"
+	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
 
 // fullDisk makes appends to a log fail with an error from the test, after a delay.

@@ -12,8 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/cluster/alarm"
-	"github.com/dapple-catalogue/dapple/internal/security/authority"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
+	"github.com/dapple-catalogue/dapple/internal/certfiles"
+	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 	"github.com/dapple-catalogue/dapple/transport"
 )
 
@@ -74,10 +74,10 @@ func TestMessagesNameTheClusterKey(t *testing.T) {
 func TestMessagesNameAnExpiredCertificate(t *testing.T) {
 	t.Parallel()
 	f, dir := newFleet(t, "a", "b"), t.TempDir()
-	require.NoError(t, authority.Create(dir, time.Hour))
+	require.NoError(t, certfiles.CreateAuthority(dir, time.Hour))
 	lifetime := time.Hour
 	f.tweak = func(cfg *Config) {
-		cert, key, err := authority.Issue(dir, cfg.NodeID, []string{"127.0.0.1"}, lifetime)
+		cert, key, err := certfiles.IssueCertificate(dir, cfg.NodeID, []string{"127.0.0.1"}, lifetime)
 		require.NoError(t, err)
 		cfg.TLS = &transport.TLSFiles{Cert: cert, Key: key, CA: filepath.Join(dir, "ca.pem")}
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/alarm"
 	"github.com/dapple-catalogue/dapple/cluster/core"
 	"github.com/dapple-catalogue/dapple/cluster/health"
-	"github.com/dapple-catalogue/dapple/cluster/internal/vitals"
+	"github.com/dapple-catalogue/dapple/cluster/vitals"
 	"github.com/dapple-catalogue/dapple/cluster/voters"
 	"github.com/dapple-catalogue/dapple/command"
 )

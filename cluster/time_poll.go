@@ -6,8 +6,8 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/dapple-catalogue/dapple/cluster/clock"
 	"github.com/dapple-catalogue/dapple/cluster/core"
-	"github.com/dapple-catalogue/dapple/cluster/internal/clock"
 	"github.com/dapple-catalogue/dapple/command"
 )
 

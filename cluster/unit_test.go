@@ -12,7 +12,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/cluster/logging"
+	"github.com/dapple-catalogue/dapple/cluster/core"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
@@ -21,7 +21,7 @@ func asTheyAre(level slog.Level, _ string, _ []any) slog.Level { return level }
 
 func TestRaftLogger(t *testing.T) {
 	var out bytes.Buffer
-	l := logging.NewRaftLogger(slog.New(slog.NewTextHandler(&out, &slog.HandlerOptions{Level: slog.LevelInfo})), asTheyAre).Named("net").With("peer", "b")
+	l := core.NewRaftLogger(slog.New(slog.NewTextHandler(&out, &slog.HandlerOptions{Level: slog.LevelInfo})), asTheyAre).Named("net").With("peer", "b")
 	l.Debug("hidden")
 	l.Warn("shown", "error", errors.New("broken"), "servers", hclog.Fmt("%+v", []int{1}))
 	require.NotContains(t, out.String(), "hidden")

@@ -8,8 +8,6 @@ import (
 	"sync"
 
 	"github.com/klauspost/compress/zstd"
-
-	"github.com/dapple-catalogue/dapple/internal/catalogue/buffers"
 )
 
 // SessionID names a session: 16 random bytes that a node chooses at each start. The zero value is no session, so the command is
@@ -75,7 +73,7 @@ func EncodeEntry(e Entry) ([]byte, error) {
 }
 
 // These pools have the buffers of large entries, without and with compression.
-var plainEntries, packedEntries buffers.Pool
+var plainEntries, packedEntries BufferPool
 
 func appendEntry(b []byte, e Entry) []byte {
 	b = binary.AppendVarint(append(b, entryVersion, 0), e.Time)

@@ -2,8 +2,8 @@ package fsm
 
 import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/share"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/catalogue/share"
 )
 
 // From feature level 9 on, these limits apply to every command, in addition to those of its handler. They are

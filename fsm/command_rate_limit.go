@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/share"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/catalogue/share"
 )
 
 // chargeInMemory counts the command that has just run against the limits of its account, from feature level 12 on.

@@ -12,7 +12,6 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/fsm/suspect"
 )
 
 // typeDeadly is a command that kills the process once the machine has noticed that it takes long,
@@ -26,7 +25,7 @@ func deadly(m *Machine, _ kv.Stamp, _ *command.TermStart) ([]byte, error) {
 		return nil, nil
 	}
 	for {
-		if _, err := os.Stat(filepath.Join(m.cfg.Dir, suspect.FileName)); err == nil {
+		if _, err := os.Stat(filepath.Join(m.cfg.Dir, suspectFileName)); err == nil {
 			self, err := os.FindProcess(os.Getpid())
 			return nil, errors.Join(err, self.Kill(), errors.New("still alive"))
 		}
@@ -73,5 +72,5 @@ func TestDeathWhileApplying(t *testing.T) {
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "mercy"), nil, 0o600))
 	m = deadlyMachine(t, dir)
 	apply(t, m, entry(t, 1, script(t, "put x 1")), entry(t, 2, fatal))
-	require.NoFileExists(t, filepath.Join(dir, "state", suspect.FileName), "one death proves nothing")
+	require.NoFileExists(t, filepath.Join(dir, "state", suspectFileName), "one death proves nothing")
 }

@@ -9,8 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/fsm/suspect"
-	"github.com/dapple-catalogue/dapple/internal/text/shell"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 // Apply implements raft.FSM. Raft itself uses ApplyBatch; RecoverCluster calls this.
@@ -148,11 +147,11 @@ func (m *Machine) checkSuspectEntry(index uint64, deaths int, commands []command
 	}
 	what := fmt.Sprintf("its largest command is %s of %d bytes, issuer %q", largest.Type, len(largest.Payload), largest.Issuer)
 	wayOut := fmt.Sprintf("dapple skip-entry --data-dir %s --index %d", shell.Quote(filepath.Dir(m.cfg.Dir)), index)
-	if deaths < suspect.Proof {
+	if deaths < suspectProof {
 		m.cfg.Logger.Warn("the last run ended while it applied this entry; trying it once more", "index", index, "entry", what)
 		return nil
 	}
 	return fmt.Errorf("%w; %s. Give the node more memory, and remove %s to try again. "+
 		"If all nodes still stop here, skip the entry on each, which discards its writes even if they were acknowledged: %s",
-		errDeadly, what, filepath.Join(m.cfg.Dir, suspect.FileName), wayOut)
+		errDeadly, what, filepath.Join(m.cfg.Dir, suspectFileName), wayOut)
 }

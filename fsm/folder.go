@@ -14,7 +14,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/dapple-catalogue/dapple/fsm/disk"
-	"github.com/dapple-catalogue/dapple/internal/process/halt"
+	"github.com/dapple-catalogue/dapple/internal/halt"
 )
 
 // The state folder holds numbered folders of stores (Pebble databases) and checkpoints, a lock, and

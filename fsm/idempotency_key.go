@@ -10,7 +10,6 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/fsm/internal/payloads"
 )
 
 // errCarried is the error for a command.Once, the wrapper that adds an idempotency key, if the wrapped command
@@ -96,7 +95,7 @@ func (m *Machine) storeResult(accountName string, carried *command.Once, result 
 // unmarshalPayload decodes a payload. It returns an error for a field that this program does not know, because
 // ignoring the field could make the nodes' states differ.
 func unmarshalPayload(payload []byte, into proto.Message) error {
-	if err := payloads.Unmarshal(payload, into); err != nil {
+	if err := command.UnmarshalPayload(payload, into); err != nil {
 		return errors.Join(errPayload, err)
 	}
 	if len(into.ProtoReflect().GetUnknown()) > 0 {

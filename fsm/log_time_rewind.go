@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/dapple-catalogue/dapple/internal/catalogue/rewind"
+	"github.com/dapple-catalogue/dapple/catalogue/rewind"
 )
 
 // Rewind sets the log time, the state machine's clock, back to the given time in microseconds, without writing a

@@ -9,7 +9,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/dapple-catalogue/dapple/fsm/disk"
-	"github.com/dapple-catalogue/dapple/internal/process/halt"
+	"github.com/dapple-catalogue/dapple/internal/halt"
 )
 
 // failure records the first fatal error of the state machine, and wakes all goroutines that wait for that machine.

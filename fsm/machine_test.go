@@ -18,7 +18,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/testkit/valuesize"
+	"github.com/dapple-catalogue/dapple/test/kit/valuesize"
 )
 
 // Pebble leaves a goroutine of its scheduler behind where opening a store fails, as tests with

@@ -6,8 +6,8 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
-	"github.com/dapple-catalogue/dapple/internal/catalogue/buffers"
-	"github.com/dapple-catalogue/dapple/internal/catalogue/share"
+	"github.com/dapple-catalogue/dapple/catalogue/share"
+	"github.com/dapple-catalogue/dapple/command"
 
 	"github.com/cockroachdb/pebble/v2"
 )
@@ -270,7 +270,7 @@ type arena struct {
 
 const arenaChunk = 1 << 20
 
-var arenaChunks buffers.Pool
+var arenaChunks command.BufferPool
 
 func (a *arena) copy(b []byte) []byte {
 	if len(b) > cap(a.chunk)-len(a.chunk) {

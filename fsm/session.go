@@ -9,7 +9,6 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/catalogue/longvalue"
 )
 
 // maxClosed is the number of closed session ids that are remembered per node name. A delayed RegisterSession
@@ -52,7 +51,7 @@ func loadSessions(v kv.View) (sessions, error) {
 func listSessions(v kv.View) ([]*session, error) {
 	low, high := kv.SessionRange()
 	return kv.Collect(kv.Records(v, low, high, func(key, first []byte) (*session, error) {
-		value, err := longvalue.Complete(v, key, first)
+		value, err := kv.CompleteLong(v, key, first)
 		if err != nil {
 			return nil, err
 		}
@@ -72,7 +71,7 @@ func (all *sessions) writeChanged(tx changes.Tx) error {
 	for _, s := range all.touched {
 		s.touched = false
 		if all.byID[s.id] == s { // skip a session that a newer session of the same node has replaced
-			if err := longvalue.Put(tx, kv.SessionKey(s.member.Node), appendSession(nil, s)); err != nil {
+			if err := kv.PutLong(tx, kv.SessionKey(s.member.Node), appendSession(nil, s)); err != nil {
 				return err
 			}
 		}

@@ -6,7 +6,7 @@ import (
 	"io"
 
 	"github.com/dapple-catalogue/dapple/fsm/archive"
-	"github.com/dapple-catalogue/dapple/internal/process/halt"
+	"github.com/dapple-catalogue/dapple/internal/halt"
 
 	"github.com/hashicorp/raft"
 )

@@ -9,7 +9,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
-	"github.com/dapple-catalogue/dapple/internal/catalogue/share"
+	"github.com/dapple-catalogue/dapple/catalogue/share"
 )
 
 // state holds the bookkeeping that the state machine keeps in memory, such as the applied log position and the

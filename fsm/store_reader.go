@@ -6,7 +6,6 @@ import (
 	"sync/atomic"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
-	"github.com/dapple-catalogue/dapple/fsm/internal/gaps"
 
 	"github.com/cockroachdb/pebble/v2"
 )
@@ -26,7 +25,7 @@ type dbReader struct {
 	// unflushed tells whether a key may be in Pebble's memtables (its writes that are not yet in table files), so
 	// that most reads need not search the memtables. It is nil except in the reader that applies commands.
 	unflushed *unflushedFilter
-	gaps      gaps.Set // key ranges known to hold no live keys; only the reader that applies commands uses them
+	gaps      gapSet // key ranges known to hold no live keys; only the reader that applies commands uses them
 	// emptyScans counts, by table, the searches that have found no key since the last call of widenGap.
 	emptyScans [256]uint8
 	// gets and scans count the searches in the store.
@@ -117,7 +116,7 @@ const emptyScansPerGap = 4
 // find that a range is empty, Pebble decompresses the block behind it. If that block has a value of megabytes, such as
 // the events of a bulk command, it does not fit into a small cache. A bulk command would decompress it for each file.
 func (r *dbReader) widenGap(empty *emptyRange, high []byte) error {
-	empty.steps += gaps.MinSteps
+	empty.steps += minGapSteps
 	end := kv.PrefixEnd(empty.low[:1])
 	if high == nil || bytes.Compare(high, end) >= 0 {
 		empty.endAt(high)
@@ -153,7 +152,7 @@ func (r *dbReader) scanBetweenGaps(low, high []byte, visit func(key, value []byt
 // emptyRange is the key range in which a command's scan has found no live key so far. If it has many deleted keys,
 // it is recorded as a gap, which later scans skip.
 type emptyRange struct {
-	gaps    *gaps.Set
+	gaps    *gapSet
 	low     []byte
 	steps   int  // number of deleted keys that the scan's iterator has stepped over in this range
 	skipped bool // the range includes keys that the scan skipped because they were known to be deleted
@@ -163,7 +162,7 @@ type emptyRange struct {
 // endAt closes the current range of deleted keys at key, and starts a new range after it. If stepping over the
 // deleted keys was costly, it records the closed range as a gap that later scans skip.
 func (e *emptyRange) endAt(key []byte) {
-	if e.steps >= gaps.MinSteps || e.skipped && e.steps > 0 {
+	if e.steps >= minGapSteps || e.skipped && e.steps > 0 {
 		e.gaps.Add(e.low, key, e.steps)
 	}
 	e.low, e.steps, e.skipped = append(append(e.low[:0], key...), 0), 0, false

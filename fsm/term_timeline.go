@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
-	"github.com/dapple-catalogue/dapple/internal/process/halt"
+	"github.com/dapple-catalogue/dapple/internal/halt"
 )
 
 // localTerms names the node-local key that stores the timeline, the history of the Raft terms that the state has

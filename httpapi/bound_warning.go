@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/catalogue/query"
+	"github.com/dapple-catalogue/dapple/catalogue/rangetime"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
-	"github.com/dapple-catalogue/dapple/internal/catalogue/rangetime"
 )
 
 // headerWarning has a sentence for people. With it, a client needs no parser of times of its own.

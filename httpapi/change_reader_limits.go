@@ -14,8 +14,8 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/state"
-	"github.com/dapple-catalogue/dapple/internal/limits/slots"
-	"github.com/dapple-catalogue/dapple/internal/process/settings"
+	"github.com/dapple-catalogue/dapple/internal/settings"
+	"github.com/dapple-catalogue/dapple/internal/slots"
 )
 
 // feedRetry is the Retry-After delay for a client that is refused because the change feed has too many readers. It

@@ -10,7 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/testkit/apitest"
+	"github.com/dapple-catalogue/dapple/test/kit/apitest"
 )
 
 func newJoinTokenServer(t *testing.T, features uint32) *testServer {

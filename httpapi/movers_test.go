@@ -10,7 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/testkit/apitest"
+	"github.com/dapple-catalogue/dapple/test/kit/apitest"
 )
 
 // moverServer has the file f0 at ONE and a rule for it at TWO.

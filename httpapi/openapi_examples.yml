@@ -1,4 +1,4 @@
-# Examples of the operations. Those for replicas, DIDs and rules run on the data of cli/program/dev_demo_examples.txt.
+# Examples of the operations. Those for replicas, DIDs and rules run on the data of cmd/dapple/program/dev_demo_examples.txt.
 # TestExamples sends them in this order, and compares the responses.
 - operation: addReplicas
   request:

@@ -15,7 +15,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
-	"github.com/dapple-catalogue/dapple/internal/testkit/apitest"
+	"github.com/dapple-catalogue/dapple/test/kit/apitest"
+	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
 
 type describedOperation struct {
@@ -54,7 +55,7 @@ func newExampleServer(t *testing.T, configure ...func(*Config)) *testServer {
 	t.Helper()
 	ts := newReplicaServer(t, configure...)
 	ts.Do("POST", "/accounts/analysis", `{"type": "GROUP", "email": null}`).Want(t, 201, "")
-	data, err := os.ReadFile("../cli/program/dev_demo_examples.txt")
+	data, err := os.ReadFile(testrun.InRepository("cmd/dapple/program/dev_demo_examples.txt"))
 	require.NoError(t, err)
 	for line := range strings.Lines(string(data)) {
 		path, body, _ := strings.Cut(line, " ")

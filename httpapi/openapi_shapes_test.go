@@ -15,8 +15,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
-	"github.com/dapple-catalogue/dapple/internal/testkit/apitest"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
+	"github.com/dapple-catalogue/dapple/test/kit/apitest"
+	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
 
 // bodyPlace is a value that the schema of a request body describes.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/testmemory"
+	"github.com/dapple-catalogue/dapple/test/kit/testmemory"
 )
 
 // Anybody may ask for the large files of the description, so a request must not unpack, pack or copy them.

@@ -13,7 +13,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/testkit/apitest"
+	"github.com/dapple-catalogue/dapple/test/kit/apitest"
 )
 
 // newURLServer has feature level 14, the scope s, the scope p, whose names are paths, and the RSE STORE with a space in its prefix.

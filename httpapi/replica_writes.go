@@ -11,10 +11,10 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/catalogue/rseattr"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
-	"github.com/dapple-catalogue/dapple/internal/catalogue/attrname"
 )
 
 // maxKeepCopies is the highest value of the query parameter keep_copies.
@@ -248,6 +248,6 @@ func isCataloguedFolder(req *edge.Request, name string) bool {
 	if err != nil {
 		return false
 	}
-	value, _ := element.Attribute(attrname.InPlace)
+	value, _ := element.Attribute(rseattr.InPlace)
 	return value == "true"
 }

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/apitest"
+	"github.com/dapple-catalogue/dapple/test/kit/apitest"
 )
 
 // farAhead is an index that no node comes to.

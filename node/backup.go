@@ -9,11 +9,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/dapple-catalogue/dapple/backup"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/fsm"
 	"github.com/dapple-catalogue/dapple/httpapi/operate"
+	"github.com/dapple-catalogue/dapple/node/backup"
 )
 
 // backupSource makes backups of this node's state. It makes only one at a time, because each reads the whole

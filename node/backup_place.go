@@ -7,8 +7,8 @@ import (
 	"io"
 	"syscall"
 
-	"github.com/dapple-catalogue/dapple/internal/files/pinned"
-	"github.com/dapple-catalogue/dapple/storage"
+	"github.com/dapple-catalogue/dapple/internal/pinned"
+	"github.com/dapple-catalogue/dapple/internal/storage"
 )
 
 // checkedPlace is the place of a node's scheduled backups. If it lies in the data folder, it refuses changes once

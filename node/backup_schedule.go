@@ -14,11 +14,11 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/dapple-catalogue/dapple/backup"
-	"github.com/dapple-catalogue/dapple/backup/segment"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/process/timing"
-	"github.com/dapple-catalogue/dapple/storage"
+	"github.com/dapple-catalogue/dapple/internal/storage"
+	"github.com/dapple-catalogue/dapple/internal/timing"
+	"github.com/dapple-catalogue/dapple/node/backup"
+	"github.com/dapple-catalogue/dapple/node/backup/segment"
 )
 
 // BackupSchedule says where and how often the leader makes backups by itself.

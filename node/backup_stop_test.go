@@ -10,7 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/storage"
+	"github.com/dapple-catalogue/dapple/internal/storage"
 )
 
 func TestStopFinishesArchive(t *testing.T) {

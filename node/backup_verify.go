@@ -6,10 +6,10 @@ import (
 	"io"
 	"os"
 
-	"github.com/dapple-catalogue/dapple/backup"
 	"github.com/dapple-catalogue/dapple/catalogue/invariants"
 	"github.com/dapple-catalogue/dapple/fsm"
-	"github.com/dapple-catalogue/dapple/internal/files/pinned"
+	"github.com/dapple-catalogue/dapple/internal/pinned"
+	"github.com/dapple-catalogue/dapple/node/backup"
 )
 
 // CheckBackup reads a complete backup and checks every byte. With a folder for temporary files, it also

@@ -7,7 +7,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/dapple-catalogue/dapple/internal/security/certfiles"
+	"github.com/dapple-catalogue/dapple/internal/certfiles"
 )
 
 // certificateExpiry is the metric of when the certificates that the node serves expire. Each scrape makes the node

@@ -12,8 +12,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil"
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/internal/security/certfiles"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testcert"
+	"github.com/dapple-catalogue/dapple/internal/certfiles"
+	"github.com/dapple-catalogue/dapple/test/kit/testcert"
 )
 
 func loaderOf(t *testing.T, files testcert.Files) *certfiles.Loader {

@@ -10,7 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/fsm"
-	"github.com/dapple-catalogue/dapple/internal/limits/heapgate"
+	"github.com/dapple-catalogue/dapple/internal/heapgate"
 )
 
 // hasReplaced reports whether this node's cluster was recovered from the data of the cluster with the given id,

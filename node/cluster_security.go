@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"github.com/dapple-catalogue/dapple/cluster"
-	"github.com/dapple-catalogue/dapple/internal/process/settings"
-	"github.com/dapple-catalogue/dapple/internal/security/certfiles"
+	"github.com/dapple-catalogue/dapple/internal/certfiles"
+	"github.com/dapple-catalogue/dapple/internal/settings"
 	"github.com/dapple-catalogue/dapple/transport"
 )
 

@@ -13,8 +13,8 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/names"
-	"github.com/dapple-catalogue/dapple/internal/limits/openfiles"
-	"github.com/dapple-catalogue/dapple/internal/process/settings"
+	"github.com/dapple-catalogue/dapple/internal/openfiles"
+	"github.com/dapple-catalogue/dapple/internal/settings"
 )
 
 // withDefaults checks the configuration, and returns it with its defaults and derived addresses.

@@ -9,7 +9,7 @@ import (
 	"net/http/pprof"
 	"time"
 
-	"github.com/dapple-catalogue/dapple/internal/limits/connlimit"
+	"github.com/dapple-catalogue/dapple/internal/connlimit"
 )
 
 // errDebugOpen refuses a debug address that others can reach: profiles show what is in memory, and cost processor time.

@@ -13,9 +13,8 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/cluster/health"
-	"github.com/dapple-catalogue/dapple/internal/files/textfile"
-	"github.com/dapple-catalogue/dapple/node/internal/redact"
-	"github.com/dapple-catalogue/dapple/node/internal/warnings"
+	"github.com/dapple-catalogue/dapple/internal/textfile"
+	"github.com/dapple-catalogue/dapple/node/redact"
 )
 
 // describeSettings returns the settings in effect by their flags' names, and the node's secrets. The settings lack the
@@ -25,7 +24,7 @@ func describeSettings(ctx context.Context, cfg *Config) (map[string]any, *redact
 	described := map[string]any{}
 	describeFlags(described, reflect.ValueOf(cfg).Elem(), secrets)
 
-	described["log-level"] = strings.ToLower(warnings.Level(ctx, cfg.Logger).String())
+	described["log-level"] = strings.ToLower(warningLevel(ctx, cfg.Logger).String())
 	described["log-format"] = cfg.LoggerFormat
 	described["memory-limit"] = cfg.MemoryLimit
 	return described, secrets

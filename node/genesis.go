@@ -11,7 +11,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/security/password"
+	"github.com/dapple-catalogue/dapple/internal/password"
 )
 
 // firstSettings returns the settings of a new cluster. It returns none at feature level 0, because programs

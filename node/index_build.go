@@ -4,9 +4,9 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/catalogue"
+	"github.com/dapple-catalogue/dapple/catalogue/indexes"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/catalogue/indexes"
 )
 
 // indexDue returns the command that continues to build an index, if one is incomplete after an upgrade or after a

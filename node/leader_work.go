@@ -9,7 +9,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/process/timing"
+	"github.com/dapple-catalogue/dapple/internal/timing"
 )
 
 // The state machine has no clock, so the leader looks in its own state for work that is due, such as expired DIDs,

@@ -12,7 +12,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil"
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/storage"
+	"github.com/dapple-catalogue/dapple/internal/storage"
 )
 
 // archivedUpTo10 returns a log whose entries 8 to 10 are archived after a backup. start returns the archive of a

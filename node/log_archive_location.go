@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/dapple-catalogue/dapple/backup"
-	"github.com/dapple-catalogue/dapple/backup/segment"
-	"github.com/dapple-catalogue/dapple/storage"
+	"github.com/dapple-catalogue/dapple/internal/storage"
+	"github.com/dapple-catalogue/dapple/node/backup"
+	"github.com/dapple-catalogue/dapple/node/backup/segment"
 )
 
 var errArchiveGone = errors.New("its backups and archive are gone: mount its share again or, if the files were deleted, make a backup there")

@@ -15,11 +15,11 @@ import (
 	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/dapple-catalogue/dapple/backup"
-	"github.com/dapple-catalogue/dapple/backup/segment"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/fsm"
-	"github.com/dapple-catalogue/dapple/storage"
+	"github.com/dapple-catalogue/dapple/internal/storage"
+	"github.com/dapple-catalogue/dapple/node/backup"
+	"github.com/dapple-catalogue/dapple/node/backup/segment"
 )
 
 // keptLog is the log of a leader whose entries have all been applied.

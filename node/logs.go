@@ -7,9 +7,9 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/dapple-catalogue/dapple/internal/files/pinned"
-	"github.com/dapple-catalogue/dapple/internal/logging/logfile"
-	"github.com/dapple-catalogue/dapple/internal/logging/logqueue"
+	"github.com/dapple-catalogue/dapple/internal/logfile"
+	"github.com/dapple-catalogue/dapple/internal/logqueue"
+	"github.com/dapple-catalogue/dapple/internal/pinned"
 )
 
 // logFlushTimeout is the maximum time that Close waits for a logger that is blocked.

@@ -11,7 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/testpage"
+	"github.com/dapple-catalogue/dapple/test/kit/testpage"
 )
 
 const metricsIntroduction = "# Metrics\n\n" +

@@ -12,10 +12,10 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/signing"
-	"github.com/dapple-catalogue/dapple/internal/process/halt"
-	"github.com/dapple-catalogue/dapple/internal/security/certfiles"
-	"github.com/dapple-catalogue/dapple/node/internal/tracing"
-	"github.com/dapple-catalogue/dapple/storage"
+	"github.com/dapple-catalogue/dapple/internal/certfiles"
+	"github.com/dapple-catalogue/dapple/internal/halt"
+	"github.com/dapple-catalogue/dapple/internal/storage"
+	"github.com/dapple-catalogue/dapple/node/tracing"
 )
 
 // CheckConfig returns an error for each setting with which a node would not start, and for each file that a setting

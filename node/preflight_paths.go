@@ -12,8 +12,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/dapple-catalogue/dapple/cluster/nodefile"
-	"github.com/dapple-catalogue/dapple/internal/logging/logfile"
-	"github.com/dapple-catalogue/dapple/internal/process/halt"
+	"github.com/dapple-catalogue/dapple/internal/halt"
+	"github.com/dapple-catalogue/dapple/internal/logfile"
 )
 
 // checkDataFolder checks that the node can use or create its data folder, and that the folder is not another node's.

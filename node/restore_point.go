@@ -10,12 +10,12 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/dapple-catalogue/dapple/backup"
-	"github.com/dapple-catalogue/dapple/backup/segment"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/fsm"
-	"github.com/dapple-catalogue/dapple/storage"
+	"github.com/dapple-catalogue/dapple/internal/storage"
+	"github.com/dapple-catalogue/dapple/node/backup"
+	"github.com/dapple-catalogue/dapple/node/backup/segment"
 )
 
 // Point is the target of a point-in-time restore: a log index or a log time.

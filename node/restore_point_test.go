@@ -10,11 +10,11 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/backup"
-	"github.com/dapple-catalogue/dapple/backup/segment"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/internal/storage"
 	"github.com/dapple-catalogue/dapple/node"
-	"github.com/dapple-catalogue/dapple/storage"
+	"github.com/dapple-catalogue/dapple/node/backup"
+	"github.com/dapple-catalogue/dapple/node/backup/segment"
+	"github.com/dapple-catalogue/dapple/test/kit/testcluster"
 )
 
 // moment is a state that the cluster had.

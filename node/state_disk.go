@@ -8,7 +8,7 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"github.com/dapple-catalogue/dapple/fsm/disk"
-	"github.com/dapple-catalogue/dapple/internal/files/pinned"
+	"github.com/dapple-catalogue/dapple/internal/pinned"
 )
 
 // stateDisk is Pebble's own file system, with a check of the data folder before each operation by path. It embeds

@@ -6,7 +6,7 @@ import (
 
 	"go.opentelemetry.io/otel/trace"
 
-	"github.com/dapple-catalogue/dapple/node/internal/tracing"
+	"github.com/dapple-catalogue/dapple/node/tracing"
 )
 
 // startTracing starts the export of spans if a collector is configured.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/dapple-catalogue/dapple/internal/process/timing"
+	"github.com/dapple-catalogue/dapple/internal/timing"
 )
 
 // certificateInterval is the interval at which a node reads its certificate files, even without new connections.

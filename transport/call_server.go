@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/process/timing"
+	"github.com/dapple-catalogue/dapple/internal/timing"
 )
 
 // acceptConns accepts connections until the listener is closed. After an error, it pauses and retries.

@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dapple-catalogue/dapple/internal/files/textfile"
+	"github.com/dapple-catalogue/dapple/internal/textfile"
 )
 
 // minKey is the minimum length of a cluster key. An attacker who has recorded the HMAC from one handshake could

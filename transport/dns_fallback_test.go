@@ -9,8 +9,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/internal/process/timing"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testdns"
+	"github.com/dapple-catalogue/dapple/internal/timing"
+	"github.com/dapple-catalogue/dapple/test/kit/testdns"
 )
 
 func TestDialsWithoutDNS(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dapple-catalogue/dapple/internal/security/certfiles"
+	"github.com/dapple-catalogue/dapple/internal/certfiles"
 )
 
 // TLSFiles names the PEM files of mutual TLS: this node's certificate and key, and the authorities of its peers.

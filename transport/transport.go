@@ -10,7 +10,7 @@ import (
 	"sync"
 
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/security/certfiles"
+	"github.com/dapple-catalogue/dapple/internal/certfiles"
 )
 
 // Handler serves one internal call. ctx ends at the caller's deadline, or when the transport closes. Handlers

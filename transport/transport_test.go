@@ -18,7 +18,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/testkit/ports"
+	"github.com/dapple-catalogue/dapple/test/kit/ports"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }

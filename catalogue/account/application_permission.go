@@ -2,12 +2,12 @@ package account
 
 import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
-	"github.com/dapple-catalogue/dapple/internal/catalogue/attrname"
+	"github.com/dapple-catalogue/dapple/catalogue/rseattr"
 )
 
 // AttributeApplicationAccounts is the attribute of an RSE that lists, separated by commas, the accounts that manage
 // their own replicas and rules there. It has an effect since feature level 12.
-const AttributeApplicationAccounts = attrname.ApplicationAccounts
+const AttributeApplicationAccounts = rseattr.ApplicationAccounts
 
 // orApplications returns a permission that, since feature level 12, also allows the applications of an RSE that meet
 // a condition.

@@ -8,7 +8,6 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
-	"github.com/dapple-catalogue/dapple/internal/catalogue/longvalue"
 )
 
 // Answer is the stored response to a request with an idempotency key. A repeated request gets the same response.
@@ -36,7 +35,7 @@ func FindAnswer(v kv.View, account string, key []byte, now int64) (Answer, bool,
 	if err != nil || !found {
 		return Answer{}, false, err
 	}
-	if b, err = longvalue.Complete(v, place, b); err != nil {
+	if b, err = kv.CompleteLong(v, place, b); err != nil {
 		return Answer{}, false, err
 	}
 	a, err := ParseAnswer(b)
@@ -62,7 +61,7 @@ func PutAnswer(tx changes.Tx, account string, key []byte, a Answer) error {
 		tx.Delete(OnceExpiryKey(old.Expires, place))
 	}
 	tx.Put(OnceExpiryKey(a.Expires, place), nil)
-	return longvalue.Put(tx, place, AppendAnswer(nil, a))
+	return kv.PutLong(tx, place, AppendAnswer(nil, a))
 }
 
 // ForgetAnswers deletes a few expired responses to requests with an idempotency key. from is a lower bound on the expiry times
@@ -85,7 +84,7 @@ func ForgetAnswers(tx changes.Tx, from, now int64) (int64, error) {
 			return from, err
 		}
 		from = int64(at)
-		if err := longvalue.Delete(tx, append([]byte{kv.TableAnswer}, rest...)); err != nil {
+		if err := kv.DeleteLong(tx, append([]byte{kv.TableAnswer}, rest...)); err != nil {
 			return from, err
 		}
 		tx.Delete(key)

@@ -2,11 +2,11 @@ package account
 
 import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
-	"github.com/dapple-catalogue/dapple/internal/catalogue/attrname"
+	"github.com/dapple-catalogue/dapple/catalogue/rseattr"
 )
 
 // AttributeMoverAccounts is the attribute of an RSE that lists the accounts of its movers, separated by commas.
-const AttributeMoverAccounts = attrname.MoverAccounts
+const AttributeMoverAccounts = rseattr.MoverAccounts
 
 // MayMove reports whether an account may act as a mover, which copies and deletes files, at all RSEs that the
 // parameter at names. It may if it can operate the cluster or, since feature level 10, has the permission

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/testpage"
+	"github.com/dapple-catalogue/dapple/test/kit/testpage"
 )
 
 func TestReferenceOfPermissions(t *testing.T) {

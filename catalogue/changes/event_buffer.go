@@ -4,7 +4,7 @@ import (
 	"iter"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
-	"github.com/dapple-catalogue/dapple/internal/catalogue/buffers"
+	"github.com/dapple-catalogue/dapple/command"
 )
 
 // Log collects and encodes the events of the running command. Every implementation of Tx has one. It is not
@@ -39,7 +39,7 @@ type closedRecord struct {
 // holds one block of each sorted run, so a scan near the feed needs dozens of times this size. It must never change.
 const recordBytes = 32 << 10
 
-var recordBuffers buffers.Pool
+var recordBuffers command.BufferPool
 
 // maxReusedRecords bounds the buffers that one command returns to the pool.
 const maxReusedRecords = 128

@@ -7,12 +7,11 @@ import (
 	"math"
 	"slices"
 
+	"github.com/dapple-catalogue/dapple/catalogue/custody"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
-	"github.com/dapple-catalogue/dapple/catalogue/internal/custody"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/catalogue/storedtext"
 )
 
 const (
@@ -166,7 +165,7 @@ func countReports(v kv.View, element *rse.RSE, ref kv.Ref, file *did.DID, now in
 		if refuted || d.Created < file.Replicas[i].Created || d.State == command.BadStateSuspicious && strangers[d.Account] {
 			continue
 		}
-		if d.State == command.BadStateSuspicious && command.IsFindingReason(d.Reason) && storedtext.IsUnreadable(d.Reason) {
+		if d.State == command.BadStateSuspicious && command.IsFindingReason(d.Reason) && command.IsUnreadable(d.Reason) {
 			continue
 		}
 		// An untrusted account can report a replica as suspicious only once: strangers lists those that have. If

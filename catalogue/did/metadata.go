@@ -8,10 +8,9 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
-	"github.com/dapple-catalogue/dapple/catalogue/internal/metaindex"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/metaindex"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/catalogue/buffers"
 )
 
 // MetadataEntry is one key of a DID's metadata with its value as JSON. Keys that the API defines have
@@ -173,7 +172,7 @@ func PutMetadataOver(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID, old, delta 
 }
 
 // recordBuffers has buffers for metadata records, which a transaction copies.
-var recordBuffers buffers.Pool
+var recordBuffers command.BufferPool
 
 func putMetadata(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID, old, delta []MetadataEntry, batch *metaindex.Batch) error {
 	if err := chargeKeys(tx, len(old)+len(delta)); err != nil {

@@ -5,7 +5,6 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/catalogue/storedtext"
 )
 
 // OnlyCopy is the prefix of a declaration's reason when a damaged replica is kept because no other copy
@@ -16,7 +15,7 @@ const OnlyCopy = command.ReasonOnlyCopy
 // prefix OnlyCopy. That prefix means that a mover has proved the replica damaged, which a client must not be able
 // to claim.
 func ReportReason(text string) string {
-	for storedtext.IsOnlyCopy(text) {
+	for command.IsOnlyCopy(text) {
 		text = text[len(OnlyCopy):]
 	}
 	return text
@@ -63,7 +62,7 @@ func (s *Suspicion) Count(d *BadReplica, now int64) {
 // ProvesDamage reports whether this declaration records that a mover has read the replica and found it damaged.
 // Such a replica is declared only suspicious, not bad, because no other copy of the file could be read.
 func (r *BadReplica) ProvesDamage() bool {
-	return r.State == command.BadStateSuspicious && storedtext.IsOnlyCopy(r.Reason)
+	return r.State == command.BadStateSuspicious && command.IsOnlyCopy(r.Reason)
 }
 
 // IsFinding reports whether this declaration of a suspicious replica comes from a mover or from `dapple verify`,

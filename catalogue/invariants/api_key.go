@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
-	"github.com/dapple-catalogue/dapple/internal/catalogue/apikey"
+	"github.com/dapple-catalogue/dapple/catalogue/apikey"
 )
 
 // checkAPIKey checks that a key is within the limits, and has outlived neither its account nor its login.

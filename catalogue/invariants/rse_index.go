@@ -5,8 +5,8 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/rseindex"
 	"github.com/dapple-catalogue/dapple/catalogue/rule"
-	"github.com/dapple-catalogue/dapple/internal/catalogue/rseindex"
 )
 
 // rseIndexCheck returns a check for one table of the index that lists files by RSE: each entry must name an

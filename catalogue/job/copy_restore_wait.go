@@ -4,7 +4,7 @@ import (
 	"math"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
-	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
+	"github.com/dapple-catalogue/dapple/catalogue/trash"
 )
 
 // Since feature level 19, a copy waits while its file is being restored at its destination. If the copy came first, the

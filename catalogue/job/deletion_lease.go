@@ -12,10 +12,10 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/catalogue/rseattr"
 	"github.com/dapple-catalogue/dapple/catalogue/rule"
 	"github.com/dapple-catalogue/dapple/catalogue/transfer"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/catalogue/attrname"
 )
 
 // A replica may be deleted once its tombstone, the earliest time for its deletion, has passed. Leasing the deletion
@@ -249,7 +249,7 @@ func (l *deletionLease) mayBeEdit(element *rse.RSE, r catalogue.EditedReplica) b
 		return false
 	}
 
-	inPlace, _ := element.Attribute(attrname.InPlace)
+	inPlace, _ := element.Attribute(rseattr.InPlace)
 	return inPlace == "true" && r.Replica.State != command.StateBeingDeleted
 }
 

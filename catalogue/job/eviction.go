@@ -7,12 +7,12 @@ import (
 	"slices"
 
 	"github.com/dapple-catalogue/dapple/catalogue"
+	"github.com/dapple-catalogue/dapple/catalogue/custody"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
-	"github.com/dapple-catalogue/dapple/catalogue/internal/custody"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/catalogue/rseattr"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/catalogue/attrname"
 )
 
 // A replica that no rule locks any more is kept as a cache until its RSE needs space. The index of deletable
@@ -21,7 +21,7 @@ import (
 
 // attributeGreedy is the RSE attribute that makes movers delete unlocked replicas at once instead of
 // caching them, as in Rucio.
-const attributeGreedy = attrname.GreedyDeletion
+const attributeGreedy = rseattr.GreedyDeletion
 
 func isGreedy(element *rse.RSE) bool {
 	value, _ := element.Attribute(attributeGreedy)

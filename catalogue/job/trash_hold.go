@@ -3,7 +3,7 @@ package job
 import (
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
-	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
+	"github.com/dapple-catalogue/dapple/catalogue/trash"
 )
 
 const heldReason = "not purged: a restore found equal content at its path; check that file on the storage itself, and then run dapple trash empty; " +

@@ -4,7 +4,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
-	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
+	"github.com/dapple-catalogue/dapple/catalogue/trash"
 )
 
 // restoreLasting makes a restored file lasting, since feature level 19, if it was so when the restored copy or a held one

@@ -3,7 +3,7 @@ package job
 import (
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
-	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
+	"github.com/dapple-catalogue/dapple/catalogue/trash"
 )
 
 // SupersededBy says what has followed the trashed replica of an entry under its name: "content" if its file has had

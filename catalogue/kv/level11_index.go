@@ -4,7 +4,7 @@ import "bytes"
 
 // Feature level 11 adds several secondary indexes. Once the cluster has reached that level, commands update them
 // with every write. Records from before are added by a backfill, which reads the indexed tables once in key order.
-// See internal/catalogue/indexes.
+// See catalogue/indexes.
 
 // SystemIndexes is the name under which IndexProgress stores how far the indexes of feature level 11 have been backfilled.
 const SystemIndexes = "level-11-indexes"

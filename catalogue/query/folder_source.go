@@ -4,10 +4,10 @@ import (
 	"slices"
 
 	"github.com/dapple-catalogue/dapple/catalogue/did"
-	"github.com/dapple-catalogue/dapple/catalogue/internal/metaindex"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/metaindex"
+	"github.com/dapple-catalogue/dapple/catalogue/rseindex"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/catalogue/rseindex"
 )
 
 // maxLookups is the maximum number of values that a list looks up in the metadata index. The index's cost per file

@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/dapple-catalogue/dapple/catalogue/did"
-	"github.com/dapple-catalogue/dapple/catalogue/internal/metaindex"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/metaindex"
 )
 
 // indexTerms returns the metadata values to look up in the index: every matching DID has at least one of them. A

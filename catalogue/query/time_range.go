@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/catalogue/did"
-	"github.com/dapple-catalogue/dapple/internal/catalogue/rangetime"
+	"github.com/dapple-catalogue/dapple/catalogue/rangetime"
 )
 
 // timeRange returns the test of stored texts for an ordering operator, or nil if the bound is not a time.

@@ -8,8 +8,8 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/names"
+	"github.com/dapple-catalogue/dapple/catalogue/rseattr"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/catalogue/attrname"
 )
 
 // maxApplications and maxApplicationBytes limit the list of an RSE's applications, since feature level 16.
@@ -71,7 +71,7 @@ func (r *RSE) formerFolderKey(entry string) []byte {
 // rememberApplications records the applications, or the application's folder, that the RSE is about to lose if an
 // attribute gets a new value.
 func (r *RSE) rememberApplications(tx kv.Writer, key, value string) error {
-	owner, isFolder := strings.CutPrefix(key, attrname.ApplicationFolder)
+	owner, isFolder := strings.CutPrefix(key, rseattr.ApplicationFolder)
 	former, _ := r.Attribute(key)
 	if !isFolder && key != account.AttributeApplicationAccounts || former == "" || former == value {
 		return nil

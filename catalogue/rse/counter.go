@@ -10,8 +10,8 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/rseindex"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/catalogue/rseindex"
 )
 
 // CounterStates contains the one-letter codes of all replica states, such as A for available. An RSE stores its

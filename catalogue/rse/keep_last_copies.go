@@ -2,13 +2,13 @@ package rse
 
 import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/rseattr"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/catalogue/attrname"
 )
 
 // AttributeKeepLastCopies is the attribute of an RSE at which movers destroy a stored file only if an account has
 // emptied it from the trash, or if another copy has been read and found right.
-const AttributeKeepLastCopies = attrname.KeepLastCopies
+const AttributeKeepLastCopies = rseattr.KeepLastCopies
 
 // KeepsLastCopies reports whether the RSE has keep_last_copies=true. It returns false below feature level 14.
 func (r *RSE) KeepsLastCopies(v kv.View) (bool, error) {
@@ -25,7 +25,7 @@ func ProtectsLastCopies(v kv.View, id uint32) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	if inPlace, _ := r.Attribute(attrname.InPlace); inPlace == "true" && !r.AvailableDelete {
+	if inPlace, _ := r.Attribute(rseattr.InPlace); inPlace == "true" && !r.AvailableDelete {
 		return true, nil
 	}
 	return r.KeepsLastCopies(v)

@@ -7,8 +7,8 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/names"
+	"github.com/dapple-catalogue/dapple/catalogue/rseattr"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/catalogue/attrname"
 )
 
 // A marker is a file in an RSE's trash folder that identifies the storage. If a mover does not find the marker, the
@@ -16,10 +16,10 @@ import (
 
 const (
 	// AttributeMarker is the attribute with the id that the marker file of an RSE must have.
-	AttributeMarker = attrname.StorageMarker
+	AttributeMarker = rseattr.StorageMarker
 	// AttributeAway is the attribute of an RSE whose storage seems unmounted or replaced, because the marker file
 	// that identifies the storage was missing when a mover last looked.
-	AttributeAway = attrname.StorageAway
+	AttributeAway = rseattr.StorageAway
 
 	// sightingLife is the time, in microseconds, for which a storage counts as mounted after a mover has seen its marker file.
 	sightingLife = 3600 * 1_000_000

@@ -5,13 +5,13 @@ import (
 	"strconv"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/rseattr"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/catalogue/attrname"
 )
 
 const (
 	// AttributeTrashDays is the attribute that says how many days deleted files stay in the trash. 0 turns it off.
-	AttributeTrashDays = attrname.TrashDays
+	AttributeTrashDays = rseattr.TrashDays
 
 	defaultTrashDays = 7
 	maxTrashDays     = 3650

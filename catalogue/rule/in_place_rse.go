@@ -6,13 +6,13 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/catalogue/rseattr"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/catalogue/attrname"
 )
 
 // isInPlace reports whether an RSE is an existing folder that was catalogued in place. It is always false below feature level 10.
 func (s *rseSelector) isInPlace(element *rse.RSE) bool {
-	value, _ := element.Attribute(attrname.InPlace)
+	value, _ := element.Attribute(rseattr.InPlace)
 	return s.level10 && value == "true"
 }
 
@@ -21,7 +21,7 @@ func (s *rseSelector) isInPlace(element *rse.RSE) bool {
 // folder's own files. It returns nil if the RSE has no such restriction, or if the rule's expression names the
 // RSE explicitly.
 func (s *rseSelector) reservedFor(r *Rule, element *rse.RSE) []string {
-	scopes, found := element.Attribute(attrname.InPlaceFor)
+	scopes, found := element.Attribute(rseattr.InPlaceFor)
 	if !found || !s.isInPlace(element) {
 		return nil
 	}

@@ -1,8 +1,8 @@
 package rule
 
 import (
+	"github.com/dapple-catalogue/dapple/catalogue/custody"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
-	"github.com/dapple-catalogue/dapple/catalogue/internal/custody"
 )
 
 // purgesOriginals reports whether a rule has the option purge_replicas, and not only from the deletion of its collection.

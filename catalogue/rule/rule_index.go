@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/catalogue/idset"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/catalogue/idset"
 )
 
 // The next five functions return key prefixes in the index of rules, one for each field that it covers.

@@ -16,7 +16,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rule"
 	"github.com/dapple-catalogue/dapple/catalogue/txtest"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
+	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
 
 // crowded returns a store with a container of 30 datasets, all of 20 files, and a dataset with a later name.

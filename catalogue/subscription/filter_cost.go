@@ -7,7 +7,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
-	"github.com/dapple-catalogue/dapple/internal/catalogue/share"
+	"github.com/dapple-catalogue/dapple/catalogue/share"
 )
 
 // Since feature level 10, comparing a collection with a filter is charged to the command's work limit, in units of one record

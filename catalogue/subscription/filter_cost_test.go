@@ -14,7 +14,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/subscription"
 	"github.com/dapple-catalogue/dapple/catalogue/txtest"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testmemory"
+	"github.com/dapple-catalogue/dapple/test/kit/testmemory"
 )
 
 func (s *store) tryFilter(owner, name, filter string) error {

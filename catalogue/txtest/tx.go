@@ -3,7 +3,7 @@ package txtest
 import (
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
-	"github.com/dapple-catalogue/dapple/internal/testkit/valuesize"
+	"github.com/dapple-catalogue/dapple/test/kit/valuesize"
 )
 
 // Tx is an in-memory changes.Tx whose change feed is stored as the state machine stores it. Use

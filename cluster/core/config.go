@@ -18,8 +18,8 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/voters"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/diagnosis"
-	"github.com/dapple-catalogue/dapple/internal/files/pinned"
-	"github.com/dapple-catalogue/dapple/internal/process/settings"
+	"github.com/dapple-catalogue/dapple/internal/pinned"
+	"github.com/dapple-catalogue/dapple/internal/settings"
 	"github.com/dapple-catalogue/dapple/transport"
 )
 

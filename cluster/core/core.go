@@ -13,13 +13,12 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/dapple-catalogue/dapple/cluster/addressbook"
 	"github.com/dapple-catalogue/dapple/cluster/alarm"
-	"github.com/dapple-catalogue/dapple/cluster/internal/addressbook"
-	"github.com/dapple-catalogue/dapple/cluster/internal/vitals"
-	"github.com/dapple-catalogue/dapple/cluster/logging"
 	"github.com/dapple-catalogue/dapple/cluster/nodefile"
 	"github.com/dapple-catalogue/dapple/cluster/raftlog"
 	"github.com/dapple-catalogue/dapple/cluster/replication"
+	"github.com/dapple-catalogue/dapple/cluster/vitals"
 	"github.com/dapple-catalogue/dapple/transport"
 )
 
@@ -52,7 +51,7 @@ type Core struct {
 	tuning   sync.Mutex // guards changes to the size limits of the Raft log
 
 	failedWrites prometheus.Counter
-	repeats      logging.Repeats // rate-limits the log messages about failed writes
+	repeats      RepeatedMessages // rate-limits the log messages about failed writes
 
 	identityWrite sync.Mutex // serializes writes of the node's identity file (server and cluster ids); held during disk I/O
 	mu            sync.Mutex

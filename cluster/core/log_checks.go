@@ -6,7 +6,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/dapple-catalogue/dapple/internal/process/halt"
+	"github.com/dapple-catalogue/dapple/internal/halt"
 )
 
 // DurableIndex returns the index up to which the state is durable without the log, or 0 for an empty state.

@@ -9,7 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/dapple-catalogue/dapple/cluster/replication"
-	"github.com/dapple-catalogue/dapple/internal/process/halt"
+	"github.com/dapple-catalogue/dapple/internal/halt"
 )
 
 // Raft v1.7.3 sends one snapshot after another, without a pause, to a node that refuses the entries that follow

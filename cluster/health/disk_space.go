@@ -5,7 +5,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/dapple-catalogue/dapple/internal/files/diskspace"
+	"github.com/dapple-catalogue/dapple/internal/diskspace"
 )
 
 // By default, a disk counts as nearly full if less than 1/minFreeShare of it is free, or less than minFreeMost

@@ -4,7 +4,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dapple-catalogue/dapple/cluster/internal/vitals"
+	"github.com/dapple-catalogue/dapple/cluster/vitals"
 )
 
 // Report is the health information that a member sends in each response to a poll. A member of an

@@ -3,7 +3,7 @@ package health
 import (
 	"log/slog"
 
-	"github.com/dapple-catalogue/dapple/internal/files/pinned"
+	"github.com/dapple-catalogue/dapple/internal/pinned"
 )
 
 // NewReserve is like NewReserveIn for the folder at a path, which it follows wherever that leads.

@@ -6,10 +6,10 @@ import (
 	"log/slog"
 	"slices"
 
+	"github.com/dapple-catalogue/dapple/cluster/addressbook"
 	"github.com/dapple-catalogue/dapple/cluster/admission"
 	"github.com/dapple-catalogue/dapple/cluster/alarm"
 	"github.com/dapple-catalogue/dapple/cluster/core"
-	"github.com/dapple-catalogue/dapple/cluster/internal/addressbook"
 	"github.com/dapple-catalogue/dapple/command"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cluster/core"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/process/halt"
+	"github.com/dapple-catalogue/dapple/internal/halt"
 )
 
 // checkHistory returns halt.ErrDiverged if a majority of the voters has applied other entries than this node. One

@@ -13,7 +13,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/core"
 	"github.com/dapple-catalogue/dapple/cluster/nodefile"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/process/halt"
+	"github.com/dapple-catalogue/dapple/internal/halt"
 )
 
 // joinTime bounds one attempt to join, on a LAN. It allows for the leader to flush its state for a snapshot, and

@@ -7,8 +7,6 @@ import (
 	"sync/atomic"
 
 	"github.com/dapple-catalogue/dapple/cluster/core"
-	"github.com/dapple-catalogue/dapple/cluster/discovery"
-	"github.com/dapple-catalogue/dapple/cluster/logging"
 	"github.com/dapple-catalogue/dapple/transport"
 )
 
@@ -20,10 +18,10 @@ type Joiner struct {
 	TakeIn func(context.Context, Request) (Answer, error)
 	// Moved is an unused table of the members' new addresses, and is always empty. The node finds a member whose
 	// address has changed with Core.Locate instead.
-	Moved discovery.Moved
+	Moved movedMembers
 
-	book    *discovery.AddressBook
-	repeats logging.Repeats
+	book    *seedAddresses
+	repeats core.RepeatedMessages
 	later   atomic.Pointer[LaterMembership]
 
 	mu     sync.Mutex
@@ -34,7 +32,7 @@ type Joiner struct {
 // ReadAddresses reads the addresses of other nodes from the settings, and checks them against the number of nodes
 // that are expected to form a new cluster (BootstrapExpect).
 func (j *Joiner) ReadAddresses() (err error) {
-	if j.book, err = discovery.New(j.Config.ClusterAdvertise, j.Config.Join, j.Config.Resolver); err != nil {
+	if j.book, err = newSeedAddresses(j.Config.ClusterAdvertise, j.Config.Join, j.Config.Resolver); err != nil {
 		return err
 	}
 	if j.book.UsesDNS() && j.Config.TLS != nil && len(j.Config.TLS.Names) == 0 {

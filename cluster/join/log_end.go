@@ -9,7 +9,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cluster/core"
 	"github.com/dapple-catalogue/dapple/cluster/raftlog"
-	"github.com/dapple-catalogue/dapple/internal/process/halt"
+	"github.com/dapple-catalogue/dapple/internal/halt"
 )
 
 // EntryMark identifies a log entry by index, term and checksum. Index and term are normally enough. But if a

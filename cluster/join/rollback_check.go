@@ -11,13 +11,13 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dapple-catalogue/dapple/cluster/addressbook"
 	"github.com/dapple-catalogue/dapple/cluster/alarm"
 	"github.com/dapple-catalogue/dapple/cluster/core"
-	"github.com/dapple-catalogue/dapple/cluster/internal/addressbook"
 	"github.com/dapple-catalogue/dapple/cluster/nodefile"
 	"github.com/dapple-catalogue/dapple/cluster/replication"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/process/halt"
+	"github.com/dapple-catalogue/dapple/internal/halt"
 	"github.com/dapple-catalogue/dapple/transport"
 )
 

@@ -5,8 +5,8 @@ import (
 	"context"
 	"slices"
 
+	"github.com/dapple-catalogue/dapple/cluster/addressbook"
 	"github.com/dapple-catalogue/dapple/cluster/core"
-	"github.com/dapple-catalogue/dapple/cluster/internal/addressbook"
 )
 
 // duplicateCheckPause is the time without a leader, in multiples of Config.Heartbeat, after which a node asks the

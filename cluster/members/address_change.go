@@ -8,7 +8,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/dapple-catalogue/dapple/cluster/internal/addressbook"
+	"github.com/dapple-catalogue/dapple/cluster/addressbook"
 	"github.com/dapple-catalogue/dapple/cluster/join"
 	"github.com/dapple-catalogue/dapple/command"
 )

@@ -10,10 +10,10 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/dapple-catalogue/dapple/cluster/addressbook"
 	"github.com/dapple-catalogue/dapple/cluster/admission"
 	"github.com/dapple-catalogue/dapple/cluster/alarm"
 	"github.com/dapple-catalogue/dapple/cluster/core"
-	"github.com/dapple-catalogue/dapple/cluster/internal/addressbook"
 	"github.com/dapple-catalogue/dapple/cluster/join"
 	"github.com/dapple-catalogue/dapple/cluster/nodefile"
 	"github.com/dapple-catalogue/dapple/command"

@@ -5,7 +5,6 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cluster/core"
 	"github.com/dapple-catalogue/dapple/cluster/join"
-	"github.com/dapple-catalogue/dapple/cluster/logging"
 	"github.com/dapple-catalogue/dapple/cluster/read"
 	"github.com/dapple-catalogue/dapple/cluster/watch"
 	"github.com/dapple-catalogue/dapple/cluster/write"
@@ -21,7 +20,7 @@ type Members struct {
 	write *write.Writer
 
 	membership contextLock // serialises membership changes
-	repeats    logging.Repeats
+	repeats    core.RepeatedMessages
 }
 
 // New returns the Members of a node.

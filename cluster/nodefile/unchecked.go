@@ -1,6 +1,6 @@
 package nodefile
 
-import "github.com/dapple-catalogue/dapple/internal/files/pinned"
+import "github.com/dapple-catalogue/dapple/internal/pinned"
 
 // The functions in this file take a path, and follow it wherever it leads. A node uses a pinned folder instead.
 

@@ -5,7 +5,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/dapple-catalogue/dapple/internal/files/pinned"
+	"github.com/dapple-catalogue/dapple/internal/pinned"
 )
 
 // The functions in this file take a path, and follow it wherever it leads. A node uses a pinned folder instead.

@@ -3,7 +3,7 @@ package recovery
 import (
 	"context"
 
-	"github.com/dapple-catalogue/dapple/internal/files/pinned"
+	"github.com/dapple-catalogue/dapple/internal/pinned"
 )
 
 // The functions in this file take a path, and follow it wherever it leads. The commands use a pinned folder instead.

@@ -8,8 +8,8 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/dapple-catalogue/dapple/cluster/alarm"
+	"github.com/dapple-catalogue/dapple/cluster/clock"
 	"github.com/dapple-catalogue/dapple/cluster/core"
-	"github.com/dapple-catalogue/dapple/cluster/internal/clock"
 )
 
 // ReadClock records how far a member's clock is from this node's. showed is the member's time, in microseconds

@@ -10,7 +10,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
-	"github.com/dapple-catalogue/dapple/cluster/logging"
+	"github.com/dapple-catalogue/dapple/cluster/core"
 )
 
 // startGrace is the time after a start in which missing members and a missing leader are expected: they may be starting too.
@@ -20,13 +20,13 @@ const startGrace = 15 * time.Second
 // message is then logged at level, and otherwise at its own level.
 type expectation struct {
 	level    slog.Level
-	expected func(w *Watcher, a logging.Args) bool // reports whether the message is expected now; nil if it always is
+	expected func(w *Watcher, a core.RaftLogArgs) bool // reports whether the message is expected now; nil if it always is
 }
 
 // expectations lists the messages that Raft logs even on a healthy cluster.
 var expectations = map[string]expectation{
 	// An election is expected just after the start, or if the leader has announced that it stops.
-	"heartbeat timeout reached, starting election": {slog.LevelInfo, func(w *Watcher, a logging.Args) bool {
+	"heartbeat timeout reached, starting election": {slog.LevelInfo, func(w *Watcher, a core.RaftLogArgs) bool {
 		return w.isStarting() || w.leaderLeft(a.Get("last-leader-id"))
 	}},
 	"heartbeat timeout reached, not part of a stable configuration or a non-voter, not triggering a leader election": {slog.LevelInfo, noLeaderYet},
@@ -44,7 +44,7 @@ var expectations = map[string]expectation{
 	"rejecting pre-vote request since we have a leader": {slog.LevelInfo, isFromReturnedMember},
 
 	// Raft repeats these messages for as long as a member is away. They are expected if that member has announced its stop.
-	"failed to make requestVote RPC":          {slog.LevelDebug, func(w *Watcher, a logging.Args) bool { return w.isStarting() || concernsLeavingMember(w, a) }},
+	"failed to make requestVote RPC":          {slog.LevelDebug, func(w *Watcher, a core.RaftLogArgs) bool { return w.isStarting() || concernsLeavingMember(w, a) }},
 	"failed to contact":                       {slog.LevelInfo, lateContact},
 	"failed to appendEntries to":              {slog.LevelDebug, concernsLeavingMember},
 	"failed to heartbeat to":                  {slog.LevelDebug, concernsLeavingMember},
@@ -52,27 +52,27 @@ var expectations = map[string]expectation{
 	"failed to start pipeline replication to": {slog.LevelDebug, concernsLeavingMember},
 	"failed to install snapshot":              {slog.LevelDebug, concernsLeavingMember},
 	"failed to send snapshot to":              {slog.LevelDebug, concernsLeavingMember},
-	"failed to contact quorum of nodes, stepping down": {slog.LevelInfo, func(w *Watcher, _ logging.Args) bool {
+	"failed to contact quorum of nodes, stepping down": {slog.LevelInfo, func(w *Watcher, _ core.RaftLogArgs) bool {
 		return w.Stopping.Load() || w.MajorityLeft()
 	}},
 
 	// These messages are expected for a member whose log is behind because it is new or was away. If the leader's
 	// log no longer has the entries that the member needs, it gets a snapshot.
-	"failed to get log": {slog.LevelInfo, func(w *Watcher, a logging.Args) bool {
+	"failed to get log": {slog.LevelInfo, func(w *Watcher, a core.RaftLogArgs) bool {
 		first, err := w.Store.FirstIndex()
 		return err == nil && a.Index("index") < first
 	}},
-	"failed to get previous log": {slog.LevelInfo, func(_ *Watcher, a logging.Args) bool {
+	"failed to get previous log": {slog.LevelInfo, func(_ *Watcher, a core.RaftLogArgs) bool {
 		return a.Index("previous-index") > a.Index("last-index")
 	}},
-	"appendEntries rejected, sending older logs": {slog.LevelInfo, func(w *Watcher, a logging.Args) bool { return w.mayBeBehind(a) }},
+	"appendEntries rejected, sending older logs": {slog.LevelInfo, func(w *Watcher, a core.RaftLogArgs) bool { return w.mayBeBehind(a) }},
 
 	// Just after a start, Raft may not know yet that the state already holds all committed entries, so this message
 	// is expected.
-	"skipping application of old log": {slog.LevelInfo, func(w *Watcher, _ logging.Args) bool { return w.justStarted() }},
+	"skipping application of old log": {slog.LevelInfo, func(w *Watcher, _ core.RaftLogArgs) bool { return w.justStarted() }},
 
 	// A newer term is expected if this node has just transferred leadership, or is stopping.
-	"peer has newer term, stopping replication": {slog.LevelInfo, func(w *Watcher, _ logging.Args) bool {
+	"peer has newer term, stopping replication": {slog.LevelInfo, func(w *Watcher, _ core.RaftLogArgs) bool {
 		since := w.HandedOver.Load()
 		return w.Stopping.Load() || since != nil && time.Since(*since) < reconnectGrace
 	}},
@@ -80,14 +80,14 @@ var expectations = map[string]expectation{
 	"failed to flush response":          {slog.LevelDebug, anyNodeStops},
 }
 
-func noLeaderYet(w *Watcher, _ logging.Args) bool {
+func noLeaderYet(w *Watcher, _ core.RaftLogArgs) bool {
 	return w.isStarting() || w.MajorityLeft() || w.leaderLeft(w.Leadership.Get().LastLeader)
 }
 
 // concernsLeavingMember reports whether this node is stopping, or a Raft log message is about a member that is
 // stopping, has not started yet or was removed. Raft keeps calling a removed member for up to half a minute, even
 // if a new member now has its address.
-func concernsLeavingMember(w *Watcher, a logging.Args) bool {
+func concernsLeavingMember(w *Watcher, a core.RaftLogArgs) bool {
 	id := w.serverOf(a)
 	return w.Stopping.Load() || w.AddressOf(id) == "" || w.isLeaving(id) || w.notHereYet(id) || isRefusedBy(id, a.Get("error"))
 }
@@ -101,15 +101,15 @@ func isRefusedBy(id string, err any) bool {
 // lateContact reports whether Raft's warning that the leader has not heard from a member is expected: the member is
 // leaving, or has been silent for less than twice the leader's lease timeout. A real failure is still logged,
 // because Raft repeats the warning with a longer time.
-func lateContact(w *Watcher, a logging.Args) bool {
+func lateContact(w *Watcher, a core.RaftLogArgs) bool {
 	late, ok := a.Get("time").(time.Duration)
 	return concernsLeavingMember(w, a) || (ok && late < 2*w.Config.Lease)
 }
 
 // anyNodeStops reports whether this node or another member is shutting down, which explains broken connections.
-func anyNodeStops(w *Watcher, _ logging.Args) bool { return w.Stopping.Load() || w.someoneLeft() }
+func anyNodeStops(w *Watcher, _ core.RaftLogArgs) bool { return w.Stopping.Load() || w.someoneLeft() }
 
-func isFromReturnedMember(w *Watcher, a logging.Args) bool {
+func isFromReturnedMember(w *Watcher, a core.RaftLogArgs) bool {
 	from, _ := a.Get("from").(raft.ServerAddress)
 	id := w.serverAt(from)
 	return w.justStarted() || (id != "" && (w.isLeaving(id) || w.isRecovering(id)))
@@ -128,7 +128,7 @@ func (w *Watcher) leaderLeft(id any) bool { return w.isLeaving(fmt.Sprint(id)) }
 
 // mayBeBehind reports whether this leader has only just begun to send its log to a member: it has just been elected,
 // or the member is new or was away. Then it is not known yet where the two logs differ.
-func (w *Watcher) mayBeBehind(a logging.Args) bool {
+func (w *Watcher) mayBeBehind(a core.RaftLogArgs) bool {
 	if since := w.LeadSince.Load(); since == nil || time.Since(*since) < reconnectGrace {
 		return true
 	}
@@ -140,7 +140,7 @@ func (w *Watcher) mayBeBehind(a logging.Args) bool {
 }
 
 // serverOf returns the id of the member that a message is about, or "" if it names none.
-func (w *Watcher) serverOf(a logging.Args) string {
+func (w *Watcher) serverOf(a core.RaftLogArgs) string {
 	for _, key := range []string{"peer", "target", "server-id"} {
 		switch v := a.Get(key).(type) {
 		case raft.Server:
@@ -192,7 +192,7 @@ func (w *Watcher) RaftLevelOnce(level slog.Level, message string, args []any) sl
 	case campaign: // log the first election round after each lost leader, and rate-limit the later rounds
 		return w.Repeats.Level(at, fmt.Sprint(at, message, w.Leadership.Get().LastLeader, " ", w.serverOf(args)))
 	case voteRejection.MatchString(message):
-		return w.Repeats.Level(at, fmt.Sprint(at, message, logging.Args(args).Get("from"), logging.Args(args).Get("candidate")))
+		return w.Repeats.Level(at, fmt.Sprint(at, message, core.RaftLogArgs(args).Get("from"), core.RaftLogArgs(args).Get("candidate")))
 	case at < slog.LevelWarn:
 		return at
 	}

@@ -11,7 +11,6 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/core"
 	"github.com/dapple-catalogue/dapple/cluster/health"
 	"github.com/dapple-catalogue/dapple/cluster/join"
-	"github.com/dapple-catalogue/dapple/cluster/logging"
 	"github.com/dapple-catalogue/dapple/cluster/voters"
 )
 
@@ -24,7 +23,7 @@ type Watcher struct {
 
 	Digests   digestComparison
 	Restarts  prometheus.Counter
-	Repeats   logging.Repeats           // rate-limits log messages about members that do not respond
+	Repeats   core.RepeatedMessages     // rate-limits log messages about members that do not respond
 	LeadSince atomic.Pointer[time.Time] // when this node last began to lead
 
 	StallHandovers prometheus.Counter

@@ -6,7 +6,6 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/core"
 	"github.com/dapple-catalogue/dapple/cluster/overload"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/security/login"
 )
 
 // Propose appends a command to the log from any node, and returns its result once the leader has applied it.
@@ -46,7 +45,7 @@ func (w *Writer) propose(ctx context.Context, t command.Type, issuer string, pay
 	ctx, cancel := w.Bounded(ctx)
 	defer cancel()
 	p := newProposal(ctx, command.Command{Type: t, Issuer: issuer, Payload: payload})
-	p.login = login.From(ctx)
+	p.login = command.LoginFrom(ctx)
 	p.startTrace(ctx, w.Config.Tracer)
 	if r := w.checkEarly(p); r != nil {
 		return *r, nil

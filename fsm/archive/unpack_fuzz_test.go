@@ -8,7 +8,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/testmemory"
+	"github.com/dapple-catalogue/dapple/test/kit/testmemory"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/stretchr/testify/require"

@@ -2,8 +2,8 @@ package auth
 
 import (
 	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/catalogue/apikey"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
-	"github.com/dapple-catalogue/dapple/internal/catalogue/apikey"
 )
 
 // loginWithKeyOrPassword logs in with a secret that has the form of an API key. An unknown key is tried

@@ -9,10 +9,10 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/catalogue/apikey"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
-	"github.com/dapple-catalogue/dapple/internal/catalogue/apikey"
 )
 
 var errUnknownAPIKey = errCannotAuthenticate("the API key is unknown: it is wrong, was revoked, or has expired and was replaced")

@@ -6,7 +6,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
-	"github.com/dapple-catalogue/dapple/internal/security/password"
+	"github.com/dapple-catalogue/dapple/internal/password"
 )
 
 // passwordHash returns the stored password hash of a user name, or "" if the user name does not exist.

@@ -1,8 +1,8 @@
 package auth
 
 import (
+	"github.com/dapple-catalogue/dapple/catalogue/apikey"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
-	"github.com/dapple-catalogue/dapple/internal/catalogue/apikey"
 )
 
 // KnownAccount returns the account of a request that was refused before Authenticate, for reports only. It waits for

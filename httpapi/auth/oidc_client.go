@@ -15,7 +15,7 @@ import (
 	"github.com/coreos/go-oidc/v3/oidc"
 	"golang.org/x/oauth2"
 
-	"github.com/dapple-catalogue/dapple/internal/files/textfile"
+	"github.com/dapple-catalogue/dapple/internal/textfile"
 )
 
 // callbackPath is the path to which an issuer redirects browsers, as in Rucio.

@@ -14,8 +14,8 @@ import (
 
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
-	"github.com/dapple-catalogue/dapple/internal/testkit/apitest"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testissuer"
+	"github.com/dapple-catalogue/dapple/test/kit/apitest"
+	"github.com/dapple-catalogue/dapple/test/kit/testissuer"
 )
 
 // oidcServer is an issuer with one key.

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
-	"github.com/dapple-catalogue/dapple/internal/security/password"
+	"github.com/dapple-catalogue/dapple/internal/password"
 )
 
 // passwordAttempt is one password check that the limit on failed logins has admitted. Passwords can be compared only

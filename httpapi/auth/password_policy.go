@@ -4,7 +4,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/security/password"
+	"github.com/dapple-catalogue/dapple/internal/password"
 )
 
 // checkNewPassword refuses a password that is too short, equals the user name, or cannot be sent in an HTTP header.

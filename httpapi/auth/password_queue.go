@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
-	"github.com/dapple-catalogue/dapple/internal/limits/slots"
+	"github.com/dapple-catalogue/dapple/internal/slots"
 )
 
 // passwordQueue limits how many passwords are checked or hashed at the same time: each takes tens of milliseconds

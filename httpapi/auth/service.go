@@ -6,8 +6,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
-	"github.com/dapple-catalogue/dapple/httpapi/internal/refusallog"
-	"github.com/dapple-catalogue/dapple/internal/process/settings"
+	"github.com/dapple-catalogue/dapple/internal/settings"
 )
 
 // Service authenticates requests, and issues tokens to clients that log in. It is safe for concurrent use.
@@ -24,8 +23,8 @@ type Service struct {
 	// passwordLength is the minimum number of characters in a new password.
 	passwordLength int
 	logins         *prometheus.CounterVec
-	failedLogins   *refusallog.Log
-	refusedTokens  *refusallog.Log
+	failedLogins   *edge.RefusalLog
+	refusedTokens  *edge.RefusalLog
 	// ignoredCertificate ensures that the warning about an untrusted proxy's certificate headers is logged
 	// only once.
 	ignoredCertificate sync.Once
@@ -39,8 +38,8 @@ func New(node *edge.Node, cfg Config) (*Service, error) {
 		node: node, passwordLength: cfg.PasswordLength, scopes: cfg.OIDCScopes,
 		exchanges:  edge.NewShares(maxExchangesPerSource),
 		loginQueue: newPasswordQueue(limitLoginQueue, cfg.Logins, cfg.Hashes), hashQueue: newPasswordQueue(limitHashQueue, maxWaitingHashes, cfg.Hashes),
-		failedLogins:  refusallog.New(node.Logger(), "a login has failed"),
-		refusedTokens: refusallog.New(node.Logger(), "a revoked or invalid token or API key was refused"),
+		failedLogins:  edge.NewRefusalLog(node.Logger(), "a login has failed"),
+		refusedTokens: edge.NewRefusalLog(node.Logger(), "a revoked or invalid token or API key was refused"),
 		logins: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "dapple_http_logins_total",
 			Help: "Attempts to log in, by method (userpass, x509 or oidc) and outcome: ok, undecided (the client must choose an account), refused, overloaded or failed.",

@@ -8,7 +8,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
-	"github.com/dapple-catalogue/dapple/internal/testkit/apitest"
+	"github.com/dapple-catalogue/dapple/test/kit/apitest"
 )
 
 // A login goes on while its tokens are renewed, and ends a week after it began.

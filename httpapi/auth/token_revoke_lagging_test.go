@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/apitest"
+	"github.com/dapple-catalogue/dapple/test/kit/apitest"
 )
 
 // A node that has not reached the login of a token cannot say that the token is invalid.

@@ -2,7 +2,7 @@ package edge
 
 import (
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
-	"github.com/dapple-catalogue/dapple/internal/limits/slots"
+	"github.com/dapple-catalogue/dapple/internal/slots"
 )
 
 // decodingUnit is the number of bytes for which a body takes one unit of decodingBudget.turns.

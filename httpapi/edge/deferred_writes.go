@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/process/timing"
+	"github.com/dapple-catalogue/dapple/internal/timing"
 )
 
 // returningWrites is the number of deferred writes of one account and route that a node proposes at a time.

@@ -21,9 +21,9 @@ import (
 
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 	"github.com/dapple-catalogue/dapple/httpapi/state"
-	"github.com/dapple-catalogue/dapple/internal/limits/heapgate"
-	"github.com/dapple-catalogue/dapple/internal/testkit/apitest"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
+	"github.com/dapple-catalogue/dapple/internal/heapgate"
+	"github.com/dapple-catalogue/dapple/test/kit/apitest"
+	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
 
 const (

@@ -10,8 +10,8 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
-	"github.com/dapple-catalogue/dapple/internal/catalogue/share"
-	"github.com/dapple-catalogue/dapple/internal/limits/slots"
+	"github.com/dapple-catalogue/dapple/catalogue/share"
+	"github.com/dapple-catalogue/dapple/internal/slots"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/dapple-catalogue/dapple/httpapi/internal/traffic"
+	"github.com/dapple-catalogue/dapple/httpapi/traffic"
 )
 
 // latencyBounds are the upper bounds of the buckets of requests' durations, in seconds.

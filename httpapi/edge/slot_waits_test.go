@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/httpapi/state"
-	"github.com/dapple-catalogue/dapple/internal/limits/heapgate"
-	"github.com/dapple-catalogue/dapple/internal/testkit/apitest"
+	"github.com/dapple-catalogue/dapple/internal/heapgate"
+	"github.com/dapple-catalogue/dapple/test/kit/apitest"
 )
 
 func TestFewReadsWaitForASlot(t *testing.T) {

@@ -3,10 +3,10 @@ package edge
 import (
 	"sync/atomic"
 
+	"github.com/dapple-catalogue/dapple/catalogue/confine"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/httpapi/state"
-	"github.com/dapple-catalogue/dapple/internal/catalogue/confine"
-	"github.com/dapple-catalogue/dapple/internal/limits/slots"
+	"github.com/dapple-catalogue/dapple/internal/slots"
 )
 
 const (

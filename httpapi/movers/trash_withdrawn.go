@@ -6,8 +6,8 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/job"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
-	"github.com/dapple-catalogue/dapple/internal/catalogue/trash"
-	"github.com/dapple-catalogue/dapple/internal/text/shell"
+	"github.com/dapple-catalogue/dapple/catalogue/trash"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 // withdrawnReason returns the reason of an entry that is held for a withdrawn file, with the command that brings the

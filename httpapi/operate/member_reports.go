@@ -8,7 +8,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cluster"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
-	"github.com/dapple-catalogue/dapple/httpapi/internal/traffic"
+	"github.com/dapple-catalogue/dapple/httpapi/traffic"
 	"github.com/dapple-catalogue/dapple/internal/diagnosis"
 )
 

@@ -10,7 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 	"github.com/dapple-catalogue/dapple/httpapi/state"
-	"github.com/dapple-catalogue/dapple/internal/text/shell"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 // stuckReason says why a file cannot be copied to an RSE where a rule needs it, and what the user can do about it.

@@ -9,8 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
-	"github.com/dapple-catalogue/dapple/internal/security/certfiles"
-	"github.com/dapple-catalogue/dapple/internal/testkit/apitest"
+	"github.com/dapple-catalogue/dapple/internal/certfiles"
+	"github.com/dapple-catalogue/dapple/test/kit/apitest"
 )
 
 func TestAccessLog(t *testing.T) {

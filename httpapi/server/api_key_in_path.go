@@ -1,9 +1,9 @@
 package server
 
 import (
+	"github.com/dapple-catalogue/dapple/catalogue/apikey"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
-	"github.com/dapple-catalogue/dapple/internal/catalogue/apikey"
 )
 
 // refuseKeyInPath keeps an API key that was sent in place of a name out of the Raft log. It looks the key up, because

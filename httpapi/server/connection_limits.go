@@ -5,8 +5,7 @@ import (
 	"net/netip"
 
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
-	"github.com/dapple-catalogue/dapple/httpapi/internal/refusallog"
-	"github.com/dapple-catalogue/dapple/internal/limits/connlimit"
+	"github.com/dapple-catalogue/dapple/internal/connlimit"
 )
 
 // limitConnShare is the metrics label of the limit on connections per client network.
@@ -14,7 +13,7 @@ const limitConnShare edge.Limit = "connections_share"
 
 // limitListener limits a listener's connections in total and per client network.
 func (s *Server) limitListener(l net.Listener, most, perSource int) net.Listener {
-	log := refusallog.New(s.Logger(), "a connection was refused, because its source has its share of the port")
+	log := edge.NewRefusalLog(s.Logger(), "a connection was refused, because its source has its share of the port")
 	refused := func(source string) {
 		s.Refused(limitConnShare)
 		log.Add(func() []any { return []any{"address", source, "limit", perSource} })

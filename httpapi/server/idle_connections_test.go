@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
-	"github.com/dapple-catalogue/dapple/internal/limits/heapgate"
+	"github.com/dapple-catalogue/dapple/internal/heapgate"
 )
 
 func TestLongRequestLineEndsItsConnection(t *testing.T) {

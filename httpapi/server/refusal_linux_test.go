@@ -16,8 +16,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
-	"github.com/dapple-catalogue/dapple/internal/testkit/apitest"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testcert"
+	"github.com/dapple-catalogue/dapple/test/kit/apitest"
+	"github.com/dapple-catalogue/dapple/test/kit/testcert"
 )
 
 // If the server ends its side of a connection before it resets the connection, Linux reports EPIPE to a client that

@@ -6,7 +6,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
-	"github.com/dapple-catalogue/dapple/httpapi/internal/traffic"
+	"github.com/dapple-catalogue/dapple/httpapi/traffic"
 	"github.com/dapple-catalogue/dapple/internal/diagnosis"
 )
 

@@ -17,11 +17,11 @@ import (
 	"github.com/rs/cors"
 
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
-	"github.com/dapple-catalogue/dapple/httpapi/internal/plainhttp"
-	"github.com/dapple-catalogue/dapple/httpapi/internal/traffic"
-	"github.com/dapple-catalogue/dapple/internal/limits/connlimit"
-	"github.com/dapple-catalogue/dapple/internal/limits/heapgate"
-	"github.com/dapple-catalogue/dapple/internal/security/certfiles"
+	"github.com/dapple-catalogue/dapple/httpapi/plainhttp"
+	"github.com/dapple-catalogue/dapple/httpapi/traffic"
+	"github.com/dapple-catalogue/dapple/internal/certfiles"
+	"github.com/dapple-catalogue/dapple/internal/connlimit"
+	"github.com/dapple-catalogue/dapple/internal/heapgate"
 )
 
 // Server serves the HTTP interface of one node. Create it with New, add its routes with Mount, then call Serve,

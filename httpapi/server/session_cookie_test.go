@@ -18,7 +18,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 	"github.com/dapple-catalogue/dapple/httpapi/state"
-	"github.com/dapple-catalogue/dapple/internal/testkit/apitest"
+	"github.com/dapple-catalogue/dapple/test/kit/apitest"
 )
 
 const ourCookie = edge.SessionCookie + "=c1010000000000000000000000000000:"

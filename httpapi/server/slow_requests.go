@@ -6,8 +6,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/dapple-catalogue/dapple/catalogue/apikey"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
-	"github.com/dapple-catalogue/dapple/internal/catalogue/apikey"
 )
 
 // A node logs at most slowLines slow requests per slowPeriod, and then one line with the number of the others.

@@ -7,7 +7,7 @@ import (
 	"log/slog"
 
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
-	"github.com/dapple-catalogue/dapple/internal/security/certfiles"
+	"github.com/dapple-catalogue/dapple/internal/certfiles"
 )
 
 // openCertificates returns the loader of the files for HTTPS, or nil if the server serves plain HTTP.

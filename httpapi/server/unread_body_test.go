@@ -14,7 +14,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
-	"github.com/dapple-catalogue/dapple/internal/testkit/apitest"
+	"github.com/dapple-catalogue/dapple/test/kit/apitest"
 )
 
 // decodingServer decodes bodies: at /x those of everybody, at /w those of clients with a token.

@@ -17,7 +17,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/internal/files/textfile"
+	"github.com/dapple-catalogue/dapple/internal/textfile"
 )
 
 // services are the kinds of object store. Google's accepts S3 signatures with HMAC keys.

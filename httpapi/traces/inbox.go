@@ -13,7 +13,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 	"github.com/dapple-catalogue/dapple/httpapi/state"
-	"github.com/dapple-catalogue/dapple/internal/logging/logfile"
+	"github.com/dapple-catalogue/dapple/internal/logfile"
 )
 
 // Limits on the traces (clients' reports of file accesses) that are collected between two flushes. Traces beyond

@@ -7,8 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/testbalancer"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testcert"
+	"github.com/dapple-catalogue/dapple/test/kit/testbalancer"
+	"github.com/dapple-catalogue/dapple/test/kit/testcert"
 )
 
 // nameStub responds with a text.

@@ -18,9 +18,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testbalancer"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testcert"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
+	"github.com/dapple-catalogue/dapple/test/kit/testbalancer"
+	"github.com/dapple-catalogue/dapple/test/kit/testcert"
+	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
 
 func TestMain(m *testing.M) {

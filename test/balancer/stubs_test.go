@@ -10,8 +10,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/testbalancer"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testcert"
+	"github.com/dapple-catalogue/dapple/test/kit/testbalancer"
+	"github.com/dapple-catalogue/dapple/test/kit/testcert"
 )
 
 // newStub returns a server with a node's certificate. The caller starts it with StartTLS.

@@ -8,7 +8,7 @@ import (
 	"os/exec"
 	"strings"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/environ"
+	"github.com/dapple-catalogue/dapple/test/kit/environ"
 )
 
 // benchCmd runs the program's own command dapple bench against a new cluster.

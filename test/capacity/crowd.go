@@ -8,8 +8,8 @@ import (
 	"slices"
 	"syscall"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/ports"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testnode"
+	"github.com/dapple-catalogue/dapple/test/kit/ports"
+	"github.com/dapple-catalogue/dapple/test/kit/testnode"
 )
 
 // crowdCmd checks that a small node survives many clients at once, and that their lists finish.

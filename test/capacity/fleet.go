@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/testnode"
+	"github.com/dapple-catalogue/dapple/test/kit/testnode"
 )
 
 const (

@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/testnode"
+	"github.com/dapple-catalogue/dapple/test/kit/testnode"
 )
 
 // hostileCmd lets one ordinary account send its costliest requests while another one writes.

@@ -13,7 +13,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dapple-catalogue/dapple/internal/process/timing"
+	"github.com/dapple-catalogue/dapple/internal/timing"
 )
 
 // guaranteedMemory is the limit in MiB from which no request may stop a node.

@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/dapple-catalogue/dapple/internal/process/timing"
+	"github.com/dapple-catalogue/dapple/internal/timing"
 )
 
 // disturb slows one follower down, and runs backups, scrapes and the small writes of others, until stop is called.

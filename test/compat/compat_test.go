@@ -14,8 +14,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
-	"github.com/dapple-catalogue/dapple/internal/testkit/ports"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
+	"github.com/dapple-catalogue/dapple/test/kit/ports"
+	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
 
 // patience bounds the wait for what must happen. It is much longer than that takes, also on a busy

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/testnode"
+	"github.com/dapple-catalogue/dapple/test/kit/testnode"
 )
 
 // Root's identity in all recorded clusters.

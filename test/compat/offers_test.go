@@ -54,7 +54,7 @@ var gone = map[string]string{
 
 	`answer GET /config(/{section}(/{option})?)? 200 .* string`: "settings are still text; options that programs set keep their types",
 
-	`(flag|variable) dapple serve .*(httptls-|tlsca|HTTPTLS_|TLSCA).*`: "hidden; TestEarlierSpellings in cli/program shows that they work",
+	`(flag|variable) dapple serve .*(httptls-|tlsca|HTTPTLS_|TLSCA).*`: "hidden; TestEarlierSpellings in cmd/dapple/program shows that they work",
 }
 
 // A program that was written for a release keeps working: nothing of what the release offered has

@@ -14,8 +14,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/environ"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
+	"github.com/dapple-catalogue/dapple/test/kit/environ"
+	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
 
 //go:embed testdata/*/offers.txt

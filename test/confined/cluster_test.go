@@ -15,9 +15,9 @@ import (
 	"github.com/golang-jwt/jwt/v5"
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testissuer"
 	"github.com/dapple-catalogue/dapple/node"
+	"github.com/dapple-catalogue/dapple/test/kit/testcluster"
+	"github.com/dapple-catalogue/dapple/test/kit/testissuer"
 )
 
 // nodes is a real cluster with the catalogue of ownScript and foreignScript.

@@ -35,7 +35,7 @@ func requirePinned(t *testing.T, file string, lines []string, advice string) {
 }
 
 func TestFieldsOfOpenCommandsArePinned(t *testing.T) {
-	open := findInSource(t, "../../internal/catalogue/confine/command.go", `\bcommand\.(?:Type)?(\w+)`)
+	open := findInSource(t, "../../catalogue/confine/command.go", `\bcommand\.(?:Type)?(\w+)`)
 	var lines []string
 	var add func(m protoreflect.MessageDescriptor)
 	add = func(m protoreflect.MessageDescriptor) {

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dapple-catalogue/dapple/internal/text/jsondiff"
+	"github.com/dapple-catalogue/dapple/tools/shadow/jsondiff"
 )
 
 // answer is what the server under test said.

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dapple-catalogue/dapple/internal/text/jsondiff"
+	"github.com/dapple-catalogue/dapple/tools/shadow/jsondiff"
 )
 
 // Player plays stories against one server or several in turn. It keeps no cookies.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/testrucio"
+	"github.com/dapple-catalogue/dapple/test/kit/testrucio"
 )
 
 // TestRecordingsOnRucio plays the stories against a real Rucio server. TestRecordingsOnOneNode plays them against Dapple.

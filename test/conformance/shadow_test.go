@@ -9,10 +9,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testrucio"
 	"github.com/dapple-catalogue/dapple/node"
-	"github.com/dapple-catalogue/dapple/shadow"
+	"github.com/dapple-catalogue/dapple/test/kit/testcluster"
+	"github.com/dapple-catalogue/dapple/test/kit/testrucio"
+	"github.com/dapple-catalogue/dapple/tools/shadow"
 )
 
 // TestShadowOfRucio plays the stories through a shadow in front of a real Rucio server. Rucio must answer as

@@ -10,8 +10,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/dapple-catalogue/dapple/mover"
 	"github.com/dapple-catalogue/dapple/node"
+	"github.com/dapple-catalogue/dapple/tools/mover"
 )
 
 // backup is a backup of the catalogue, with the wishes that the ledger had at that time.

@@ -9,8 +9,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/testservers"
 	"github.com/dapple-catalogue/dapple/test/compat"
+	"github.com/dapple-catalogue/dapple/test/kit/testservers"
 )
 
 // TestMain runs the tests again in namespaces of their own, so that their mounts and processes end with them.

@@ -15,8 +15,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/environ"
 	"github.com/dapple-catalogue/dapple/test/compat"
+	"github.com/dapple-catalogue/dapple/test/kit/environ"
 )
 
 // releases has the commits of the releases whose movers take part, by version.

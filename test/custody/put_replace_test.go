@@ -14,8 +14,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/test/compat"
+	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
 
 // rewriter is a run in which ann writes her outputs with dapple put --replace. Movers work between its requests.

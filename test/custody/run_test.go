@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/mover"
+	"github.com/dapple-catalogue/dapple/tools/mover"
 )
 
 const (

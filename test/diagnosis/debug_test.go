@@ -24,8 +24,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/testnode"
 	"github.com/dapple-catalogue/dapple/test/compat"
+	"github.com/dapple-catalogue/dapple/test/kit/testnode"
 )
 
 var memberFiles = []string{

@@ -9,8 +9,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
 	"github.com/dapple-catalogue/dapple/test/internal/requests"
+	"github.com/dapple-catalogue/dapple/test/kit/testcluster"
 )
 
 // attacker makes the requests of eve.

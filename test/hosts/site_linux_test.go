@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/testnode"
+	"github.com/dapple-catalogue/dapple/test/kit/testnode"
 )
 
 const (

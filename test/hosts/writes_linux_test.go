@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/testnode"
+	"github.com/dapple-catalogue/dapple/test/kit/testnode"
 )
 
 // writer registers one file after the other, at each node in turn, and remembers the acknowledged ones.

@@ -2,9 +2,7 @@ package house
 
 import (
 	"io/fs"
-	"maps"
 	"os"
-	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -27,10 +25,10 @@ func TestBansCoverTheStateMachine(t *testing.T) {
 		}
 		checked++
 		if !clockBan.MatchString(pkg + "/") {
-			t.Errorf("the state machine imports %s, where .golangci.yml allows clocks: move it to internal/catalogue", pkg)
+			t.Errorf("the state machine imports %s, where .golangci.yml allows clocks: move it to catalogue", pkg)
 		}
 		if !bansImport(pkg, "math/rand") || !bansImport(pkg, "crypto/rand") || !bansImport(pkg, "net/http") {
-			t.Errorf("the state machine imports %s, which may import anything: move it to internal/catalogue", pkg)
+			t.Errorf("the state machine imports %s, which may import anything: move it to catalogue", pkg)
 		}
 	}
 	require.Greater(t, checked, 20)
@@ -75,33 +73,8 @@ func clockBanPattern(t *testing.T) *regexp.Regexp {
 	return regexp.MustCompile(patterns[0])
 }
 
-// A package in the top folder internal is shared. One that has a single owner belongs in the internal folder of that owner.
-func TestInternalHasOnlySharedPackages(t *testing.T) {
-	module := goList(t, "-m")[0] + "/"
-	owners := map[string]map[string]bool{}
-	const withTests = `{{.ImportPath}},{{join .Imports ","}},{{join .TestImports ","}},{{join .XTestImports ","}}`
-	for _, line := range goList(t, "-f", withTests, "./...") {
-		importer, all, _ := strings.Cut(line, ",")
-		owner, _, _ := strings.Cut(strings.TrimPrefix(importer, module), "/")
-		for imported := range strings.SplitSeq(all, ",") {
-			if pkg := strings.TrimPrefix(imported, module); within(pkg, "internal") && !within(pkg, "internal/testkit") {
-				if owners[pkg] == nil {
-					owners[pkg] = map[string]bool{}
-				}
-				owners[pkg][owner] = true
-			}
-		}
-	}
-	require.NotEmpty(t, owners)
-	for pkg, all := range owners {
-		if owner := slices.Sorted(maps.Keys(all)); len(owner) == 1 && owner[0] != "internal" {
-			t.Errorf("only %s imports %s: move it to %s", owner[0], pkg, path.Join(owner[0], "internal"))
-		}
-	}
-}
-
 // Whoever looks for a command searches one tree. A command is a struct with a tag for the parser, or code that imports the parser.
-func TestEveryCommandIsBelowCLI(t *testing.T) {
+func TestEveryCommandIsBelowCmd(t *testing.T) {
 	declaresCommand := regexp.MustCompile("`[^`\n]*\\bcmd:\"|\"github.com/alecthomas/kong\"|\\*cli\\.Streams\\b")
 	tree, found := os.DirFS("../.."), 0
 	require.NoError(t, fs.WalkDir(tree, ".", func(name string, entry fs.DirEntry, err error) error {
@@ -119,8 +92,8 @@ func TestEveryCommandIsBelowCLI(t *testing.T) {
 		}
 		if declaresCommand.Match(source) {
 			found++
-			if !within(name, "cli") {
-				t.Errorf("%s has a command: move it below cli", name)
+			if !within(name, "cmd/dapple") {
+				t.Errorf("%s has a command: move it below cmd/dapple", name)
 			}
 		}
 		return nil

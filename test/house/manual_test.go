@@ -46,7 +46,7 @@ func TestReadmeAndGuidesStayShort(t *testing.T) {
 func TestManualDescribesToday(t *testing.T) {
 	version := regexp.MustCompile(`[ (]0\.\d+\.0\b|\b[Ll]evels? \d+`)
 	exempt := regexp.MustCompile(`^docs/(releases/|adr/|operate/(upgrading|sizing)\.md|reference/(limits|guarantees)\.md)`)
-	current := regexp.MustCompile(`Number = "(.+)"`).FindStringSubmatch(readText(t, "cli/internal/version/version.go"))[1]
+	current := regexp.MustCompile(`Number = "(.+)"`).FindStringSubmatch(readText(t, "internal/version/version.go"))[1]
 	for page := range pages(t, tree(t)) {
 		if strings.HasPrefix(page, "docs/") && !exempt.MatchString(page) {
 			assert.Empty(t, version.FindAllString(strings.ReplaceAll(readText(t, page), current, ""), -1), page)

@@ -18,67 +18,67 @@ var textMatches = map[string]struct {
 	test    string
 }{
 	// Stored records: declarations, rules, trash entries and the results of apply have no field that says the same.
-	"command.IsAutomaticReason":                  {4, "catalogue/damage.TestSuspiciousReplicasAreDeclared"},
-	"command.IsFindingReason":                    {4, "cli/program.TestFindingsOfVerifyMakeADatasetIncomplete"},
-	"catalogue/damage.isOnlyReported":            {2, "catalogue/damage.TestReportsDoNotGetAChangedFileReplaced"},
-	"internal/catalogue/storedtext.IsOnlyCopy":   {1, "notify.TestMailsOfRules"},
-	"internal/catalogue/storedtext.IsUnreadable": {1, "cli/program.TestScrubReportsEachIOErrorOnce"},
-	"mover.isFromVerify":                         {1, "cli/program.TestFindingsOfVerifyAreRepaired"},
-	"cli/internal/localcopies.lacksQuota":        {1, "cli/program.TestHintsFollowRealErrors"},
-	"cli/internal/localcopies.foundEqualContent": {1, "cli/program.TestRestoreOntoEqualContentHoldsTheEntry"},
-	"cli/internal/trashcmd.mayBeDue":             {1, "cli/program.TestAdviceForExpiredContentWorks"},
-	"httpapi/edge.adviceFor":                     {4, "httpapi.TestAdviceFollowsTheRefusalsOfApply"},
-	"internal/catalogue/confine.showRuleError":   {1, "httpapi.TestTeamSeesEachCauseThatApplyStores"},
-	"internal/catalogue/confine.hasBareName":     {3, "httpapi.TestRefusalWithABareNameIsWithheld"},
-	"internal/catalogue/confine.namesHiddenRule": {1, "httpapi.TestRefusalHelpsUnlessItNamesAnotherScope"},
+	"command.IsAutomaticReason":                {4, "catalogue/damage.TestSuspiciousReplicasAreDeclared"},
+	"command.IsFindingReason":                  {4, "cmd/dapple/program.TestFindingsOfVerifyMakeADatasetIncomplete"},
+	"catalogue/damage.isOnlyReported":          {2, "catalogue/damage.TestReportsDoNotGetAChangedFileReplaced"},
+	"command.IsOnlyCopy":                       {1, "tools/notify.TestMailsOfRules"},
+	"command.IsUnreadable":                     {1, "cmd/dapple/program.TestScrubReportsEachIOErrorOnce"},
+	"tools/mover.isFromVerify":                 {1, "cmd/dapple/program.TestFindingsOfVerifyAreRepaired"},
+	"cmd/dapple/localcopies.lacksQuota":        {1, "cmd/dapple/program.TestHintsFollowRealErrors"},
+	"cmd/dapple/localcopies.foundEqualContent": {1, "cmd/dapple/program.TestRestoreOntoEqualContentHoldsTheEntry"},
+	"cmd/dapple/trashcmd.mayBeDue":             {1, "cmd/dapple/program.TestAdviceForExpiredContentWorks"},
+	"httpapi/edge.adviceFor":                   {4, "httpapi.TestAdviceFollowsTheRefusalsOfApply"},
+	"catalogue/confine.showRuleError":          {1, "httpapi.TestTeamSeesEachCauseThatApplyStores"},
+	"catalogue/confine.hasBareName":            {3, "httpapi.TestRefusalWithABareNameIsWithheld"},
+	"catalogue/confine.namesHiddenRule":        {1, "httpapi.TestRefusalHelpsUnlessItNamesAnotherScope"},
 
 	// Old nodes send only the text.
-	"client.needsUpgrade":                       {1, "cli/program.TestRefusalsOfAnOldClusterAskForAnUpgrade"},
-	"client.fileListError":                      {1, "cli/program.TestRefusalsOfAnOldClusterAskForAnUpgrade"},
-	"internal/cmdline/locations.lacksAlgorithm": {1, "cli/program.TestRefusalsOfAnOldClusterAskForAnUpgrade"},
-	"client.lacksCurrent":                       {1, "test/compat.TestCommandsAtOldNodes"},
-	"cli.lacksFeature":                          {1, "test/compat.TestCommandsAtOldNodes"},
-	"cli/operate.needsForce":                    {1, "cli/program.TestClusterCommands"},
-	"mover.isMissingRoute":                      {1, "mover.TestRouteOfALaterLevelCountsAsMissing"},
-	"transport.fromOtherServer":                 {1, "transport.TestCallForAnotherServerIsNotSent"},
-	"cluster/watch.isRefusedBy":                 {1, "cluster.TestRaftLevels"},
+	"client.needsUpgrade":                 {1, "cmd/dapple/program.TestRefusalsOfAnOldClusterAskForAnUpgrade"},
+	"client.fileListError":                {1, "cmd/dapple/program.TestRefusalsOfAnOldClusterAskForAnUpgrade"},
+	"cmd/dapple/locations.lacksAlgorithm": {1, "cmd/dapple/program.TestRefusalsOfAnOldClusterAskForAnUpgrade"},
+	"client.lacksCurrent":                 {1, "test/compat.TestCommandsAtOldNodes"},
+	"cmd/dapple/cli.lacksFeature":         {1, "test/compat.TestCommandsAtOldNodes"},
+	"cmd/dapple/operate.needsForce":       {1, "cmd/dapple/program.TestClusterCommands"},
+	"tools/mover.isMissingRoute":          {1, "tools/mover.TestRouteOfALaterLevelCountsAsMissing"},
+	"transport.fromOtherServer":           {1, "transport.TestCallForAnotherServerIsNotSent"},
+	"cluster/watch.isRefusedBy":           {1, "cluster.TestRaftLevels"},
 
 	// Rucio's API gives several causes one class, and names the value at fault only in the message.
-	"client.matchesNoRSE":                         {1, "cli/program.TestErrorsNameTheWayOut"},
-	"cli.missingName":                             {2, "cli/program.TestErrorsNameTheWayOut"},
-	"internal/catalogue/storedtext.ParseMismatch": {1, "cli/program.TestErrorsNameTheWayOut"},
-	"internal/catalogue/storedtext.Quotes":        {1, "console.TestProblemsStandBesideTheirFields"},
-	"console/form.quotaDetails":                   {1, "console.TestProblemsStandBesideTheirFields"},
-	"console/form.isRefusedIn":                    {1, "console.TestSettingUp"},
-	"importer.isInvalidName":                      {1, "cli/program.TestHintsFollowRealErrors"},
-	"importer.needsPFN":                           {1, "cli/program.TestHintsFollowRealErrors"},
+	"client.matchesNoRSE":            {1, "cmd/dapple/program.TestErrorsNameTheWayOut"},
+	"cmd/dapple/cli.missingName":     {2, "cmd/dapple/program.TestErrorsNameTheWayOut"},
+	"command.ParseMismatch":          {1, "cmd/dapple/program.TestErrorsNameTheWayOut"},
+	"command.TextQuotes":             {1, "node/console.TestProblemsStandBesideTheirFields"},
+	"node/console/form.quotaDetails": {1, "node/console.TestProblemsStandBesideTheirFields"},
+	"node/console/form.isRefusedIn":  {1, "node/console.TestSettingUp"},
+	"tools/importer.isInvalidName":   {1, "cmd/dapple/program.TestHintsFollowRealErrors"},
+	"tools/importer.needsPFN":        {1, "cmd/dapple/program.TestHintsFollowRealErrors"},
 
 	// Libraries and other servers have no type or code for the case.
-	"cli/program.isExtraArgument":   {1, "cli/program.TestHintsFollowRealErrors"},
-	"importer.isUnknownField":       {1, "cli/program.TestHintsFollowRealErrors"},
-	"cluster/replication.isTimeout": {1, "cluster/replication.TestTimeoutIsRecognisedBehindRaftsCodec"},
-	"cluster/watch.RaftLevel":       {1, "cluster/watch.TestExpectedMessagesExist"},
-	"cluster/watch.RaftLevelOnce":   {3, "cluster/watch.TestExpectedMessagesExist"},
-	"fsm.explainOpenError":          {1, "fsm.TestStoppedStateNamesDamage"},
-	"fsm.showsDamage":               {1, "fsm.TestShortTableIsDamage"},
-	"storage.explainLink":           {1, "storage.TestLinkToAnotherDiskIsNamedAsTheCause"},
-	"storage.isIdleClose":           {1, "storage.TestIdleCloseHasTheWordsOfNetHTTP"},
-	"storage.isHandshakeTimeout":    {1, "storage.TestHandshakeTimeoutIsRecognised"},
-	"storage.isAtQuota":             {1, "test/servers.TestSwiftAtItsQuotaIsFull"},
-	"notify.classifyError":          {3, "notify.TestMailIsDroppedOnlyIfItsRecipientIsAtFault"},
+	"cmd/dapple/program.isExtraArgument":  {1, "cmd/dapple/program.TestHintsFollowRealErrors"},
+	"tools/importer.isUnknownField":       {1, "cmd/dapple/program.TestHintsFollowRealErrors"},
+	"cluster/replication.isTimeout":       {1, "cluster/replication.TestTimeoutIsRecognisedBehindRaftsCodec"},
+	"cluster/watch.RaftLevel":             {1, "cluster/watch.TestExpectedMessagesExist"},
+	"cluster/watch.RaftLevelOnce":         {3, "cluster/watch.TestExpectedMessagesExist"},
+	"fsm.explainOpenError":                {1, "fsm.TestStoppedStateNamesDamage"},
+	"fsm.showsDamage":                     {1, "fsm.TestShortTableIsDamage"},
+	"internal/storage.explainLink":        {1, "internal/storage.TestLinkToAnotherDiskIsNamedAsTheCause"},
+	"internal/storage.isIdleClose":        {1, "internal/storage.TestIdleCloseHasTheWordsOfNetHTTP"},
+	"internal/storage.isHandshakeTimeout": {1, "internal/storage.TestHandshakeTimeoutIsRecognised"},
+	"internal/storage.isAtQuota":          {1, "test/servers.TestSwiftAtItsQuotaIsFull"},
+	"tools/notify.classifyError":          {3, "tools/notify.TestMailIsDroppedOnlyIfItsRecipientIsAtFault"},
 }
 
 // noMatches lists the functions that the scan finds although they rely on the wording of no error or reason.
 var noMatches = map[string]string{
-	"httpapi/auth.distinguishedNames":      "it parses a certificate's subject",
-	"internal/files/listing.FindForm":      "it parses a listing",
-	"internal/files/listing.checkRemark":   "it parses a listing",
-	"internal/files/listing.findHeader":    "it parses a listing",
-	"internal/files/listing.findTable":     "it parses a listing",
-	"internal/files/listing.fitsLines":     "it parses a listing",
-	"internal/files/listing.parseWithHost": "it parses a listing",
-	"internal/files/listing.readRows":      "it parses a listing",
-	"mover.proveDamage":                    "it compares the results of two reads with each other",
+	"httpapi/auth.distinguishedNames": "it parses a certificate's subject",
+	"tools/listing.FindForm":          "it parses a listing",
+	"tools/listing.checkRemark":       "it parses a listing",
+	"tools/listing.findHeader":        "it parses a listing",
+	"tools/listing.findTable":         "it parses a listing",
+	"tools/listing.fitsLines":         "it parses a listing",
+	"tools/listing.parseWithHost":     "it parses a listing",
+	"tools/listing.readRows":          "it parses a listing",
+	"tools/mover.proveDamage":         "it compares the results of two reads with each other",
 }
 
 func TestNoNewDecisionRestsOnAText(t *testing.T) {
@@ -106,7 +106,7 @@ func TestEachMatchOfATextHasItsTest(t *testing.T) {
 
 // Package client imports nothing of ours, and rseattr only lists Rucio's attributes for notes and the manual.
 func TestGuardingAttributesAreSpeltOnce(t *testing.T) {
-	const home = "internal/catalogue/attrname/attrname.go"
+	const home = "catalogue/rseattr/attrname.go"
 	files, attributes := productFiles(t), map[string]bool{}
 	for node := range ast.Preorder(files[home]) {
 		if value := stringValue(node); value != "" {
@@ -115,12 +115,12 @@ func TestGuardingAttributesAreSpeltOnce(t *testing.T) {
 	}
 	require.Contains(t, attributes, "in_place")
 	for name, file := range files {
-		if name == home || within(name, "client") || within(name, "internal/catalogue/rseattr") {
+		if name == home || within(name, "client") || within(name, "catalogue/rseattr") {
 			continue
 		}
 		for node := range ast.Preorder(file) {
 			if key, _, _ := strings.Cut(stringValue(node), "="); attributes[key] {
-				t.Errorf("%s spells the attribute %s: use package attrname", name, key)
+				t.Errorf("%s spells the attribute %s: use its constant in package rseattr", name, key)
 			}
 		}
 	}

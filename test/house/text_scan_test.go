@@ -30,7 +30,7 @@ func productFiles(t *testing.T) map[string]*ast.File {
 	t.Helper()
 	files := map[string]*ast.File{}
 	for _, name := range tree(t) {
-		ofTests := strings.HasSuffix(name, "_test.go") || layerOf(path.Dir(name)) == "tests"
+		ofTests := strings.HasSuffix(name, "_test.go") || isForTests(path.Dir(name))
 		if path.Ext(name) == ".go" && !ofTests && !strings.HasSuffix(name, ".pb.go") && !strings.Contains(name, "/testdata/") {
 			files[name] = parseGo(t, readText(t, name))
 		}

@@ -12,8 +12,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/files/marker"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/test/kit/testcluster"
+	"github.com/dapple-catalogue/dapple/tools/marker"
 )
 
 // In these scenes, an application owns the scope. Its replicas at MAIN are originals, which outlive all rules.

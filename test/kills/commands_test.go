@@ -36,7 +36,7 @@ var withoutRow = map[string][]string{
 	"test/custody kills it":                     {"mover"},
 }
 
-// listCommands returns the commands without subcommands. A test of cli/program checks that the page has them all.
+// listCommands returns the commands without subcommands. A test of cmd/dapple/program checks that the page has them all.
 func listCommands(t *testing.T) (commands []string) {
 	page, err := os.ReadFile("../../docs/reference/commands.md")
 	require.NoError(t, err)

@@ -8,7 +8,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
+	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
 
 var (

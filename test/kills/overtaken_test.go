@@ -15,9 +15,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
-	"github.com/dapple-catalogue/dapple/mover"
+	"github.com/dapple-catalogue/dapple/test/kit/testcluster"
+	"github.com/dapple-catalogue/dapple/test/kit/testrun"
+	"github.com/dapple-catalogue/dapple/tools/mover"
 )
 
 // levelWithRace is the last feature level at which a rule's copy does not wait for a restore.

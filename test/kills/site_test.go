@@ -19,12 +19,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/testkit/environ"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testproxy"
-	"github.com/dapple-catalogue/dapple/internal/testkit/teststorage"
-	"github.com/dapple-catalogue/dapple/mover"
 	"github.com/dapple-catalogue/dapple/node"
+	"github.com/dapple-catalogue/dapple/test/kit/environ"
+	"github.com/dapple-catalogue/dapple/test/kit/testcluster"
+	"github.com/dapple-catalogue/dapple/test/kit/testproxy"
+	"github.com/dapple-catalogue/dapple/test/kit/teststorage"
+	"github.com/dapple-catalogue/dapple/tools/mover"
 )
 
 const (

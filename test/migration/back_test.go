@@ -9,9 +9,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testrucio"
-	"github.com/dapple-catalogue/dapple/migration"
+	"github.com/dapple-catalogue/dapple/test/kit/testcluster"
+	"github.com/dapple-catalogue/dapple/test/kit/testrucio"
+	"github.com/dapple-catalogue/dapple/tools/migration"
 )
 
 // returnToRucio moves a catalogue into a new cluster, uses that for a while, and moves everything back.

@@ -12,9 +12,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testrucio"
-	"github.com/dapple-catalogue/dapple/internal/text/jsondiff"
-	"github.com/dapple-catalogue/dapple/ruciodb"
+	"github.com/dapple-catalogue/dapple/test/kit/testrucio"
+	"github.com/dapple-catalogue/dapple/tools/ruciodb"
+	"github.com/dapple-catalogue/dapple/tools/shadow/jsondiff"
 )
 
 // leftOut are keys of Rucio's answers that no copy needs, and that are not read from the database.

@@ -13,10 +13,10 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testrucio"
-	"github.com/dapple-catalogue/dapple/migration"
-	"github.com/dapple-catalogue/dapple/ruciodb"
+	"github.com/dapple-catalogue/dapple/test/kit/testcluster"
+	"github.com/dapple-catalogue/dapple/test/kit/testrucio"
+	"github.com/dapple-catalogue/dapple/tools/migration"
+	"github.com/dapple-catalogue/dapple/tools/ruciodb"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testrucio"
+	"github.com/dapple-catalogue/dapple/test/kit/testrucio"
 )
 
 // BenchmarkSource measures how fast files are read from Rucio as a copy does it, with metadata and replicas.

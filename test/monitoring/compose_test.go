@@ -13,10 +13,10 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.yaml.in/yaml/v3"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/environ"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testnode"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
+	"github.com/dapple-catalogue/dapple/test/kit/environ"
+	"github.com/dapple-catalogue/dapple/test/kit/testcluster"
+	"github.com/dapple-catalogue/dapple/test/kit/testnode"
+	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
 
 // composeService is the part of a service in docker-compose.yml that decides what Prometheus scrapes.

@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/test/kit/testcluster"
 )
 
 // relogin makes the tokens of root and of the ordinary account work. A request may have revoked them, suspended or

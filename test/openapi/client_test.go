@@ -13,7 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/test/kit/testcluster"
 )
 
 // site is a node with the scope s and the RSE DISK.
@@ -62,7 +62,7 @@ func TestGeneratedClient(t *testing.T) {
 
 	_, document := s.call("GET", "/openapi.json", "")
 	require.NoError(t, os.WriteFile(filepath.Join(module, "openapi.json"), document, 0o600))
-	demoData, err := os.ReadFile("../../cli/program/dev_demo_examples.txt")
+	demoData, err := os.ReadFile("../../cmd/dapple/program/dev_demo_examples.txt")
 	require.NoError(t, err)
 	for line := range strings.Lines(string(demoData)) {
 		path, body, _ := strings.Cut(line, " ")

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/dapple-catalogue/dapple/internal/httpload"
+	"github.com/dapple-catalogue/dapple/tools/bench/httpload"
 )
 
 // comparison measures all systems with all workloads, round by round, one after another.

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dapple-catalogue/dapple/bench"
-	"github.com/dapple-catalogue/dapple/internal/httpload"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testnode"
+	"github.com/dapple-catalogue/dapple/test/kit/testnode"
+	"github.com/dapple-catalogue/dapple/tools/bench"
+	"github.com/dapple-catalogue/dapple/tools/bench/httpload"
 )
 
 const clusterSize = 3

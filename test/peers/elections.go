@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/dapple-catalogue/dapple/internal/process/timing"
+	"github.com/dapple-catalogue/dapple/internal/timing"
 )
 
 // elections names the count of needless elections. It runs two builds of Dapple at the same time, so that other work

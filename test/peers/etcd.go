@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dapple-catalogue/dapple/internal/httpload"
+	"github.com/dapple-catalogue/dapple/tools/bench/httpload"
 )
 
 const (

@@ -14,8 +14,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/dapple-catalogue/dapple/internal/process/timing"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testnode"
+	"github.com/dapple-catalogue/dapple/internal/timing"
+	"github.com/dapple-catalogue/dapple/test/kit/testnode"
 )
 
 // failover names the measurement of the pause of writes after a fault of the leader. It prints its own table.

@@ -11,9 +11,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/dapple-catalogue/dapple/internal/security/authority"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testdisk"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testproxy"
+	"github.com/dapple-catalogue/dapple/internal/certfiles"
+	"github.com/dapple-catalogue/dapple/test/kit/testdisk"
+	"github.com/dapple-catalogue/dapple/test/kit/testproxy"
 )
 
 const loopback = "127.0.0.1"
@@ -92,15 +92,15 @@ func (p placement) place(n *nodes, m *member) error {
 // certificateFlags makes a certificate for all nodes, and returns the flags with the paths of its files.
 func certificateFlags(folder, certFlag, keyFlag, caFlag string) ([]string, error) {
 	const lifetime = 365 * 24 * time.Hour
-	if err := authority.Create(folder, 2*lifetime); err != nil {
+	if err := certfiles.CreateAuthority(folder, 2*lifetime); err != nil {
 		return nil, err
 	}
 	addresses := []string{loopback}
 	for h := range host(hostCount) {
 		addresses = append(addresses, h.ip())
 	}
-	cert, key, err := authority.Issue(folder, "node", addresses, lifetime)
-	return []string{certFlag, cert, keyFlag, key, caFlag, filepath.Join(folder, authority.CertFile)}, err
+	cert, key, err := certfiles.IssueCertificate(folder, "node", addresses, lifetime)
+	return []string{certFlag, cert, keyFlag, key, caFlag, filepath.Join(folder, certfiles.AuthorityCertFile)}, err
 }
 
 // dappleCredentials returns the flags for certificates, or else for a cluster key.

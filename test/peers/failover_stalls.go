@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/dapple-catalogue/dapple/internal/process/timing"
+	"github.com/dapple-catalogue/dapple/internal/timing"
 )
 
 // stallSkew is the longest time between the beginnings of a stall that all nodes share.

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/httpload"
-	"github.com/dapple-catalogue/dapple/internal/process/timing"
+	"github.com/dapple-catalogue/dapple/internal/timing"
+	"github.com/dapple-catalogue/dapple/tools/bench/httpload"
 )
 
 // These workloads are register-bulk with metadata: 2 KB in 20 keys, or 1.8 KB in 61 keys.

@@ -14,11 +14,11 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/environ"
-	"github.com/dapple-catalogue/dapple/internal/testkit/ports"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testdisk"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testnode"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testproxy"
+	"github.com/dapple-catalogue/dapple/test/kit/environ"
+	"github.com/dapple-catalogue/dapple/test/kit/ports"
+	"github.com/dapple-catalogue/dapple/test/kit/testdisk"
+	"github.com/dapple-catalogue/dapple/test/kit/testnode"
+	"github.com/dapple-catalogue/dapple/test/kit/testproxy"
 )
 
 const (

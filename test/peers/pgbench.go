@@ -15,8 +15,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/dapple-catalogue/dapple/internal/httpload"
-	"github.com/dapple-catalogue/dapple/internal/process/timing"
+	"github.com/dapple-catalogue/dapple/internal/timing"
+	"github.com/dapple-catalogue/dapple/tools/bench/httpload"
 )
 
 const postgresSchema = `CREATE TABLE replicas (scope text, name text, rse text, bytes bigint, adler32 text, md5 text, state text,

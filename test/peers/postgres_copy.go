@@ -11,8 +11,8 @@ import (
 	"github.com/jackc/pgx/v5"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/dapple-catalogue/dapple/internal/httpload"
-	"github.com/dapple-catalogue/dapple/internal/process/timing"
+	"github.com/dapple-catalogue/dapple/internal/timing"
+	"github.com/dapple-catalogue/dapple/tools/bench/httpload"
 )
 
 // copier sends new rows to PostgreSQL with COPY in the binary format. It encodes them itself, because the client shares

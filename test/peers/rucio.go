@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dapple-catalogue/dapple/bench"
-	"github.com/dapple-catalogue/dapple/internal/httpload"
+	"github.com/dapple-catalogue/dapple/tools/bench"
+	"github.com/dapple-catalogue/dapple/tools/bench/httpload"
 )
 
 // rucio is Rucio's server on PostgreSQL, from the source tree in RUCIO_SOURCE. It has one server

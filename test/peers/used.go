@@ -6,9 +6,9 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/dapple-catalogue/dapple/bench"
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/httpload"
+	"github.com/dapple-catalogue/dapple/tools/bench"
+	"github.com/dapple-catalogue/dapple/tools/bench/httpload"
 )
 
 // bulkUsed is register-bulk in a catalogue in use: each RSE has entries in its trash.

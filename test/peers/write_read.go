@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/dapple-catalogue/dapple/internal/httpload"
+	"github.com/dapple-catalogue/dapple/tools/bench/httpload"
 )
 
 // writeRead is the workload in which one client without cookies writes at a node, and reads that write at the next.

@@ -4,9 +4,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/node"
+	"github.com/dapple-catalogue/dapple/test/kit/testcluster"
+	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
 
 // prelude catalogues the files a, b and sub/c, with second copies in backup. Its functions shorten the output:

@@ -8,9 +8,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/testcert"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
 	"github.com/dapple-catalogue/dapple/node"
+	"github.com/dapple-catalogue/dapple/test/kit/testcert"
+	"github.com/dapple-catalogue/dapple/test/kit/testcluster"
 )
 
 // loginLine returns the command of the API guide that logs in, with another server in the place of the first node.

@@ -14,7 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/testpage"
+	"github.com/dapple-catalogue/dapple/test/kit/testpage"
 )
 
 const (

@@ -20,9 +20,9 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue"
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/catalogue/share"
 	"github.com/dapple-catalogue/dapple/cluster/voters"
-	"github.com/dapple-catalogue/dapple/internal/catalogue/share"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testpage"
+	"github.com/dapple-catalogue/dapple/test/kit/testpage"
 )
 
 // The first paragraph of an exit code's comment gives the cause, and the second the remedy.
@@ -30,7 +30,7 @@ func TestReferenceOfExitCodes(t *testing.T) {
 	isCode := regexp.MustCompile(`^[eE]xit[A-Z]`)
 	rows := map[int64]string{0: testpage.Row("0", "The command succeeded, or the node stopped on request", "")}
 	var codes []int64
-	for _, d := range slices.Concat(readDeclarations(t, "cli/program"), readDeclarations(t, "cli")) {
+	for _, d := range slices.Concat(readDeclarations(t, "cmd/dapple/program"), readDeclarations(t, "cmd/dapple/cli")) {
 		if _, isNumber := d.value.(*ast.BasicLit); !isNumber || !isCode.MatchString(d.name) {
 			continue
 		}
@@ -94,7 +94,7 @@ func TestReferenceOfSettings(t *testing.T) {
 		}
 		table += testpage.Row(testpage.Code(name), testpage.Code(defaults[name]), cell(t, kinds.commentAbove(t, row)))
 	}
-	for _, d := range readDeclarations(t, "internal/catalogue/share") {
+	for _, d := range readDeclarations(t, "catalogue/share") {
 		limit, ok := d.value.(*ast.CompositeLit)
 		if !ok || !isIdent(limit.Type, "Limit") {
 			continue
@@ -150,7 +150,7 @@ func formatLimit(n int64, isBytes bool) string {
 
 // A setting without effect has its reason as its value. Any other has a comment that says what it does.
 func TestReferenceOfRSEAttributes(t *testing.T) {
-	const folder = "internal/catalogue/rseattr"
+	const folder = "catalogue/rseattr"
 	for _, name := range []string{"attributes", "protocolAttributes", "options"} {
 		settings := findDeclaration(t, folder, name)
 		var acting, ignored []string

@@ -17,7 +17,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/teststorage"
+	"github.com/dapple-catalogue/dapple/test/kit/teststorage"
 )
 
 // witness is a server that records with which client certificate it first hears of each piece of work. It keeps

@@ -13,8 +13,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/environ"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testnode"
+	"github.com/dapple-catalogue/dapple/test/kit/environ"
+	"github.com/dapple-catalogue/dapple/test/kit/testnode"
 )
 
 // Swift refuses a body that is signed in chunks, which is the S3 library's default over plain HTTP.

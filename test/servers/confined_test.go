@@ -16,8 +16,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testnode"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testservers"
+	"github.com/dapple-catalogue/dapple/test/kit/testnode"
+	"github.com/dapple-catalogue/dapple/test/kit/testservers"
 )
 
 // A guest's signed URL reads the granted file at the object store, and does nothing else.

@@ -18,7 +18,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/testproxy"
+	"github.com/dapple-catalogue/dapple/test/kit/testproxy"
 )
 
 // moments holds a program up at one moment: before a request, or in the middle of an upload.

@@ -21,10 +21,10 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/freshpath"
-	"github.com/dapple-catalogue/dapple/internal/testkit/environ"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testnode"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testservers"
+	"github.com/dapple-catalogue/dapple/test/kit/environ"
+	"github.com/dapple-catalogue/dapple/test/kit/testnode"
+	"github.com/dapple-catalogue/dapple/test/kit/testservers"
+	"github.com/dapple-catalogue/dapple/tools/mover"
 )
 
 // pipeline has the non-deterministic RSE OUT, at which the accounts app and team write with their API keys.
@@ -126,7 +126,7 @@ func (p *pipeline) newRound(t *testing.T, d disturbance) *round {
 	r.write("earlier")
 	require.NoError(t, p.AddReplicas(t.Context(), "OUT", []client.NewFile{{
 		Scope: d.account, Name: r.prefix + "/resumed", Bytes: uint64(len(first["resumed"])), MD5: md5Of(first["resumed"]), State: "C",
-		PFN: freshpath.New(p.store + "/of-" + d.account + "/" + r.prefix + "/resumed"), Meta: map[string]any{"writer": "interrupted"},
+		PFN: mover.NewFreshPath(p.store + "/of-" + d.account + "/" + r.prefix + "/resumed"), Meta: map[string]any{"writer": "interrupted"},
 	}}))
 	return r
 }

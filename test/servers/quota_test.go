@@ -12,8 +12,8 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/testservers"
-	"github.com/dapple-catalogue/dapple/storage"
+	"github.com/dapple-catalogue/dapple/internal/storage"
+	"github.com/dapple-catalogue/dapple/test/kit/testservers"
 )
 
 // Swift names its quota only in the message of its error.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/environ"
+	"github.com/dapple-catalogue/dapple/test/kit/environ"
 )
 
 // runCommand runs a command of the binary to its end and returns what it prints.

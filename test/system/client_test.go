@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/testnode"
+	"github.com/dapple-catalogue/dapple/test/kit/testnode"
 	"github.com/stretchr/testify/require"
 )
 

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/testnode"
+	"github.com/dapple-catalogue/dapple/test/kit/testnode"
 	"github.com/stretchr/testify/require"
 )
 

@@ -16,8 +16,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
+	"github.com/dapple-catalogue/dapple/test/kit/testcluster"
+	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
 
 // folderLine is a line of GET /files/<scope>, without the fields that the model lacks.

@@ -19,8 +19,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/test/internal/requests"
+	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
 
 // TestCursorsHarmNoOtherRequest sends every read at one follower the cursors of other lists: unchanged, with the read's

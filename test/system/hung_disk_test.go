@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/testdisk"
+	"github.com/dapple-catalogue/dapple/test/kit/testdisk"
 )
 
 // mountDisk gives a process a file system of its own.

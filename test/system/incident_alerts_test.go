@@ -18,8 +18,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testnode"
+	"github.com/dapple-catalogue/dapple/test/kit/testcluster"
+	"github.com/dapple-catalogue/dapple/test/kit/testnode"
 )
 
 var incidentsFlag = flag.Bool("incidents", false, "stage incidents under Prometheus, as scripts/incidents does")

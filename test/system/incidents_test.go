@@ -14,7 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/testcert"
+	"github.com/dapple-catalogue/dapple/test/kit/testcert"
 )
 
 // incidents are the faults that scripts/incidents stages, each with the alert that must name it. In clusters, n1 leads at first.

@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	api "github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/testkit/environ"
+	"github.com/dapple-catalogue/dapple/test/kit/environ"
 )
 
 // startWithConfig starts a single server with a configuration file. hangUpWith replaces the file, sends SIGHUP, and

@@ -16,8 +16,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/testnode"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
+	"github.com/dapple-catalogue/dapple/test/kit/testnode"
+	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
 
 const (

@@ -12,8 +12,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/testcert"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
+	"github.com/dapple-catalogue/dapple/test/kit/testcert"
+	"github.com/dapple-catalogue/dapple/test/kit/testcluster"
 )
 
 var loud = regexp.MustCompile(`(?m)^.*level=(WARN|ERROR).*$`)

@@ -14,8 +14,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	api "github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testcluster"
 	"github.com/dapple-catalogue/dapple/node"
+	"github.com/dapple-catalogue/dapple/test/kit/testcluster"
 )
 
 // BenchmarkRefusedReplace sends replacements that are too large to a restarted node with 256 MiB. It reports the

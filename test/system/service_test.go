@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/environ"
+	"github.com/dapple-catalogue/dapple/test/kit/environ"
 )
 
 // Go ends a program that has a fault with status 2, which is also that of wrong settings. A node that

@@ -10,9 +10,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	api "github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testcert"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/node"
+	"github.com/dapple-catalogue/dapple/test/kit/testcert"
+	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
 
 // startAndRenew starts three nodes that check their links often, and replaces their certificates with those of issuer.

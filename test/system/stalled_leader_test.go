@@ -15,8 +15,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
 	"github.com/dapple-catalogue/dapple/node"
+	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
 
 var historyStalls = flag.Int("stalls", stallScenes, "number of stalls of TestHistoryAcrossStalls")

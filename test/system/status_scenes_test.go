@@ -20,10 +20,10 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/internal/process/timing"
-	"github.com/dapple-catalogue/dapple/internal/testkit/environ"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testcert"
+	"github.com/dapple-catalogue/dapple/internal/timing"
 	"github.com/dapple-catalogue/dapple/test/compat"
+	"github.com/dapple-catalogue/dapple/test/kit/environ"
+	"github.com/dapple-catalogue/dapple/test/kit/testcert"
 )
 
 // operator runs the command line with a saved login at one node.

@@ -24,10 +24,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	api "github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/testkit/environ"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testbalancer"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testcert"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
+	"github.com/dapple-catalogue/dapple/test/kit/environ"
+	"github.com/dapple-catalogue/dapple/test/kit/testbalancer"
+	"github.com/dapple-catalogue/dapple/test/kit/testcert"
+	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
 
 // witness writes at a healthy leader, and checks the answers of all kinds of clients against the acknowledged writes.

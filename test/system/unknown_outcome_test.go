@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	api "github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
+	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
 
 // verdict is what a writer was told about a write.

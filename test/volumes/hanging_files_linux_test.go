@@ -15,10 +15,10 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/testcert"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testdisk"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testnode"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
+	"github.com/dapple-catalogue/dapple/test/kit/testcert"
+	"github.com/dapple-catalogue/dapple/test/kit/testdisk"
+	"github.com/dapple-catalogue/dapple/test/kit/testnode"
+	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
 
 // duringHang ends well before Linux lifts a lease.

@@ -17,10 +17,10 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
 
-	"github.com/dapple-catalogue/dapple/internal/testkit/ports"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testdisk"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testnode"
-	"github.com/dapple-catalogue/dapple/internal/testkit/testrun"
+	"github.com/dapple-catalogue/dapple/test/kit/ports"
+	"github.com/dapple-catalogue/dapple/test/kit/testdisk"
+	"github.com/dapple-catalogue/dapple/test/kit/testnode"
+	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
 
 // lateVolume is a host whose real data folder, volume/node, has yet to arrive at the data folder's path, link/node.

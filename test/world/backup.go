@@ -11,9 +11,9 @@ import (
 	"reflect"
 	"time"
 
-	"github.com/dapple-catalogue/dapple/backup"
 	"github.com/dapple-catalogue/dapple/fsm"
 	"github.com/dapple-catalogue/dapple/node"
+	"github.com/dapple-catalogue/dapple/node/backup"
 )
 
 // archivist takes backups from any node while the faults go on.

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/storage"
-	"github.com/dapple-catalogue/dapple/storagecheck"
+	"github.com/dapple-catalogue/dapple/internal/storage"
+	"github.com/dapple-catalogue/dapple/tools/storagecheck"
 )
 
 // keeper uploads datasets, has rules keep two copies of their files, and ends some of the rules.

@@ -1,8 +1,0 @@
-// Package backup reads and writes backup files: the state of a catalogue at one log index, with a header that
-// describes it and checksums at the end.
-//
-// It treats the state as opaque bytes: package fsm produces and installs them. format.go describes the file,
-// writer.go writes it, and reader.go reads and verifies it. name.go defines the file names of backups.
-//
-// Package storage at the root of the module implements the folders and buckets that hold backups.
-package backup

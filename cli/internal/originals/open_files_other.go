@@ -1,8 +1,0 @@
-//go:build !linux
-
-package originals
-
-import "os"
-
-// askKernel knows nothing, because only Linux has leases.
-func askKernel(*os.File) (open, known bool) { return false, false }

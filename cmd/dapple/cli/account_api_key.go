@@ -1,0 +1,116 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/catalogue/apikey"
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
+)
+
+type apiKeyCmd struct {
+	Add    apiKeyAddCmd    `cmd:"" help:"Make an API key for your account, and print it. This needs your password."`
+	List   apiKeyListCmd   `cmd:"" help:"List the API keys of an account."`
+	Revoke apiKeyRevokeCmd `cmd:"" help:"Revoke an API key and its tokens."`
+}
+
+// withAPIKeys calls work with the session's login, if the cluster has API keys.
+func (s *Session) withAPIKeys(ctx context.Context, to *Streams, work func(*client.Client, client.Login) error) error {
+	return s.Do(to, func(api *client.Client) error {
+		if err := api.RequireFeatureLevel(ctx, client.APIKeyLevel, "an API key"); err != nil {
+			return err
+		}
+		me, err := api.LogIn(ctx)
+		if err != nil {
+			return err
+		}
+		return work(api, me)
+	})
+}
+
+type apiKeyAddCmd struct {
+	Session  `embed:""`
+	Result   `embed:""`
+	Lifetime Duration `env:"-" default:"90d" help:"Time until the key expires, at most 366d."`
+	ReadOnly bool     `env:"-" help:"Let the key change nothing."`
+	Name     string   `arg:"" help:"Name of the key, which the logs show."`
+}
+
+// Run prints only the key to standard output.
+func (c *apiKeyAddCmd) Run(ctx context.Context, s *Streams) error {
+	s = c.Text(s)
+	if err := apikey.CheckName(c.Name); err != nil {
+		return &exitError{ExitUsage, err}
+	}
+	lifetime := time.Duration(c.Lifetime)
+	if lifetime < time.Second || lifetime > apikey.MaxSeconds*time.Second {
+		return usageError("--lifetime must be from 1s to 366d")
+	}
+	return c.withAPIKeys(ctx, s, func(api *client.Client, me client.Login) error {
+		password, err := c.ReadPassword(s, me.Identity)
+		if err != nil {
+			return &exitError{ExitUsage, err}
+		}
+		key, err := api.AddAPIKey(ctx, me.Account, client.NewAPIKey{Name: c.Name, Password: password, Lifetime: lifetime, ReadOnly: c.ReadOnly})
+		if err != nil {
+			return err
+		}
+		if isAdmin, _ := locations.IsAdmin(ctx, api, me.Account); isAdmin { // the key exists, so a failure must not hide it
+			c.warnOfRights(s, me.Account)
+		}
+		if !c.JSON {
+			_, err = fmt.Fprintln(s.Out, key)
+		}
+		return c.Print(err, map[string]any{"account": me.Account, "name": c.Name, "key": key})
+	})
+}
+
+// warnOfRights says what the key of an admin can do, although it does not administer.
+func (c *apiKeyAddCmd) warnOfRights(s *Streams, account string) {
+	rights := "over data, so it can delete the data of every team"
+	if c.ReadOnly {
+		rights = "to read data"
+	}
+	s.printWarnings([]string{"the key keeps all rights of " + account + " " + rights + "; give a job the key of its own account"})
+}
+
+type apiKeyListCmd struct {
+	Session `embed:""`
+	Format  `embed:""`
+	Owner   string `env:"-" help:"Account of the keys; by default your own." placeholder:"ACCOUNT" predictor:"account"`
+}
+
+// Run lists the keys.
+func (c *apiKeyListCmd) Run(ctx context.Context, s *Streams) error {
+	return c.withAPIKeys(ctx, s, func(api *client.Client, me client.Login) error {
+		keys, err := api.APIKeys(ctx, cmp.Or(c.Owner, me.Account))
+		if err != nil {
+			return err
+		}
+		return PrintList(s, &c.Format, Each(keys),
+			Col("NAME", func(k *client.APIKey) string { return k.Name }),
+			Col("IDENTITY", func(k *client.APIKey) string { return k.Identity }),
+			Col("READ-ONLY", func(k *client.APIKey) string { return yesNo(k.ReadOnly) }),
+			Col("EXPIRES", func(k *client.APIKey) string { return Moment(&k.Expires) }),
+		)
+	})
+}
+
+type apiKeyRevokeCmd struct {
+	Session `embed:""`
+	Owner   string `env:"-" help:"Account of the key; by default your own." placeholder:"ACCOUNT" predictor:"account"`
+	Name    string `arg:"" help:"Name of the key."`
+}
+
+// Run revokes the key.
+func (c *apiKeyRevokeCmd) Run(ctx context.Context, s *Streams) error {
+	if err := apikey.CheckName(c.Name); err != nil {
+		return &exitError{ExitUsage, err}
+	}
+	return c.withAPIKeys(ctx, s, func(api *client.Client, me client.Login) error {
+		return s.confirmSuccess(api.RevokeAPIKey(ctx, cmp.Or(c.Owner, me.Account), c.Name), "revoked the API key %s", c.Name)
+	})
+}

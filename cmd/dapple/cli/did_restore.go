@@ -1,0 +1,112 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/localcopies"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
+	"github.com/dapple-catalogue/dapple/internal/filetree"
+)
+
+type didRestoreCmd struct {
+	Session `embed:""`
+	Waiting localcopies.RestoreFlags `embed:""`
+	DIDs    []didName                `arg:"" name:"scope:name" help:"The datasets and containers."`
+}
+
+// Run restores the collections atomically, and then their files. With --wait, the command can be repeated until
+// all files are restored. Without --wait, missing files cause only a warning, so that a script can continue and
+// add the rules again.
+func (c *didRestoreCmd) Run(ctx context.Context, s *Streams) error {
+	return c.DoFresh(s, func(api *client.Client) error {
+		tooOld := checkRestoresFiles(ctx, api)
+		if tooOld != nil && (c.Waiting.Wait || !errors.Is(tooOld, client.ErrNeedsUpgrade)) {
+			return tooOld
+		}
+		deletion, err := beginUndo(ctx, api, clientNames(c.DIDs), c.Waiting.Wait)
+		if errors.Is(err, client.ErrConflict) {
+			return &exitError{ExitConflict, fmt.Errorf("%w. Do not delete the new DID to free the name: only the latest deletion of a name "+
+				"can be undone. Restore the old files with dapple trash restore, and attach them with dapple did attach", explainError(err))}
+		}
+		if err != nil {
+			return err
+		}
+		deletion.LeavesTrash = tooOld != nil
+		files := localcopies.Restore{Config: localcopies.Config{Client: api, Folders: c.Waiting.Folder, Err: s.Err}}
+		err = deletion.RestoreFiles(ctx, &files)
+		if err == nil && c.Waiting.Wait {
+			err = files.Wait(ctx)
+		}
+		if err == nil && !c.Waiting.Wait && len(files.Accepted) > 0 {
+			fmt.Fprintf(s.Err, "movers will bring back %d copies from the trash; to wait for them, repeat the command with --wait\n", len(files.Accepted))
+		}
+		if len(deletion.MissingRules) > 0 {
+			fmt.Fprintln(s.Err, "rules are not restored; once the files are back, add the rules again:")
+		}
+		for i := range deletion.MissingRules {
+			fmt.Fprintln(s.Err, " ", ruleAddCommand(&deletion.MissingRules[i]))
+		}
+		shortfall := deletion.Shortfall(&files)
+		if c.Waiting.Wait {
+			err = cmp.Or(err, shortfall)
+		} else if err == nil && shortfall != nil {
+			fmt.Fprintln(s.Err, "warning:", filetree.PrintableLine(shortfall.Error()))
+		}
+		return s.confirmSuccess(err, "restored %s", describeDIDs(c.DIDs))
+	})
+}
+
+// restoreLevel is the feature level from which a file returns from the trash to a dataset that was restored first.
+const restoreLevel = 11
+
+// checkRestoresFiles returns client.ErrNeedsUpgrade if the cluster is below restoreLevel. If an older node does not
+// tell the level, its version decides.
+func checkRestoresFiles(ctx context.Context, api *client.Client) error {
+	level, known, err := api.FeatureLevel(ctx)
+	switch {
+	case err != nil || level >= restoreLevel:
+		return err
+	case known:
+		return fmt.Errorf("nothing was changed, because --wait needs feature level %d, and the cluster has %d: %w. "+
+			"Or restore the files with dapple trash restore --wait, and then repeat this command without --wait", restoreLevel, level, client.ErrNeedsUpgrade)
+	}
+	if theirs, _ := api.Ping(ctx); isOlder(theirs, "0.4") {
+		return fmt.Errorf("--wait cannot restore the files at a node of version %s: %w", escapeControls(theirs), client.ErrNeedsUpgrade)
+	}
+	return nil
+}
+
+// ruleAddCommand returns the dapple rule add command line that recreates a rule. If the rule has options that no
+// flag can set, the line ends with a shell comment that says so.
+func ruleAddCommand(r *client.Rule) string {
+	words := []string{"dapple", "rule", "add", r.Scope + ":" + r.Name, fmt.Sprint(r.Copies), r.RSEExpression, "--owner=" + r.Account}
+	addFlag := func(flag, value, usual string) {
+		if value != usual && value != "" {
+			words = append(words, flag+"="+value)
+		}
+	}
+	addFlag("--grouping", r.Grouping, "DATASET")
+	addFlag("--activity", r.Activity, "User Subscriptions")
+	addFlag("--notify", r.Notification[:min(len(r.Notification), 1)], "N")
+	if r.Comment != nil {
+		addFlag("--comment", *r.Comment, "")
+	}
+	if r.ExpiresAt != nil {
+		if end, err := time.Parse(time.RFC1123, *r.ExpiresAt); err == nil {
+			addFlag("--lifetime", fmt.Sprintf("%dh", max(time.Until(end), 0)/time.Hour+1), "")
+		}
+	}
+	for i, word := range words {
+		words[i] = locations.Quote(word)
+	}
+	if r.Weight != nil || r.SourceExpression != nil {
+		words = append(words, "# it also had a weight or a source expression, which only the API sets")
+	}
+	return strings.Join(words, " ")
+}

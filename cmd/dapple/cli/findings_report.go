@@ -1,0 +1,125 @@
+package cli
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"io"
+	"strings"
+	"sync"
+
+	"github.com/dustin/go-humanize"
+
+	"github.com/dapple-catalogue/dapple/cmd/dapple/progress"
+	"github.com/dapple-catalogue/dapple/internal/filetree"
+)
+
+// This file prints what dapple add and dapple verify find about single files, as they find it.
+
+// UnreadableAdvice says how to repair a copy with an I/O error, which movers never replace by themselves.
+const UnreadableAdvice = "If an I/O error persists, let a mover replace that copy: dapple replica bad RSE SCOPE:NAME --reason TEXT"
+
+// FindingsExitCode is the exit code of a command that found a file that differs from the catalogue.
+const FindingsExitCode = 21
+
+// Finding is a result for one file, named by its Path or by its DID and usually an RSE. A finding
+// with only an RSE applies to all files there.
+type Finding struct {
+	Result string `json:"result"`
+	Path   string `json:"path,omitempty"`
+	DID    string `json:"did,omitempty"`
+	RSE    string `json:"rse,omitempty"`
+	Reason string `json:"reason,omitempty"`
+}
+
+// Findings prints findings above a progress line, and counts them. It is safe for concurrent use.
+type Findings struct {
+	out    io.Writer
+	asJSON bool
+	line   *progress.Line
+
+	mu     sync.Mutex
+	counts map[string]int64
+	// pending is the last finding as JSON. It is printed once it is known whether a comma must
+	// follow.
+	pending string
+}
+
+// NewFindings returns a report that prints to out. As JSON, the report is one object that starts with the
+// key findings, so that findings are streamed and not kept in memory.
+func NewFindings(out io.Writer, asJSON bool, line *progress.Line) *Findings {
+	return &Findings{out: out, asJSON: asJSON, line: line, counts: map[string]int64{}}
+}
+
+// ShowAbove makes the report print further findings above another progress line.
+func (r *Findings) ShowAbove(line *progress.Line) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.line = line
+}
+
+const jsonOpening = `{"findings": [`
+
+// Add prints a finding.
+func (r *Findings) Add(f Finding) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.counts[f.Result]++
+	if r.asJSON {
+		if r.pending == "" {
+			r.line.Println(r.out, jsonOpening)
+		} else {
+			r.line.Println(r.out, r.pending+",")
+		}
+		r.pending = encodeJSON(f)
+		return
+	}
+	text := strings.ReplaceAll(f.Result, "_", " ") + ": " + filetree.Printable(f.Path+f.DID)
+	if f.RSE != "" && f.DID != "" {
+		text += " at "
+	}
+	text += f.RSE
+	if f.Reason != "" {
+		text += ": " + filetree.PrintableLine(strings.ReplaceAll(f.Reason, "\n", "; "))
+	}
+	r.line.Println(r.out, text)
+}
+
+// Count returns the number of findings with this result.
+func (r *Findings) Count(result string) int64 {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.counts[result]
+}
+
+// Close stops the progress line and prints the summary. As JSON, the summary's fields end the
+// report's object.
+func (r *Findings) Close(summary fmt.Stringer) error {
+	r.line.Stop()
+	text := summary.String()
+	if r.asJSON {
+		if text = r.pending; text == "" {
+			text = jsonOpening
+		}
+		text += "], " + strings.TrimPrefix(encodeJSON(summary), "{")
+	}
+	_, err := fmt.Fprintln(r.out, text)
+	return err
+}
+
+func encodeJSON(value any) string {
+	var text bytes.Buffer
+	encoder := json.NewEncoder(&text)
+	encoder.SetEscapeHTML(false)
+	_ = encoder.Encode(value) // cannot fail: the value has only strings and numbers
+	return strings.TrimSpace(text.String())
+}
+
+// FormatNumber formats a count with its noun, given as "singular/plural", such as "copy/copies".
+func FormatNumber(n int64, noun string) string {
+	one, many, _ := strings.Cut(noun, "/")
+	if n == 1 {
+		return "1 " + one
+	}
+	return humanize.Comma(n) + " " + many
+}

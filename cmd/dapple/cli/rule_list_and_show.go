@@ -1,0 +1,273 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/command"
+)
+
+// ruleCmd groups the commands for replication rules.
+type ruleCmd struct {
+	List    ruleListCmd    `cmd:"" help:"List rules."`
+	Show    ruleShowCmd    `cmd:"" help:"Show a rule, and why it is stuck."`
+	Locks   ruleLocksCmd   `cmd:"" help:"List the replicas that a rule locks or waits for."`
+	Add     ruleAddCmd     `cmd:"" help:"Add a rule that keeps copies of a file, dataset or container."`
+	Wait    ruleWaitCmd    `cmd:"" help:"Show progress until the copies of a rule exist, and make any that belong in your local folders."`
+	Update  ruleUpdateCmd  `cmd:"" help:"Change a rule."`
+	Move    ruleMoveCmd    `cmd:"" help:"Move the copies of a rule to other RSEs."`
+	Approve ruleApproveCmd `cmd:"" help:"Approve a rule that is waiting for approval."`
+	Deny    ruleDenyCmd    `cmd:"" help:"Deny a rule that waits for approval, which deletes it."`
+	Delete  ruleDeleteCmd  `cmd:"" help:"Delete a rule. It expires within an hour, so that you can undo a mistake."`
+}
+
+type ruleListCmd struct {
+	Session `embed:""`
+	Format  `embed:""`
+	Owner   string   `env:"-" help:"Only rules of this account." placeholder:"ACCOUNT" predictor:"account"`
+	DID     *didName `name:"did" env:"-" xor:"did" help:"Only rules on this DID." placeholder:"SCOPE:NAME"`
+	Keeps   *didName `env:"-" xor:"did" help:"Only rules that lock this file, including the rules of its datasets." placeholder:"SCOPE:NAME"`
+	RSE     string   `name:"rse" env:"-" help:"Only rules whose copies may be at an RSE of this expression." placeholder:"EXPRESSION" predictor:"rse"`
+	State   upper    `env:"-" placeholder:"STATE" enum:"OK,REPLICATING,STUCK,SUSPENDED,WAITING_APPROVAL,INJECT," default:"" help:"Only rules in this state: OK, REPLICATING, STUCK, SUSPENDED, WAITING_APPROVAL or INJECT."`
+	Why     bool     `env:"-" help:"Add a column that says why rules are stuck. On a terminal, --state STUCK also adds this column."`
+	Limit   int      `env:"-" help:"Maximum number of lines." placeholder:"N"`
+}
+
+// Run lists the rules that match all filters. Scripts depend on the columns, and on the exit code
+// for an unknown account, so extra columns and hints appear by default only on a terminal.
+func (l *ruleListCmd) Run(ctx context.Context, s *Streams) error {
+	l.IfEmpty("no rules match")
+	filters := map[string]string{}
+	if l.Owner != "" {
+		filters["account"] = l.Owner
+	}
+	if l.State != "" {
+		filters["state"] = string(l.State)
+	}
+	if l.DID != nil {
+		filters["scope"], filters["name"] = l.DID.Scope, l.DID.Name
+	}
+	return l.Do(s, func(api *client.Client) error {
+		if l.Owner != "" && isTerminal(s.Err) {
+			if _, err := api.GetAccount(ctx, l.Owner); errors.Is(err, client.ErrNotFound) {
+				fmt.Fprintf(s.Err, "dapple: %v\n", explainError(withNearest(api, err)))
+				return nil
+			}
+		}
+		rules := listRulesFor(ctx, api, filters, l.RSE)
+		if l.Keeps != nil {
+			rules = filterItems(api.RulesKeeping(ctx, client.DIDName(*l.Keeps)), func(r *client.Rule) bool {
+				return (l.Owner == "" || r.Account == l.Owner) && (l.State == "" || r.State == string(l.State))
+			})
+		}
+		if l.RSE != "" {
+			var err error
+			if rules, err = rulesAt(ctx, api, rules, l.RSE); err != nil {
+				return noRSEMatches(err, l.RSE)
+			}
+		}
+		columns := []Column[client.Rule]{
+			idCol("ID", func(r *client.Rule) string { return r.ID }),
+			Col("ACCOUNT", func(r *client.Rule) string { return r.Account }),
+			Col("DID", func(r *client.Rule) string { return r.Scope + ":" + r.Name }),
+			Col("STATE", func(r *client.Rule) string { return r.State }),
+			Col("LOCKS", func(r *client.Rule) string {
+				return fmt.Sprintf("%d/%d", r.LocksOK, r.LocksOK+r.LocksReplicating+r.LocksStuck)
+			}),
+			Col("COPIES", func(r *client.Rule) string { return strconv.Itoa(r.Copies) }),
+			Col("RSES", func(r *client.Rule) string { return r.RSEExpression }),
+		}
+		if l.Why || l.State == "STUCK" && isTerminal(s.Out) {
+			columns = append(columns, Col("REASON", stuckReasons(ctx, api)))
+		}
+		if err := PrintList(s, &l.Format, atMost(rules, l.Limit), columns...); err != nil {
+			return err
+		}
+		if l.Keeps != nil {
+			noteOtherKeepers(ctx, api, s, client.DIDName(*l.Keeps))
+		}
+		return nil
+	})
+}
+
+// noteOtherKeepers says on standard error if a file outlives its rules. It also counts the rules that lock the file and
+// that a confined account may not see.
+func noteOtherKeepers(ctx context.Context, api *client.Client, s *Streams, file client.DIDName) {
+	if record, err := api.GetDID(ctx, file); err == nil && record.Type != "FILE" { // do not list a collection's files
+		return
+	}
+	hidden := 0
+	for f, err := range api.ListReplicas(ctx, client.ReplicaQuery{DIDs: []client.DIDName{file}, AllStates: true, IgnoreAvailability: true, Keepers: true}) {
+		if err != nil && !errors.Is(err, client.ErrNotFound) {
+			fmt.Fprintln(s.Err, "warning: hidden rules could not be counted:", err)
+		}
+
+		keepers := cmp.Or(f.Keepers, &client.Keepers{})
+		if keepers.OutlivesRules {
+			fmt.Fprintln(s.Err, "the file outlives its rules: movers keep its last good copy until you delete the file or set a tombstone")
+		}
+		for _, rule := range keepers.Rules {
+			if rule.ID == "" {
+				hidden++
+			}
+		}
+	}
+	if hidden > 0 {
+		fmt.Fprintf(s.Err, "rules that lock the file, and that this account may not see: %d; an administrator can list them\n", hidden)
+	}
+}
+
+// explainedRules is the maximum number of stuck rules for which a list queries the detailed reason.
+const explainedRules = 100
+
+// stuckReasons returns a function that gives the reason why a rule is stuck: the error of its last transfer
+// attempt, or else the explanation that it requests from the server. The function returns "" for a rule that is not
+// stuck.
+func stuckReasons(ctx context.Context, api *client.Client) func(*client.Rule) string {
+	left := explainedRules
+	return func(r *client.Rule) string {
+		if r.State != "STUCK" {
+			return ""
+		}
+		if failed := textOrEmpty(r.Error); failed != "" && failed != command.NoSource || left == 0 {
+			return failed
+		}
+		left--
+		if why, err := api.WhyStuck(ctx, r.ID, 1); err == nil && len(why) > 0 {
+			return why[0].Reason
+		}
+		return textOrEmpty(r.Error)
+	}
+}
+
+// listRulesFor lists the rules that match filters. If expression is not empty, it asks only for the rules that may use
+// one of its RSEs. A node before 0.4.0 refuses that filter, and is asked without it, so the caller must filter too.
+func listRulesFor(ctx context.Context, api *client.Client, filters map[string]string, expression string) iter.Seq2[client.Rule, error] {
+	if expression == "" {
+		return api.ListRules(ctx, filters)
+	}
+	return func(yield func(client.Rule, error) bool) {
+		narrow, isFirst := maps.Clone(filters), true
+		narrow["may_use"] = expression
+		for r, err := range api.ListRules(ctx, narrow) {
+			if isFirst && errors.Is(err, client.ErrInvalid) {
+				api.ListRules(ctx, filters)(yield)
+				return
+			}
+			if isFirst = false; !yield(r, err) {
+				return
+			}
+		}
+	}
+}
+
+// rulesAt keeps only the rules whose RSE expression shares an RSE with expression. It resolves each
+// distinct expression once.
+func rulesAt(ctx context.Context, api *client.Client, rules iter.Seq2[client.Rule, error], expression string) (iter.Seq2[client.Rule, error], error) {
+	wanted, err := rsesOf(ctx, api, expression)
+	if err != nil {
+		return nil, err
+	}
+	possible := map[string]bool{}
+	return func(yield func(client.Rule, error) bool) {
+		for r, err := range rules {
+			at, known := possible[r.RSEExpression]
+			if err == nil && !known {
+				var all []string
+				// ErrInvalid means that the rule's expression matches no RSE any more.
+				if all, err = rsesOf(ctx, api, r.RSEExpression); errors.Is(err, client.ErrInvalid) {
+					err = nil
+				}
+				at = slices.ContainsFunc(all, func(rse string) bool { return slices.Contains(wanted, rse) })
+				possible[r.RSEExpression] = at
+			}
+			if (err != nil || at) && !yield(r, err) || err != nil {
+				return
+			}
+		}
+	}, nil
+}
+
+// rsesOf returns the names of the RSEs of an expression.
+func rsesOf(ctx context.Context, api *client.Client, expression string) (names []string, err error) {
+	for r, err := range api.ListRSEs(ctx, expression) {
+		if err != nil {
+			return nil, err
+		}
+		names = append(names, r.RSE)
+	}
+	return names, nil
+}
+
+type ruleShowCmd struct {
+	ruleSession `embed:""`
+	Format      `embed:""`
+}
+
+// Run shows the rule.
+func (c *ruleShowCmd) Run(ctx context.Context, s *Streams) error {
+	return c.showRule(ctx, s, func(api *client.Client, id string) error {
+		r, err := api.GetRule(ctx, id)
+		if err != nil {
+			return err
+		}
+		var why []client.StuckCopy
+		if r.State == "STUCK" && !c.ForPrograms() {
+			if why, err = api.WhyStuck(ctx, r.ID, shownStuck); err != nil {
+				return err
+			}
+		}
+		if len(why) > 0 && textOrEmpty(r.Error) == command.NoSource {
+			r.Error = &why[0].Reason
+		}
+		var waiting []string
+		if r.LocksReplicating > 0 && !c.ForPrograms() {
+			if waiting, err = api.RuleObstacles(ctx, r.ID); err != nil {
+				return err
+			}
+		}
+		locks := fmt.Sprintf("%d OK, %d replicating, %d stuck", r.LocksOK, r.LocksReplicating, r.LocksStuck)
+		err = printItem(s, &c.Format, r,
+			field{"id", r.ID}, field{"account", r.Account}, field{"did", r.Scope + ":" + r.Name},
+			field{"state", r.State}, field{"error", textOrEmpty(r.Error)}, field{"waits", strings.Join(waiting, "; ")},
+			field{"locks", locks},
+			field{"copies", strconv.Itoa(r.Copies)}, field{"rses", r.RSEExpression}, field{"grouping", r.Grouping},
+			field{"activity", r.Activity}, field{"comment", textOrEmpty(r.Comment)}, field{"locked", yesNo(r.Locked)},
+			field{"expires", Moment(r.ExpiresAt)}, field{"moves to", textOrEmpty(r.ChildID)})
+		for _, stuck := range why {
+			fmt.Fprintf(s.Out, "\n%s\n  is missing at %s since %s\n  %s\n  %s\n",
+				escapeControls(stuck.Scope+":"+stuck.Name), stuck.RSE, Moment(&stuck.Since), escapeControls(stuck.Reason), escapeControls(stuck.Help))
+		}
+		return err
+	})
+}
+
+// shownStuck is the maximum number of stuck copies that the description of a rule explains.
+const shownStuck = 3
+
+type ruleLocksCmd struct {
+	ruleSession `embed:""`
+	Format      `embed:""`
+	State       upper `env:"-" placeholder:"STATE" enum:"OK,REPLICATING,STUCK," default:"" help:"Only locks in this state: OK, REPLICATING or STUCK."`
+	Limit       int   `env:"-" help:"Maximum number of lines." placeholder:"N"`
+}
+
+// Run lists the replica locks of a rule, each with its file, RSE and state.
+func (l *ruleLocksCmd) Run(ctx context.Context, s *Streams) error {
+	return l.showRule(ctx, s, func(api *client.Client, id string) error {
+		inState := filterItems(api.LocksOf(ctx, id), func(k *client.Lock) bool { return l.State == "" || k.State == string(l.State) })
+		return PrintList(s, &l.Format, atMost(inState, l.Limit),
+			Col("FILE", func(k *client.Lock) string { return k.Scope + ":" + k.Name }),
+			Col("RSE", func(k *client.Lock) string { return k.RSE }),
+			Col("STATE", func(k *client.Lock) string { return k.State }),
+		)
+	})
+}

@@ -1,0 +1,120 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"slices"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/localcopies"
+	"github.com/dapple-catalogue/dapple/internal/filetree"
+	"github.com/dapple-catalogue/dapple/internal/timing"
+)
+
+// This file undoes the deletion of datasets and containers: it restores the collections, cancels the
+// deletion of their replicas, and selects their files in the trash.
+
+// deletionUndo holds the state of undoing the deletion of some collections.
+type deletionUndo struct {
+	// MissingRules are the rules that were deleted with the collections, and have not been added again.
+	MissingRules []client.Rule
+	// LeavesTrash keeps RestoreFiles from restoring files from the trash. Set it if the cluster would not return
+	// them to their datasets.
+	LeavesTrash bool
+
+	api *client.Client
+	// rules are all rules that were deleted with the collections.
+	rules []client.Rule
+	// absent holds the files that the datasets had when they were deleted, and that neither have a
+	// replica nor are being restored.
+	absent map[client.DIDName]bool
+	// unfinished is the reason why the deletion of some replicas could not be undone, or nil.
+	unfinished error
+}
+
+// beginUndo restores the collections atomically. If resume is set, and an earlier attempt has restored the
+// collections but not their rules, Begin continues that attempt instead of failing.
+func beginUndo(ctx context.Context, api *client.Client, collections []client.DIDName, resume bool) (*deletionUndo, error) {
+	d := &deletionUndo{api: api, absent: map[client.DIDName]bool{}}
+	for _, c := range collections {
+		for child, err := range client.Lines[client.Child](ctx, api, []string{"dids", c.Scope, c.Name, "dids", "history"}, nil, nil) {
+			// Ignore ErrNotFound from an older node that cannot list a collection's former content. Restoring the
+			// collections, below, then fails with a clearer error.
+			if err != nil && !errors.Is(err, client.ErrNotFound) {
+				return nil, err
+			}
+			if child.Type == "FILE" {
+				d.absent[client.DIDName{Scope: child.Scope, Name: child.Name}] = true
+			}
+		}
+	}
+	refusal := api.Resurrect(ctx, collections)
+	if refusal != nil && (!resume || !errors.Is(refusal, client.ErrNotFound)) {
+		return nil, refusal
+	}
+	for _, c := range collections {
+		before := len(d.rules)
+		if err := d.readRules(ctx, c); err != nil || refusal != nil && len(d.rules) == before {
+			return nil, cmp.Or(refusal, err)
+		}
+	}
+	return d, nil
+}
+
+// readRules records the rules that were deleted with a collection. It waits until they have released all their
+// replicas, because a replica gets its tombstone only then.
+func (d *deletionUndo) readRules(ctx context.Context, c client.DIDName) error {
+	for {
+		ended, err := client.Collect(client.Lines[client.Rule](ctx, d.api, []string{"dids", c.Scope, c.Name, "rules"}, url.Values{"ended": {"true"}}, nil))
+		if err != nil {
+			return err
+		}
+		current, err := client.Collect(d.api.RulesOf(ctx, c))
+		if err != nil {
+			return err
+		}
+		// Drop rules that still exist from the list of deleted ones. A node of an older release lists the current
+		// rules when it is asked for deleted ones.
+		ended = slices.DeleteFunc(ended, func(r client.Rule) bool {
+			return slices.ContainsFunc(current, func(other client.Rule) bool { return other.ID == r.ID })
+		})
+		if !slices.ContainsFunc(ended, func(r client.Rule) bool { return r.LocksOK+r.LocksReplicating+r.LocksStuck > 0 }) {
+			d.addRules(ended, current)
+			return nil
+		}
+		if err := timing.Sleep(ctx, pollInterval); err != nil {
+			return err
+		}
+	}
+}
+
+func (d *deletionUndo) addRules(ended, current []client.Rule) {
+	d.rules = append(d.rules, ended...)
+	for _, r := range ended {
+		if !slices.ContainsFunc(current, func(other client.Rule) bool {
+			return other.Account == r.Account && other.Copies == r.Copies && other.RSEExpression == r.RSEExpression
+		}) {
+			d.MissingRules = append(d.MissingRules, r)
+		}
+	}
+}
+
+// Shortfall returns an error if the deletion of the collections was only partly undone, for example because some
+// files are not in the trash or could not be restored from it.
+func (d *deletionUndo) Shortfall(restore *localcopies.Restore) error {
+	switch {
+	case restore.Failed > 0:
+		return restore.Failure()
+	case d.unfinished != nil || len(d.absent) == 0:
+		return d.unfinished
+	}
+	var names []string
+	for file := range d.absent {
+		names = append(names, file.Scope+":"+file.Name)
+	}
+	return fmt.Errorf("the restore lacks %d of the files, which are not in the trash; the first is %s",
+		len(names), filetree.Printable(slices.Min(names)))
+}

@@ -1,0 +1,102 @@
+package locations
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/filetree"
+)
+
+// CheckNoneLost returns an error if a dataset, or a dataset of a container, is incomplete because a file was lost,
+// or was deleted after the dataset was closed.
+// If the catalogue may not have recorded the collection's lost files, any lost file in its scope is an error.
+func CheckNoneLost(ctx context.Context, api *client.Client, collection client.DIDName, warn func(string)) error {
+	counts, err := api.Completeness(ctx, collection)
+	switch {
+	case counts.Lost != "":
+		return ExplainLost(ctx, api, collection, counts.Lost, ", or add --ignore-lost")
+	case errors.Is(err, client.ErrNeedsUpgrade):
+	case err != nil:
+		return err
+	case counts.Missing > 0 || counts.Partial:
+		if err := checkClosedDatasets(ctx, api, collection, map[client.DIDName]bool{}); err != nil {
+			return err
+		}
+	}
+	if counts.KnowsLost {
+		return nil
+	}
+	return checkScopeForLost(ctx, api, collection.Scope, warn)
+}
+
+// ExplainLost returns the error for a collection that is incomplete, because a file is lost or its content is
+// being replaced. file is SCOPE:NAME. hint is appended to the message.
+func ExplainLost(ctx context.Context, api *client.Client, collection client.DIDName, file, hint string) error {
+	scope, name, _ := strings.Cut(file, ":")
+	cause := "is lost, and has left its datasets; list the lost files with dapple did list " + Quote(scope) +
+		" --type file --where availability=LOST, and recover or delete them"
+	if IsWithdrawn(ctx, api, client.DIDName{Scope: scope, Name: name}) {
+		cause = "is withdrawn; finish dapple add --accept, or " + howToKeepWithdrawn(ctx, api, file)
+	}
+	return fmt.Errorf("%s is incomplete: %s %s%s", filetree.Printable(collection.Scope+":"+collection.Name), filetree.Printable(file), cause, hint)
+}
+
+// HoldLevel is the feature level from which the trash holds a withdrawn file's copies, and making the file available
+// keeps the others.
+const HoldLevel = 18
+
+// howToKeepWithdrawn returns the steps that give a withdrawn file its content back.
+func howToKeepWithdrawn(ctx context.Context, api *client.Client, file string) string {
+	if level, _, err := api.FeatureLevel(ctx); err == nil && level < HoldLevel {
+		return "keep its content with dapple did meta " + Quote(file) + " availability=AVAILABLE, and restore its copies from the trash"
+	}
+	return "let an administrator keep its content with dapple trash restore --wait " + Quote(file)
+}
+
+// lostSearchTimeout bounds the search for lost files, which reads a whole scope.
+const lostSearchTimeout = 10 * time.Second
+
+// checkScopeForLost returns an error if a scope has a lost file. If the search fails, it only warns.
+func checkScopeForLost(ctx context.Context, api *client.Client, scope string, warn func(string)) error {
+	searching, cancel := context.WithTimeout(ctx, lostSearchTimeout)
+	defer cancel()
+	search := client.DIDSearch{Scope: scope, Type: "file", Conditions: map[string]string{"availability": "LOST"}, Limit: 1}
+	for lost, err := range api.SearchDIDs(searching, search) {
+		if err == nil {
+			return fmt.Errorf("the dataset may be incomplete: %s is lost, and lost files leave their datasets; list them with "+
+				"dapple did list %s --type file --where availability=LOST, and add --ignore-lost if you need none of them",
+				filetree.Printable(scope+":"+lost.Name), Quote(scope))
+		}
+		if ctx.Err() == nil {
+			warn(fmt.Sprintf("warning: the scope %s may have lost files, which have left their datasets; the search for them has failed: %v", scope, err))
+		}
+	}
+	return nil
+}
+
+// HasAvailability reports whether a file exists, and has an availability such as LOST. A safety check must use it
+// instead of IsLost and IsWithdrawn, which drop the error.
+func HasAvailability(ctx context.Context, api *client.Client, file client.DIDName, availability string) (bool, error) {
+	meta, err := api.Metadata(ctx, file)
+	if errors.Is(err, client.ErrNotFound) {
+		return false, nil
+	}
+	return meta["availability"] == availability, err
+}
+
+// IsLost reports whether the catalogue says that a file has no good copy left. A file whose first
+// upload is still running is not lost. If the request fails, IsLost returns false.
+func IsLost(ctx context.Context, api *client.Client, file client.DIDName) bool {
+	meta, err := api.Metadata(ctx, file)
+	return err == nil && meta["availability"] == "LOST"
+}
+
+// IsWithdrawn reports whether the replacement of a file's content has begun, and has not ended. If the request fails, it returns false.
+func IsWithdrawn(ctx context.Context, api *client.Client, file client.DIDName) bool {
+	meta, err := api.Metadata(ctx, file)
+	return err == nil && meta["availability"] == "WITHDRAWN"
+}

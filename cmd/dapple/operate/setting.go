@@ -1,0 +1,87 @@
+package operate
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
+	"github.com/dapple-catalogue/dapple/internal/units"
+)
+
+type clusterSettingCmd struct {
+	cli.Session `embed:""`
+	cli.Format  `embed:""`
+	Reset       []string `env:"-" sep:"none" help:"Give this setting its default value." placeholder:"NAME"`
+	Values      []string `arg:"" optional:"" name:"name=value" help:"Settings to change. Without any, the command shows the settings that differ from their defaults."`
+}
+
+// setting is a cluster setting with its value. In a change, an empty Value resets the setting.
+type setting struct {
+	Name  string `json:"name"`
+	Value string `json:"value"`
+}
+
+// Run shows the settings, or changes them one after the other.
+func (c *clusterSettingCmd) Run(ctx context.Context, s *cli.Streams) error {
+	var changes []setting
+	for _, name := range c.Reset {
+		changes = append(changes, setting{Name: name})
+	}
+	for _, pair := range c.Values {
+		name, value, _ := strings.Cut(pair, "=")
+		if value == "" {
+			return cli.WithCode(cli.ExitUsage, fmt.Errorf("%q has no value: write NAME=VALUE, or --reset NAME for the default", pair))
+		}
+		value, err := units.ClusterSetting(name, value)
+		if err != nil {
+			// The client has found the setting's value invalid. Return a plain error, not a usage error, so that
+			// the exit code is the same as when the server refuses a value.
+			return fmt.Errorf("%s: %w", name, err)
+		}
+		changes = append(changes, setting{name, value})
+	}
+	if slices.ContainsFunc(changes, func(one setting) bool { return one.Name == "" }) {
+		return cli.WithCode(cli.ExitUsage, errors.New("the name of a setting is missing"))
+	}
+	return c.Do(s, func(api *client.Client) error {
+		if len(changes) == 0 {
+			return c.printSettings(ctx, s, api)
+		}
+		for _, one := range changes {
+			if err := one.sendChange(ctx, s, api); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+func (one setting) sendChange(ctx context.Context, s *cli.Streams, api *client.Client) error {
+	at := []string{"cluster", "settings", one.Name}
+	if one.Value == "" {
+		return cli.Done(s, api.Call(ctx, http.MethodDelete, at, nil, nil), "%s has its default value", one.Name)
+	}
+	return cli.Done(s, api.Call(ctx, http.MethodPut, at, map[string]string{"value": one.Value}, nil), "%s is %s", one.Name, one.Value)
+}
+
+func (c *clusterSettingCmd) printSettings(ctx context.Context, s *cli.Streams, api *client.Client) error {
+	var values map[string]string
+	if err := api.Call(ctx, http.MethodGet, []string{"cluster", "settings"}, nil, &values); err != nil {
+		return err
+	}
+	c.IfEmpty("all settings that you can see have their default values")
+	var settings []setting
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		settings = append(settings, setting{name, values[name]})
+	}
+	return cli.PrintList(s, &c.Format, cli.Each(settings),
+		cli.Col("SETTING", func(one *setting) string { return one.Name }),
+		cli.Col("VALUE", func(one *setting) string { return one.Value }),
+	)
+}

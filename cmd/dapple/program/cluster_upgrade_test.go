@@ -1,0 +1,91 @@
+//go:build !windows
+
+package program
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
+	"github.com/dapple-catalogue/dapple/node"
+	"github.com/dapple-catalogue/dapple/test/kit/testcluster"
+	"github.com/dapple-catalogue/dapple/test/kit/testrun"
+)
+
+// A running node and its folder give the same list, with the files that movers will delete.
+func TestCheckUpgrade(t *testing.T) {
+	testrun.Slow(t)
+	var folder string
+	level := uint64(kv.Level8)
+	cluster := testcluster.Start(t, 1, func(cfg *node.Config) { cfg.FeatureLevel, folder = &level, cfg.DataDir })
+	u := newUser(t)
+	u.logIn(cluster.URLs(), "")
+	require.Contains(t, u.prints("cluster check-upgrade"), "No stored setting starts to delete or declare anything when the feature level rises from 8 to ")
+	for _, words := range []string{
+		"scope add s", "rse add ONE --protocol davs://one.example.org:443/data", "rse add TWO", "account limit root ONE unlimited",
+		"rse limit ONE MinFreeSpace=1000", "rse attribute ONE enable_suspicious_file_recovery=true", "rse attribute TWO greedyDeletion=true",
+		"replica add ONE s:released 3000", "replica add ONE s:never-locked 500",
+		`subscription add raw --filter {"stream_name":["N"]} --rules [{"copies":1,"rse_expression":"ONE","activity":"Staging"}]`,
+		`subscription add exact --filter {"stream_name":["RAW"]} --rules [{"copies":1,"rse_expression":"ONE","activity":"Staging"}]`,
+	} {
+		u.prints(words)
+	}
+	api, err := client.New(client.Config{URLs: cluster.URLs(), Account: "root", User: testcluster.User, Password: testcluster.Password})
+	require.NoError(t, err)
+	defer api.Close()
+	report := map[string]any{"pfns": []map[string]string{{"scope": "s", "name": "never-locked", "rse": "ONE"}}, "reason": "slow"}
+	require.NoError(t, api.Call(t.Context(), http.MethodPost, []string{"replicas", "suspicious"}, report, nil))
+	u.prints("rule update --lifetime 1s " + strings.TrimSpace(u.prints("rule add s:released 1 ONE")))
+
+	const (
+		shown = " -o {{.rse}},{{.setting}},{{.files}},{{.bytes}}"
+		want  = "ONE,MinFreeSpace=1000,1,3000\nONE,enable_suspicious_file_recovery=true,1,500\nTWO,greedyDeletion=true,0,0\n,subscription root/raw,0,0\n"
+	)
+	require.EventuallyWithT(t, func(c *assert.CollectT) { require.Equal(c, want, u.prints("cluster check-upgrade"+shown)) }, time.Minute, 20*time.Millisecond)
+	require.Contains(t, u.prints("cluster check-upgrade"), "ONE MinFreeSpace=1000 1 3.0 kB movers delete replicas without a rule")
+	cluster.StopNode(0)
+	require.Equal(t, want, u.prints("cluster check-upgrade "+folder+shown))
+	u.fails(cli.ExitFailure, "is not the data folder of a node", "cluster check-upgrade "+t.TempDir())
+}
+
+func TestCheckUpgradeNamesWhatLosesItsEffect(t *testing.T) {
+	cluster := testcluster.Start(t, 1, func(cfg *node.Config) { cfg.FeatureLevel = new(uint64(kv.Level9)) })
+	u := newUser(t)
+	u.logIn(cluster.URLs(), "")
+	for _, words := range []string{
+		"scope add s", "account add bob", "rse add ONE", "rse add TWO", "account limit bob ONE unlimited", "account limit root ONE unlimited",
+		"rse limit ONE MinFreeSpace=1000", "rse attribute TWO greedyDeletion=true trash_days=0",
+		"replica add ONE s:borrowed 3000", "replica add ONE s:spare 500", "replica add TWO s:spare 500", "replica add ONE s:owned 70", "rule add s:owned 1 ONE",
+	} {
+		u.prints(words)
+	}
+	api, err := client.New(client.Config{URLs: cluster.URLs(), Account: "root", User: testcluster.User, Password: testcluster.Password})
+	require.NoError(t, err)
+	defer api.Close()
+	files := []client.DIDName{{Scope: "s", Name: "borrowed"}, {Scope: "s", Name: "spare"}, {Scope: "s", Name: "owned"}}
+	_, err = api.AddRules(t.Context(), files, client.NewRule{Account: "bob", Copies: 1, RSEExpression: "ONE"})
+	require.NoError(t, err)
+	require.Equal(t, "ONE,MinFreeSpace=1000,0,0\n,rules of other accounts,1,3000\n", u.prints("cluster check-upgrade -o {{.rse}},{{.setting}},{{.files}},{{.bytes}}"))
+}
+
+// The Go client of release 0.2.0 sends what Call sends here.
+func TestLifetimeZeroOfAnOldClientEndsASubscription(t *testing.T) {
+	urls := testcluster.Start(t, 1).URLs()
+	api, err := client.New(client.Config{URLs: urls, Account: "root", User: testcluster.User, Password: testcluster.Password})
+	require.NoError(t, err)
+	defer api.Close()
+	require.NoError(t, api.AddSubscription(t.Context(), "root", "raw", client.SubscriptionOptions{
+		Filter: []byte(`{"scope": ["s"]}`), Rules: []byte(`[{"copies": 1, "rse_expression": "ONE", "activity": "Staging"}]`),
+	}))
+	require.NoError(t, api.Call(t.Context(), http.MethodPut, []string{"subscriptions", "root", "raw"}, map[string]any{"options": map[string]int{"lifetime": 0}}, nil))
+	shown, err := api.GetSubscription(t.Context(), "root", "raw")
+	require.NoError(t, err)
+	require.Equal(t, "INACTIVE", shown.State)
+}

@@ -1,0 +1,22 @@
+package program
+
+import (
+	"github.com/alecthomas/kong"
+
+	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
+)
+
+// On Windows there is only the command line for a cluster that runs elsewhere.
+type (
+	serverCommands struct{}
+	folderCommands struct{}
+)
+
+const (
+	exitFailure = cli.ExitFailure
+	exitUsage   = cli.ExitUsage
+
+	exitFindings = 21
+)
+
+func declareServerTags() kong.Option { return kong.Vars{} }

@@ -1,0 +1,43 @@
+package program
+
+import (
+	"cmp"
+
+	"github.com/dapple-catalogue/dapple/catalogue/apikey"
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
+)
+
+// workSession holds the login flags (cli.Session) of long-running commands. For compatibility with earlier
+// releases, it accepts --target, and a login by user name defaults to the account root. An API key has its
+// own account.
+type workSession struct {
+	cli.Session `embed:""`
+	Target      []string `help:"Same as --url." placeholder:"URL" rare:""`
+}
+
+// buildConfig returns the client configuration for the session.
+func (w *workSession) buildConfig(s *cli.Streams) (client.Config, error) {
+	w.applyOldDefaults(s)
+	return w.ClientConfig(s, w.Account)
+}
+
+// withClient calls work with a client for the session's account. It adds an exit code and a readable message to
+// the error that work returns.
+func (w *workSession) withClient(s *cli.Streams, work func(*client.Client) error) error {
+	w.applyOldDefaults(s)
+	return w.Do(s, work)
+}
+
+func (w *workSession) applyOldDefaults(s *cli.Streams) {
+	if len(w.Target) > 0 {
+		w.URL = w.Target
+	}
+	if w.User == "" {
+		return
+	}
+	secret, _ := w.ReadPassword(s, w.User) // ClientConfig gets the same error, and reports it
+	if apikey.Account(secret) != w.User {
+		w.Account = cmp.Or(w.Account, "root")
+	}
+}

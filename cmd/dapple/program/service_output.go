@@ -1,0 +1,139 @@
+package program
+
+import (
+	"io"
+	"log/slog"
+	"maps"
+	"net"
+	"net/http"
+	"os"
+	"os/signal"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promhttp"
+
+	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
+	"github.com/dapple-catalogue/dapple/internal/connlimit"
+	"github.com/dapple-catalogue/dapple/internal/logfile"
+	"github.com/dapple-catalogue/dapple/internal/logqueue"
+)
+
+const (
+	// flushTimeout is the maximum time that an exiting service waits for the reader of its output.
+	flushTimeout = 2 * time.Second
+	// metricsConnections bounds the connections of a port that serves only metrics and reports.
+	metricsConnections = 32
+)
+
+// serviceOutput is the output of a long-running command. Everything goes through queues, so a reader
+// that stalls or exits cannot stop the command.
+type serviceOutput struct {
+	stderr   io.Writer // the real standard error, which bypasses the queue
+	out, err *logqueue.Queue
+	handler  atomic.Pointer[slog.Handler] // formats the log for stderr; nil before startLog
+
+	hangups chan os.Signal
+	reopens sync.WaitGroup
+}
+
+func newServiceOutput(stdout, stderr io.Writer) *serviceOutput {
+	v := &serviceOutput{stderr: stderr, hangups: make(chan os.Signal, 1)}
+	v.err = logqueue.New(logqueue.Config{Out: stderr, Bytes: logqueue.LogBytes, Resumed: func(dropped int) {
+		if handler := v.handler.Load(); handler != nil {
+			logqueue.ReportDropped(*handler, dropped)
+		}
+	}})
+	v.out = v.err // one queue keeps the order of lines that go to the same reader
+	if !sameOutput(stdout, stderr) {
+		v.out = logqueue.New(logqueue.Config{Out: stdout, Bytes: logqueue.LogBytes})
+	}
+	return v
+}
+
+// sameOutput reports whether two writers lead to the same file, pipe or terminal.
+func sameOutput(a, b io.Writer) bool {
+	fileA, okA := a.(*os.File)
+	fileB, okB := b.(*os.File)
+	if !okA || !okB {
+		return a == b
+	}
+	infoA, errA := fileA.Stat()
+	infoB, errB := fileB.Stat()
+	return errA == nil && errB == nil && os.SameFile(infoA, infoB)
+}
+
+// queuedStreams returns standard output and standard error, each behind a queue so that a stalled reader cannot
+// block the command. If standard error is a terminal, it bypasses the queue, so that the password prompt works.
+func (v *serviceOutput) queuedStreams() *cli.Streams {
+	if isTerminal(v.stderr) {
+		return &cli.Streams{Out: v.out, Err: v.stderr}
+	}
+	return &cli.Streams{Out: v.out, Err: v.err}
+}
+
+// startLog returns the command's logger, and reopens the log files on each SIGHUP from now on. It then
+// calls each of onHangup. Call it once, before the command opens a log file.
+func (v *serviceOutput) startLog(level slog.Leveler, format string, onHangup ...func(*slog.Logger)) *slog.Logger {
+	options := &slog.HandlerOptions{Level: level}
+	var handler slog.Handler = slog.NewTextHandler(v.stderr, options)
+	if format == "json" {
+		handler = slog.NewJSONHandler(v.stderr, options)
+	}
+	v.handler.Store(&handler)
+	logger := slog.New(v.err.Handler(handler))
+	// Route package log through the queue too: net/http and other libraries use it to write to os.Stderr.
+	if v.stderr == os.Stderr {
+		slog.SetDefault(logger)
+		slog.SetLogLoggerLevel(slog.LevelWarn)
+	}
+	signal.Notify(v.hangups, syscall.SIGHUP)
+	v.reopens.Go(func() {
+		for range v.hangups {
+			logger.Info("received SIGHUP: reopening log files")
+			logfile.ReopenAll()
+			for _, reload := range onHangup {
+				reload(logger)
+			}
+		}
+	})
+	return logger
+}
+
+// close flushes the queued output. It returns within a few seconds, even if the reader is blocked.
+func (v *serviceOutput) close() {
+	if v.handler.Load() != nil {
+		// Register another channel first. Otherwise signal.Stop restores the default action of
+		// SIGHUP, which ends the process.
+		signal.Notify(make(chan os.Signal, 1), syscall.SIGHUP)
+		signal.Stop(v.hangups)
+		close(v.hangups)
+		v.reopens.Wait()
+	}
+	var flushes sync.WaitGroup
+	for _, q := range [...]*logqueue.Queue{v.out, v.err} {
+		flushes.Go(func() { _ = q.Flush(flushTimeout) }) // there is nowhere to report a failure
+	}
+	flushes.Wait()
+}
+
+// metricsHandler serves the metrics of a command together with those of its logs.
+func (v *serviceOutput) metricsHandler(command prometheus.Collector, files logqueue.Metrics) http.Handler {
+	registry, logs := prometheus.NewRegistry(), logqueue.Metrics{"main": v.err}
+	maps.Copy(logs, files)
+	registry.MustRegister(command, logs)
+	return promhttp.HandlerFor(registry, promhttp.HandlerOpts{})
+}
+
+// listenLimited returns a listener that limits the number of open connections. The HTTP server must
+// set ConnState to connlimit.NoteState.
+func listenLimited(address string, connections int) (net.Listener, error) {
+	listener, err := net.Listen("tcp", address)
+	if err != nil {
+		return nil, err
+	}
+	return connlimit.Listen(listener, connlimit.Config{Max: connections}), nil
+}

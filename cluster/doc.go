@@ -5,8 +5,8 @@
 // It moves commands as opaque bytes and results as code and bytes. It never knows what a command
 // does: the state machine is an interface (core/config.go).
 //
-// A Node is made of parts, each a package below: core, join, watch, read, write and members, in the
-// order in which they know each other. Start with node.go, which puts them together; DESIGN.md has the
+// A Member is made of parts, each a package below: core, join, watch, read, write and members, in the
+// order in which they know each other. Start with member.go, which puts them together; DESIGN.md has the
 // table. This package has only the code that needs all parts:
 // the leader's work, the stop, the status and the metrics.
 //

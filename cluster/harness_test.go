@@ -41,7 +41,7 @@ type fleet struct {
 }
 
 type member struct {
-	*Node
+	*Member
 	machine *memMachine
 	stopped bool
 }
@@ -122,7 +122,7 @@ func (f *fleet) start(name string) *member {
 	cfg := f.config(name)
 	n, err := Start(f.t.Context(), cfg)
 	require.NoError(f.t, err)
-	m := &member{Node: n, machine: cfg.Machine.(*memMachine)}
+	m := &member{Member: n, machine: cfg.Machine.(*memMachine)}
 	f.nodes[name] = m
 	return m
 }
@@ -266,7 +266,7 @@ func (f *fleet) counted(name, counter string, value int) {
 // voters waits until the leader has that many voters and no learner.
 func (f *fleet) voters(count int) {
 	f.t.Helper()
-	var last []Member
+	var last []MemberStatus
 	eventually(f.t, func() bool {
 		last = f.nodes[f.leader()].Status(context.Background()).Members
 		voters := 0
@@ -287,7 +287,7 @@ func never(t testing.TB, is func() bool, within, pause time.Duration, message ..
 	}
 }
 
-func listing(all []Member) string { return fmt.Sprintf("%+v", all) }
+func listing(all []MemberStatus) string { return fmt.Sprintf("%+v", all) }
 
 // slowDisk is a disk whose writes of the log can be made to hang.
 type slowDisk struct{ hanging atomic.Pointer[chan struct{}] }

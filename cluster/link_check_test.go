@@ -27,7 +27,7 @@ func TestBrokenLinkBetweenFollowersIsOnlyReported(t *testing.T) {
 	require.Equal(t, alarm.LinkBroken, s.Alarms[0].Reason)
 	require.True(t, strings.HasPrefix(s.Alarms[0].Message, from+" cannot open a new connection to "+to), s.Alarms[0].Message)
 	require.Contains(t, s.Alarms[0].Message, "blocked by the firewall")
-	require.Equal(t, 2, testutil.CollectAndCount(membershipCollector{leader.Node}, "dapple_cluster_link_broken", "dapple_cluster_member_alarm"))
+	require.Equal(t, 2, testutil.CollectAndCount(membershipCollector{leader.Member}, "dapple_cluster_link_broken", "dapple_cluster_member_alarm"))
 	eventually(t, func() bool { return leader.watch.HealthOf(s.Alarms[0].Member).Grade == health.Healthy }, "the grade has changed")
 	w.ready(from)
 

@@ -200,12 +200,12 @@ func TestStoppedMemberIsUnreachableBeforeTheNextPoll(t *testing.T) {
 	d := newDisks(t, "a", "b", "c")
 	leader, id := d.nodes[d.leader()], d.nodes[d.followers()[0]].core.ServerID()
 
-	var stopped Member
+	var stopped MemberStatus
 	eventually(t, func() bool { // the member still runs, so each poll cancels the notice
 		wasPolled := leader.watch.Polls.Get(id).OK
 		leader.watch.Announced(id, true)
 		all := leader.Status(t.Context()).Members
-		stopped = all[slices.IndexFunc(all, func(m Member) bool { return m.ID == id })]
+		stopped = all[slices.IndexFunc(all, func(m MemberStatus) bool { return m.ID == id })]
 		return wasPolled && strings.HasSuffix(stopped.Fault, "cannot be reached")
 	}, "the status does not show the stop of %s", id)
 	require.False(t, stopped.Reachable)

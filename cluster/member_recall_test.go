@@ -232,7 +232,7 @@ func (f *fleet) copyOf(name, folder string) *member {
 	cfg.DataDir, cfg.ClusterAddr, cfg.ClusterAdvertise = dir, f.addrs["copy"], f.addrs["copy"]
 	n, err := Start(f.t.Context(), cfg)
 	require.NoError(f.t, err)
-	m := &member{Node: n, machine: cfg.Machine.(*memMachine)}
+	m := &member{Member: n, machine: cfg.Machine.(*memMachine)}
 	f.nodes["copy"] = m
 	return m
 }

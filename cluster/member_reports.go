@@ -14,9 +14,9 @@ import (
 
 // CollectReports asks all members at once for a report, and returns one result per member, by name. It needs no
 // leader. It waits for the given time, which it extends for distant members. This node always reports.
-func (n *Node) CollectReports(ctx context.Context, topic diagnosis.Topic, wait time.Duration) []diagnosis.Report {
-	ids := []string{n.core.ServerID()}
-	for _, server := range n.core.KnownServers() {
+func (m *Member) CollectReports(ctx context.Context, topic diagnosis.Topic, wait time.Duration) []diagnosis.Report {
+	ids := []string{m.core.ServerID()}
+	for _, server := range m.core.KnownServers() {
 		if id := string(server.ID); id != ids[0] {
 			ids = append(ids, id)
 		}
@@ -25,7 +25,7 @@ func (n *Node) CollectReports(ctx context.Context, topic diagnosis.Topic, wait t
 	reports := make([]diagnosis.Report, len(ids))
 	var asking sync.WaitGroup
 	for i, id := range ids {
-		asking.Go(func() { reports[i] = n.askForReport(ctx, id, topic, wait) })
+		asking.Go(func() { reports[i] = m.askForReport(ctx, id, topic, wait) })
 	}
 	asking.Wait()
 
@@ -33,8 +33,8 @@ func (n *Node) CollectReports(ctx context.Context, topic diagnosis.Topic, wait t
 	return reports
 }
 
-func (n *Node) askForReport(ctx context.Context, id string, topic diagnosis.Topic, wait time.Duration) diagnosis.Report {
-	ctx, cancel := context.WithTimeout(ctx, wait+n.core.TimeFor(id, core.AskTime))
+func (m *Member) askForReport(ctx context.Context, id string, topic diagnosis.Topic, wait time.Duration) diagnosis.Report {
+	ctx, cancel := context.WithTimeout(ctx, wait+m.core.TimeFor(id, core.AskTime))
 	defer cancel()
 
 	var (
@@ -42,10 +42,10 @@ func (n *Node) askForReport(ctx context.Context, id string, topic diagnosis.Topi
 		body []byte
 		err  error
 	)
-	if id == n.core.ServerID() {
-		code, body = n.handleReport(ctx, []byte(topic))
+	if id == m.core.ServerID() {
+		code, body = m.handleReport(ctx, []byte(topic))
 	} else {
-		code, body, err = n.core.CallMember(ctx, id, core.MethodReport, []byte(topic))
+		code, body, err = m.core.CallMember(ctx, id, core.MethodReport, []byte(topic))
 	}
 
 	report := diagnosis.Report{Member: core.NameOf(id)}
@@ -62,11 +62,11 @@ func (n *Node) askForReport(ctx context.Context, id string, topic diagnosis.Topi
 	return report
 }
 
-func (n *Node) handleReport(ctx context.Context, topic []byte) (command.Code, []byte) {
-	if n.core.Config.Report == nil {
+func (m *Member) handleReport(ctx context.Context, topic []byte) (command.Code, []byte) {
+	if m.core.Config.Report == nil {
 		return command.CodeUnknownMethod, nil
 	}
-	body, err := n.core.Config.Report(ctx, diagnosis.Topic(topic))
+	body, err := m.core.Config.Report(ctx, diagnosis.Topic(topic))
 	if err != nil {
 		return command.CodeInternal, []byte(err.Error())
 	}

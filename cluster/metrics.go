@@ -13,61 +13,61 @@ import (
 const namespace = "dapple"
 
 // newGauges returns the node's gauges, which are evaluated at each scrape.
-func (n *Node) newGauges() []prometheus.Collector {
+func (m *Member) newGauges() []prometheus.Collector {
 	gauge := func(subsystem, name, help string, read func() float64) prometheus.Collector {
 		return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Namespace: namespace, Subsystem: subsystem, Name: name, Help: help}, read)
 	}
 	member := func(read func() float64) func() float64 {
 		return func() float64 {
-			if n.core.Raft() == nil {
+			if m.core.Raft() == nil {
 				return 0
 			}
 			return read()
 		}
 	}
-	all := n.alarmGauges()
-	if n.core.Config.MayJournal != nil { // only a journal shows a crash
+	all := m.alarmGauges()
+	if m.core.Config.MayJournal != nil { // only a journal shows a crash
 		all = append(all, gauge("raft", "started_after_crash", "1 if the previous process of this node did not close its Raft log, as after a crash or a kill; otherwise 0. Absent with --no-log-journal.",
-			func() float64 { return oneIf(n.core.Store.Crashed) }))
+			func() float64 { return oneIf(m.core.Store.Crashed) }))
 	}
 	return append(all,
-		gauge("raft", "term", "Raft's current term.", member(func() float64 { return float64(n.core.Raft().CurrentTerm()) })),
+		gauge("raft", "term", "Raft's current term.", member(func() float64 { return float64(m.core.Raft().CurrentTerm()) })),
 		prometheus.NewCounterFunc(prometheus.CounterOpts{
 			Namespace: namespace, Subsystem: "raft", Name: "takeovers_total",
 			Help: "Elections that this node has won without a leadership transfer, as after a leader's failure.",
-		}, func() float64 { return float64(n.core.Takeovers.Load()) }),
-		gauge("raft", "is_leader", "1 if this node is the leader, else 0.", func() float64 { return oneIf(n.core.IsLeader()) }),
-		gauge("raft", "commit_index", "Log index up to which entries are committed, as known to this node.", member(func() float64 { return float64(n.core.Raft().CommitIndex()) })),
-		gauge("raft", "first_index", "Index of the oldest entry in this node's log. Earlier entries were applied and removed.", member(n.firstIndex)),
-		gauge("raft", "applied_index", "Index of the last log entry that the state machine has applied.", func() float64 { return float64(n.core.Config.Machine.AppliedIndex()) }),
-		gauge("raft", "last_contact_seconds", "Time since the last contact with the leader; 0 on the leader, -1 before any contact.", n.contactSeconds),
-		gauge("cluster", "reachable_voters", "Voters that this node can reach, including itself; -1 on a follower that has a leader.", member(n.watch.ReachableVoters)),
-		gauge("cluster", "voters", "Voters in the cluster, as known to this node.", func() float64 { return float64(n.core.Voters()) }),
+		}, func() float64 { return float64(m.core.Takeovers.Load()) }),
+		gauge("raft", "is_leader", "1 if this node is the leader, else 0.", func() float64 { return oneIf(m.core.IsLeader()) }),
+		gauge("raft", "commit_index", "Log index up to which entries are committed, as known to this node.", member(func() float64 { return float64(m.core.Raft().CommitIndex()) })),
+		gauge("raft", "first_index", "Index of the oldest entry in this node's log. Earlier entries were applied and removed.", member(m.firstIndex)),
+		gauge("raft", "applied_index", "Index of the last log entry that the state machine has applied.", func() float64 { return float64(m.core.Config.Machine.AppliedIndex()) }),
+		gauge("raft", "last_contact_seconds", "Time since the last contact with the leader; 0 on the leader, -1 before any contact.", m.contactSeconds),
+		gauge("cluster", "reachable_voters", "Voters that this node can reach, including itself; -1 on a follower that has a leader.", member(m.watch.ReachableVoters)),
+		gauge("cluster", "voters", "Voters in the cluster, as known to this node.", func() float64 { return float64(m.core.Voters()) }),
 		gauge("cluster", "writing_voters", "Voters, including this node, that respond, keep up with the log and have free disk space; -1 on a follower that has a leader.", member(func() float64 {
-			if n.watch.ReachableVoters() < 0 {
+			if m.watch.ReachableVoters() < 0 {
 				return -1
 			}
-			return float64(voters.CountOf(n.watch.Members()).Writing)
+			return float64(voters.CountOf(m.watch.Members()).Writing)
 		})),
 		gauge("cluster", "digest_agreed_index", "Last log index at which this leader found that a majority had the same catalogue checksum; 0 if none.", func() float64 {
-			return float64(n.watch.Digests.AgreedIndex())
+			return float64(m.watch.Digests.AgreedIndex())
 		}),
-		gauge("cluster", "disk_free_bytes", "Free bytes on the data folder's file system. The node's emergency reserve file counts as free.", func() float64 { return float64(n.watch.Own.Report().Free) }),
+		gauge("cluster", "disk_free_bytes", "Free bytes on the data folder's file system. The node's emergency reserve file counts as free.", func() float64 { return float64(m.watch.Own.Report().Free) }),
 		gauge("cluster", "disk_min_free_bytes", "Free bytes below which the disk counts as nearly full; 0 if free space is not monitored.", func() float64 {
-			return float64(n.watch.Own.Report().Wanted)
+			return float64(m.watch.Own.Report().Wanted)
 		}),
 		gauge("cluster", "queued_commands", "Pending commands: accepted and not answered yet.", func() float64 {
-			return float64(n.Queue.Admission.Pending().Commands)
+			return float64(m.Queue.Admission.Pending().Commands)
 		}),
 		gauge("cluster", "queued_bytes", "Size of the pending commands in bytes.", func() float64 {
-			return float64(n.Queue.Admission.Pending().Bytes)
+			return float64(m.Queue.Admission.Pending().Bytes)
 		}),
 	)
 }
 
 // alarmGauges returns the gauges that count alarms by reason, and those that show whether and why the node
 // refuses writes.
-func (n *Node) alarmGauges() []prometheus.Collector {
+func (m *Member) alarmGauges() []prometheus.Collector {
 	gauge := func(name, help, label, value string, read func() float64) prometheus.Collector {
 		o := prometheus.GaugeOpts{Namespace: namespace, Subsystem: "cluster", Name: name, Help: help}
 		if label != "" {
@@ -76,14 +76,14 @@ func (n *Node) alarmGauges() []prometheus.Collector {
 		return prometheus.NewGaugeFunc(o, read)
 	}
 	all := []prometheus.Collector{gauge("accepts_writes", "1 if this node is the leader and accepts writes, else 0. If it is 0 on all nodes, the cluster refuses writes.", "", "",
-		func() float64 { return oneIf(n.core.IsLeader() && n.writeStatus().Accepted()) })}
+		func() float64 { return oneIf(m.core.IsLeader() && m.writeStatus().Accepted()) })}
 	for _, reason := range alarm.Reasons {
 		all = append(all, gauge("alarms", "Members with an alarm, by reason; GET /cluster/status lists them. A value above 0 needs attention.", "reason", reason,
-			func() float64 { return float64(n.core.Alarms.Count(reason)) }))
+			func() float64 { return float64(m.core.Alarms.Count(reason)) }))
 	}
 	for _, cause := range health.Causes {
 		all = append(all, gauge("writes_refused", "1 if this node refuses writes, either as leader or because it has no usable leader, else 0; by cause.", "cause", cause,
-			func() float64 { return oneIf(n.writeStatus().Cause == cause) }))
+			func() float64 { return oneIf(m.writeStatus().Cause == cause) }))
 	}
 	return all
 }
@@ -96,14 +96,14 @@ func oneIf(is bool) float64 {
 }
 
 // Collectors returns the metrics of consensus, membership and transport, to be registered once.
-func (n *Node) Collectors() []prometheus.Collector {
-	return slices.Concat([]prometheus.Collector{n.watch.Restarts, n.watch.StallHandovers, membershipCollector{n}}, n.Writer.Collectors(), n.Reader.Collectors(),
-		n.newGauges(), n.core.Collectors())
+func (m *Member) Collectors() []prometheus.Collector {
+	return slices.Concat([]prometheus.Collector{m.watch.Restarts, m.watch.StallHandovers, membershipCollector{m}}, m.Writer.Collectors(), m.Reader.Collectors(),
+		m.newGauges(), m.core.Collectors())
 }
 
 // firstIndex returns the index of the oldest entry in the Raft log, or -1 if reading it fails.
-func (n *Node) firstIndex() float64 {
-	index, err := n.core.Store.FirstIndex()
+func (m *Member) firstIndex() float64 {
+	index, err := m.core.Store.FirstIndex()
 	if err != nil {
 		return -1
 	}

@@ -26,7 +26,7 @@ var (
 
 // membershipCollector has the metrics whose labels come from the membership. It reads the membership at each scrape, so
 // the series of a member disappear with it.
-type membershipCollector struct{ n *Node }
+type membershipCollector struct{ n *Member }
 
 // Describe implements prometheus.Collector.
 func (membershipCollector) Describe(to chan<- *prometheus.Desc) {

@@ -60,7 +60,7 @@ func newLed(t *testing.T, changes ...func(*Config)) *led {
 	}
 	n, err := Start(t.Context(), cfg)
 	require.NoError(t, err)
-	l.member = &member{Node: n, machine: machine.memMachine}
+	l.member = &member{Member: n, machine: machine.memMachine}
 	f.nodes["a"] = l.member
 	eventually(t, func() bool { return n.core.Raft() != nil }, "Raft does not run")
 

@@ -46,7 +46,7 @@ type Status struct {
 	// Membership is a digest of the members and their roles, which changes whenever they do.
 	Membership string `json:"membership,omitempty"`
 	// Members is the leader's list or, without a leader, this node's own.
-	Members []Member `json:"members"`
+	Members []MemberStatus `json:"members"`
 	// Alarms are the faults of members that need an operator: as the leader and this node see them.
 	Alarms []alarm.Alarm `json:"alarms,omitempty"`
 	// Writes says whether the cluster accepts writes; nil in the response of a leader that runs an earlier
@@ -65,8 +65,8 @@ func (s Status) Spare() int {
 	return max(tolerance-s.Unlinked, min(tolerance, 0))
 }
 
-// Member is one server of the membership.
-type Member struct {
+// MemberStatus is one server of the membership.
+type MemberStatus struct {
 	ID        string `json:"id"`
 	Name      string `json:"name"`
 	Address   string `json:"address"`
@@ -116,43 +116,43 @@ func (s Status) Voters() (c voters.Count) {
 
 // Status returns the node's status. If another node leads, it asks that one for the members, within
 // ctx and the time limit of a call.
-func (n *Node) Status(ctx context.Context) Status {
-	s := n.localStatus()
-	v := n.core.Leadership.Get()
+func (m *Member) Status(ctx context.Context) Status {
+	s := m.localStatus()
+	v := m.core.Leadership.Get()
 	if v.Leading {
 		return s
 	}
 	if v.LeaderAddr == "" {
-		return n.statusWithoutLeader(ctx, s)
+		return m.statusWithoutLeader(ctx, s)
 	}
-	if n.watch.LeaderFault() != "" {
+	if m.watch.LeaderFault() != "" {
 		return s
 	}
 	var leaders Status
-	code, err := n.core.AskMember(ctx, v.LeaderID, core.MethodStatus, nil, &leaders)
+	code, err := m.core.AskMember(ctx, v.LeaderID, core.MethodStatus, nil, &leaders)
 	if err != nil {
-		n.watch.Suspect(v)
+		m.watch.Suspect(v)
 	}
 	if err != nil || code != command.CodeOK {
 		s.Writes = &health.Writes{Cause: health.NoLeader, Reason: core.NameOf(v.LeaderID) + ", which leads, does not answer"}
 		return s
 	}
-	return n.mergeLeaderStatus(ctx, s, leaders)
+	return m.mergeLeaderStatus(ctx, s, leaders)
 }
 
 // statusWithoutLeader completes the status of a node that receives no heartbeats. If other members name a
 // leader and this node can call it, the status includes that leader and its list of members. The status still
 // reports that this node refuses writes.
-func (n *Node) statusWithoutLeader(ctx context.Context, own Status) Status {
-	leader := n.watch.ReportedLeader()
-	if leader == "" || !n.watch.Peer(leader).Answered {
+func (m *Member) statusWithoutLeader(ctx context.Context, own Status) Status {
+	leader := m.watch.ReportedLeader()
+	if leader == "" || !m.watch.Peer(leader).Answered {
 		return own
 	}
 	var leaders Status
-	if code, err := n.core.AskMember(ctx, leader, core.MethodStatus, nil, &leaders); err != nil || code != command.CodeOK {
+	if code, err := m.core.AskMember(ctx, leader, core.MethodStatus, nil, &leaders); err != nil || code != command.CodeOK {
 		return own
 	}
-	s := n.mergeLeaderStatus(ctx, own, leaders)
+	s := m.mergeLeaderStatus(ctx, own, leaders)
 	s.LeaderID = leader
 	if !own.Writes.Accepted() {
 		s.Writes = own.Writes
@@ -161,22 +161,22 @@ func (n *Node) statusWithoutLeader(ctx context.Context, own Status) Status {
 }
 
 // mergeLeaderStatus adds the leader's status to this node's.
-func (n *Node) mergeLeaderStatus(ctx context.Context, s, leaders Status) Status {
+func (m *Member) mergeLeaderStatus(ctx context.Context, s, leaders Status) Status {
 	s.Members, s.Membership, s.Writes = leaders.Members, leaders.Membership, leaders.Writes
 	s.Unlinked = leaders.Unlinked
 	for i := range s.Members {
-		if m := &s.Members[i]; m.ID == s.ServerID { // the leader may be unable to poll this node
-			m.Reads = n.watch.ReadsOf(m.ID)
+		if member := &s.Members[i]; member.ID == s.ServerID { // the leader may be unable to poll this node
+			member.Reads = m.watch.ReadsOf(member.ID)
 		}
 	}
-	n.completeVitals(ctx, &s)
+	m.completeVitals(ctx, &s)
 	s.Alarms = alarm.Merge(leaders.Alarms, s.Alarms)
 	if leaders.LastBackup.After(s.LastBackup) {
 		s.LastBackup = leaders.LastBackup
 	}
 	s.LeaderHTTP = cmp.Or(s.LeaderHTTP, leaders.LeaderHTTP)
 	if s.Writes == nil {
-		s.inferMissingFields(n.core.Config.Version, n.core.Config.Features)
+		s.inferMissingFields(m.core.Config.Version, m.core.Config.Features)
 	}
 	return s
 }
@@ -201,39 +201,39 @@ func (s *Status) inferMissingFields(version string, features uint64) {
 	}
 }
 
-func (n *Node) localStatus() Status {
-	m := n.core.Identity()
+func (m *Member) localStatus() Status {
+	identity := m.core.Identity()
 	s := Status{
-		NodeID: m.Name, ServerID: m.ServerID(), ClusterID: m.Cluster, Version: n.core.Config.Version,
-		Role: RoleJoining, Phase: n.core.Phase(), Applied: n.core.Config.Machine.AppliedIndex(), LastContact: -1, Members: []Member{},
+		NodeID: identity.Name, ServerID: identity.ServerID(), ClusterID: identity.Cluster, Version: m.core.Config.Version,
+		Role: RoleJoining, Phase: m.core.Phase(), Applied: m.core.Config.Machine.AppliedIndex(), LastContact: -1, Members: []MemberStatus{},
 	}
-	s.Writes = new(n.writeStatus())
-	c := n.core.Raft()
+	s.Writes = new(m.writeStatus())
+	c := m.core.Raft()
 	if c == nil {
 		return s
 	}
-	v := n.core.Leadership.Get()
-	s.Alarms, s.LastBackup = n.core.Alarms.All(), n.watch.LastBackup()
-	s.Role, s.Term, s.Commit = n.ownRole(c), c.CurrentTerm(), c.CommitIndex()
-	s.LeaderID, s.LeaderHTTP = v.LeaderID, n.directory.sessionOf(v.LeaderID).GetHttpAddress()
-	s.LastContact = n.contactSeconds()
+	v := m.core.Leadership.Get()
+	s.Alarms, s.LastBackup = m.core.Alarms.All(), m.watch.LastBackup()
+	s.Role, s.Term, s.Commit = m.ownRole(c), c.CurrentTerm(), c.CommitIndex()
+	s.LeaderID, s.LeaderHTTP = v.LeaderID, m.directory.sessionOf(v.LeaderID).GetHttpAddress()
+	s.LastContact = m.contactSeconds()
 	if v.Leading && v.Ready && !v.Open {
-		s.Phase = n.core.FormingMessage()
+		s.Phase = m.core.FormingMessage()
 	}
-	s.Membership = n.core.MembershipVersion()
+	s.Membership = m.core.MembershipVersion()
 	committed := s.Commit
 	// Without a leader, another member may know of a higher commit index than this node does.
-	for _, server := range n.core.Others() {
-		committed = max(committed, n.watch.Peer(string(server.ID)).Applied)
+	for _, server := range m.core.Others() {
+		committed = max(committed, m.watch.Peer(string(server.ID)).Applied)
 	}
-	for _, server := range n.core.Servers() {
-		s.Members = append(s.Members, n.describeMember(server, v, committed))
+	for _, server := range m.core.Servers() {
+		s.Members = append(s.Members, m.describeMember(server, v, committed))
 	}
 	if v.Leading {
-		all, rules, forming := n.watch.Members(), n.core.Config.Rules(), n.core.IsForming()
-		s.Unlinked = voters.Unlinked(all, n.watch.BrokenLinks())
-		for i, m := range s.Members {
-			if at, found := voters.Find(all, m.ID); found && !at.Voter {
+		all, rules, forming := m.watch.Members(), m.core.Config.Rules(), m.core.IsForming()
+		s.Unlinked = voters.Unlinked(all, m.watch.BrokenLinks())
+		for i, identity := range s.Members {
+			if at, found := voters.Find(all, identity.ID); found && !at.Voter {
 				s.Members[i].Waits = rules.Waits(all, at, forming)
 			}
 		}
@@ -241,14 +241,14 @@ func (n *Node) localStatus() Status {
 	return s
 }
 
-func (n *Node) ownRole(c *core.Raft) string {
+func (m *Member) ownRole(c *core.Raft) string {
 	switch c.State() {
 	case raft.Leader:
 		return RoleLeader
 	case raft.Candidate:
 		return RoleCandidate
 	}
-	for _, s := range n.core.Servers() {
+	for _, s := range m.core.Servers() {
 		if s.ID == c.ID && s.Suffrage == raft.Voter {
 			return RoleFollower
 		}
@@ -257,124 +257,124 @@ func (n *Node) ownRole(c *core.Raft) string {
 }
 
 // contactSeconds returns the age of the leader's last message, 0 on the leader, or -1 if there was none.
-func (n *Node) contactSeconds() float64 {
-	if n.core.Raft() == nil {
+func (m *Member) contactSeconds() float64 {
+	if m.core.Raft() == nil {
 		return -1
 	}
-	if n.core.IsLeader() {
+	if m.core.IsLeader() {
 		return 0
 	}
-	age, known := n.LeaderContact()
+	age, known := m.LeaderContact()
 	if !known {
 		return -1
 	}
 	return age.Seconds()
 }
 
-func (n *Node) describeMember(s raft.Server, v core.View, commit uint64) Member {
-	registered := n.directory.sessionOf(string(s.ID))
-	m := Member{
+func (m *Member) describeMember(s raft.Server, v core.View, commit uint64) MemberStatus {
+	registered := m.directory.sessionOf(string(s.ID))
+	member := MemberStatus{
 		ID: string(s.ID), Name: core.NameOf(string(s.ID)), Address: string(s.Address), Role: RoleVoter,
 		HTTP: registered.GetHttpAddress(), Version: registered.GetVersion(),
 	}
 	if s.Suffrage != raft.Voter {
-		m.Role = RoleLearner
+		member.Role = RoleLearner
 	}
 	applied, reachable := uint64(0), false
 	switch {
-	case m.ID == n.core.ServerID():
-		applied, reachable, m.Contact = n.core.Config.Machine.AppliedIndex(), true, new(float64)
-		m.HTTP, m.Version, m.Features = n.core.Config.HTTPAdvertise, n.core.Config.Version, n.core.Config.Features
+	case member.ID == m.core.ServerID():
+		applied, reachable, member.Contact = m.core.Config.Machine.AppliedIndex(), true, new(float64)
+		member.HTTP, member.Version, member.Features = m.core.Config.HTTPAdvertise, m.core.Config.Version, m.core.Config.Features
 	case v.Leading:
-		p := n.watch.Polls.Get(m.ID)
-		applied, reachable, m.Features = p.Applied, p.OK, p.Features
+		p := m.watch.Polls.Get(member.ID)
+		applied, reachable, member.Features = p.Applied, p.OK, p.Features
 		if !p.At.IsZero() {
-			m.Contact = new(time.Since(p.At).Seconds())
+			member.Contact = new(time.Since(p.At).Seconds())
 		}
-		m.UnreachableSince = n.watch.Peer(m.ID).Failing
-		m.RoundTrip = n.core.RoundTrip(m.ID)
+		member.UnreachableSince = m.watch.Peer(member.ID).Failing
+		member.RoundTrip = m.core.RoundTrip(member.ID)
 	default:
-		p := n.watch.Peer(m.ID)
-		applied, reachable, m.UnreachableSince = p.Applied, p.Answered, p.Failing
+		p := m.watch.Peer(member.ID)
+		applied, reachable, member.UnreachableSince = p.Applied, p.Answered, p.Failing
 	}
-	h := n.watch.HealthOf(m.ID)
+	h := m.watch.HealthOf(member.ID)
 	reachable = reachable && h.Answers() // the member may have announced its stop after the latest poll
-	m.Reachable, m.Writes, m.Fault = reachable, reachable && h.Writes(), h.Fault
+	member.Reachable, member.Writes, member.Fault = reachable, reachable && h.Writes(), h.Fault
 	if reachable {
-		m.Reads = n.watch.ReadsOf(m.ID)
-		m.Vitals = n.vitalsOf(m.ID)
+		member.Reads = m.watch.ReadsOf(member.ID)
+		member.Vitals = m.vitalsOf(member.ID)
 	}
 	if reachable && commit > applied {
-		m.Lag = commit - applied
+		member.Lag = commit - applied
 	}
-	return m
+	return member
 }
 
-func (n *Node) handleStatus(context.Context, []byte) (command.Code, []byte) {
-	if !n.core.IsLeader() {
+func (m *Member) handleStatus(context.Context, []byte) (command.Code, []byte) {
+	if !m.core.IsLeader() {
 		return command.CodeNotLeader, nil
 	}
-	return core.Answer(n.localStatus())
+	return core.Answer(m.localStatus())
 }
 
 // BackedUp records the start time of a complete backup by this node, for Status. It returns false if a later
 // backup is known.
-func (n *Node) BackedUp(begun time.Time) bool { return n.watch.Own.BackedUp(begun) }
+func (m *Member) BackedUp(begun time.Time) bool { return m.watch.Own.BackedUp(begun) }
 
 // ReportReads records what this node does with default reads, for Status. See Member.Reads.
-func (n *Node) ReportReads(state string) { n.watch.Own.SetReads(state) }
+func (m *Member) ReportReads(state string) { m.watch.Own.SetReads(state) }
 
 // BackupAlarm raises the alarm that this node cannot make backups. An empty message ends it.
-func (n *Node) BackupAlarm(message string) { n.setOwnAlarm(alarm.Backup, message) }
+func (m *Member) BackupAlarm(message string) { m.setOwnAlarm(alarm.Backup, message) }
 
 // ArchiveAlarm raises the alarm that this node cannot archive the log. An empty message ends it.
-func (n *Node) ArchiveAlarm(message string) { n.setOwnAlarm(alarm.Archive, message) }
+func (m *Member) ArchiveAlarm(message string) { m.setOwnAlarm(alarm.Archive, message) }
 
-func (n *Node) setOwnAlarm(reason, message string) {
+func (m *Member) setOwnAlarm(reason, message string) {
 	if message == "" {
-		n.core.Alarms.Clear(reason, n.core.ServerID())
+		m.core.Alarms.Clear(reason, m.core.ServerID())
 		return
 	}
-	n.core.Alarms.Raise(reason, n.core.ServerID(), n.core.Config.NodeID+": "+message)
+	m.core.Alarms.Raise(reason, m.core.ServerID(), m.core.Config.NodeID+": "+message)
 }
 
 // writeStatus says whether the cluster accepts writes, based only on this node's own information. A follower
 // asks its leader instead.
-func (n *Node) writeStatus() health.Writes {
-	v := n.core.Leadership.Get()
-	if err := n.core.Absent(); err != nil {
-		return health.Writes{Cause: health.NoMember, Reason: fmt.Sprintf("%s takes no part: %s", n.core.Config.NodeID, err.Message)}
+func (m *Member) writeStatus() health.Writes {
+	v := m.core.Leadership.Get()
+	if err := m.core.Absent(); err != nil {
+		return health.Writes{Cause: health.NoMember, Reason: fmt.Sprintf("%s takes no part: %s", m.core.Config.NodeID, err.Message)}
 	}
-	if reason := n.watch.Blocked(); reason != "" {
+	if reason := m.watch.Blocked(); reason != "" {
 		return health.Writes{Cause: health.NoMajority, Reason: reason}
 	}
-	switch refusal, timeErr := n.watch.Refusal(), n.time.checkReading(n.time.Read()); {
-	case !v.Leading && n.watch.LeaderFault() != "":
-		return health.Writes{Cause: health.NoLeader, Reason: n.watch.NoLeader().Message}
-	case n.core.AddressOf(n.core.ServerID()) == "":
-		return health.Writes{Cause: health.NoMember, Reason: n.core.Config.NodeID + " is not a member of the cluster"}
+	switch refusal, timeErr := m.watch.Refusal(), m.time.checkReading(m.time.Read()); {
+	case !v.Leading && m.watch.LeaderFault() != "":
+		return health.Writes{Cause: health.NoLeader, Reason: m.watch.NoLeader().Message}
+	case m.core.AddressOf(m.core.ServerID()) == "":
+		return health.Writes{Cause: health.NoMember, Reason: m.core.Config.NodeID + " is not a member of the cluster"}
 	case v.Leading && (!v.Ready || !v.Open):
-		return health.Writes{Cause: health.NotReady, Reason: n.commitStatus().NotReady}
+		return health.Writes{Cause: health.NotReady, Reason: m.commitStatus().NotReady}
 	case v.Leading && timeErr != nil:
 		return health.Writes{Cause: health.NotReady, Reason: timeErr.Message}
 	case v.Leading && refusal != nil:
 		return health.Writes{Cause: health.DiskLow, Reason: refusal.Message}
 	case v.Leading:
-		return n.majorityStatus()
-	case n.watch.NoQuorum() != nil:
-		return health.Writes{Cause: health.NoMajority, Reason: n.watch.NoLeader().Message}
+		return m.majorityStatus()
+	case m.watch.NoQuorum() != nil:
+		return health.Writes{Cause: health.NoMajority, Reason: m.watch.NoLeader().Message}
 	case v.LeaderAddr == "":
-		return health.Writes{Cause: health.NoLeader, Reason: n.watch.NoLeader().Message}
+		return health.Writes{Cause: health.NoLeader, Reason: m.watch.NoLeader().Message}
 	}
 	return health.Writes{}
 }
 
 // majorityStatus says whether enough voters can store the writes of this leader.
-func (n *Node) majorityStatus() health.Writes {
-	if err := n.core.LogStall(); err != nil {
-		return health.Writes{Cause: health.NoMajority, Reason: n.core.Config.NodeID + ": " + err.Error()}
+func (m *Member) majorityStatus() health.Writes {
+	if err := m.core.LogStall(); err != nil {
+		return health.Writes{Cause: health.NoMajority, Reason: m.core.Config.NodeID + ": " + err.Error()}
 	}
-	all := n.watch.PatientMembers()
+	all := m.watch.PatientMembers()
 	if c := voters.CountOf(all); c.Tolerance() < 0 {
 		return health.Writes{Cause: health.NoMajority, Reason: fmt.Sprintf(
 			"%d of %d voters can write, %d are needed: %s", c.Writing, c.Voters, c.Needed(), voters.Faults(all))}
@@ -383,10 +383,10 @@ func (n *Node) majorityStatus() health.Writes {
 }
 
 // LeaderHTTP returns the URL at which clients reach the leader, or "" if it is not known.
-func (n *Node) LeaderHTTP() string {
-	v := n.core.Leadership.Get()
+func (m *Member) LeaderHTTP() string {
+	v := m.core.Leadership.Get()
 	if v.Leading {
-		return n.core.Config.HTTPAdvertise
+		return m.core.Config.HTTPAdvertise
 	}
-	return n.directory.sessionOf(v.LeaderID).GetHttpAddress()
+	return m.directory.sessionOf(v.LeaderID).GetHttpAddress()
 }

@@ -79,10 +79,10 @@ func newAPI(cfg Config) (*api, error) {
 	s.OnShutdown(a.changes.stop)
 	s.Metrics.AddLimits(limitFeeds, limitFeedShare)
 	s.ExplainQuota = rules.ExplainQuota
-	if a.authService, err = auth.New(s.Node, cfg.Auth); err != nil {
+	if a.authService, err = auth.New(s.Shared, cfg.Auth); err != nil {
 		return nil, err
 	}
-	if a.operator, err = operate.New(cfg.Operate, s.Node, cfg.Node, cfg.Version); err != nil {
+	if a.operator, err = operate.New(cfg.Operate, s.Shared, cfg.Node, cfg.Version); err != nil {
 		return nil, err
 	}
 	if cfg.GeoIPDatabase != "" {

@@ -77,7 +77,7 @@ func TestMissingMembers(t *testing.T) {
 	ts.cluster.missing = []cluster.Missing{{Name: "n3", Since: since}}
 	require.Equal(t, "ready\nn3 unreachable since "+since.UTC().Format(rucio.TimeLayout)+" (12s)\n", ts.Do("GET", "/readyz", "").Want(t, 200, "").Body.String())
 
-	ts.cluster.members = []cluster.Member{{ID: "n3@1", Name: "n3", UnreachableSince: since}}
+	ts.cluster.members = []cluster.MemberStatus{{ID: "n3@1", Name: "n3", UnreachableSince: since}}
 	var got struct{ Members []map[string]any }
 	require.NoError(t, json.Unmarshal(ts.Do("GET", "/cluster/status", "").Want(t, 200, "").Body.Bytes(), &got))
 	require.NotContains(t, got.Members[0], "unreachable_since")

@@ -79,7 +79,7 @@ func (fakeTokens) Prove(req *edge.Request) (string, error) { return apitest.Acco
 type fakeCluster struct {
 	notReady error
 	missing  []cluster.Missing
-	members  []cluster.Member
+	members  []cluster.MemberStatus
 	digests  sync.Map
 	changed  []cluster.MemberChange
 	refusal  error // of changes
@@ -91,7 +91,7 @@ func (f *fakeCluster) ChangeMember(_ context.Context, c cluster.MemberChange) er
 }
 
 func (f *fakeCluster) Status(context.Context) cluster.Status {
-	members := append([]cluster.Member{{ID: "n1", Name: "n1", Reachable: true}}, f.members...)
+	members := append([]cluster.MemberStatus{{ID: "n1", Name: "n1", Reachable: true}}, f.members...)
 	return cluster.Status{NodeID: "n1", Role: cluster.RoleLeader, LeaderID: "n1", Members: members, Writes: &health.Writes{}}
 }
 

@@ -28,6 +28,6 @@ func (v view) Close() { _ = v.View.Close() }
 
 // operatedCluster is the cluster as the routes for operators see it.
 type operatedCluster struct {
-	*cluster.Node
+	*cluster.Member
 	moreFlags []string
 }

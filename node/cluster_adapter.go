@@ -60,7 +60,7 @@ func (m machine) Registered() ([]*command.RegisterSession, error) {
 // leaderLog gives the log archiver, which saves Raft log entries for point-in-time restores, access to this node's
 // committed entries. It implements committedLog.
 type leaderLog struct {
-	*cluster.Node
+	*cluster.Member
 	machine *fsm.Machine
 }
 

@@ -11,7 +11,7 @@ const issuersFlag, endpointFlag, backupFlag = "--oidc-issuer=", "--s3-endpoint="
 // JoinFlags returns the flags that a new node needs, and those with which it behaves like this node. They contain no
 // secret.
 func (c operatedCluster) JoinFlags() []string {
-	return slices.Concat(withoutSecrets(c.Node.JoinFlags()), c.moreFlags)
+	return slices.Concat(withoutSecrets(c.Member.JoinFlags()), c.moreFlags)
 }
 
 // withoutSecrets removes the secrets from the flags that members compare. Only the URLs of issuers, of the object

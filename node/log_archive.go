@@ -42,7 +42,7 @@ const (
 )
 
 // committedLog is a member's log, as the archive uses it. Ready returns nil once all committed entries are
-// applied. The other methods are those of cluster.Node.
+// applied. The other methods are those of cluster.Member.
 type committedLog interface {
 	Ready(ctx context.Context) error
 	ReadLog(from uint64, visit func(*raft.Log) (more bool)) error

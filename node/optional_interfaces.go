@@ -11,10 +11,10 @@ import (
 // the checks of history, stalls, clocks and fresh reads would stop without an error.
 var (
 	_ cluster.Historian   = machine{}
-	_ state.StallDetector = (*cluster.Node)(nil)
-	_ state.Clock         = (*cluster.Node)(nil)
-	_ state.Member        = (*cluster.Node)(nil)
-	_ state.SingleServer  = (*cluster.Node)(nil)
+	_ state.StallDetector = (*cluster.Member)(nil)
+	_ state.Clock         = (*cluster.Member)(nil)
+	_ state.Member        = (*cluster.Member)(nil)
+	_ state.SingleServer  = (*cluster.Member)(nil)
 
 	_ interface{ LogTime() time.Time } = machine{}
 )

@@ -25,8 +25,8 @@ type Proof struct {
 	Covers []string `json:"covers,omitempty"`
 }
 
-// Node is a node that asks to join or to change its address.
-type Node struct {
+// Applicant is a node that asks to join or to change its address.
+type Applicant struct {
 	Name, Address string
 	HasToken      bool
 	Proof         Proof
@@ -36,7 +36,7 @@ type Node struct {
 // replaces lists the addresses of earlier members with the node's name. A node may join while a cluster with a key
 // is forming, or with a join token, or with a certificate for a known or allowed host (Proof.Listed) that is valid
 // for its own address and all of replaces. Without a key or certificates, any node may join.
-func (s Security) Join(n Node, replaces []string, forming bool) (useToken bool, err *command.Error) {
+func (s Security) Join(n Applicant, replaces []string, forming bool) (useToken bool, err *command.Error) {
 	all := append(slices.Clone(replaces), n.Address)
 	isFor := n.Proof.Listed && !slices.ContainsFunc(all, func(a string) bool { return !slices.Contains(n.Proof.Covers, a) })
 	if s == (Security{}) || forming && s.Key || isFor {
@@ -56,7 +56,7 @@ func (s Security) Join(n Node, replaces []string, forming bool) (useToken bool, 
 
 // Move returns an error if a member may not change its address, and reports whether the change uses up the
 // member's join token.
-func (s Security) Move(n Node) (useToken bool, err *command.Error) {
+func (s Security) Move(n Applicant) (useToken bool, err *command.Error) {
 	if s == (Security{}) {
 		return false, nil
 	}
@@ -72,7 +72,7 @@ func (s Security) Move(n Node) (useToken bool, err *command.Error) {
 
 // Certificate returns an error if the cluster uses certificates, and the node's certificate is not valid for
 // its address.
-func (s Security) Certificate(n Node) *command.Error {
+func (s Security) Certificate(n Applicant) *command.Error {
 	if !s.Certificates || slices.Contains(n.Proof.Covers, n.Address) {
 		return nil
 	}

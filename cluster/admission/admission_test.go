@@ -39,7 +39,7 @@ func TestJoin(t *testing.T) {
 		"the first nodes with certificates":        {by: certs, forming: true, refusal: "not for new:1"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			uses, err := c.by.Join(Node{Name: "n", Address: at, HasToken: c.token, Proof: c.proof}, c.replaces, c.forming)
+			uses, err := c.by.Join(Applicant{Name: "n", Address: at, HasToken: c.token, Proof: c.proof}, c.replaces, c.forming)
 			require.Equal(t, c.uses, uses)
 			if c.refusal == "" {
 				require.Nil(t, err)
@@ -70,7 +70,7 @@ func TestMove(t *testing.T) {
 		"the same with a token":              {by: certs, proof: Proof{Covers: here}, token: true, uses: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			uses, err := c.by.Move(Node{Name: "n", Address: at, HasToken: c.token, Proof: c.proof})
+			uses, err := c.by.Move(Applicant{Name: "n", Address: at, HasToken: c.token, Proof: c.proof})
 			require.Equal(t, c.uses, uses)
 			if c.refusal == "" {
 				require.Nil(t, err)

@@ -162,6 +162,6 @@ type Answer struct {
 }
 
 // Asker returns the node that sent the request.
-func (q *Request) Asker() admission.Node {
-	return admission.Node{Name: q.Name, Address: q.Address, HasToken: q.Token != "", Proof: q.Proof}
+func (q *Request) Asker() admission.Applicant {
+	return admission.Applicant{Name: q.Name, Address: q.Address, HasToken: q.Token != "", Proof: q.Proof}
 }

@@ -11,7 +11,7 @@ import (
 
 // Service authenticates requests, and issues tokens to clients that log in. It is safe for concurrent use.
 type Service struct {
-	node       *edge.Node
+	node       *edge.Shared
 	tokens     *tokens
 	loginQueue *passwordQueue
 	hashQueue  *passwordQueue
@@ -32,7 +32,7 @@ type Service struct {
 
 // New returns the authentication service of a node. It fails if an OIDC issuer lacks its URL or audience, or if the
 // node already has such a service.
-func New(node *edge.Node, cfg Config) (*Service, error) {
+func New(node *edge.Shared, cfg Config) (*Service, error) {
 	settings.SetDefaults(&cfg.Limits)
 	s := &Service{
 		node: node, passwordLength: cfg.PasswordLength, scopes: cfg.OIDCScopes,

@@ -50,7 +50,7 @@ func (req *Request) admitDecoding(body []byte) error {
 // reserveDecoding waits for the account's turn, and then reserves size bytes for the decoded body. It returns a
 // LimitError if other accounts leave too little.
 func (req *Request) reserveDecoding(size int64) error {
-	n, account, budget := req.Node, req.Issuer(), req.Node.decoding
+	n, account, budget := req.Shared, req.Issuer(), req.Shared.decoding
 	if !n.waits.Take(account, 1) {
 		return OverShare(limitBodyShare, 0,
 			"too many requests of account %s wait at this node; try again later (the limit is %d, half of --max-connections)", account, n.waits.Most)

@@ -19,8 +19,8 @@ func (req *Request) admitBody() error {
 	if r := req.Route; r == nil || r.Reads() || r.Access == AccessPublic {
 		return nil
 	}
-	pending := &req.Node.pending
-	if err := req.Node.proposer.Admit(req.Issuer(), int(pending.requests.Load()), int(pending.bytes.Load())); err != nil {
+	pending := &req.Shared.pending
+	if err := req.Shared.proposer.Admit(req.Issuer(), int(pending.requests.Load()), int(pending.bytes.Load())); err != nil {
 		return err
 	}
 	req.body.pending = true
@@ -28,13 +28,13 @@ func (req *Request) admitBody() error {
 	return nil
 }
 
-// endPending stops counting the request among the writes whose bodies are being read or decoded (Node.pending).
+// endPending stops counting the request among the writes whose bodies are being read or decoded (Shared.pending).
 // Call it once the body has become a command, or never will.
 func (req *Request) endPending() {
 	if held := &req.body; held.pending {
 		held.pending = false
-		req.Node.pending.requests.Add(-1)
-		req.Node.pending.bytes.Add(-held.bytes)
+		req.Shared.pending.requests.Add(-1)
+		req.Shared.pending.bytes.Add(-held.bytes)
 	}
 }
 
@@ -63,7 +63,7 @@ type heldBody struct {
 	shared  int64    // bytes counted against the client's limits on memory for request bodies
 	shares  []string // the account and source address whose memory limits the body counts against
 
-	freeDecoding func() // releases the request's part of Node.decoding, or is nil
+	freeDecoding func() // releases the request's part of Shared.decoding, or is nil
 	endWork      func() // tells the heap's gate that a large body is gone, or is nil
 
 	turns    int    // units held of the semaphore that limits the account's concurrent writes
@@ -86,8 +86,8 @@ func (req *Request) growBody(body []byte, size int64) ([]byte, error) {
 // bodies cannot refuse each other, and one of them is always read to its end.
 func (req *Request) chargeOrRelease(more int64) error {
 	if req.body.bytes+more > firstBuffer {
-		req.Node.growing.Lock()
-		defer req.Node.growing.Unlock()
+		req.Shared.growing.Lock()
+		defer req.Shared.growing.Unlock()
 	}
 	err := req.chargeBodyBytes(more)
 	if err != nil {
@@ -99,16 +99,16 @@ func (req *Request) chargeOrRelease(more int64) error {
 // chargeBodyBytes counts additional bytes of the body against the node's and the client's limits on body memory.
 func (req *Request) chargeBodyBytes(more int64) error {
 	held := &req.body
-	if !req.Node.bodies.reserveBytes(more) {
+	if !req.Shared.bodies.reserveBytes(more) {
 		return OverLimit(limitBodies, 0,
-			"too many request bodies in flight (limit %d bytes); try again later (--max-bodies-in-flight)", req.Node.bodies.limit)
+			"too many request bodies in flight (limit %d bytes); try again later (--max-bodies-in-flight)", req.Shared.bodies.limit)
 	}
 	held.bytes += more
 	req.noteLargeBody()
 	// Add to the node's count of pending body bytes before the per-client check below can fail. endPending later
 	// subtracts all of held.bytes from that count, even after a failure.
 	if held.pending {
-		req.Node.pending.bytes.Add(more)
+		req.Shared.pending.bytes.Add(more)
 	}
 	return req.chargeBodyShares(held.bytes - firstBuffer)
 }
@@ -126,14 +126,14 @@ func (req *Request) chargeBodyShares(size int64) error {
 	}
 	more := size - held.shared
 	for i, client := range held.shares {
-		if req.Node.bodyShares.Take(client, more) {
+		if req.Shared.bodyShares.Take(client, more) {
 			continue
 		}
 		for _, charged := range held.shares[:i] {
-			req.Node.bodyShares.Release(charged, more)
+			req.Shared.bodyShares.Release(charged, more)
 		}
 		return OverShare(limitBodyShare, 0,
-			"too many request bodies of one client in flight (limit %d bytes); try again later (half of --max-bodies-in-flight)", req.Node.bodyShares.Most)
+			"too many request bodies of one client in flight (limit %d bytes); try again later (half of --max-bodies-in-flight)", req.Shared.bodyShares.Most)
 	}
 	held.shared = size
 	return nil
@@ -145,7 +145,7 @@ func (req *Request) bodyClients() (clients []string) {
 	if account := req.Issuer(); account != "" {
 		clients = append(clients, "account "+account)
 	}
-	if !req.Node.Trusts(req.sourceAddress()) {
+	if !req.Shared.Trusts(req.sourceAddress()) {
 		clients = append(clients, "source "+req.ClientNetwork())
 	}
 	return clients
@@ -202,10 +202,10 @@ func nextBufferSize(size int64) int64 {
 func (req *Request) ReleaseBody() {
 	req.endPending()
 	held := &req.body
-	req.Node.bodies.releaseBytes(held.bytes)
+	req.Shared.bodies.releaseBytes(held.bytes)
 	held.bytes = 0
 	for _, client := range held.shares {
-		req.Node.bodyShares.Release(client, held.shared)
+		req.Shared.bodyShares.Release(client, held.shared)
 	}
 	held.shared = 0
 	req.endLargeBody()

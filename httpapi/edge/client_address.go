@@ -18,16 +18,16 @@ func (req *Request) peerAddress() netip.Addr {
 
 // FromTrustedProxy reports whether the connection comes from a proxy that is trusted to report the
 // client's address.
-func (req *Request) FromTrustedProxy() bool { return req.Node.Trusts(req.peerAddress()) }
+func (req *Request) FromTrustedProxy() bool { return req.Shared.Trusts(req.peerAddress()) }
 
 // FromCertificateProxy reports whether the connection comes from a proxy that is trusted to report the
 // client's certificate.
 func (req *Request) FromCertificateProxy() bool {
-	return inAnyNetwork(req.Node.certificateProxies, req.peerAddress())
+	return inAnyNetwork(req.Shared.certificateProxies, req.peerAddress())
 }
 
 // Trusts reports whether address is a proxy that is trusted to report the client's address.
-func (n *Node) Trusts(address netip.Addr) bool { return inAnyNetwork(n.trustedProxies, address) }
+func (s *Shared) Trusts(address netip.Addr) bool { return inAnyNetwork(s.trustedProxies, address) }
 
 func inAnyNetwork(networks []netip.Prefix, address netip.Addr) bool {
 	return slices.ContainsFunc(networks, func(p netip.Prefix) bool { return p.Contains(address) })
@@ -69,12 +69,12 @@ func parseHop(text string) (netip.Addr, error) {
 const unknownProxies = 16
 
 // warnOfUntrustedProxy logs, once per address, that an untrusted peer sends X-Forwarded-For.
-func (n *Node) warnOfUntrustedProxy(address netip.Addr) {
-	n.unknownProxies.Lock()
-	defer n.unknownProxies.Unlock()
-	if known := n.unknownProxies.seen; len(known) < unknownProxies && !slices.Contains(known, address) {
-		n.unknownProxies.seen = append(known, address)
-		n.log.Warn("requests have X-Forwarded-For, and this node ignores it: if a proxy of yours sends them, name it in --trusted-proxy. "+
+func (s *Shared) warnOfUntrustedProxy(address netip.Addr) {
+	s.unknownProxies.Lock()
+	defer s.unknownProxies.Unlock()
+	if known := s.unknownProxies.seen; len(known) < unknownProxies && !slices.Contains(known, address) {
+		s.unknownProxies.seen = append(known, address)
+		s.log.Warn("requests have X-Forwarded-For, and this node ignores it: if a proxy of yours sends them, name it in --trusted-proxy. "+
 			"Until then all of its clients count as one, also for the limit on wrong passwords", "proxy", address)
 	}
 }
@@ -87,12 +87,12 @@ func (req *Request) sourceAddress() netip.Addr {
 	if all == "" {
 		return address
 	}
-	if !req.Node.Trusts(address) {
-		req.Node.warnOfUntrustedProxy(address)
+	if !req.Shared.Trusts(address) {
+		req.Shared.warnOfUntrustedProxy(address)
 		return address
 	}
 	hops := strings.Split(all, ",")
-	for i := len(hops) - 1; i >= 0 && req.Node.Trusts(address); i-- {
+	for i := len(hops) - 1; i >= 0 && req.Shared.Trusts(address); i-- {
 		next, err := parseHop(hops[i])
 		if err != nil {
 			break

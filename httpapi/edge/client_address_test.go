@@ -17,7 +17,7 @@ func (ts *routeServer) connection(address string) *Request {
 	c, _ := gin.CreateTestContext(httptest.NewRecorder())
 	c.Request = httptest.NewRequest(http.MethodGet, "/", nil)
 	c.Request.RemoteAddr = address
-	return &Request{Gin: c, Node: ts.Node}
+	return &Request{Gin: c, Shared: ts.Shared}
 }
 
 // sourceOf returns what a request counts as coming from.

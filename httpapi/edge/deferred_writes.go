@@ -18,7 +18,7 @@ func (req *Request) proposeUntilRun(issuer string, t command.Type, payload []byt
 	if result.Code != command.CodeQueueFull {
 		return result, err
 	}
-	n := req.Node
+	n := req.Shared
 	if !n.waits.Take(issuer, 1) {
 		return command.Result{}, OverShare(limitWaits, 0,
 			"too many writes of account %s wait behind large writes; try again later (the limit is %d, half of --max-connections)", issuer, n.waits.Most)

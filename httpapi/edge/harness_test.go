@@ -18,7 +18,7 @@ import (
 // routeServer takes requests to the handlers of one test, without most of what package server does
 // before and after them.
 type routeServer struct {
-	*Node
+	*Shared
 	*apitest.Fixture
 	routes map[string]*Route // by method and path
 	http   *http.Server
@@ -38,7 +38,7 @@ func newRouteServer(t *testing.T, fakes apitest.Fakes, configure ...func(*Config
 		change(&cfg)
 	}
 	var err error
-	ts.Node, err = NewNode(cfg)
+	ts.Shared, err = NewShared(cfg)
 	require.NoError(t, err)
 	ts.Authenticator = headerTokens{}
 	gin.SetMode(gin.ReleaseMode)
@@ -58,7 +58,7 @@ func (ts *routeServer) route(rows ...Route) {
 }
 
 func (ts *routeServer) handle(c *gin.Context) {
-	req := &Request{Gin: c, Node: ts.Node, Route: ts.routes[c.Request.Method+c.Request.URL.Path]}
+	req := &Request{Gin: c, Shared: ts.Shared, Route: ts.routes[c.Request.Method+c.Request.URL.Path]}
 	defer req.ReleaseBody()
 	defer req.ReleasePage()
 	req.Status(http.StatusOK)

@@ -106,7 +106,7 @@ func (req *Request) reservePage() error {
 	if size == 0 || !req.Route.Reads() || req.wanted.memory.bytes > 0 {
 		return nil
 	}
-	classes := req.Node.pages
+	classes := req.Shared.pages
 	for size > classes[0].lines {
 		classes = classes[1:]
 	}
@@ -122,10 +122,10 @@ func (req *Request) reservePage() error {
 
 // awaitPage acquires a part. The wait does not count against the parameter page_time.
 func (req *Request) awaitPage(part pagePart) error {
-	if !req.Node.waits.Take(req.Issuer(), 1) {
+	if !req.Shared.waits.Take(req.Issuer(), 1) {
 		return errOwnPages
 	}
-	defer req.Node.waits.Release(req.Issuer(), 1)
+	defer req.Shared.waits.Release(req.Issuer(), 1)
 
 	req.EndViewTurn()
 	began := time.Now()

@@ -16,7 +16,7 @@ const SessionCookie = "dapple-session"
 func (req *Request) setSession(index uint64) {
 	req.committed = true
 	req.SetIndex(index)
-	id, formed := req.Node.clusterID()
+	id, formed := req.Shared.clusterID()
 	if !formed {
 		return
 	}
@@ -34,7 +34,7 @@ func (req *Request) setSession(index uint64) {
 // SessionIndex returns the Raft log index of the client's last write: the highest index in the request's session
 // cookies, or 0 if there is none. It ignores malformed cookies and those of other clusters.
 func (req *Request) SessionIndex() uint64 {
-	id, formed := req.Node.clusterID()
+	id, formed := req.Shared.clusterID()
 	if !formed {
 		return 0
 	}

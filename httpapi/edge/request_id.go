@@ -30,7 +30,7 @@ func (ids *requestIDs) nextID() string {
 func (req *Request) ID() string {
 	if req.id == "" {
 		if req.id = req.Field(HeaderRequestID); !isValidClientID(req.id) {
-			req.id = req.Node.requestIDs.nextID()
+			req.id = req.Shared.requestIDs.nextID()
 		}
 	}
 	return req.id

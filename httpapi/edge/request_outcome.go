@@ -158,12 +158,12 @@ func (req *Request) noteUnsent(cause error) {
 // byNode is set, and otherwise that of the connection.
 func (req *Request) noteBrokenStream(byNode bool, cause error) {
 	if !byNode {
-		req.Node.Metrics.brokenByClient.Inc()
+		req.Shared.Metrics.brokenByClient.Inc()
 		req.noteUnsent(cause)
 		return
 	}
 
-	req.Node.Metrics.brokenByServer.Inc()
+	req.Shared.Metrics.brokenByServer.Inc()
 	switch CodeOf(cause) {
 	case command.CodeChangesGone, command.CodeCannotAuthenticate: // a reader of the feed is too slow, or its token has expired
 		req.setOutcome(OutcomeClientError)

@@ -70,7 +70,7 @@ func (req *Request) openView(use viewUse) (state.View, error) {
 		}
 	}
 
-	v, err := req.Node.reader.View()
+	v, err := req.Shared.reader.View()
 	if err != nil {
 		req.EndViewTurn()
 		return nil, err
@@ -115,7 +115,7 @@ func (req *Request) awaitViewTurn(use viewUse) error {
 		return nil
 	}
 
-	turns, held := req.Node.viewTurns, &req.views
+	turns, held := req.Shared.viewTurns, &req.views
 	if use&brief != 0 && countUpTo(&turns.skipped, turns.maxSkipped) {
 		held.freeTurn = turns.endSkip
 		return nil

@@ -45,7 +45,7 @@ func TestCountedBody(t *testing.T) {
 	ts := newRouteServer(t, nil, func(cfg *Config) { cfg.Limits.BodiesInFlight = 4000 })
 	read := func() (*Request, error) {
 		r := httptest.NewRequest(http.MethodPost, "/ui/login", strings.NewReader(strings.Repeat("x", 1000)))
-		req := &Request{Gin: &gin.Context{Request: r}, Node: ts.Node}
+		req := &Request{Gin: &gin.Context{Request: r}, Shared: ts.Shared}
 		_, err := io.ReadAll(req.CountedBody())
 		return req, err
 	}

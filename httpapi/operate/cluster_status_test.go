@@ -18,7 +18,7 @@ func TestStatusAsReleasesSentIt(t *testing.T) {
 	status := newStatus(cluster.Status{
 		NodeID: "n1", ClusterID: "c1", Version: "0.1.0", Role: cluster.RoleLeader, LeaderID: "n1@1", LeaderHTTP: "http://n1:8080",
 		Term: 2, Commit: 9, Applied: 8, Membership: "ab", Writes: &health.Writes{Cause: health.NoMajority, Reason: "why"},
-		Members: []cluster.Member{
+		Members: []cluster.MemberStatus{
 			{ID: "n1@1", Name: "n1", Address: "n1:7080", HTTP: "http://n1:8080", Version: "0.1.0", Role: cluster.RoleVoter, Lag: 1, Reachable: true, Features: 8, Contact: &contact},
 			{ID: "n2@1", Name: "n2", Role: cluster.RoleLearner, Waits: "catching up", Fault: "n2 cannot be reached"},
 		},

@@ -9,7 +9,7 @@ import (
 )
 
 // addVitals copies a member's measurements of itself into shown, and its warnings into status.
-func addVitals(status *client.ClusterStatus, shown *client.Member, m cluster.Member) {
+func addVitals(status *client.ClusterStatus, shown *client.Member, m cluster.MemberStatus) {
 	v := m.Vitals
 	if v == nil {
 		return

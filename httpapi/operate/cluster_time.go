@@ -15,7 +15,7 @@ type timeConfirmer interface {
 	ConfirmTime(ctx context.Context, now time.Time) error
 }
 
-var _ timeConfirmer = (*cluster.Node)(nil)
+var _ timeConfirmer = (*cluster.Member)(nil)
 
 func (o *Operator) timeRoutes() []edge.Route {
 	return []edge.Route{edge.Put("/cluster/time", o.confirmTime)}

@@ -12,12 +12,12 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/diagnosis"
 )
 
-// reportCollector is an optional extension of Cluster, which *cluster.Node implements.
+// reportCollector is an optional extension of Cluster, which *cluster.Member implements.
 type reportCollector interface {
 	CollectReports(ctx context.Context, topic diagnosis.Topic, wait time.Duration) []diagnosis.Report
 }
 
-var _ reportCollector = (*cluster.Node)(nil)
+var _ reportCollector = (*cluster.Member)(nil)
 
 func (o *Operator) reportRoutes() []edge.Route {
 	// Operators need both most when no leader responds.

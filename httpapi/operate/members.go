@@ -75,7 +75,7 @@ type indexedChanger interface {
 	ChangeMemberWithIndex(ctx context.Context, c cluster.MemberChange) (uint64, error)
 }
 
-var _ indexedChanger = (*cluster.Node)(nil)
+var _ indexedChanger = (*cluster.Member)(nil)
 
 // requestChange makes a membership change, and returns its index in the log, or 0 if that is unknown.
 func (o *Operator) requestChange(ctx context.Context, c cluster.MemberChange) (uint64, error) {

@@ -28,7 +28,7 @@ type Config struct {
 }
 
 // Cluster gives the operator's endpoints access to the cluster's status and membership through this node.
-// *cluster.Node implements it.
+// *cluster.Member implements it.
 type Cluster interface {
 	// Status describes the cluster as this node sees it. It returns within the context's deadline.
 	Status(ctx context.Context) cluster.Status
@@ -53,7 +53,7 @@ type Operator struct {
 }
 
 // New returns the Operator of a node. It fails if the configuration is incomplete.
-func New(cfg Config, node *edge.Node, name, version string) (*Operator, error) {
+func New(cfg Config, node *edge.Shared, name, version string) (*Operator, error) {
 	if cfg.Cluster == nil || cfg.StateDigest == nil || cfg.Backups == nil {
 		return nil, errors.New("incomplete configuration")
 	}

@@ -30,7 +30,7 @@ type distantCluster interface {
 	TimeForLeader(onLAN time.Duration) time.Duration
 }
 
-var _ distantCluster = (*cluster.Node)(nil)
+var _ distantCluster = (*cluster.Member)(nil)
 
 // probeTimeout returns the time limit of a health probe or status request: the base limit probeTime, plus the time
 // that it takes to connect to a distant leader.
@@ -54,7 +54,7 @@ func probeLiveness(req *edge.Request) {
 // probeReadiness is the readiness probe. If this node can serve, it responds with 200 and a line for each
 // unreachable member. Otherwise it responds with 503 and the reason.
 func (o *Operator) probeReadiness(req *edge.Request) {
-	if req.Node.Leaving() {
+	if req.Shared.Leaving() {
 		req.Fail(command.Errorf(command.CodeNotReady, "not ready: the node is stopping"))
 		return
 	}

@@ -37,7 +37,7 @@ func (f *freshReads) watch(ctx context.Context) {
 	}
 }
 
-func newCatchUpGauge(node *edge.Node) prometheus.Collector {
+func newCatchUpGauge(node *edge.Shared) prometheus.Collector {
 	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Namespace: "dapple", Subsystem: "read", Name: "catch_up_failing",
 		Help: "1 while this node cannot catch up with a leader within --index-timeout, and so ends its feeds and closes its connections; otherwise 0.",

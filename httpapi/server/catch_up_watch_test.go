@@ -19,7 +19,7 @@ func (ts *routeServer) wantClosing(t *testing.T, after time.Duration, closing bo
 	time.Sleep(after)
 	got := ts.Do("GET", "/r?consistency=local", "").Want(t, 200, "")
 	require.Equal(t, closing, got.Header().Get("Connection") == "close")
-	require.Equal(t, closing, testutil.ToFloat64(newCatchUpGauge(ts.Node)) == 1)
+	require.Equal(t, closing, testutil.ToFloat64(newCatchUpGauge(ts.Shared)) == 1)
 }
 
 func TestNodeClosesConnectionsWhileItCannotCatchUp(t *testing.T) {

@@ -44,7 +44,7 @@ var (
 // knows a leader, another node has the right answer, so reads are refused. If it knows none, they fall back: they
 // continue without the wait. It is safe for concurrent use.
 type freshReads struct {
-	node *edge.Node
+	node *edge.Shared
 	// isSingle reports whether the node is a single server, whose state is always fresh.
 	isSingle func() bool
 	// member is nil if the node's cluster cannot tell whether there is a leader.
@@ -68,7 +68,7 @@ type freshReads struct {
 	wouldRefuse bool
 }
 
-func newFreshReads(node *edge.Node) (*freshReads, error) {
+func newFreshReads(node *edge.Shared) (*freshReads, error) {
 	f := &freshReads{
 		node: node, isSingle: func() bool { return false },
 		slots: edge.NewShares(int64(max(1, node.Limits().Connections/2))),

@@ -11,7 +11,7 @@ import (
 
 // serveNonAPI serves a request with a handler that was registered with Handle, such as the console.
 func (s *Server) serveNonAPI(handler http.Handler, w http.ResponseWriter, r *http.Request) {
-	req := &edge.Request{Gin: &gin.Context{Request: r}, Node: s.Node}
+	req := &edge.Request{Gin: &gin.Context{Request: r}, Shared: s.Shared}
 	// Clone the header before changing it, because plainhttp may reuse the map for the connection's next request.
 	r.Header = r.Header.Clone()
 	r.Header.Set(edge.HeaderRequestID, req.ID()) // API requests that the handler makes get the same id

@@ -27,7 +27,7 @@ import (
 // Server serves the HTTP interface of one node. Create it with New, add its routes with Mount, then call Serve,
 // and finally Shutdown.
 type Server struct {
-	*edge.Node
+	*edge.Shared
 	name     string // the node's name
 	resolver *resolver
 	engine   *gin.Engine
@@ -56,11 +56,11 @@ type Server struct {
 // New makes a server without routes; Mount adds them. It fails if a required field of cfg is missing, a file that
 // cfg names cannot be used, or the Prometheus registry already has the metrics of a server.
 func New(cfg edge.Config) (*Server, error) {
-	node, err := edge.NewNode(cfg)
+	node, err := edge.NewShared(cfg)
 	if err != nil {
 		return nil, err
 	}
-	s := &Server{Node: node, name: cfg.Node, accessLog: cfg.AccessLog, spans: requestSpans{cfg.Tracer, cfg.TraceRatio}}
+	s := &Server{Shared: node, name: cfg.Node, accessLog: cfg.AccessLog, spans: requestSpans{cfg.Tracer, cfg.TraceRatio}}
 	s.load, s.slow.log = traffic.NewWindow(), node.Logger()
 	s.AfterLast(s.slow.reportOmitted)
 	if s.defaultLevel, err = parseDefaultLevel(cfg.DefaultConsistency); err != nil {

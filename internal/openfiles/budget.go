@@ -19,8 +19,8 @@ const (
 	minStoreFiles, maxStoreFiles = 74, 1000
 )
 
-// Node describes the division of a node's limit on open files.
-type Node struct {
+// Budget describes the division of a node's limit on open files.
+type Budget struct {
 	// Connections is the maximum number of client connections.
 	Connections int
 	// StoreFiles is the number of files that one store may keep open.
@@ -34,8 +34,8 @@ type Node struct {
 
 // ForNode divides the process's limit on open files between a node's own files and its client connections.
 // connections is the configured maximum number of client connections.
-func ForNode(limit, connections int) Node {
-	n := Node{StoreFiles: min(max(limit/8, minStoreFiles), maxStoreFiles)}
+func ForNode(limit, connections int) Budget {
+	n := Budget{StoreFiles: min(max(limit/8, minStoreFiles), maxStoreFiles)}
 	// Reserve descriptors for two Pebble stores: the old and the new one are both open while a Raft snapshot is
 	// installed.
 	n.Reserve = ownFiles + adminFiles + clusterFiles + 2*n.StoreFiles

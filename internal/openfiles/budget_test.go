@@ -7,7 +7,7 @@ import (
 )
 
 func TestForNode(t *testing.T) {
-	for limit, want := range map[int]Node{
+	for limit, want := range map[int]Budget{
 		256:   {Connections: 32, StoreFiles: 74, Reserve: 788, Short: true},
 		1024:  {Connections: 128, StoreFiles: 128, Reserve: 896},
 		4096:  {Connections: 2432, StoreFiles: 512, Reserve: 1664},

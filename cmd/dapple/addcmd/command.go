@@ -28,21 +28,21 @@ import (
 
 // Command is `dapple add`.
 type Command struct {
-	cli.Session `embed:""`
-	RSE         string             `name:"rse" env:"-" help:"Name for the folder's new RSE; by default the folder's name in capitals." placeholder:"NAME"`
-	Prefix      string             `env:"-" help:"Folder to put before the names of new files, such as 2026/run1." placeholder:"PATH"`
-	Exclude     []string           `env:"-" sep:"none" help:"Leave out new files and folders that match, such as '*.tmp' or 'raw/cache'; may be repeated. System files such as .DS_Store are always left out." placeholder:"PATTERN"`
-	MinAge      time.Duration      `env:"-" help:"Leave new files for a later run if they were modified within this time." placeholder:"10m"`
-	DryRun      bool               `env:"-" help:"List the files that would be added or left out, and change nothing."`
-	Accept      bool               `env:"-" help:"Take the folder as the truth: register changed files again, move their old copies to the trash, and forget the replicas of missing files. The command reads the other copies, shows its plan, and asks."`
-	Yes         bool               `env:"-" help:"With --accept, do not ask."`
-	Storage     storageflags.Flags `embed:"" prefix:"storage-"`
-	Parallel    int                `env:"-" default:"8" help:"Number of files that are read at a time."`
-	Stall       time.Duration      `env:"-" default:"2m" help:"Fail if the disk does not respond for this long."`
-	JSON        bool               `name:"json" help:"Print the result as JSON."`
-	Folder      string             `arg:"" help:"Local folder. Its files stay where they are."`
-	Dataset     string             `arg:"" name:"scope:dataset" help:"Dataset that gets the files. It and its scope are created if they are missing."`
-	Paths       []string           `arg:"" optional:"" name:"path" help:"With --accept, the only files to accept, even if they have no other good copy. The paths are relative to the folder."`
+	cli.Caller `embed:""`
+	RSE        string             `name:"rse" env:"-" help:"Name for the folder's new RSE; by default the folder's name in capitals." placeholder:"NAME"`
+	Prefix     string             `env:"-" help:"Folder to put before the names of new files, such as 2026/run1." placeholder:"PATH"`
+	Exclude    []string           `env:"-" sep:"none" help:"Leave out new files and folders that match, such as '*.tmp' or 'raw/cache'; may be repeated. System files such as .DS_Store are always left out." placeholder:"PATTERN"`
+	MinAge     time.Duration      `env:"-" help:"Leave new files for a later run if they were modified within this time." placeholder:"10m"`
+	DryRun     bool               `env:"-" help:"List the files that would be added or left out, and change nothing."`
+	Accept     bool               `env:"-" help:"Take the folder as the truth: register changed files again, move their old copies to the trash, and forget the replicas of missing files. The command reads the other copies, shows its plan, and asks."`
+	Yes        bool               `env:"-" help:"With --accept, do not ask."`
+	Storage    storageflags.Flags `embed:"" prefix:"storage-"`
+	Parallel   int                `env:"-" default:"8" help:"Number of files that are read at a time."`
+	Stall      time.Duration      `env:"-" default:"2m" help:"Fail if the disk does not respond for this long."`
+	JSON       bool               `name:"json" help:"Print the result as JSON."`
+	Folder     string             `arg:"" help:"Local folder. Its files stay where they are."`
+	Dataset    string             `arg:"" name:"scope:dataset" help:"Dataset that gets the files. It and its scope are created if they are missing."`
+	Paths      []string           `arg:"" optional:"" name:"path" help:"With --accept, the only files to accept, even if they have no other good copy. The paths are relative to the folder."`
 }
 
 // mostParallel is the maximum of --parallel. It keeps the number of open files below the usual limit.

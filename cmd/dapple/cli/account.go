@@ -34,9 +34,9 @@ type accountCmd struct {
 }
 
 type accountListCmd struct {
-	Session `embed:""`
-	Format  `embed:""`
-	Limit   int `env:"-" help:"Maximum number of lines." placeholder:"N"`
+	Caller `embed:""`
+	Format `embed:""`
+	Limit  int `env:"-" help:"Maximum number of lines." placeholder:"N"`
 }
 
 // Run lists the active accounts.
@@ -51,9 +51,9 @@ func (l *accountListCmd) Run(ctx context.Context, s *Streams) error {
 }
 
 type accountShowCmd struct {
-	Session `embed:""`
-	Format  `embed:""`
-	Name    string `arg:"" name:"account" help:"The account." predictor:"account"`
+	Caller `embed:""`
+	Format `embed:""`
+	Name   string `arg:"" name:"account" help:"The account." predictor:"account"`
 }
 
 // shownAccount is the output of account show.
@@ -125,10 +125,10 @@ func formatLimit(limit client.ByteLimit) string {
 }
 
 type accountAddCmd struct {
-	Session `embed:""`
-	Type    string `env:"-" default:"USER" enum:"USER,GROUP,SERVICE,CONFINED" help:"USER, GROUP, SERVICE, or CONFINED for an account that reads only its own and granted scopes."`
-	Email   string `env:"-" help:"Address of the owner." placeholder:"ADDRESS"`
-	Name    string `arg:"" name:"account" help:"Name of the new account."`
+	Caller `embed:""`
+	Type   string `env:"-" default:"USER" enum:"USER,GROUP,SERVICE,CONFINED" help:"USER, GROUP, SERVICE, or CONFINED for an account that reads only its own and granted scopes."`
+	Email  string `env:"-" help:"Address of the owner." placeholder:"ADDRESS"`
+	Name   string `arg:"" name:"account" help:"Name of the new account."`
 }
 
 // Run adds the account.
@@ -139,8 +139,8 @@ func (a *accountAddCmd) Run(ctx context.Context, s *Streams) error {
 }
 
 type accountDeleteCmd struct {
-	Session `embed:""`
-	Name    string `arg:"" name:"account" help:"The account." predictor:"account"`
+	Caller `embed:""`
+	Name   string `arg:"" name:"account" help:"The account." predictor:"account"`
 }
 
 // Run deletes the account.
@@ -151,7 +151,7 @@ func (d *accountDeleteCmd) Run(ctx context.Context, s *Streams) error {
 }
 
 type accountMayCmd struct {
-	Session `embed:""`
+	Caller  `embed:""`
 	Format  `embed:""`
 	Name    string   `arg:"" name:"account" help:"The account." predictor:"account"`
 	Action  string   `arg:"" help:"The action, such as add_replicas."`

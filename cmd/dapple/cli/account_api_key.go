@@ -17,9 +17,9 @@ type apiKeyCmd struct {
 	Revoke apiKeyRevokeCmd `cmd:"" help:"Revoke an API key and its tokens."`
 }
 
-// withAPIKeys calls work with the session's login, if the cluster has API keys.
-func (s *Session) withAPIKeys(ctx context.Context, to *Streams, work func(*client.Client, client.Login) error) error {
-	return s.Do(to, func(api *client.Client) error {
+// withAPIKeys calls work with the caller's login, if the cluster has API keys.
+func (c *Caller) withAPIKeys(ctx context.Context, to *Streams, work func(*client.Client, client.Login) error) error {
+	return c.Do(to, func(api *client.Client) error {
 		if err := api.RequireFeatureLevel(ctx, client.APIKeyLevel, "an API key"); err != nil {
 			return err
 		}
@@ -32,7 +32,7 @@ func (s *Session) withAPIKeys(ctx context.Context, to *Streams, work func(*clien
 }
 
 type apiKeyAddCmd struct {
-	Session  `embed:""`
+	Caller   `embed:""`
 	Result   `embed:""`
 	Lifetime Duration `env:"-" default:"90d" help:"Time until the key expires, at most 366d."`
 	ReadOnly bool     `env:"-" help:"Let the key change nothing."`
@@ -78,9 +78,9 @@ func (c *apiKeyAddCmd) warnOfRights(s *Streams, account string) {
 }
 
 type apiKeyListCmd struct {
-	Session `embed:""`
-	Format  `embed:""`
-	Owner   string `env:"-" help:"Account of the keys; by default your own." placeholder:"ACCOUNT" predictor:"account"`
+	Caller `embed:""`
+	Format `embed:""`
+	Owner  string `env:"-" help:"Account of the keys; by default your own." placeholder:"ACCOUNT" predictor:"account"`
 }
 
 // Run lists the keys.
@@ -100,9 +100,9 @@ func (c *apiKeyListCmd) Run(ctx context.Context, s *Streams) error {
 }
 
 type apiKeyRevokeCmd struct {
-	Session `embed:""`
-	Owner   string `env:"-" help:"Account of the key; by default your own." placeholder:"ACCOUNT" predictor:"account"`
-	Name    string `arg:"" help:"Name of the key."`
+	Caller `embed:""`
+	Owner  string `env:"-" help:"Account of the key; by default your own." placeholder:"ACCOUNT" predictor:"account"`
+	Name   string `arg:"" help:"Name of the key."`
 }
 
 // Run revokes the key.

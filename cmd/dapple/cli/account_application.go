@@ -24,7 +24,7 @@ const (
 
 type addApplicationCmd struct {
 	Result   `embed:""`
-	Session  `embed:""`
+	Caller   `embed:""`
 	Service  serviceLogin `embed:""`
 	Scope    string       `env:"-" help:"Scope for the application's files; by default the account's name. A new scope accepts any relative path as a name."`
 	Quota    string       `env:"-" help:"Quota at each RSE, such as 20TB. By default, an existing quota stays, and a new one is unlimited." placeholder:"BYTES"`

@@ -12,9 +12,9 @@ import (
 )
 
 type removeApplicationCmd struct {
-	Session `embed:""`
-	Name    string `arg:"" name:"account" help:"The application's account." predictor:"account"`
-	RSEs    string `arg:"" name:"rses" help:"RSE expression, or * for all RSEs."`
+	Caller `embed:""`
+	Name   string `arg:"" name:"account" help:"The application's account." predictor:"account"`
+	RSEs   string `arg:"" name:"rses" help:"RSE expression, or * for all RSEs."`
 }
 
 // Run takes the rights away at those RSEs that list the application.

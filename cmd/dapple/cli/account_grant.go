@@ -9,10 +9,10 @@ import (
 )
 
 type accountGrantCmd struct {
-	Session `embed:""`
-	Revoke  bool   `env:"-" help:"Take the grant away."`
-	Name    string `arg:"" name:"account" help:"The confined account." predictor:"account"`
-	Scope   string `arg:"" help:"The scope that it may read." predictor:"scope"`
+	Caller `embed:""`
+	Revoke bool   `env:"-" help:"Take the grant away."`
+	Name   string `arg:"" name:"account" help:"The confined account." predictor:"account"`
+	Scope  string `arg:"" help:"The scope that it may read." predictor:"scope"`
 }
 
 // Run adds or revokes the grant. An existing grant is no error.

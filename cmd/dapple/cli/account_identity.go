@@ -9,7 +9,7 @@ import (
 )
 
 type accountIdentityCmd struct {
-	Session         `embed:""`
+	Caller          `embed:""`
 	Format          `embed:""`
 	Delete          string `env:"-" help:"Identity to delete." placeholder:"IDENTITY"`
 	Type            upper  `env:"-" default:"" enum:"USERPASS,X509,OIDC," help:"USERPASS for a user name with a password, X509 for the subject of a certificate, or OIDC. By default, the command adds or deletes USERPASS, and lists all types." placeholder:"TYPE"`
@@ -28,11 +28,11 @@ func (c *accountIdentityCmd) Run(ctx context.Context, s *Streams) error {
 	case c.NewPasswordFile != "" && kind != "USERPASS":
 		return usageError("--type %s has no password: leave out --new-password-file", kind)
 	case c.Identity != "":
-		return (&addIdentityCmd{Session: c.Session, NewPassword: NewPassword{c.NewPasswordFile}, Type: kind, Email: c.Email, Name: c.Name, Identity: c.Identity}).Run(ctx, s)
+		return (&addIdentityCmd{Caller: c.Caller, NewPassword: NewPassword{c.NewPasswordFile}, Type: kind, Email: c.Email, Name: c.Name, Identity: c.Identity}).Run(ctx, s)
 	case c.Email != "" || c.NewPasswordFile != "":
 		return usageError("give the identity to add")
 	case c.Delete != "":
-		return (&deleteIdentityCmd{Session: c.Session, Type: kind, Name: c.Name, Identity: c.Delete}).Run(ctx, s)
+		return (&deleteIdentityCmd{Caller: c.Caller, Type: kind, Name: c.Name, Identity: c.Delete}).Run(ctx, s)
 	}
 	return c.Do(s, func(api *client.Client) error {
 		all, err := client.Collect(api.Identities(ctx, c.Name))
@@ -49,7 +49,7 @@ func (c *accountIdentityCmd) Run(ctx context.Context, s *Streams) error {
 }
 
 type addIdentityCmd struct {
-	Session     `embed:""`
+	Caller      `embed:""`
 	NewPassword `embed:""`
 	Type        string `env:"-" default:"USERPASS" enum:"USERPASS,X509,OIDC" help:"USERPASS for a user name with a password, X509 for the subject of a certificate, or OIDC."`
 	Email       string `env:"-" help:"Address of the person." placeholder:"ADDRESS"`
@@ -72,7 +72,7 @@ func (a *addIdentityCmd) Run(ctx context.Context, s *Streams) error {
 }
 
 type deleteIdentityCmd struct {
-	Session  `embed:""`
+	Caller   `embed:""`
 	Type     string `env:"-" default:"USERPASS" enum:"USERPASS,X509,OIDC" help:"USERPASS for a user name, X509 for the subject of a certificate, or OIDC."`
 	Name     string `arg:"" name:"account" help:"The account." predictor:"account"`
 	Identity string `arg:"" help:"The identity, as dapple account show prints it."`

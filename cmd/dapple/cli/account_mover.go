@@ -20,8 +20,8 @@ const (
 )
 
 type addMoverCmd struct {
-	Result  `embed:""`
-	Session `embed:""`
+	Result `embed:""`
+	Caller `embed:""`
 	// These four fields repeat serviceLogin, because they are part of the released Go API.
 	Type            string `env:"-" default:"USERPASS" enum:"USERPASS,X509,OIDC" help:"How the program logs in: USERPASS, X509 or OIDC."`
 	Identity        string `env:"-" help:"User name, by default that of the account; or the subject of the certificate or token."`

@@ -8,11 +8,11 @@ import (
 )
 
 type accountQuotaCmd struct {
-	Session `embed:""`
-	Format  `embed:""`
-	Delete  []string `env:"-" help:"RSEs whose quota to delete. Without a quota, the account can have no rules there." placeholder:"RSE"`
-	Name    string   `arg:"" name:"account" help:"The account." predictor:"account"`
-	Set     []string `arg:"" optional:"" name:"rse=bytes" help:"Quotas to set, such as DISK=20TB or DISK=unlimited. If you give neither this nor --delete, the command shows the quotas."`
+	Caller `embed:""`
+	Format `embed:""`
+	Delete []string `env:"-" help:"RSEs whose quota to delete. Without a quota, the account can have no rules there." placeholder:"RSE"`
+	Name   string   `arg:"" name:"account" help:"The account." predictor:"account"`
+	Set    []string `arg:"" optional:"" name:"rse=bytes" help:"Quotas to set, such as DISK=20TB or DISK=unlimited. If you give neither this nor --delete, the command shows the quotas."`
 }
 
 // Run shows the quotas, or changes some.
@@ -32,7 +32,7 @@ func (c *accountQuotaCmd) Run(ctx context.Context, s *Streams) error {
 		changes = append(changes, [2]string{rse, size})
 	}
 	if changes == nil {
-		return (&usageCmd{Session: c.Session, Format: c.Format, Name: c.Name}).Run(ctx, s)
+		return (&usageCmd{Caller: c.Caller, Format: c.Format, Name: c.Name}).Run(ctx, s)
 	}
 	return c.Do(s, func(api *client.Client) error {
 		for _, change := range changes {
@@ -45,10 +45,10 @@ func (c *accountQuotaCmd) Run(ctx context.Context, s *Streams) error {
 }
 
 type accountLimitCmd struct {
-	Session `embed:""`
-	Name    string   `arg:"" name:"account" help:"The account." predictor:"account"`
-	RSE     string   `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
-	Bytes   []string `arg:"" help:"A size such as 20TB, or unlimited. none deletes the quota, so that the account can have no rules at the RSE."`
+	Caller `embed:""`
+	Name   string   `arg:"" name:"account" help:"The account." predictor:"account"`
+	RSE    string   `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
+	Bytes  []string `arg:"" help:"A size such as 20TB, or unlimited. none deletes the quota, so that the account can have no rules at the RSE."`
 }
 
 // Run sets or deletes the limit.
@@ -87,10 +87,10 @@ func setQuota(ctx context.Context, s *Streams, api *client.Client, account, rse,
 
 // usageCmd shows the space that an account uses at each RSE.
 type usageCmd struct {
-	Session `embed:""`
-	Format  `embed:""`
-	RSE     string `name:"rse" env:"-" help:"Only at this RSE." predictor:"rse"`
-	Name    string `arg:"" optional:"" name:"account" help:"The account; by default yours." predictor:"account"`
+	Caller `embed:""`
+	Format `embed:""`
+	RSE    string `name:"rse" env:"-" help:"Only at this RSE." predictor:"rse"`
+	Name   string `arg:"" optional:"" name:"account" help:"The account; by default yours." predictor:"account"`
 }
 
 // Run lists the usage by RSE.

@@ -16,7 +16,7 @@ const (
 
 type addReaderCmd struct {
 	Result          `embed:""`
-	Session         `embed:""`
+	Caller          `embed:""`
 	Type            string `env:"-" default:"USERPASS" enum:"USERPASS,X509,OIDC" help:"How the reader logs in: USERPASS, X509 or OIDC."`
 	Identity        string `env:"-" help:"User name, by default that of the account; or the subject of the certificate or token."`
 	NewPasswordFile string `env:"-" help:"File with the reader's password; by default the command makes one and prints it." placeholder:"FILE"`

@@ -9,8 +9,8 @@ import (
 )
 
 type accountSuspendCmd struct {
-	Session `embed:""`
-	Name    string `arg:"" name:"account" help:"The account." predictor:"account"`
+	Caller `embed:""`
+	Name   string `arg:"" name:"account" help:"The account." predictor:"account"`
 }
 
 // Run suspends the account.
@@ -22,8 +22,8 @@ func (c *accountSuspendCmd) Run(ctx context.Context, s *Streams) error {
 }
 
 type accountResumeCmd struct {
-	Session `embed:""`
-	Name    string `arg:"" name:"account" help:"The account." predictor:"account"`
+	Caller `embed:""`
+	Name   string `arg:"" name:"account" help:"The account." predictor:"account"`
 }
 
 // Run makes the account active.

@@ -12,14 +12,14 @@ import (
 
 // changesCmd prints the catalogue's change feed.
 type changesCmd struct {
-	Session `embed:""`
-	Format  `embed:""`
-	Follow  bool    `short:"f" env:"-" help:"Print changes as they happen, until you press Ctrl-C. Without --since, only new changes are printed."`
-	Since   *uint64 `env:"-" help:"Start after this revision. 0 starts with the oldest retained change." placeholder:"REVISION"`
-	Kind    string  `env:"-" help:"Only these kinds of change, separated by commas, such as rule.added, or rule for all changes to rules." placeholder:"KIND"`
-	Scope   string  `env:"-" help:"Only scopes that begin with this text."`
-	RSE     string  `name:"rse" env:"-" help:"Only changes at the RSEs of this expression." placeholder:"EXPRESSION"`
-	Limit   int     `env:"-" help:"Exit after this number of changes." placeholder:"N"`
+	Caller `embed:""`
+	Format `embed:""`
+	Follow bool    `short:"f" env:"-" help:"Print changes as they happen, until you press Ctrl-C. Without --since, only new changes are printed."`
+	Since  *uint64 `env:"-" help:"Start after this revision. 0 starts with the oldest retained change." placeholder:"REVISION"`
+	Kind   string  `env:"-" help:"Only these kinds of change, separated by commas, such as rule.added, or rule for all changes to rules." placeholder:"KIND"`
+	Scope  string  `env:"-" help:"Only scopes that begin with this text."`
+	RSE    string  `name:"rse" env:"-" help:"Only changes at the RSEs of this expression." placeholder:"EXPRESSION"`
+	Limit  int     `env:"-" help:"Exit after this number of changes." placeholder:"N"`
 }
 
 // Run prints one line per change.

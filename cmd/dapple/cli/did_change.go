@@ -13,7 +13,7 @@ import (
 )
 
 type didAddCmd struct {
-	Session   `embed:""`
+	Caller    `embed:""`
 	Type      string    `env:"-" default:"dataset" enum:"dataset,container" help:"dataset or container. A dataset holds files; a container holds datasets and containers."`
 	Lifetime  Duration  `env:"-" help:"Delete the dataset or container after this time." placeholder:"30d"`
 	Monotonic bool      `env:"-" help:"Refuse to detach DIDs from the dataset or container."`
@@ -33,7 +33,7 @@ func (a *didAddCmd) Run(ctx context.Context, s *Streams) error {
 }
 
 type didAttachCmd struct {
-	Session  `embed:""`
+	Caller   `embed:""`
 	DID      didName   `arg:"" name:"scope:name" help:"The dataset or container."`
 	Children []didName `arg:"" name:"child" help:"DIDs to attach, as SCOPE:NAME."`
 }
@@ -46,7 +46,7 @@ func (a *didAttachCmd) Run(ctx context.Context, s *Streams) error {
 }
 
 type didDetachCmd struct {
-	Session  `embed:""`
+	Caller   `embed:""`
 	DID      didName   `arg:"" name:"scope:name" help:"The dataset or container."`
 	Children []didName `arg:"" name:"child" help:"DIDs to detach, as SCOPE:NAME."`
 }
@@ -60,8 +60,8 @@ func (d *didDetachCmd) Run(ctx context.Context, s *Streams) error {
 }
 
 type didCloseCmd struct {
-	Session `embed:""`
-	DID     didName `arg:"" name:"scope:name" help:"The dataset or container."`
+	Caller `embed:""`
+	DID    didName `arg:"" name:"scope:name" help:"The dataset or container."`
 }
 
 // Run closes the collection.
@@ -72,8 +72,8 @@ func (c *didCloseCmd) Run(ctx context.Context, s *Streams) error {
 }
 
 type didReopenCmd struct {
-	Session `embed:""`
-	DID     didName `arg:"" name:"scope:name" help:"The dataset or container."`
+	Caller `embed:""`
+	DID    didName `arg:"" name:"scope:name" help:"The dataset or container."`
 }
 
 // Run reopens the collection.
@@ -84,10 +84,10 @@ func (r *didReopenCmd) Run(ctx context.Context, s *Streams) error {
 }
 
 type didDeleteCmd struct {
-	Session `embed:""`
-	After   Duration  `env:"-" help:"Delete datasets and containers after this time instead of now." placeholder:"7d"`
-	Yes     bool      `env:"-" help:"Do not ask on a terminal if a dataset or container keeps the last copies of files."`
-	DIDs    []didName `arg:"" name:"scope:name" help:"The files, datasets and containers."`
+	Caller `embed:""`
+	After  Duration  `env:"-" help:"Delete datasets and containers after this time instead of now." placeholder:"7d"`
+	Yes    bool      `env:"-" help:"Do not ask on a terminal if a dataset or container keeps the last copies of files."`
+	DIDs   []didName `arg:"" name:"scope:name" help:"The files, datasets and containers."`
 }
 
 // Run deletes the DIDs. It deletes a collection, or a lost file without replicas, by giving it a lifetime. It

@@ -12,9 +12,9 @@ import (
 )
 
 type didLocationsCmd struct {
-	Session `embed:""`
-	Format  `embed:""`
-	DID     didName `arg:"" name:"scope:name" help:"The dataset, container or file."`
+	Caller `embed:""`
+	Format `embed:""`
+	DID    didName `arg:"" name:"scope:name" help:"The dataset, container or file."`
 }
 
 // location counts the files and bytes of a DID at one RSE.

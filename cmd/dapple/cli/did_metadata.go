@@ -15,13 +15,13 @@ import (
 )
 
 type didMetaCmd struct {
-	Session `embed:""`
-	Format  `embed:""`
-	Delete  []string  `env:"-" help:"Keys to delete. With checksum.sha256, an administrator drops a wrong SHA-256 of a file." placeholder:"KEY"`
-	Text    bool      `env:"-" help:"Store the values as text, even if they look like numbers, true, false or null."`
-	Yes     bool      `env:"-" help:"With the key lifetime, which makes the DID expire: do not ask on a terminal."`
-	DID     didName   `arg:"" name:"scope:name" help:"The DID."`
-	Set     []setting `arg:"" optional:"" name:"key=value" help:"Metadata to set. If you give neither this nor --delete, the command shows the metadata."`
+	Caller `embed:""`
+	Format `embed:""`
+	Delete []string  `env:"-" help:"Keys to delete. With checksum.sha256, an administrator drops a wrong SHA-256 of a file." placeholder:"KEY"`
+	Text   bool      `env:"-" help:"Store the values as text, even if they look like numbers, true, false or null."`
+	Yes    bool      `env:"-" help:"With the key lifetime, which makes the DID expire: do not ask on a terminal."`
+	DID    didName   `arg:"" name:"scope:name" help:"The DID."`
+	Set    []setting `arg:"" optional:"" name:"key=value" help:"Metadata to set. If you give neither this nor --delete, the command shows the metadata."`
 }
 
 // Run changes the metadata, or shows them.

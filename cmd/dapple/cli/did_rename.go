@@ -12,7 +12,7 @@ import (
 )
 
 type didRenameCmd struct {
-	Session `embed:""`
+	Caller  `embed:""`
 	Yes     bool               `env:"-" help:"Carry out the plan without asking."`
 	Storage storageflags.Flags `embed:"" prefix:"storage-"`
 	Old     didName            `arg:"" name:"old" help:"The earlier name of the file or folder, as SCOPE:NAME."`

@@ -15,7 +15,7 @@ import (
 )
 
 type didRestoreCmd struct {
-	Session `embed:""`
+	Caller  `embed:""`
 	Waiting localcopies.RestoreFlags `embed:""`
 	DIDs    []didName                `arg:"" name:"scope:name" help:"The datasets and containers."`
 }

@@ -16,7 +16,7 @@ import (
 )
 
 type didListCmd struct {
-	Session   `embed:""`
+	Caller    `embed:""`
 	Format    `embed:""`
 	Type      string   `env:"-" default:"all" enum:"all,collection,dataset,container,file" help:"all, collection, dataset, container or file."`
 	Where     []string `env:"-" sep:"none" help:"Condition on the metadata, such as run_number=7, 'events>=1000' or project=None for no value. A DID must meet all conditions." placeholder:"KEY=VALUE"`
@@ -32,7 +32,7 @@ func (l *didListCmd) Run(ctx context.Context, s *Streams) error {
 		if len(l.Where) > 0 || l.UnreadFor > 0 || l.Limit > 0 || l.Type != "all" || l.Sort != "name" {
 			fmt.Fprintln(s.Err, "warning: without a scope, this command lists the scopes and ignores the search flags; to search all scopes, add '*'")
 		}
-		return (&scopeListCmd{Session: l.Session, Format: l.Format}).Run(ctx, s)
+		return (&scopeListCmd{Caller: l.Caller, Format: l.Format}).Run(ctx, s)
 	}
 	search, err := l.buildSearch(s)
 	if err != nil {

@@ -28,7 +28,7 @@ type didCmd struct {
 }
 
 type didShowCmd struct {
-	Session   `embed:""`
+	Caller    `embed:""`
 	Format    `embed:""`
 	factsFlag `embed:""`
 	Complete  bool    `env:"-" help:"Say whether every file has a good copy, also in JSON and piped output."`
@@ -136,10 +136,10 @@ func formatExactSize(bytes *uint64) string {
 }
 
 type didContentCmd struct {
-	Session `embed:""`
-	Format  `embed:""`
-	Limit   int     `env:"-" help:"Maximum number of lines." placeholder:"N"`
-	DID     didName `arg:"" name:"scope:name" help:"The dataset or container."`
+	Caller `embed:""`
+	Format `embed:""`
+	Limit  int     `env:"-" help:"Maximum number of lines." placeholder:"N"`
+	DID    didName `arg:"" name:"scope:name" help:"The dataset or container."`
 }
 
 // Run lists the children.
@@ -174,7 +174,7 @@ func sizeOfChild(ctx context.Context, api *client.Client) func(*client.Child) st
 }
 
 type didFilesCmd struct {
-	Session    `embed:""`
+	Caller     `embed:""`
 	Format     `embed:""`
 	Limit      int     `env:"-" help:"Maximum number of lines." placeholder:"N"`
 	MD5Sum     bool    `name:"md5sum" env:"-" help:"Print a list for md5sum -c, with the paths that dapple get gives the files."`

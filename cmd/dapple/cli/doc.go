@@ -15,7 +15,7 @@
 // with the saved logins. It talks to the nodes only through package client, and never opens a data
 // folder.
 //
-// Start with commands.go, which lists the commands. session.go chooses the nodes and the login,
+// Start with commands.go, which lists the commands. caller.go chooses the nodes and the login,
 // saved_logins.go stores logins, and output.go prints lists and single items. The other files are
 // named after a command group and a topic, such as rule_list_and_show.go and rule_change.go.
 //

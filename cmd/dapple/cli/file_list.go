@@ -19,7 +19,7 @@ import (
 
 // lsCmd has pointers as filters, so that an empty or zero value is refused instead of selecting all files.
 type lsCmd struct {
-	Session         `embed:""`
+	Caller          `embed:""`
 	Format          `embed:""`
 	Recursive       bool     `short:"r" env:"-" xor:"folders" help:"List the files in all subfolders, instead of the subfolders."`
 	Totals          bool     `env:"-" xor:"folders" help:"Show the number and the size of the selected files below each folder. The node reads them all."`

@@ -17,7 +17,7 @@ import (
 // loginCmd saves a token for the commands that follow.
 type loginCmd struct {
 	Result    `embed:""`
-	Session   `embed:""`
+	Caller    `embed:""`
 	Cert      string `env:"-" help:"Log in with this client certificate instead of a password (PEM)." placeholder:"FILE"`
 	Key       string `env:"-" help:"Key of the client certificate; in the same file by default." placeholder:"FILE"`
 	TokenFile string `env:"-" help:"Log in with the token that this file contains, such as one from an OpenID Connect issuer." placeholder:"FILE"`
@@ -172,8 +172,8 @@ func (l *logoutCmd) Run(ctx context.Context, s *Streams) error {
 
 // whoamiCmd shows the account that commands use.
 type whoamiCmd struct {
-	Session `embed:""`
-	Format  `embed:""`
+	Caller `embed:""`
+	Format `embed:""`
 }
 
 // whoamiResult is the output of whoami.

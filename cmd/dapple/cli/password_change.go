@@ -16,7 +16,7 @@ type NewPassword struct {
 }
 
 type setPasswordCmd struct {
-	Session     `embed:""`
+	Caller      `embed:""`
 	Identity    string `help:"User name whose password to reset; by default you change your own." placeholder:"USER"`
 	NewPassword `embed:""`
 }

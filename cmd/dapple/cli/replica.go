@@ -26,7 +26,7 @@ type replicaCmd struct {
 }
 
 type replicaListCmd struct {
-	Session   `embed:""`
+	Caller    `embed:""`
 	Format    `embed:""`
 	RSE       string    `name:"rse" env:"-" help:"Only replicas at the RSEs of this expression." placeholder:"EXPRESSION"`
 	AllStates bool      `env:"-" help:"List replicas in all states, not only available ones."`
@@ -77,7 +77,7 @@ func replicaRows(files iter.Seq2[client.Replicas, error]) iter.Seq2[replicaRow, 
 }
 
 type replicaAddCmd struct {
-	Session `embed:""`
+	Caller  `embed:""`
 	Adler32 string   `name:"adler32" env:"-" help:"Checksum of the file, as 8 hexadecimal digits." placeholder:"SUM"`
 	MD5     string   `name:"md5" env:"-" help:"Checksum of the file, as 32 hexadecimal digits." placeholder:"SUM"`
 	SHA256  string   `name:"sha256" env:"-" help:"Checksum of the file, as 64 hexadecimal digits." placeholder:"SUM"`
@@ -106,10 +106,10 @@ func (a *replicaAddCmd) Run(ctx context.Context, s *Streams) error {
 }
 
 type replicaStateCmd struct {
-	Session `embed:""`
-	RSE     string  `arg:"" name:"rse" help:"RSE of the replica." predictor:"rse"`
-	DID     didName `arg:"" name:"scope:name" help:"The file."`
-	State   upper   `arg:"" enum:"AVAILABLE,UNAVAILABLE,COPYING,BEING_DELETED,BAD,TEMPORARY_UNAVAILABLE" help:"AVAILABLE, UNAVAILABLE, COPYING, BEING_DELETED, BAD or TEMPORARY_UNAVAILABLE."`
+	Caller `embed:""`
+	RSE    string  `arg:"" name:"rse" help:"RSE of the replica." predictor:"rse"`
+	DID    didName `arg:"" name:"scope:name" help:"The file."`
+	State  upper   `arg:"" enum:"AVAILABLE,UNAVAILABLE,COPYING,BEING_DELETED,BAD,TEMPORARY_UNAVAILABLE" help:"AVAILABLE, UNAVAILABLE, COPYING, BEING_DELETED, BAD or TEMPORARY_UNAVAILABLE."`
 }
 
 // stateLetters maps replica states to the letters that the API accepts.
@@ -126,7 +126,7 @@ func (c *replicaStateCmd) Run(ctx context.Context, s *Streams) error {
 }
 
 type replicaDeleteCmd struct {
-	Session    `embed:""`
+	Caller     `embed:""`
 	KeepCopies uint      `env:"-" help:"Delete nothing unless each file keeps this many good copies." placeholder:"N"`
 	RSE        string    `arg:"" name:"rse" help:"RSE of the replicas." predictor:"rse"`
 	DIDs       []didName `arg:"" name:"scope:name" help:"The files."`

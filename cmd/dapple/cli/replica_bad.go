@@ -67,7 +67,7 @@ func (d *declaredReplicas) declareReplicas(ctx context.Context, s *Streams, api 
 }
 
 type replicaBadCmd struct {
-	Session          `embed:""`
+	Caller           `embed:""`
 	declaredReplicas `embed:""`
 }
 
@@ -77,7 +77,7 @@ func (b *replicaBadCmd) Run(ctx context.Context, s *Streams) error {
 }
 
 type replicaSuspiciousCmd struct {
-	Session          `embed:""`
+	Caller           `embed:""`
 	declaredReplicas `embed:""`
 }
 
@@ -87,7 +87,7 @@ func (c *replicaSuspiciousCmd) Run(ctx context.Context, s *Streams) error {
 }
 
 type replicaListBadCmd struct {
-	Session `embed:""`
+	Caller  `embed:""`
 	Format  `embed:""`
 	State   upper    `env:"-" default:"BAD" enum:"BAD,SUSPICIOUS,TEMPORARY_UNAVAILABLE,RECOVERED,DELETED,LOST" placeholder:"STATE" help:"State of the declarations: BAD, SUSPICIOUS, TEMPORARY_UNAVAILABLE, RECOVERED, DELETED or LOST."`
 	RSE     string   `name:"rse" env:"-" help:"Only replicas at this RSE." predictor:"rse"`

@@ -10,10 +10,10 @@ import (
 )
 
 type replicaListWaitingCmd struct {
-	Session `embed:""`
-	Format  `embed:""`
-	RSE     string `name:"rse" env:"-" help:"Only copies to this RSE." predictor:"rse"`
-	Limit   int    `env:"-" help:"Maximum number of lines." placeholder:"N"`
+	Caller `embed:""`
+	Format `embed:""`
+	RSE    string `name:"rse" env:"-" help:"Only copies to this RSE." predictor:"rse"`
+	Limit  int    `env:"-" help:"Maximum number of lines." placeholder:"N"`
 }
 
 // waitingCopy is a copy that a rule waits for.

@@ -55,7 +55,7 @@ func printLargest[T any](s *Streams, f *reportFormat, limit int, bytes func(T) u
 func formatUint(n uint64) string { return strconv.FormatUint(n, 10) }
 
 type reportUsageCmd struct {
-	Session      `embed:""`
+	Caller       `embed:""`
 	reportFormat `embed:""`
 	Owner        string `env:"-" help:"Only this account." placeholder:"ACCOUNT" predictor:"account"`
 	RSE          string `name:"rse" env:"-" help:"Only the RSEs of this expression." placeholder:"EXPRESSION" predictor:"rse"`
@@ -86,7 +86,7 @@ func useInReport(u *client.ReportedUsage) quotaUse {
 }
 
 type reportGrowthCmd struct {
-	Session      `embed:""`
+	Caller       `embed:""`
 	reportFormat `embed:""`
 	Weeks        int    `env:"-" default:"12" help:"Number of weeks, up to 52." placeholder:"N"`
 	Owner        string `env:"-" help:"Show the space that the rules of this account used instead." placeholder:"ACCOUNT" predictor:"account"`
@@ -124,7 +124,7 @@ func formatGrowth(bytes *int64) string {
 }
 
 type reportMovedCmd struct {
-	Session      `embed:""`
+	Caller       `embed:""`
 	reportFormat `embed:""`
 	Weeks        int    `env:"-" default:"4" help:"Number of weeks, up to 52, including the current one." placeholder:"N"`
 	By           string `env:"-" default:"site" enum:"site,rse,week" help:"Group the copies by site (an attribute of RSEs), by rse or by week."`
@@ -222,7 +222,7 @@ func sumBy[K comparable](moved iter.Seq2[client.ReportedTraffic, error], key fun
 }
 
 type reportDatasetsCmd struct {
-	Session      `embed:""`
+	Caller       `embed:""`
 	reportFormat `embed:""`
 	Scope        string `env:"-" help:"Only datasets of this scope." placeholder:"SCOPE" predictor:"scope"`
 	Limit        int    `env:"-" default:"100" help:"Maximum number of lines, up to 1000." placeholder:"N"`
@@ -246,7 +246,7 @@ func (r *reportDatasetsCmd) Run(ctx context.Context, s *Streams) error {
 }
 
 type reportSpaceCmd struct {
-	Session      `embed:""`
+	Caller       `embed:""`
 	reportFormat `embed:""`
 	By           string `env:"-" default:"project" help:"Group by this metadata key, or by scope or account. Timestamps are grouped by month." placeholder:"KEY"`
 	Scope        string `env:"-" help:"Only datasets of this scope." placeholder:"SCOPE" predictor:"scope"`

@@ -23,7 +23,7 @@ import (
 )
 
 type rseAddCmd struct {
-	Session          `embed:""`
+	Caller           `embed:""`
 	Type             string   `env:"-" default:"DISK" enum:"DISK,TAPE" help:"DISK or TAPE."`
 	NonDeterministic bool     `env:"-" help:"Files keep the path with which they are registered. By default, the path is computed from the file's name."`
 	Volatile         bool     `env:"-" help:"The RSE may delete files by itself, as a cache does."`
@@ -144,11 +144,11 @@ func (a *rseAddCmd) printRSE(ctx context.Context, s *Streams, api *client.Client
 }
 
 type rseAttributeCmd struct {
-	Session `embed:""`
-	Format  `embed:""`
-	Delete  []string  `env:"-" help:"Keys to delete." placeholder:"KEY"`
-	RSE     string    `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
-	Set     []setting `arg:"" optional:"" name:"key=value" help:"Attributes to set. If you give neither this nor --delete, the command shows the attributes."`
+	Caller `embed:""`
+	Format `embed:""`
+	Delete []string  `env:"-" help:"Keys to delete." placeholder:"KEY"`
+	RSE    string    `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
+	Set    []setting `arg:"" optional:"" name:"key=value" help:"Attributes to set. If you give neither this nor --delete, the command shows the attributes."`
 }
 
 // Run changes the attributes, or shows them.
@@ -184,11 +184,11 @@ func (a *rseAttributeCmd) Run(ctx context.Context, s *Streams) error {
 }
 
 type rseUpdateCmd struct {
-	Session `embed:""`
-	Read    *bool  `env:"-" negatable:"" help:"Let clients read files there."`
-	Write   *bool  `env:"-" negatable:"" help:"Let clients and rules write files there."`
-	Delete  *bool  `env:"-" negatable:"" help:"Let files be deleted there."`
-	RSE     string `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
+	Caller `embed:""`
+	Read   *bool  `env:"-" negatable:"" help:"Let clients read files there."`
+	Write  *bool  `env:"-" negatable:"" help:"Let clients and rules write files there."`
+	Delete *bool  `env:"-" negatable:"" help:"Let files be deleted there."`
+	RSE    string `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
 }
 
 // Run opens or closes the RSE for reading, writing and deleting.
@@ -207,11 +207,11 @@ func (u *rseUpdateCmd) Run(ctx context.Context, s *Streams) error {
 }
 
 type rseLimitCmd struct {
-	Session `embed:""`
-	Format  `embed:""`
-	Delete  []string    `env:"-" help:"Names of limits to delete." placeholder:"NAME"`
-	RSE     string      `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
-	Set     []sizeLimit `arg:"" optional:"" name:"name=bytes" help:"Limits to set, such as MinFreeSpace=10TB. If you give neither this nor --delete, the command shows the limits."`
+	Caller `embed:""`
+	Format `embed:""`
+	Delete []string    `env:"-" help:"Names of limits to delete." placeholder:"NAME"`
+	RSE    string      `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
+	Set    []sizeLimit `arg:"" optional:"" name:"name=bytes" help:"Limits to set, such as MinFreeSpace=10TB. If you give neither this nor --delete, the command shows the limits."`
 }
 
 // sizeLimit is an argument NAME=BYTES.
@@ -265,10 +265,10 @@ func limitFields(limits map[string]int64) (fields []field) {
 }
 
 type rseImportCmd struct {
-	Session `embed:""`
-	Format  `embed:""`
-	DryRun  bool   `env:"-" help:"Show what would change, and change nothing."`
-	File    string `arg:"" help:"File written by dapple rse export or rucio-admin data export; - is the standard input."`
+	Caller `embed:""`
+	Format `embed:""`
+	DryRun bool   `env:"-" help:"Show what would change, and change nothing."`
+	File   string `arg:"" help:"File written by dapple rse export or rucio-admin data export; - is the standard input."`
 }
 
 // Run imports a document that describes RSEs or, with --dry-run, lists the changes that it would make.
@@ -319,8 +319,8 @@ func readDocument(file string) (json.RawMessage, error) {
 }
 
 type rseDeleteCmd struct {
-	Session `embed:""`
-	RSE     string `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
+	Caller `embed:""`
+	RSE    string `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
 }
 
 // hasReplicas reports whether the catalogue is known to count replicas at the RSE.

@@ -23,7 +23,7 @@ import (
 // rseDrainCmd moves the rules off an RSE. It keeps no state of its own: the catalogue records the successor of
 // each moving rule, so the next run resumes where the last one stopped.
 type rseDrainCmd struct {
-	Session  `embed:""`
+	Caller   `embed:""`
 	Format   `embed:""`
 	To       string   `env:"-" help:"RSEs to move copies to if their rule's own expression matches too few other RSEs." placeholder:"EXPRESSION" predictor:"rse"`
 	Rate     int64    `env:"-" help:"Start moving at most this many files per hour. By default, only the number of files in transit is limited." placeholder:"FILES"`

@@ -46,7 +46,7 @@ type rseCmd struct {
 }
 
 type rseListCmd struct {
-	Session    `embed:""`
+	Caller     `embed:""`
 	Format     `embed:""`
 	Expression string `arg:"" optional:"" help:"RSE expression, such as 'country=CH&type=DISK'."`
 }
@@ -112,7 +112,7 @@ func availableFor(r *client.RSE) string {
 }
 
 type rseShowCmd struct {
-	Session   `embed:""`
+	Caller    `embed:""`
 	Format    `embed:""`
 	factsFlag `embed:""`
 	RSE       string `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
@@ -206,9 +206,9 @@ func usageText(u *client.Usage) string {
 }
 
 type rseUsageCmd struct {
-	Session `embed:""`
-	Format  `embed:""`
-	RSE     string `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
+	Caller `embed:""`
+	Format `embed:""`
+	RSE    string `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
 }
 
 // Run lists the RSE's usage as reported by each source of figures, such as the catalogue's own count or the
@@ -226,9 +226,9 @@ func (u *rseUsageCmd) Run(ctx context.Context, s *Streams) error {
 
 // rseAccountsCmd shows each account's usage at an RSE.
 type rseAccountsCmd struct {
-	Session `embed:""`
-	Format  `embed:""`
-	RSE     string `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
+	Caller `embed:""`
+	Format `embed:""`
+	RSE    string `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
 }
 
 // Run lists the accounts, those that use most first.
@@ -247,7 +247,7 @@ func (u *rseAccountsCmd) Run(ctx context.Context, s *Streams) error {
 }
 
 type rseExportCmd struct {
-	Session     `embed:""`
+	Caller      `embed:""`
 	NoDistances bool `env:"-" help:"Leave out the distances between RSEs."`
 	Accounts    bool `env:"-" help:"Add the accounts with their identities, without passwords. Beware: if Rucio imports the document, it deletes all other accounts."`
 }

@@ -10,7 +10,7 @@ import (
 )
 
 type rseMarkCmd struct {
-	Session     `embed:""`
+	Caller      `embed:""`
 	DeclareLost bool   `env:"-" help:"If files of the RSE are missing on the storage, declare their replicas bad, so that rules copy them again."`
 	RSE         string `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
 	Folder      string `arg:"" optional:"" help:"The new folder of the RSE. By default, the RSE keeps its folder or server."`

@@ -14,9 +14,9 @@ import (
 )
 
 type rseProtocolsCmd struct {
-	Session `embed:""`
-	Format  `embed:""`
-	RSE     string `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
+	Caller `embed:""`
+	Format `embed:""`
+	RSE    string `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
 }
 
 // Run lists the RSE's protocols.
@@ -44,7 +44,7 @@ func formatPriorities(lan, wan int) string {
 }
 
 type rseSetProtocolCmd struct {
-	Session `embed:""`
+	Caller  `embed:""`
 	Read    *int   `env:"-" help:"Priority for reading: 1 is tried first, 0 is off." placeholder:"N"`
 	Write   *int   `env:"-" help:"Priority for writing." placeholder:"N"`
 	Delete  *int   `env:"-" help:"Priority for deleting." placeholder:"N"`
@@ -115,7 +115,7 @@ func findProtocol(ctx context.Context, api *client.Client, rse string, like clie
 }
 
 type rseDeleteProtocolCmd struct {
-	Session `embed:""`
+	Caller  `embed:""`
 	RSE     string `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
 	Address string `arg:"" help:"SCHEME://HOST:PORT, with or without the prefix. If you give a prefix, it must match."`
 }
@@ -197,7 +197,7 @@ func addressOf(p *client.Protocol) string {
 // quota: the RSE's name alone lists them, further arguments set one, and --delete deletes one. It delegates to the
 // separate commands for each action.
 type rseProtocolCmd struct {
-	Session `embed:""`
+	Caller  `embed:""`
 	Format  `embed:""`
 	Delete  string `env:"-" help:"Address of the protocol to delete. If you give a prefix, it must match." placeholder:"ADDRESS"`
 	Read    *int   `env:"-" name:"read-priority" help:"Priority for reading: 1 is tried first, 0 is off." placeholder:"N"`
@@ -215,11 +215,11 @@ func (c *rseProtocolCmd) Run(ctx context.Context, s *Streams) error {
 	case c.Address != "" && c.Delete != "":
 		return usageError("give an address or --delete, not both; --delete-priority sets the priority for deleting")
 	case c.Address != "":
-		return (&rseSetProtocolCmd{Session: c.Session, Read: c.Read, Write: c.Write, Delete: c.Remove, Only: c.Only, Impl: c.Impl, RSE: c.RSE, Address: c.Address}).Run(ctx, s)
+		return (&rseSetProtocolCmd{Caller: c.Caller, Read: c.Read, Write: c.Write, Delete: c.Remove, Only: c.Only, Impl: c.Impl, RSE: c.RSE, Address: c.Address}).Run(ctx, s)
 	case c.Read != nil || c.Write != nil || c.Remove != nil || c.Only != "" || c.Impl != "":
 		return usageError("give the address of the protocol to change")
 	case c.Delete != "":
-		return (&rseDeleteProtocolCmd{Session: c.Session, RSE: c.RSE, Address: c.Delete}).Run(ctx, s)
+		return (&rseDeleteProtocolCmd{Caller: c.Caller, RSE: c.RSE, Address: c.Delete}).Run(ctx, s)
 	}
-	return (&rseProtocolsCmd{Session: c.Session, Format: c.Format, RSE: c.RSE}).Run(ctx, s)
+	return (&rseProtocolsCmd{Caller: c.Caller, Format: c.Format, RSE: c.RSE}).Run(ctx, s)
 }

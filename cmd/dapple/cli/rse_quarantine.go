@@ -12,10 +12,10 @@ import (
 )
 
 type rseQuarantinedCmd struct {
-	Session `embed:""`
-	Format  `embed:""`
-	Limit   int    `env:"-" help:"Maximum number of files." placeholder:"N"`
-	RSE     string `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
+	Caller `embed:""`
+	Format `embed:""`
+	Limit  int    `env:"-" help:"Maximum number of files." placeholder:"N"`
+	RSE    string `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
 }
 
 // Run lists the RSE's quarantined files by path.
@@ -35,10 +35,10 @@ func (q *rseQuarantinedCmd) Run(ctx context.Context, s *Streams) error {
 }
 
 type rseReleaseCmd struct {
-	Session `embed:""`
-	All     bool     `env:"-" help:"Release all files of the RSE."`
-	RSE     string   `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
-	Paths   []string `arg:"" optional:"" name:"path" help:"Paths of the files, as dapple rse quarantined shows them."`
+	Caller `embed:""`
+	All    bool     `env:"-" help:"Release all files of the RSE."`
+	RSE    string   `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
+	Paths  []string `arg:"" optional:"" name:"path" help:"Paths of the files, as dapple rse quarantined shows them."`
 }
 
 // releasedAtOnce is the maximum number of files that one request removes from an RSE's quarantine list.

@@ -14,7 +14,7 @@ import (
 )
 
 type rseDistanceCmd struct {
-	Session     `embed:""`
+	Caller      `embed:""`
 	Format      `embed:""`
 	Both        bool   `env:"-" help:"Also change the distance in the opposite direction."`
 	Delete      bool   `env:"-" help:"Delete the distance."`
@@ -76,7 +76,7 @@ func (d *rseDistanceCmd) listDistances(ctx context.Context, api *client.Client) 
 }
 
 type rseTransfersCmd struct {
-	Session    `embed:""`
+	Caller     `embed:""`
 	Format     `embed:""`
 	Max        *int64    `env:"-" help:"Maximum number of concurrent copies at each of these RSEs, or on each link. --max=-1 means unlimited." placeholder:"COPIES"`
 	Speed      *byteSize `env:"-" help:"Maximum average speed in bytes per second, such as 200MB. 0 means unlimited." placeholder:"BYTES"`
@@ -164,10 +164,10 @@ func (t *rseTransfersCmd) listLimits(ctx context.Context, api *client.Client) it
 }
 
 type rseSharesCmd struct {
-	Session `embed:""`
-	Format  `embed:""`
-	Delete  []string  `env:"-" help:"Activities whose share to delete." placeholder:"ACTIVITY"`
-	Set     []setting `arg:"" optional:"" name:"activity=share" help:"Shares to set, from 1 to 1000, such as Production=60. If you give neither this nor --delete, the command shows the shares."`
+	Caller `embed:""`
+	Format `embed:""`
+	Delete []string  `env:"-" help:"Activities whose share to delete." placeholder:"ACTIVITY"`
+	Set    []setting `arg:"" optional:"" name:"activity=share" help:"Shares to set, from 1 to 1000, such as Production=60. If you give neither this nor --delete, the command shows the shares."`
 }
 
 type activityShare struct {

@@ -14,7 +14,7 @@ import (
 )
 
 type ruleAddCmd struct {
-	Session     `embed:""`
+	Caller      `embed:""`
 	Owner       string    `env:"-" help:"Account that owns the rule, and whose quota the rule uses; by default yours." placeholder:"ACCOUNT" predictor:"account"`
 	Lifetime    Duration  `env:"-" help:"How long to keep the copies; by default until the rule is deleted." placeholder:"30d"`
 	Grouping    upper     `env:"-" placeholder:"GROUPING" enum:"ALL,DATASET,NONE," default:"" help:"Which files must stay together at the same RSEs: ALL, those of each DATASET, or NONE."`
@@ -114,7 +114,7 @@ func (w *waitFlags) waitForRules(ctx context.Context, s *Streams, api *client.Cl
 }
 
 type ruleWaitCmd struct {
-	Session `embed:""`
+	Caller  `embed:""`
 	Waiting waitFlags `embed:""`
 	Rule    string    `arg:"" help:"Id of the rule or its first digits, or SCOPE:NAME for all rules of a DID." predictor:"rule"`
 }
@@ -140,12 +140,12 @@ func (c *ruleWaitCmd) Run(ctx context.Context, s *Streams) error {
 }
 
 type ruleUpdateCmd struct {
-	ruleSession `embed:""`
-	Lifetime    *Duration `env:"-" xor:"end" help:"How long to keep the copies from now on." placeholder:"30d"`
-	Endless     bool      `env:"-" xor:"end" help:"Keep the copies until the rule is deleted."`
-	Comment     *string   `env:"-" help:"Why the rule is needed." placeholder:"TEXT"`
-	Locked      *bool     `env:"-" negatable:"" help:"Protect the rule from being deleted."`
-	Retry       bool      `env:"-" help:"Try the copies of a stuck rule again now."`
+	ruleCaller `embed:""`
+	Lifetime   *Duration `env:"-" xor:"end" help:"How long to keep the copies from now on." placeholder:"30d"`
+	Endless    bool      `env:"-" xor:"end" help:"Keep the copies until the rule is deleted."`
+	Comment    *string   `env:"-" help:"Why the rule is needed." placeholder:"TEXT"`
+	Locked     *bool     `env:"-" negatable:"" help:"Protect the rule from being deleted."`
+	Retry      bool      `env:"-" help:"Try the copies of a stuck rule again now."`
 }
 
 // Run updates the rule's options that the flags set.
@@ -192,9 +192,9 @@ func (u *ruleUpdateCmd) undoesPurge(ctx context.Context, api *client.Client, id 
 }
 
 type ruleMoveCmd struct {
-	Result      `embed:""`
-	ruleSession `embed:""`
-	Expression  string `arg:"" help:"RSE expression that selects the destination RSEs." predictor:"rse"`
+	Result     `embed:""`
+	ruleCaller `embed:""`
+	Expression string `arg:"" help:"RSE expression that selects the destination RSEs." predictor:"rse"`
 }
 
 // Run prints the id of the rule that replaces the old one once its copies are there.
@@ -223,7 +223,7 @@ func findRuleRSEs(ctx context.Context, api *client.Client, id string) (rses []st
 }
 
 type ruleApproveCmd struct {
-	ruleSession `embed:""`
+	ruleCaller `embed:""`
 }
 
 // Run approves the rule.
@@ -234,8 +234,8 @@ func (a *ruleApproveCmd) Run(ctx context.Context, s *Streams) error {
 }
 
 type ruleDenyCmd struct {
-	ruleSession `embed:""`
-	Reason      string `env:"-" help:"Reason for the denial, which is kept in the rule's history." placeholder:"TEXT"`
+	ruleCaller `embed:""`
+	Reason     string `env:"-" help:"Reason for the denial, which is kept in the rule's history." placeholder:"TEXT"`
 }
 
 // Run denies the rule.
@@ -246,8 +246,8 @@ func (d *ruleDenyCmd) Run(ctx context.Context, s *Streams) error {
 }
 
 type ruleDeleteCmd struct {
-	ruleSession `embed:""`
-	Purge       bool `env:"-" help:"Let replicas that no other rule locks be deleted at once."`
+	ruleCaller `embed:""`
+	Purge      bool `env:"-" help:"Let replicas that no other rule locks be deleted at once."`
 }
 
 // Run deletes the rule, and prints when that takes effect. The notice goes to standard error, because

@@ -9,24 +9,24 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// ruleSession is a Session with the rule id argument of the commands for one rule.
-type ruleSession struct {
-	Session `embed:""`
-	ID      string `arg:"" name:"id" help:"Id of the rule, or its first digits." predictor:"rule"`
+// ruleCaller is a Caller with the rule id argument of the commands for one rule.
+type ruleCaller struct {
+	Caller `embed:""`
+	ID     string `arg:"" name:"id" help:"Id of the rule, or its first digits." predictor:"rule"`
 }
 
 // doRule expands the rule id, which may be a prefix, and calls work with a client and the full id. All reads are
 // fresh, because a prefix that is unique at a stale node may select the wrong rule.
-func (r *ruleSession) doRule(ctx context.Context, s *Streams, work func(api *client.Client, id string) error) error {
+func (r *ruleCaller) doRule(ctx context.Context, s *Streams, work func(api *client.Client, id string) error) error {
 	return r.DoFresh(s, r.withFullID(ctx, work))
 }
 
 // showRule is like doRule for a command that changes nothing, so its reads may fall back.
-func (r *ruleSession) showRule(ctx context.Context, s *Streams, work func(api *client.Client, id string) error) error {
+func (r *ruleCaller) showRule(ctx context.Context, s *Streams, work func(api *client.Client, id string) error) error {
 	return r.Do(s, r.withFullID(ctx, work))
 }
 
-func (r *ruleSession) withFullID(ctx context.Context, work func(api *client.Client, id string) error) func(*client.Client) error {
+func (r *ruleCaller) withFullID(ctx context.Context, work func(api *client.Client, id string) error) func(*client.Client) error {
 	return func(api *client.Client) error {
 		id, err := expandRuleID(ctx, api, r.ID)
 		if err != nil {

@@ -30,15 +30,15 @@ type ruleCmd struct {
 }
 
 type ruleListCmd struct {
-	Session `embed:""`
-	Format  `embed:""`
-	Owner   string   `env:"-" help:"Only rules of this account." placeholder:"ACCOUNT" predictor:"account"`
-	DID     *didName `name:"did" env:"-" xor:"did" help:"Only rules on this DID." placeholder:"SCOPE:NAME"`
-	Keeps   *didName `env:"-" xor:"did" help:"Only rules that lock this file, including the rules of its datasets." placeholder:"SCOPE:NAME"`
-	RSE     string   `name:"rse" env:"-" help:"Only rules whose copies may be at an RSE of this expression." placeholder:"EXPRESSION" predictor:"rse"`
-	State   upper    `env:"-" placeholder:"STATE" enum:"OK,REPLICATING,STUCK,SUSPENDED,WAITING_APPROVAL,INJECT," default:"" help:"Only rules in this state: OK, REPLICATING, STUCK, SUSPENDED, WAITING_APPROVAL or INJECT."`
-	Why     bool     `env:"-" help:"Add a column that says why rules are stuck. On a terminal, --state STUCK also adds this column."`
-	Limit   int      `env:"-" help:"Maximum number of lines." placeholder:"N"`
+	Caller `embed:""`
+	Format `embed:""`
+	Owner  string   `env:"-" help:"Only rules of this account." placeholder:"ACCOUNT" predictor:"account"`
+	DID    *didName `name:"did" env:"-" xor:"did" help:"Only rules on this DID." placeholder:"SCOPE:NAME"`
+	Keeps  *didName `env:"-" xor:"did" help:"Only rules that lock this file, including the rules of its datasets." placeholder:"SCOPE:NAME"`
+	RSE    string   `name:"rse" env:"-" help:"Only rules whose copies may be at an RSE of this expression." placeholder:"EXPRESSION" predictor:"rse"`
+	State  upper    `env:"-" placeholder:"STATE" enum:"OK,REPLICATING,STUCK,SUSPENDED,WAITING_APPROVAL,INJECT," default:"" help:"Only rules in this state: OK, REPLICATING, STUCK, SUSPENDED, WAITING_APPROVAL or INJECT."`
+	Why    bool     `env:"-" help:"Add a column that says why rules are stuck. On a terminal, --state STUCK also adds this column."`
+	Limit  int      `env:"-" help:"Maximum number of lines." placeholder:"N"`
 }
 
 // Run lists the rules that match all filters. Scripts depend on the columns, and on the exit code
@@ -208,8 +208,8 @@ func rsesOf(ctx context.Context, api *client.Client, expression string) (names [
 }
 
 type ruleShowCmd struct {
-	ruleSession `embed:""`
-	Format      `embed:""`
+	ruleCaller `embed:""`
+	Format     `embed:""`
 }
 
 // Run shows the rule.
@@ -254,10 +254,10 @@ func (c *ruleShowCmd) Run(ctx context.Context, s *Streams) error {
 const shownStuck = 3
 
 type ruleLocksCmd struct {
-	ruleSession `embed:""`
-	Format      `embed:""`
-	State       upper `env:"-" placeholder:"STATE" enum:"OK,REPLICATING,STUCK," default:"" help:"Only locks in this state: OK, REPLICATING or STUCK."`
-	Limit       int   `env:"-" help:"Maximum number of lines." placeholder:"N"`
+	ruleCaller `embed:""`
+	Format     `embed:""`
+	State      upper `env:"-" placeholder:"STATE" enum:"OK,REPLICATING,STUCK," default:"" help:"Only locks in this state: OK, REPLICATING or STUCK."`
+	Limit      int   `env:"-" help:"Maximum number of lines." placeholder:"N"`
 }
 
 // Run lists the replica locks of a rule, each with its file, RSE and state.

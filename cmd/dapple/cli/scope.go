@@ -14,9 +14,9 @@ type scopeCmd struct {
 }
 
 type scopeListCmd struct {
-	Session `embed:""`
-	Format  `embed:""`
-	Owner   string `env:"-" help:"Only the scopes of this account." placeholder:"ACCOUNT" predictor:"account"`
+	Caller `embed:""`
+	Format `embed:""`
+	Owner  string `env:"-" help:"Only the scopes of this account." placeholder:"ACCOUNT" predictor:"account"`
 }
 
 // Run lists the scopes with their owners.
@@ -45,7 +45,7 @@ func (l *scopeListCmd) Run(ctx context.Context, s *Streams) error {
 }
 
 type scopeAddCmd struct {
-	Session   `embed:""`
+	Caller    `embed:""`
 	Owner     string `env:"-" help:"Account that owns the scope; by default yours." placeholder:"ACCOUNT" predictor:"account"`
 	PathNames bool   `env:"-" help:"Accept any relative path in UTF-8 as a name, such as 'Lab meeting (1).docx'. This cannot be changed later."`
 	Scope     string `arg:"" help:"Name of the new scope."`

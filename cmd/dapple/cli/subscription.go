@@ -23,10 +23,10 @@ type subscriptionCmd struct {
 }
 
 type subscriptionListCmd struct {
-	Session `embed:""`
-	Format  `embed:""`
-	Owner   string `env:"-" help:"Only subscriptions of this account." placeholder:"ACCOUNT" predictor:"account"`
-	State   upper  `env:"-" placeholder:"STATE" enum:"ACTIVE,UPDATED,INACTIVE,BROKEN," default:"" help:"Only subscriptions in this state: ACTIVE, UPDATED, INACTIVE or BROKEN."`
+	Caller `embed:""`
+	Format `embed:""`
+	Owner  string `env:"-" help:"Only subscriptions of this account." placeholder:"ACCOUNT" predictor:"account"`
+	State  upper  `env:"-" placeholder:"STATE" enum:"ACTIVE,UPDATED,INACTIVE,BROKEN," default:"" help:"Only subscriptions in this state: ACTIVE, UPDATED, INACTIVE or BROKEN."`
 }
 
 // Run lists the subscriptions.
@@ -61,7 +61,7 @@ func (n *namedSubscription) resolveOwner(ctx context.Context, api *client.Client
 }
 
 type subscriptionShowCmd struct {
-	Session           `embed:""`
+	Caller            `embed:""`
 	Format            `embed:""`
 	namedSubscription `embed:""`
 }
@@ -115,7 +115,7 @@ func (j *jsonText) UnmarshalText(text []byte) error {
 }
 
 type subscriptionAddCmd struct {
-	Session           `embed:""`
+	Caller            `embed:""`
 	Filter            jsonText  `env:"-" required:"" help:"Filter that selects new datasets and containers, as JSON." placeholder:"JSON"`
 	Rules             jsonText  `env:"-" required:"" help:"List of the rules to add, as JSON." placeholder:"JSON"`
 	Comment           *string   `env:"-" help:"What the subscription is for." placeholder:"TEXT"`
@@ -139,7 +139,7 @@ func (a *subscriptionAddCmd) Run(ctx context.Context, s *Streams) error {
 }
 
 type subscriptionUpdateCmd struct {
-	Session           `embed:""`
+	Caller            `embed:""`
 	Filter            jsonText  `env:"-" help:"Filter that selects new datasets and containers, as JSON." placeholder:"JSON"`
 	Rules             jsonText  `env:"-" help:"List of the rules to add, as JSON." placeholder:"JSON"`
 	Comment           *string   `env:"-" help:"What the subscription is for." placeholder:"TEXT"`
@@ -168,7 +168,7 @@ func (u *subscriptionUpdateCmd) Run(ctx context.Context, s *Streams) error {
 }
 
 type subscriptionEndCmd struct {
-	Session           `embed:""`
+	Caller            `embed:""`
 	namedSubscription `embed:""`
 }
 
@@ -184,8 +184,8 @@ func (e *subscriptionEndCmd) Run(ctx context.Context, s *Streams) error {
 }
 
 type subscriptionTouchCmd struct {
-	Session `embed:""`
-	DIDs    []didName `arg:"" name:"scope:name" help:"The datasets and containers."`
+	Caller `embed:""`
+	DIDs   []didName `arg:"" name:"scope:name" help:"The datasets and containers."`
 }
 
 // Run marks the DIDs as new, atomically, so that subscriptions evaluate them again shortly.

@@ -16,7 +16,7 @@ import (
 )
 
 type reportTransfersCmd struct {
-	Session      `embed:""`
+	Caller       `embed:""`
 	reportFormat `embed:""`
 	RSE          string `name:"rse" env:"-" help:"Only copies to the RSEs of this expression." placeholder:"EXPRESSION" predictor:"rse"`
 }
@@ -59,7 +59,7 @@ func noteStuck(ctx context.Context, s *Streams, api *client.Client) error {
 }
 
 type reportLinksCmd struct {
-	Session      `embed:""`
+	Caller       `embed:""`
 	reportFormat `embed:""`
 	Limit        int `env:"-" default:"100" help:"Maximum number of lines." placeholder:"N"`
 }
@@ -106,13 +106,13 @@ func formatAge(since *string, now time.Time) string {
 }
 
 type replicaHistoryCmd struct {
-	Session `embed:""`
-	Format  `embed:""`
-	From    string   `env:"-" default:"*" help:"Only copies from the RSEs of this expression." placeholder:"EXPRESSION" predictor:"rse"`
-	To      string   `env:"-" default:"*" help:"Only copies to the RSEs of this expression." placeholder:"EXPRESSION" predictor:"rse"`
-	Failed  bool     `env:"-" help:"Only attempts that have failed."`
-	Limit   int      `env:"-" default:"100" help:"Maximum number of lines, up to 1000." placeholder:"N"`
-	File    *didName `arg:"" optional:"" name:"scope:name" help:"Show the last attempt to copy this file to each RSE instead."`
+	Caller `embed:""`
+	Format `embed:""`
+	From   string   `env:"-" default:"*" help:"Only copies from the RSEs of this expression." placeholder:"EXPRESSION" predictor:"rse"`
+	To     string   `env:"-" default:"*" help:"Only copies to the RSEs of this expression." placeholder:"EXPRESSION" predictor:"rse"`
+	Failed bool     `env:"-" help:"Only attempts that have failed."`
+	Limit  int      `env:"-" default:"100" help:"Maximum number of lines, up to 1000." placeholder:"N"`
+	File   *didName `arg:"" optional:"" name:"scope:name" help:"Show the last attempt to copy this file to each RSE instead."`
 }
 
 // Run lists the attempts to copy files, the latest first. If a file is given, it lists the last attempt for each

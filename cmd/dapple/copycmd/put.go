@@ -32,16 +32,16 @@ const batchMetaBytes = 256 << 10
 
 // Put is the command `dapple put`, which uploads local files to an RSE and registers them in a dataset.
 type Put struct {
-	cli.Session `embed:""`
-	Arguments   []string `arg:"" name:"path-then-dataset" sep:"none" help:"Files or folders, and then the dataset as SCOPE:NAME."`
-	RSE         string   `name:"rse" env:"-" help:"RSE to upload to; by default one that suits the dataset."`
-	Prefix      string   `env:"-" help:"Folder to put in front of each file's name, such as run7." placeholder:"FOLDER"`
-	Exclude     []string `env:"-" sep:"none" help:"Leave out files and subfolders that match, such as '*.tmp' or 'raw/cache'; may be repeated. System files in folders, such as .DS_Store, are always left out." placeholder:"PATTERN"`
-	Name        *string  `env:"-" help:"Name for a single file; by default its base name." placeholder:"NAME"`
-	Replace     bool     `env:"-" help:"Give changed files of the dataset their new content, at a non-deterministic RSE. The earlier content expires with the trash."`
-	Meta        []string `env:"-" sep:"none" help:"Metadata to set on each file, also on unchanged ones; may be repeated. Other keys stay." placeholder:"KEY=VALUE"`
-	MetaFile    *string  `env:"-" help:"File with such metadata as a JSON object. --meta overrides its keys." placeholder:"FILE"`
-	Options     options  `embed:""`
+	cli.Caller `embed:""`
+	Arguments  []string `arg:"" name:"path-then-dataset" sep:"none" help:"Files or folders, and then the dataset as SCOPE:NAME."`
+	RSE        string   `name:"rse" env:"-" help:"RSE to upload to; by default one that suits the dataset."`
+	Prefix     string   `env:"-" help:"Folder to put in front of each file's name, such as run7." placeholder:"FOLDER"`
+	Exclude    []string `env:"-" sep:"none" help:"Leave out files and subfolders that match, such as '*.tmp' or 'raw/cache'; may be repeated. System files in folders, such as .DS_Store, are always left out." placeholder:"PATTERN"`
+	Name       *string  `env:"-" help:"Name for a single file; by default its base name." placeholder:"NAME"`
+	Replace    bool     `env:"-" help:"Give changed files of the dataset their new content, at a non-deterministic RSE. The earlier content expires with the trash."`
+	Meta       []string `env:"-" sep:"none" help:"Metadata to set on each file, also on unchanged ones; may be repeated. Other keys stay." placeholder:"KEY=VALUE"`
+	MetaFile   *string  `env:"-" help:"File with such metadata as a JSON object. --meta overrides its keys." placeholder:"FILE"`
+	Options    options  `embed:""`
 }
 
 // upload holds the state of one run of `dapple put`, which uploads local files into a dataset.

@@ -34,12 +34,12 @@ import (
 
 // Command is `dapple free`.
 type Command struct {
-	cli.Session `embed:""`
-	Yes         bool               `env:"-" help:"Do not ask."`
-	Stall       time.Duration      `env:"-" default:"2m" help:"Keep a file if its disk, or the storage of its copy, sends no data for this long."`
-	Storage     storageflags.Flags `embed:"" prefix:"storage-"`
-	JSON        bool               `name:"json" help:"Print the result as JSON."`
-	Paths       []string           `arg:"" name:"path" help:"Files or folders within one catalogued folder. A file is removed only if a rule keeps a copy elsewhere, and both are read and found equal. Its name, metadata and datasets stay."`
+	cli.Caller `embed:""`
+	Yes        bool               `env:"-" help:"Do not ask."`
+	Stall      time.Duration      `env:"-" default:"2m" help:"Keep a file if its disk, or the storage of its copy, sends no data for this long."`
+	Storage    storageflags.Flags `embed:"" prefix:"storage-"`
+	JSON       bool               `name:"json" help:"Print the result as JSON."`
+	Paths      []string           `arg:"" name:"path" help:"Files or folders within one catalogued folder. A file is removed only if a rule keeps a copy elsewhere, and both are read and found equal. Its name, metadata and datasets stay."`
 }
 
 // run holds the state of one run of dapple free.

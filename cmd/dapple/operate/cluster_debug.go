@@ -21,9 +21,9 @@ import (
 
 // clusterDebugCmd saves the archive for a bug report.
 type clusterDebugCmd struct {
-	cli.Result  `embed:""`
-	File        string `arg:"" help:"New file for the archive, such as debug.tar.gz. It names accounts and files, so only you can read it."`
-	cli.Session `embed:""`
+	cli.Result `embed:""`
+	File       string `arg:"" help:"New file for the archive, such as debug.tar.gz. It names accounts and files, so only you can read it."`
+	cli.Caller `embed:""`
 }
 
 // Run writes the archive, and prints which members it has and which it lacks.

@@ -16,9 +16,9 @@ import (
 
 // clusterStatusCmd shows the state of a cluster.
 type clusterStatusCmd struct {
-	cli.Session `embed:""`
-	cli.Format  `embed:""`
-	Check       bool `env:"-" help:"Exit with 4, also with --json, if writes are refused, a voter is down or cannot write, or a member cannot serve fresh reads or has an alarm or a warning."`
+	cli.Caller `embed:""`
+	cli.Format `embed:""`
+	Check      bool `env:"-" help:"Exit with 4, also with --json, if writes are refused, a voter is down or cannot write, or a member cannot serve fresh reads or has an alarm or a warning."`
 }
 
 // Run prints the members and the problems that need an operator. If the cluster refuses writes, it exits with
@@ -268,8 +268,8 @@ func lagOf(m *client.Member) string {
 
 // clusterMembersCmd lists the members.
 type clusterMembersCmd struct {
-	cli.Session `embed:""`
-	cli.Format  `embed:""`
+	cli.Caller `embed:""`
+	cli.Format `embed:""`
 }
 
 // Run prints one line per member. With --json it prints a single array, as in the API's response.

@@ -14,9 +14,9 @@ import (
 
 // clusterTopCmd shows who causes the load.
 type clusterTopCmd struct {
-	cli.Session `embed:""`
-	cli.Format  `embed:""`
-	Limit       int `env:"-" default:"10" help:"Maximum number of accounts, and of routes; 0 shows all." placeholder:"N"`
+	cli.Caller `embed:""`
+	cli.Format `embed:""`
+	Limit      int `env:"-" default:"10" help:"Maximum number of accounts, and of routes; 0 shows all." placeholder:"N"`
 }
 
 // Run prints the accounts, routes and members with the most time first.

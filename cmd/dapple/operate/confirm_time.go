@@ -12,9 +12,9 @@ import (
 // confirmTimeCmd confirms the clock of a single voter after it has jumped, so that the node accepts
 // writes again.
 type confirmTimeCmd struct {
-	cli.Result  `embed:""`
-	cli.Session `embed:""`
-	Time        time.Time `help:"The present time, such as 2026-03-01T09:12:00Z; by default, the clock of this host. The node's clock must agree within a minute." placeholder:"TIME"`
+	cli.Result `embed:""`
+	cli.Caller `embed:""`
+	Time       time.Time `help:"The present time, such as 2026-03-01T09:12:00Z; by default, the clock of this host. The node's clock must agree within a minute." placeholder:"TIME"`
 }
 
 // Run tells the node the correct time, by default that of this host, so that the node accepts writes again after a

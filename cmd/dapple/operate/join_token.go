@@ -41,9 +41,9 @@ func (j *joinTokenCmd) Run(ctx context.Context, s *cli.Streams) error {
 
 // joinCmd makes a join token and prints how to start the node that it is for.
 type joinCmd struct {
-	cli.Session `embed:""`
-	Lifetime    time.Duration `default:"1h" help:"Lifetime of the token, at most 24h."`
-	cli.Format  `embed:""`
+	cli.Caller `embed:""`
+	Lifetime   time.Duration `default:"1h" help:"Lifetime of the token, at most 24h."`
+	cli.Format `embed:""`
 }
 
 // Run prints the command that starts the new node, including the flags with which it behaves like the

@@ -14,10 +14,10 @@ import (
 
 // memberArgs holds the arguments shared by the commands that change one member.
 type memberArgs struct {
-	cli.Result  `embed:""`
-	cli.Session `embed:""`
-	Force       bool   `help:"Proceed even if one more failed voter would then stop all writes."`
-	Name        string `arg:"" help:"Name of the node, as dapple cluster status lists it."`
+	cli.Result `embed:""`
+	cli.Caller `embed:""`
+	Force      bool   `help:"Proceed even if one more failed voter would then stop all writes."`
+	Name       string `arg:"" help:"Name of the node, as dapple cluster status lists it."`
 }
 
 // needsForce reports whether the leader would accept a refused change with force. The leaders of all releases give
@@ -104,9 +104,9 @@ func (c *clusterDemoteCmd) Run(ctx context.Context, s *cli.Streams) error {
 }
 
 type clusterLeaderCmd struct {
-	cli.Result  `embed:""`
-	cli.Session `embed:""`
-	Name        string `arg:"" optional:"" help:"Name of the new leader; by default the most up-to-date follower."`
+	cli.Result `embed:""`
+	cli.Caller `embed:""`
+	Name       string `arg:"" optional:"" help:"Name of the new leader; by default the most up-to-date follower."`
 }
 
 // leaderPollInterval is the pause between requests for the current leader.

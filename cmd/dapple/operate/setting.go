@@ -15,10 +15,10 @@ import (
 )
 
 type clusterSettingCmd struct {
-	cli.Session `embed:""`
-	cli.Format  `embed:""`
-	Reset       []string `env:"-" sep:"none" help:"Give this setting its default value." placeholder:"NAME"`
-	Values      []string `arg:"" optional:"" name:"name=value" help:"Settings to change. Without any, the command shows the settings that differ from their defaults."`
+	cli.Caller `embed:""`
+	cli.Format `embed:""`
+	Reset      []string `env:"-" sep:"none" help:"Give this setting its default value." placeholder:"NAME"`
+	Values     []string `arg:"" optional:"" name:"name=value" help:"Settings to change. Without any, the command shows the settings that differ from their defaults."`
 }
 
 // setting is a cluster setting with its value. In a change, an empty Value resets the setting.

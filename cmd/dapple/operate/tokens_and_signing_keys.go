@@ -21,9 +21,9 @@ type tokenCmd struct {
 }
 
 type revokeCmd struct {
-	cli.Session `embed:""`
-	TokenFile   string `help:"File with the token to revoke." placeholder:"FILE"`
-	Of          string `arg:"" optional:"" name:"account" help:"Account whose tokens to revoke." predictor:"account"`
+	cli.Caller `embed:""`
+	TokenFile  string `help:"File with the token to revoke." placeholder:"FILE"`
+	Of         string `arg:"" optional:"" name:"account" help:"Account whose tokens to revoke." predictor:"account"`
 }
 
 // Run revokes the token in --token-file, or all tokens of the account.
@@ -55,8 +55,8 @@ func fileExists(name string) bool {
 }
 
 type listKeysCmd struct {
-	cli.Result  `embed:""`
-	cli.Session `embed:""`
+	cli.Result `embed:""`
+	cli.Caller `embed:""`
 }
 
 // Run lists the keys that sign tokens, the newest last.
@@ -76,8 +76,8 @@ func (l *listKeysCmd) Run(ctx context.Context, s *cli.Streams) error {
 }
 
 type rotateKeyCmd struct {
-	cli.Result  `embed:""`
-	cli.Session `embed:""`
+	cli.Result `embed:""`
+	cli.Caller `embed:""`
 }
 
 // Run creates a new key for signing tokens, and prints its id.
@@ -93,8 +93,8 @@ func (r *rotateKeyCmd) Run(ctx context.Context, s *cli.Streams) error {
 }
 
 type deleteKeyCmd struct {
-	cli.Session `embed:""`
-	ID          string `arg:"" help:"The key's id."`
+	cli.Caller `embed:""`
+	ID         string `arg:"" help:"The key's id."`
 }
 
 // Run deletes a key for signing tokens.

@@ -13,7 +13,7 @@ import (
 
 // benchCmd benchmarks a server.
 type benchCmd struct {
-	Login    workSession   `embed:""`
+	Login    workCaller    `embed:""`
 	Workload string        `required:"" help:"dataset-rule, delete, exists, list, lookup, mixed, register, register-bulk, register-bulk-unordered, rules or state."`
 	Clients  int           `default:"8" help:"Number of clients, each with its own connection and one request at a time."`
 	Batch    int           `help:"Items per request of register-bulk, register-bulk-unordered, state, delete and exists; 0 is 1000."`

@@ -52,9 +52,9 @@ type checkCmd struct {
 	Undo     string `help:"Undo a wrong --declare-lost instead of checking: make the replicas in this list of missing files available again." placeholder:"FILE"`
 	Datasets string `help:"With --undo, attach the lost files to their former datasets again, as recorded in this earlier dump." placeholder:"FILE"`
 
-	Session cli.Session   `embed:""`
-	Access  storageAccess `embed:"" prefix:"storage-"`
-	Store   storage.S3    `embed:""`
+	Caller cli.Caller    `embed:""`
+	Access storageAccess `embed:"" prefix:"storage-"`
+	Store  storage.S3    `embed:""`
 
 	// scheduled is set if a mover runs the check. The mover deletes the lists of lost and dark
 	// files afterwards.
@@ -126,7 +126,7 @@ func (k *checkCmd) Run(ctx context.Context, s *cli.Streams) error {
 	if err != nil {
 		return cli.WithCode(exitUsage, err)
 	}
-	return k.Session.DoFresh(s, func(c *client.Client) error {
+	return k.Caller.DoFresh(s, func(c *client.Client) error {
 		if err := c.RefuseConfined(ctx, "dapple check"); err != nil {
 			return err
 		}

@@ -33,8 +33,8 @@ type clusterBackupCmd struct {
 	cli.Result `embed:""`
 	To         string `arg:"" help:"New file, existing folder, or s3://BUCKET/PREFIX. In a folder or bucket, the backup gets a name with cluster, time and index."`
 
-	cli.Session `embed:""`
-	Store       storage.S3 `embed:""`
+	cli.Caller `embed:""`
+	Store      storage.S3 `embed:""`
 }
 
 // Run streams the backup to its destination. The file appears there only once it is complete and verified.

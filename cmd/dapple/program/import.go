@@ -19,22 +19,22 @@ import (
 
 // importCmd fills a catalogue from lists of files.
 type importCmd struct {
-	cli.Session `embed:""`
-	Target      []string `help:"Same as --url. Requests are spread over the nodes." placeholder:"URL" rare:""`
-	Clients     int      `default:"8" help:"Number of concurrent requests."`
-	Batch       int      `default:"1000" help:"Maximum number of items per request."`
-	Create      bool     `help:"Add missing scopes and RSEs. The RSEs are deterministic and have no protocol."`
-	Dataset     string   `help:"Dataset for lines that name none." placeholder:"SCOPE:NAME"`
-	PathNames   bool     `env:"-" help:"The scopes that --create adds accept any path as a name, also with spaces and accents."`
-	Scope       string   `env:"-" help:"Scope for lines that name none." predictor:"scope"`
-	RSE         string   `name:"rse" env:"-" help:"RSE for lines that name none." predictor:"rse"`
-	Meta        []string `env:"-" help:"Columns to store as metadata of the files; * selects all otherwise unused columns. Files that are already registered need no size or RSE in the table." placeholder:"COLUMN"`
-	Column      []string `env:"-" sep:"none" help:"What a column or JSON key means, such as file=name, or its key for --meta. TITLE= ignores the column, and TITLE#6 means only the sixth column. Repeat the flag for each column." placeholder:"TITLE=MEANING"`
-	Strict      bool     `env:"-" help:"Refuse each row of a table that has more or fewer cells than the header. By default, such a row is imported with a warning, unless it has a value beyond the header."`
-	Folder      string   `env:"-" type:"existingdir" help:"Base folder of the paths in a listing such as md5sum's; by default the RSE's folder, or the current one. Missing sizes are read from the files there." placeholder:"PATH"`
-	JSON        bool     `name:"json" env:"-" help:"Print the summary as JSON."`
-	DryRun      bool     `env:"-" help:"Check the input and show how the first items are parsed, but import nothing. If you are logged in, also compare the input with the catalogue."`
-	Yes         bool     `env:"-" help:"With --meta lifetime, which makes files expire: do not ask on a terminal."`
+	cli.Caller `embed:""`
+	Target     []string `help:"Same as --url. Requests are spread over the nodes." placeholder:"URL" rare:""`
+	Clients    int      `default:"8" help:"Number of concurrent requests."`
+	Batch      int      `default:"1000" help:"Maximum number of items per request."`
+	Create     bool     `help:"Add missing scopes and RSEs. The RSEs are deterministic and have no protocol."`
+	Dataset    string   `help:"Dataset for lines that name none." placeholder:"SCOPE:NAME"`
+	PathNames  bool     `env:"-" help:"The scopes that --create adds accept any path as a name, also with spaces and accents."`
+	Scope      string   `env:"-" help:"Scope for lines that name none." predictor:"scope"`
+	RSE        string   `name:"rse" env:"-" help:"RSE for lines that name none." predictor:"rse"`
+	Meta       []string `env:"-" help:"Columns to store as metadata of the files; * selects all otherwise unused columns. Files that are already registered need no size or RSE in the table." placeholder:"COLUMN"`
+	Column     []string `env:"-" sep:"none" help:"What a column or JSON key means, such as file=name, or its key for --meta. TITLE= ignores the column, and TITLE#6 means only the sixth column. Repeat the flag for each column." placeholder:"TITLE=MEANING"`
+	Strict     bool     `env:"-" help:"Refuse each row of a table that has more or fewer cells than the header. By default, such a row is imported with a warning, unless it has a value beyond the header."`
+	Folder     string   `env:"-" type:"existingdir" help:"Base folder of the paths in a listing such as md5sum's; by default the RSE's folder, or the current one. Missing sizes are read from the files there." placeholder:"PATH"`
+	JSON       bool     `name:"json" env:"-" help:"Print the summary as JSON."`
+	DryRun     bool     `env:"-" help:"Check the input and show how the first items are parsed, but import nothing. If you are logged in, also compare the input with the catalogue."`
+	Yes        bool     `env:"-" help:"With --meta lifetime, which makes files expire: do not ask on a terminal."`
 	// Checkpoint makes an interrupted import resumable. The file named by Rejects collects the refused items across
 	// all runs of a resumed import.
 	Checkpoint string   `help:"File that records the import's progress. If it exists, the import resumes from it. A complete import removes the file." placeholder:"FILE"`

@@ -17,8 +17,8 @@ import (
 
 // migrateCmd copies a catalogue from a running server.
 type migrateCmd struct {
-	cli.Session `embed:""`
-	Source      migrationSource `embed:""`
+	cli.Caller `embed:""`
+	Source     migrationSource `embed:""`
 
 	Scope           []string `help:"Copy only the DIDs and rules of these scopes." placeholder:"SCOPE"`
 	Rate            *float64 `help:"Maximum number of requests per second to the source; 0 means no limit. The default is 20, or no limit for a database."`

@@ -29,7 +29,7 @@ const filesPerSlot = 8
 
 // moverCmd copies and deletes files for a catalogue.
 type moverCmd struct {
-	Login    workSession   `embed:""`
+	Login    workCaller    `embed:""`
 	RSEs     string        `name:"rses" help:"Write and delete only at the RSEs of this expression; by default at all RSEs." placeholder:"EXPRESSION"`
 	Copy     bool          `default:"true" negatable:"" help:"Make the copies that rules wait for."`
 	Delete   bool          `default:"true" negatable:"" help:"Delete replicas that are no longer needed."`

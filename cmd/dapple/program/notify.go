@@ -20,12 +20,12 @@ import (
 
 // notifyCmd forwards the catalogue's changes to a webhook, a message broker or email.
 type notifyCmd struct {
-	Login      cli.Session `embed:""`
-	StateFile  string      `required:"" help:"File that records the last revision that each target has received." placeholder:"FILE"`
-	Since      *uint64     `env:"-" help:"Start the given targets after this revision, instead of the one in the state file. 0 starts with the oldest retained event." placeholder:"REVISION"`
-	Once       bool        `env:"-" help:"Exit when all existing events are delivered."`
-	Metrics    string      `name:"metrics-addr" help:"Address at which to serve metrics for Prometheus, at /metrics." placeholder:"HOST:PORT"`
-	PlainLogin bool        `name:"login-without-tls" help:"Send passwords and tokens without TLS too, where others can read them."`
+	Login      cli.Caller `embed:""`
+	StateFile  string     `required:"" help:"File that records the last revision that each target has received." placeholder:"FILE"`
+	Since      *uint64    `env:"-" help:"Start the given targets after this revision, instead of the one in the state file. 0 starts with the oldest retained event." placeholder:"REVISION"`
+	Once       bool       `env:"-" help:"Exit when all existing events are delivered."`
+	Metrics    string     `name:"metrics-addr" help:"Address at which to serve metrics for Prometheus, at /metrics." placeholder:"HOST:PORT"`
+	PlainLogin bool       `name:"login-without-tls" help:"Send passwords and tokens without TLS too, where others can read them."`
 
 	Webhook       string       `help:"URL that gets the messages, as JSON." placeholder:"URL"`
 	WebhookAccess targetAccess `embed:"" prefix:"webhook-" set:"secret=the password of --webhook-user or, without that flag, a bearer token for the webhook"`

@@ -8,28 +8,28 @@ import (
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
 )
 
-// workSession holds the login flags (cli.Session) of long-running commands. For compatibility with earlier
+// workCaller holds the login flags (cli.Caller) of long-running commands. For compatibility with earlier
 // releases, it accepts --target, and a login by user name defaults to the account root. An API key has its
 // own account.
-type workSession struct {
-	cli.Session `embed:""`
-	Target      []string `help:"Same as --url." placeholder:"URL" rare:""`
+type workCaller struct {
+	cli.Caller `embed:""`
+	Target     []string `help:"Same as --url." placeholder:"URL" rare:""`
 }
 
-// buildConfig returns the client configuration for the session.
-func (w *workSession) buildConfig(s *cli.Streams) (client.Config, error) {
+// buildConfig returns the client configuration for the caller.
+func (w *workCaller) buildConfig(s *cli.Streams) (client.Config, error) {
 	w.applyOldDefaults(s)
 	return w.ClientConfig(s, w.Account)
 }
 
-// withClient calls work with a client for the session's account. It adds an exit code and a readable message to
+// withClient calls work with a client for the caller's account. It adds an exit code and a readable message to
 // the error that work returns.
-func (w *workSession) withClient(s *cli.Streams, work func(*client.Client) error) error {
+func (w *workCaller) withClient(s *cli.Streams, work func(*client.Client) error) error {
 	w.applyOldDefaults(s)
 	return w.Do(s, work)
 }
 
-func (w *workSession) applyOldDefaults(s *cli.Streams) {
+func (w *workCaller) applyOldDefaults(s *cli.Streams) {
 	if len(w.Target) > 0 {
 		w.URL = w.Target
 	}

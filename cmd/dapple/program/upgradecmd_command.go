@@ -21,9 +21,9 @@ import (
 
 // checkUpgradeCmd is `dapple cluster check-upgrade`.
 type checkUpgradeCmd struct {
-	cli.Session `embed:""`
-	cli.Format  `embed:""`
-	Folder      string `arg:"" optional:"" name:"data-dir" help:"The data folder of a stopped node. Without it, the command asks a node that already runs this version."`
+	cli.Caller `embed:""`
+	cli.Format `embed:""`
+	Folder     string `arg:"" optional:"" name:"data-dir" help:"The data folder of a stopped node. Without it, the command asks a node that already runs this version."`
 }
 
 // Run prints the effects that the upgrade will have on stored data. It changes nothing.

@@ -22,9 +22,9 @@ type Commands struct {
 }
 
 type listCmd struct {
-	cli.Session `embed:""`
-	cli.Format  `embed:""`
-	Selection   selection `embed:""`
+	cli.Caller `embed:""`
+	cli.Format `embed:""`
+	Selection  selection `embed:""`
 }
 
 // Run lists the selected files in the trash.

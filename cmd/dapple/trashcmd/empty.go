@@ -18,11 +18,11 @@ import (
 )
 
 type emptyCmd struct {
-	cli.Session `embed:""`
-	cli.Format  `embed:""`
-	All         bool      `env:"-" help:"Empty the trash of all RSEs."`
-	Yes         bool      `env:"-" help:"Do not ask. Without this flag and without a terminal, the command only lists the files."`
-	Selection   selection `embed:""`
+	cli.Caller `embed:""`
+	cli.Format `embed:""`
+	All        bool      `env:"-" help:"Empty the trash of all RSEs."`
+	Yes        bool      `env:"-" help:"Do not ask. Without this flag and without a terminal, the command only lists the files."`
+	Selection  selection `embed:""`
 }
 
 // AfterApply refuses an empty filter, as from an unset shell variable, which would select more files than intended.

@@ -16,14 +16,14 @@ import (
 )
 
 type restoreCmd struct {
-	cli.Session `embed:""`
-	cli.Format  `embed:""`
-	All         bool               `env:"-" help:"Restore everything that you may see in the trash."`
-	Replace     bool               `env:"-" help:"If another file has the name, move its copies and originals to the trash, and restore into its datasets and folders. This undoes dapple add --accept, and includes --wait."`
-	Storage     storageflags.Flags `embed:"" prefix:"storage-"`
-	Wait        bool               `env:"-" help:"Wait until the files are back. The command itself restores the files in your local folders."`
-	Folder      []string           `env:"-" sep:"none" help:"Local folder to allow for --wait, besides those that you named with dapple add or rse add." placeholder:"PATH"`
-	Selection   selection          `embed:""`
+	cli.Caller `embed:""`
+	cli.Format `embed:""`
+	All        bool               `env:"-" help:"Restore everything that you may see in the trash."`
+	Replace    bool               `env:"-" help:"If another file has the name, move its copies and originals to the trash, and restore into its datasets and folders. This undoes dapple add --accept, and includes --wait."`
+	Storage    storageflags.Flags `embed:"" prefix:"storage-"`
+	Wait       bool               `env:"-" help:"Wait until the files are back. The command itself restores the files in your local folders."`
+	Folder     []string           `env:"-" sep:"none" help:"Local folder to allow for --wait, besides those that you named with dapple add or rse add." placeholder:"PATH"`
+	Selection  selection          `embed:""`
 }
 
 // Validate returns an error if the flags do not go together. The parser calls it.

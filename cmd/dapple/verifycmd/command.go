@@ -21,15 +21,15 @@ import (
 
 // Command is `dapple verify`.
 type Command struct {
-	cli.Session `embed:""`
-	RSEs        string             `name:"rses" env:"-" help:"Only the copies at the RSEs of this expression." placeholder:"EXPRESSION" predictor:"rse"`
-	Folder      []string           `env:"-" sep:"none" help:"Also record the results for copies in this local folder, besides those that you named with dapple add or rse add." placeholder:"PATH"`
-	Parallel    int                `env:"-" default:"8" help:"Number of copies that are read at a time."`
-	Stall       time.Duration      `env:"-" default:"2m" help:"Count a copy as unreadable if its storage sends no data for this long."`
-	IgnoreLost  bool               `env:"-" help:"Do not fail if lost files have left the dataset, or if files were deleted from a closed dataset."`
-	Storage     storageflags.Flags `embed:"" prefix:"storage-"`
-	JSON        bool               `name:"json" help:"Print the result as JSON."`
-	DID         string             `arg:"" name:"scope:name" help:"The file, dataset or container."`
+	cli.Caller `embed:""`
+	RSEs       string             `name:"rses" env:"-" help:"Only the copies at the RSEs of this expression." placeholder:"EXPRESSION" predictor:"rse"`
+	Folder     []string           `env:"-" sep:"none" help:"Also record the results for copies in this local folder, besides those that you named with dapple add or rse add." placeholder:"PATH"`
+	Parallel   int                `env:"-" default:"8" help:"Number of copies that are read at a time."`
+	Stall      time.Duration      `env:"-" default:"2m" help:"Count a copy as unreadable if its storage sends no data for this long."`
+	IgnoreLost bool               `env:"-" help:"Do not fail if lost files have left the dataset, or if files were deleted from a closed dataset."`
+	Storage    storageflags.Flags `embed:"" prefix:"storage-"`
+	JSON       bool               `name:"json" help:"Print the result as JSON."`
+	DID        string             `arg:"" name:"scope:name" help:"The file, dataset or container."`
 }
 
 // maxParallel is the maximum of --parallel. It keeps the number of open files below the usual

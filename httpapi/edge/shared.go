@@ -19,9 +19,9 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/slots"
 )
 
-// Node holds the state that all requests share: the local copy of the catalogue, the proposer of
+// Shared holds the state that all requests share: the local copy of the catalogue, the proposer of
 // commands, and the limits. It is safe for concurrent use.
-type Node struct {
+type Shared struct {
 	// Authenticator identifies the caller of a request. Set it before the first request.
 	Authenticator Authenticator
 	// ClientAuthorities returns the authorities that may sign client certificates, or nil if there
@@ -83,14 +83,14 @@ type Node struct {
 	audit      slog.Handler // nil if there is no audit log
 }
 
-// NewNode returns a Node for cfg. It fails if a required field is missing, or if the registry already
+// NewShared returns the shared state for cfg. It fails if a required field is missing, or if the registry already
 // has the metrics of a node.
-func NewNode(cfg Config) (*Node, error) {
+func NewShared(cfg Config) (*Shared, error) {
 	if cfg.Node == "" || cfg.ClusterID == nil || cfg.Proposer == nil || cfg.Reader == nil || cfg.Freshness == nil {
 		return nil, errors.New("incomplete configuration")
 	}
 	cfg.setDefaults()
-	n := &Node{
+	n := &Shared{
 		ClientAuthorities: func() *x509.CertPool { return nil },
 
 		clusterID: cfg.ClusterID, proposer: cfg.Proposer, reader: cfg.Reader, freshness: cfg.Freshness, limits: cfg.Limits,
@@ -128,42 +128,42 @@ func NewNode(cfg Config) (*Node, error) {
 }
 
 // Reader returns the reader of this node's copy of the catalogue.
-func (n *Node) Reader() state.Reader { return n.reader }
+func (s *Shared) Reader() state.Reader { return s.reader }
 
 // Freshness returns the interface that reports how far this node's copy may lag behind the cluster.
-func (n *Node) Freshness() state.Freshness { return n.freshness }
+func (s *Shared) Freshness() state.Freshness { return s.freshness }
 
 // Limits returns the configured limits with their defaults. They must not be modified.
-func (n *Node) Limits() *Limits { return &n.limits }
+func (s *Shared) Limits() *Limits { return &s.limits }
 
 // ClusterID returns the id of the cluster, and false until the node belongs to one.
-func (n *Node) ClusterID() ([16]byte, bool) { return n.clusterID() }
+func (s *Shared) ClusterID() ([16]byte, bool) { return s.clusterID() }
 
 // Logger returns the logger that writes the node's server log.
-func (n *Node) Logger() *slog.Logger { return n.log }
+func (s *Shared) Logger() *slog.Logger { return s.log }
 
 // Registry returns the registry of the server's own metrics.
-func (n *Node) Registry() *prometheus.Registry { return n.registry }
+func (s *Shared) Registry() *prometheus.Registry { return s.registry }
 
 // CatalogueRegistry returns the registry of the metrics that are read from the catalogue.
-func (n *Node) CatalogueRegistry() *prometheus.Registry { return n.catalogue }
+func (s *Shared) CatalogueRegistry() *prometheus.Registry { return s.catalogue }
 
 // Leave makes the node report that it is not ready, so that load balancers stop sending it requests.
 // The node continues to serve requests.
-func (n *Node) Leave() { n.leaving.Store(true) }
+func (s *Shared) Leave() { s.leaving.Store(true) }
 
 // Leaving reports whether the node has begun to tell load balancers that it is not ready, after a call of Leave.
-func (n *Node) Leaving() bool { return n.leaving.Load() }
+func (s *Shared) Leaving() bool { return s.leaving.Load() }
 
 // Refused records in the metrics that a request was refused because it exceeded the given limit. Call it for
 // refusals that are not sent as a LimitError, which is counted automatically.
-func (n *Node) Refused(by Limit) { n.Metrics.countRefusal(by) }
+func (s *Shared) Refused(by Limit) { s.Metrics.countRefusal(by) }
 
 // RequireCluster returns CodeNotReady until this node knows its cluster. A restarted member does not
 // know it until it has applied its log. Until then it knows no accounts, and must not report a token as
 // invalid.
-func (n *Node) RequireCluster() error {
-	if _, formed := n.clusterID(); !formed {
+func (s *Shared) RequireCluster() error {
+	if _, formed := s.clusterID(); !formed {
 		return command.Errorf(command.CodeNotReady,
 			"this node is still starting, or not a member of a cluster yet; try again, or ask another node")
 	}
@@ -171,17 +171,17 @@ func (n *Node) RequireCluster() error {
 }
 
 // CatchUp waits until this node has applied everything that was committed when it was called.
-func (n *Node) CatchUp(ctx context.Context) error {
-	index, err := n.freshness.ReadIndex(ctx)
+func (s *Shared) CatchUp(ctx context.Context) error {
+	index, err := s.freshness.ReadIndex(ctx)
 	if err != nil {
 		return err
 	}
-	return n.waitUntil(ctx, index)
+	return s.waitUntil(ctx, index)
 }
 
 // waitUntil waits until this node has applied index.
-func (n *Node) waitUntil(ctx context.Context, index uint64) error {
-	if err := n.reader.WaitApplied(ctx, index); err != nil {
+func (s *Shared) waitUntil(ctx context.Context, index uint64) error {
+	if err := s.reader.WaitApplied(ctx, index); err != nil {
 		return command.Errorf(command.CodeNotReady, "this node has not caught up with index %d in time", index)
 	}
 	return nil

@@ -19,34 +19,34 @@ type Missing struct {
 
 // Ready returns nil if the cluster accepts writes, this node has applied everything that was committed
 // when it was called, and its clock is not wrong. Otherwise it returns a *command.Error with the reason.
-func (n *Node) Ready(ctx context.Context) error {
-	_, err := n.ReadyWithout(ctx)
+func (m *Member) Ready(ctx context.Context) error {
+	_, err := m.ReadyWithout(ctx)
 	return err
 }
 
 // ReadyWithout checks the node's readiness as Ready does, and also returns the members that the leader cannot reach.
-func (n *Node) ReadyWithout(ctx context.Context) ([]Missing, error) {
-	if err := n.core.Gone(); err != nil {
+func (m *Member) ReadyWithout(ctx context.Context) ([]Missing, error) {
+	if err := m.core.Gone(); err != nil {
 		return nil, err
 	}
-	if phase := n.core.Phase(); phase != "" {
+	if phase := m.core.Phase(); phase != "" {
 		return nil, command.Errorf(command.CodeNotReady, "%s", phase)
 	}
-	if err := n.CheckStall(); err != nil {
+	if err := m.CheckStall(); err != nil {
 		return nil, err
 	}
-	v := n.core.Leadership.Get()
+	v := m.core.Leadership.Get()
 	var c commitMessage
 	switch {
 	case v.Leading:
-		c = n.commitStatus()
-		c.NotReady = cmp.Or(n.watch.Blocked(), c.NotReady) // the followers stay ready, because they still serve reads
-	case v.LeaderAddr == "" || n.watch.NoQuorum() != nil:
-		return nil, n.watch.NoLeader()
+		c = m.commitStatus()
+		c.NotReady = cmp.Or(m.watch.Blocked(), c.NotReady) // the followers stay ready, because they still serve reads
+	case v.LeaderAddr == "" || m.watch.NoQuorum() != nil:
+		return nil, m.watch.NoLeader()
 	default:
-		code, err := n.core.AskMember(ctx, v.LeaderID, core.MethodCommit, nil, &c)
+		code, err := m.core.AskMember(ctx, v.LeaderID, core.MethodCommit, nil, &c)
 		if err != nil {
-			n.watch.Suspect(v)
+			m.watch.Suspect(v)
 			return nil, &command.Error{Code: command.CodeNotReady, Message: "the leader cannot be reached", Err: err}
 		}
 		if code != command.CodeOK {
@@ -56,10 +56,10 @@ func (n *Node) ReadyWithout(ctx context.Context) ([]Missing, error) {
 	if c.NotReady != "" {
 		return nil, command.Errorf(command.CodeNotReady, "%s", c.NotReady)
 	}
-	if err := n.AwaitUnlessStalled(ctx, c.Commit); err != nil {
+	if err := m.AwaitUnlessStalled(ctx, c.Commit); err != nil {
 		return nil, &command.Error{Code: command.CodeNotReady, Err: err, Message: "this node has not caught up with the leader"}
 	}
-	if err := n.time.checkClock(ctx); err != nil {
+	if err := m.time.checkClock(ctx); err != nil {
 		return nil, err
 	}
 	return c.Missing, nil
@@ -67,17 +67,17 @@ func (n *Node) ReadyWithout(ctx context.Context) ([]Missing, error) {
 
 // TimeForLeader returns the timeout of a call to the leader. It extends onLAN, the timeout that suits a local
 // network, to allow for the heartbeat timeout and the round-trip time to the leader.
-func (n *Node) TimeForLeader(onLAN time.Duration) time.Duration {
-	if v := n.core.Leadership.Get(); v.LeaderID != "" && !v.Leading {
-		return n.core.TimeFor(v.LeaderID, onLAN)
+func (m *Member) TimeForLeader(onLAN time.Duration) time.Duration {
+	if v := m.core.Leadership.Get(); v.LeaderID != "" && !v.Leading {
+		return m.core.TimeFor(v.LeaderID, onLAN)
 	}
 	return onLAN
 }
 
 // missingMembers returns the members that this leader cannot reach.
-func (n *Node) missingMembers() (all []Missing) {
-	for _, s := range n.core.Others() {
-		if p := n.watch.Peer(string(s.ID)); !p.Failing.IsZero() {
+func (m *Member) missingMembers() (all []Missing) {
+	for _, s := range m.core.Others() {
+		if p := m.watch.Peer(string(s.ID)); !p.Failing.IsZero() {
 			all = append(all, Missing{Name: core.NameOf(string(s.ID)), Since: p.Failing})
 		}
 	}
@@ -86,9 +86,9 @@ func (n *Node) missingMembers() (all []Missing) {
 
 // commitStatus returns the leader's response to a node that asks for the commit index (MethodCommit): that index,
 // or the reason why the cluster does not accept writes yet.
-func (n *Node) commitStatus() commitMessage {
-	v := n.core.Leadership.Get()
-	c, now := n.core.Raft(), n.time.Read()
+func (m *Member) commitStatus() commitMessage {
+	v := m.core.Leadership.Get()
+	c, now := m.core.Raft(), m.time.Read()
 	switch {
 	case c == nil || !v.Leading:
 		return commitMessage{NotReady: "the leader has just changed"}
@@ -96,19 +96,19 @@ func (n *Node) commitStatus() commitMessage {
 		// The voters have not confirmed the cluster's time, so the leader cannot timestamp writes and reports that it
 		// is not ready. The exception is a one-voter cluster after a clock jump: it stays ready, so that the operator
 		// can reach it and confirm the time.
-		return commitMessage{NotReady: n.time.checkReading(now).Message}
+		return commitMessage{NotReady: m.time.checkReading(now).Message}
 	case !v.Ready:
 		return commitMessage{NotReady: "the new leader has not caught up"}
 	case !v.Open:
-		return commitMessage{NotReady: n.core.FormingMessage()}
+		return commitMessage{NotReady: m.core.FormingMessage()}
 	case !now.Known:
 		return commitMessage{NotReady: "the leader has not compared its clock with the voters yet"}
 	}
-	return commitMessage{Commit: c.CommitIndex(), Missing: n.missingMembers()}
+	return commitMessage{Commit: c.CommitIndex(), Missing: m.missingMembers()}
 }
 
-func (n *Node) handleCommit(context.Context, []byte) (command.Code, []byte) {
-	return core.Answer(n.commitStatus())
+func (m *Member) handleCommit(context.Context, []byte) (command.Code, []byte) {
+	return core.Answer(m.commitStatus())
 }
 
 type commitMessage struct {
@@ -125,20 +125,20 @@ const awaitPause = 2 * time.Millisecond
 
 // AwaitMembers waits until the other members have applied the log up to index, or until ctx ends. It skips
 // members that do not respond, or that were lagging at the last poll.
-func (n *Node) AwaitMembers(ctx context.Context, index uint64) {
+func (m *Member) AwaitMembers(ctx context.Context, index uint64) {
 	var waiting sync.WaitGroup
-	for _, s := range n.core.Others() {
-		if p := n.watch.Polls.Get(string(s.ID)); !p.OK || !p.State.CaughtUp {
+	for _, s := range m.core.Others() {
+		if p := m.watch.Polls.Get(string(s.ID)); !p.OK || !p.State.CaughtUp {
 			continue
 		}
 		waiting.Go(func() {
 			for {
 				var a watch.PollMessage
-				code, err := n.core.AskMemberLong(ctx, string(s.ID), core.MethodPoll, nil, &a)
+				code, err := m.core.AskMemberLong(ctx, string(s.ID), core.MethodPoll, nil, &a)
 				if err != nil || code != command.CodeOK || a.Applied >= index {
 					return
 				}
-				n.core.Sleep(awaitPause, ctx.Done())
+				m.core.Sleep(awaitPause, ctx.Done())
 			}
 		})
 	}

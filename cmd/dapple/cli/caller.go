@@ -31,23 +31,23 @@ type Connection struct {
 	Password `embed:"" group:"login"`
 }
 
-// Session holds the command-line flags that select the nodes and the login, and the account that a command acts
+// Caller holds the command-line flags that select the nodes and the login, and the account that a command acts
 // for.
-type Session struct {
+type Caller struct {
 	Connection `embed:""`
 	Account    string `group:"login" help:"Account to act for. The default is the account of the saved login, or else the user's default or only account."`
 }
 
-// Do calls work with a client for the session's account. It adds an exit code and a readable message to
+// Do calls work with a client for the caller's account. It adds an exit code and a readable message to
 // the error that work returns.
-func (s *Session) Do(to *Streams, work func(*client.Client) error) error {
-	return s.DoAs(to, s.Account, work)
+func (c *Caller) Do(to *Streams, work func(*client.Client) error) error {
+	return c.DoAs(to, c.Account, work)
 }
 
 // DoFresh is like Do, but every read sees all acknowledged writes, or fails. Use it for a command that deletes or
 // replaces something because of what it reads, or that gives an all-clear.
-func (s *Session) DoFresh(to *Streams, work func(*client.Client) error) error {
-	return s.Do(to, func(api *client.Client) error { return work(Fresh(api)) })
+func (c *Caller) DoFresh(to *Streams, work func(*client.Client) error) error {
+	return c.Do(to, func(api *client.Client) error { return work(Fresh(api)) })
 }
 
 // Fresh returns a client like api whose reads never fall back.
@@ -65,7 +65,7 @@ func warnOfFallback(s *Streams) func(context.Context, string) {
 	}
 }
 
-// DoAs is like Session.Do for the given account. "" selects the account of the login.
+// DoAs is like Caller.Do for the given account. "" selects the account of the login.
 func (c *Connection) DoAs(s *Streams, account string, work func(*client.Client) error) error {
 	cfg, err := c.ClientConfig(s, account)
 	if err != nil {

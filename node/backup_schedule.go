@@ -114,11 +114,12 @@ func (n *Node) startBackups(ctx context.Context, s *scheduledBackups) {
 	}
 }
 
-// backUp makes the scheduled backups while this node is the leader. It returns when ctx ends.
+// backUp makes the scheduled backups while this node is the leader. Below kv.PreviousFeatureLevel it makes none, and so
+// deletes none from before the upgrade. It returns when ctx ends.
 func (n *Node) backUp(ctx context.Context, s *scheduledBackups) {
 	led := false
 	check := func() {
-		if !n.cluster.IsLeader() {
+		if !n.cluster.IsLeader() || !n.hasServedLevel() {
 			led = false
 			s.alarm("") // clear the alarm: only the leader reports failed backups
 			return

@@ -68,7 +68,7 @@ func TestLifetimesOfAnEarlierProgram(t *testing.T) {
 	testrun.Slow(t)
 	t.Parallel()
 	cluster := testcluster.Start(t, 1, func(cfg *node.Config) {
-		cfg.FeatureLevel, cfg.ExpiryInterval = new(uint64), 20*time.Millisecond
+		cfg.FeatureLevel, cfg.ServeOldLevels, cfg.ExpiryInterval = new(uint64), true, 20*time.Millisecond
 	})
 	c := &client{t: t, base: cluster.URLs()[0]}
 	c.login()
@@ -76,7 +76,7 @@ func TestLifetimesOfAnEarlierProgram(t *testing.T) {
 	c.must(http.MethodPost, "/dids/s/ds", map[string]any{"type": "DATASET", "lifetime": -1})
 	require.Equal(t, http.StatusOK, c.status(http.MethodGet, "/dids/s/ds", nil))
 	cluster.StopNode(0)
-	cluster.Configure(0, func(cfg *node.Config) { cfg.FeatureLevel = nil })
+	cluster.Configure(0, func(cfg *node.Config) { cfg.FeatureLevel, cfg.ServeOldLevels = nil, false })
 	cluster.StartNode(0)
 	cluster.WaitReady()
 	require.Eventually(t, func() bool { return c.status(http.MethodGet, "/dids/s/ds", nil) == http.StatusNotFound }, 30*time.Second, 50*time.Millisecond)

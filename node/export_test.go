@@ -8,7 +8,7 @@ import (
 
 // RaiseFeaturesNow raises the feature level if the node leads and may raise it. It returns the level of the node's state.
 func (n *Node) RaiseFeaturesNow(ctx context.Context) uint64 {
-	n.ifLeading(ctx, "the feature level could not be raised", n.raiseFeatures)
+	n.raiseIfLeading(ctx)
 	level, _ := readState(n, kv.FeatureLevel) // 0 fails the test
 	return level
 }

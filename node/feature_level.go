@@ -3,7 +3,6 @@ package node
 import (
 	"context"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -16,6 +15,11 @@ import (
 // featureInterval is the interval at which the leader compares the feature level of the cluster with
 // the levels that its members support.
 const featureInterval = 5 * time.Second
+
+// raiseIfLeading is the only periodic task that the leader runs at any feature level.
+func (n *Node) raiseIfLeading(ctx context.Context) {
+	n.ifLeading(ctx, "the feature level could not be raised", n.raiseFeatures)
+}
 
 // raiseFeatures raises the cluster's feature level to the highest one that every member supports. That
 // happens at the end of a rolling upgrade.
@@ -63,19 +67,6 @@ func newHoldGauge(holds bool) prometheus.Gauge {
 	return gauge
 }
 
-// hasLevel10 returns a function that reports whether the cluster has reached feature level 10. Until then, the
-// Raft log must not use its journal file, so that a node can be downgraded even after a crash.
-func (n *Node) hasLevel10() func() bool {
-	var reached atomic.Bool
-	return func() bool {
-		if !reached.Load() {
-			is, err := readState(n, func(v kv.View) (bool, error) { return kv.Reached(v, kv.Level10) })
-			reached.Store(err == nil && is)
-		}
-		return reached.Load()
-	}
-}
-
 // announcementAge is the maximum age of the log message that lists the settings that a new feature level will
 // activate. If the message is older, the leader repeats it before it raises the level.
 const announcementAge = time.Minute
@@ -92,7 +83,7 @@ type announcement struct {
 // node has caught up with the cluster. In a rolling upgrade, that is long before the cluster reaches that level.
 func (n *Node) announceWhenReady(ctx context.Context) {
 	reached, err := readState(n, func(v kv.View) (bool, error) { return kv.Reached(v, n.newest) })
-	if err != nil || reached || !n.awaitReady(ctx) {
+	if err != nil || reached || !n.awaitCatchUp(ctx) {
 		return
 	}
 	if err := n.announceUpgrade(n.newest); err != nil && ctx.Err() == nil {

@@ -20,7 +20,7 @@ import (
 func TestFeatureLevelRises(t *testing.T) {
 	testrun.Slow(t)
 	t.Parallel()
-	cluster := testcluster.Start(t, 3, func(cfg *node.Config) { cfg.FeatureLevel = new(uint64) })
+	cluster := testcluster.Start(t, 3, func(cfg *node.Config) { cfg.FeatureLevel, cfg.ServeOldLevels = new(uint64), true })
 	c := &client{t: t, base: cluster.URLs()[0]}
 	c.login()
 	set := func(url string) int {
@@ -46,7 +46,7 @@ func TestHeldFeatureLevel(t *testing.T) {
 	for _, size := range []int{1, 3} {
 		t.Run(strconv.Itoa(size), func(t *testing.T) {
 			t.Parallel()
-			cluster := testcluster.Start(t, size, func(cfg *node.Config) { cfg.FeatureLevel = new(uint64(kv.Level10)) })
+			cluster := testcluster.Start(t, size, func(cfg *node.Config) { cfg.FeatureLevel, cfg.ServeOldLevels = new(uint64(kv.Level10)), true })
 			restart := func(i int, hold bool) {
 				cluster.StopNode(i)
 				cluster.Configure(i, func(cfg *node.Config) { cfg.FeatureLevel, cfg.HoldFeatureLevel = nil, hold })

@@ -14,10 +14,9 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/password"
 )
 
-// firstSettings returns the settings of a new cluster. It returns none at feature level 0, because programs
-// of that level do not support settings.
+// firstSettings returns the settings of a new cluster.
 func firstSettings(cfg Config) []*command.Setting {
-	if cfg.NameSchema == "" || *cfg.FeatureLevel == 0 {
+	if cfg.NameSchema == "" {
 		return nil
 	}
 	return []*command.Setting{{Name: names.SettingSchema, Value: cfg.NameSchema}}

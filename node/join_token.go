@@ -6,8 +6,6 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
-	"github.com/dapple-catalogue/dapple/catalogue/kv"
-	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/textfile"
 )
 
@@ -30,12 +28,6 @@ func (n *Node) checkJoinToken(digest [32]byte, serverID string) error {
 	if err != nil {
 		return err
 	}
-	level, err := kv.FeatureLevel(v)
-	if needs := command.TypeUseJoinToken.Features(); err == nil && level < needs {
-		err = fmt.Errorf("the cluster is being upgraded: join tokens need feature level %d, and it has %d", needs, level)
-	}
-	if err == nil {
-		err = account.CheckJoinToken(v, digest[:], serverID, n.cluster.Now().UnixMicro())
-	}
+	err = account.CheckJoinToken(v, digest[:], serverID, n.cluster.Now().UnixMicro())
 	return errors.Join(err, v.Close())
 }

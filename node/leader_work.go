@@ -24,8 +24,8 @@ type chore struct {
 	work      func(context.Context) error
 }
 
-// periodicTasks lists the tasks that the leader runs at fixed intervals. Processing replication rules, and
-// promoting or removing members, are not among them: they run in separate loops.
+// periodicTasks lists the tasks that the leader runs at fixed intervals. Processing replication rules, raising
+// the feature level, and promoting or removing members, are not among them: they run in separate loops.
 func (n *Node) periodicTasks(cfg *Config) []chore {
 	keys := keyRotation{cfg.SigningKeyAge, cfg.Auth.LongestLogin(cfg.Logins.TokenLifetime)}
 	return []chore{
@@ -37,7 +37,13 @@ func (n *Node) periodicTasks(cfg *Config) []chore {
 		{cfg.ExpiryInterval, "signing keys could not be rotated", func(ctx context.Context) error { return n.rotateKeys(ctx, keys) }},
 		{cfg.ChangesTrimInterval, "old changes could not be dropped", func(ctx context.Context) error { return n.trimChanges(ctx, &cfg.LeaderWork) }},
 		{cfg.DigestInterval, "the states could not be compared", n.digestStates},
-		{featureInterval, "the feature level could not be raised", n.raiseFeatures},
+	}
+}
+
+// ifServingLeader is ifLeading for work that needs kv.PreviousFeatureLevel.
+func (n *Node) ifServingLeader(ctx context.Context, complaint string, work func(context.Context) error) {
+	if n.hasServedLevel() {
+		n.ifLeading(ctx, complaint, work)
 	}
 }
 

@@ -111,10 +111,11 @@ func (a *logArchive) collectors() []prometheus.Collector {
 // archiveLog archives the log while this node is the leader. It returns when ctx ends.
 func (n *Node) archiveLog(ctx context.Context, a *logArchive) {
 	check := func() {
-		if n.cluster.IsLeader() {
-			a.archiveAsLeader(ctx, time.Now())
-		} else {
+		switch {
+		case !n.cluster.IsLeader():
 			a.follow(ctx, time.Now())
+		case n.hasServedLevel(): // until then, the archive's hold keeps the entries
+			a.archiveAsLeader(ctx, time.Now())
 		}
 	}
 	check()

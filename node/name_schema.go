@@ -10,7 +10,7 @@ import (
 // compareNameSchema waits until the node has caught up, and then logs a warning if the cluster's name schema (its
 // rules for valid names) differs from want, the value of --name-schema.
 func (n *Node) compareNameSchema(ctx context.Context, want string) {
-	if want == "" || !n.awaitReady(ctx) {
+	if want == "" || !n.awaitCatchUp(ctx) {
 		return
 	}
 	have, err := readState(n, nameSchema)

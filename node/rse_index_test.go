@@ -18,7 +18,7 @@ import (
 func TestLeaderBuildsTheIndexesOfAnUpgrade(t *testing.T) {
 	testrun.Slow(t)
 	t.Parallel()
-	cluster := testcluster.Start(t, 1, func(cfg *node.Config) { cfg.FeatureLevel = new(uint64(kv.Level10)) })
+	cluster := testcluster.Start(t, 1, func(cfg *node.Config) { cfg.FeatureLevel, cfg.ServeOldLevels = new(uint64(kv.Level10)), true })
 	c := &client{t: t, base: cluster.URLs()[0]}
 	c.login()
 	c.must(http.MethodPost, "/accounts/root/scopes/s", nil)
@@ -28,7 +28,7 @@ func TestLeaderBuildsTheIndexesOfAnUpgrade(t *testing.T) {
 	require.Contains(t, dump, "ONE\ts\tf\t")
 	for _, interval := range []time.Duration{time.Hour, 20 * time.Millisecond} {
 		cluster.StopNode(0)
-		cluster.Configure(0, func(cfg *node.Config) { cfg.FeatureLevel, cfg.ExpiryInterval = nil, interval })
+		cluster.Configure(0, func(cfg *node.Config) { cfg.FeatureLevel, cfg.ServeOldLevels, cfg.ExpiryInterval = nil, false, interval })
 		cluster.StartNode(0)
 		cluster.WaitReady()
 		c.base = cluster.URLs()[0]

@@ -20,17 +20,9 @@ func rulesDue(v kv.View, now int64, size *stepSize) (due, error) {
 	if err != nil || !waiting {
 		return due{}, err
 	}
-	level, err := kv.FeatureLevel(v)
-	if err != nil {
-		return due{}, err
-	}
-	c := &command.CarryOutRules{Limit: size.nextLimit(filesPerStep)}
 	// The pending work of rules is split into pieces, and a command is refused if its piece costs too much. Pass
-	// the number of refusals in the field Turn, so that the next command tries a different piece. Members below
-	// feature level 9 do not know this field.
-	if level >= kv.Level9 {
-		c.Turn = uint32(size.refusals)
-	}
+	// the number of refusals in the field Turn, so that the next command tries a different piece.
+	c := &command.CarryOutRules{Limit: size.nextLimit(filesPerStep), Turn: uint32(size.refusals)}
 	return due{number: command.TypeCarryOutRules, message: c}, nil
 }
 
@@ -44,7 +36,7 @@ func (n *Node) carryOutRules(ctx context.Context, interval time.Duration) {
 	work := n.inSteps(rulesDue)
 	for ctx.Err() == nil {
 		seen := n.machine.AppliedIndex()
-		n.ifLeading(ctx, "rules could not be carried out", work)
+		n.ifServingLeader(ctx, "rules could not be carried out", work)
 		quiet, cancel := context.WithTimeout(ctx, idleRuleCheck)
 		_ = n.machine.WaitApplied(quiet, seen+1) // check for work again after a new entry or after the timeout
 		cancel()

@@ -9,7 +9,6 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
-	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
@@ -50,10 +49,6 @@ func (n *Node) rotateKeys(ctx context.Context, rotation keyRotation) error {
 	if err != nil {
 		return err
 	}
-	level, err := readState(n, kv.FeatureLevel)
-	if err != nil {
-		return err
-	}
 	add, remove := rotation.planChanges(keys, n.cluster.Now())
 	if add {
 		id, seed := uuid.NewString(), make([]byte, 32)
@@ -64,9 +59,6 @@ func (n *Node) rotateKeys(ctx context.Context, rotation keyRotation) error {
 			return err
 		}
 		n.logger.Info("a new key signs tokens", "key", id)
-	}
-	if level < command.TypeDeleteSigningKey.Features() {
-		return nil
 	}
 	for _, id := range remove {
 		if _, err := n.proposeAs(ctx, account.Root, command.TypeDeleteSigningKey, &command.DeleteSigningKey{Id: id}); err != nil {

@@ -31,6 +31,8 @@ type Shared struct {
 	// them, because its messages are replicated state and must not change between releases. ExplainQuota may be nil. Set
 	// it before the first request.
 	ExplainQuota func(v state.View, issuer string, refused proto.Message, code command.Code) (string, error)
+	// CheckLevel is Config.CheckLevel, but never nil.
+	CheckLevel func() error
 	// Metrics counts all requests.
 	Metrics *Metrics
 	// KeepingUp says whether the node can catch up with the cluster.
@@ -92,6 +94,7 @@ func NewShared(cfg Config) (*Shared, error) {
 	cfg.setDefaults()
 	n := &Shared{
 		ClientAuthorities: func() *x509.CertPool { return nil },
+		CheckLevel:        cfg.CheckLevel,
 
 		clusterID: cfg.ClusterID, proposer: cfg.Proposer, reader: cfg.Reader, freshness: cfg.Freshness, limits: cfg.Limits,
 		log: cfg.Logger, registry: cfg.Registry, catalogue: cfg.CatalogueRegistry, trustedProxies: cfg.TrustedProxies, certificateProxies: cfg.CertificateProxies,

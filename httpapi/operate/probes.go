@@ -61,6 +61,9 @@ func (o *Operator) probeReadiness(req *edge.Request) {
 	ctx, cancel := context.WithTimeout(req.Context(), o.probeTimeout())
 	defer cancel()
 	missing, err := o.Cluster.ReadyWithout(ctx)
+	if err == nil {
+		err = req.Shared.CheckLevel()
+	}
 	if err != nil {
 		req.Fail(command.Errorf(command.CodeNotReady, "not ready: %s", edge.WithoutAddresses(err.Error())))
 		return

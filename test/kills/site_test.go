@@ -92,7 +92,7 @@ func (s *site) configure(cfg *node.Config) {
 	cfg.Console = false
 	cfg.RuleInterval = 10 * time.Millisecond
 	if level := cmp.Or(s.level, *levelFlag); level != 0 {
-		cfg.FeatureLevel = &level
+		cfg.FeatureLevel, cfg.ServeOldLevels = &level, true
 	}
 }
 

@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/dapple-catalogue/dapple/node"
 	"github.com/dapple-catalogue/dapple/test/kit/testcluster"
 	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
@@ -21,9 +20,6 @@ $ accept='add data lab:all --accept --yes'
 $ mkdir -p data/sub; echo A > data/a; echo B > data/b; echo C > data/sub/c; touch -d 2019-03-01 data/a data/b data/sub/c; chmod 600 data/b
 $ { dapple add data lab:all && dapple rse add DISK2 backup && RULE=$(dapple rule add lab:all 1 DISK2 --wait); } > said 2>&1 || cat said
 `
-
-// duringUpgrade names the session whose cluster has feature level 10.
-const duringUpgrade = "an unfinished upgrade changes nothing"
 
 // promises are sessions for what the guide "When files change" says without showing it.
 var promises = map[string]string{
@@ -146,18 +142,6 @@ forget a at DATA: it stays at DISK2
 exit 0
 a:A b:B sub/c:C`,
 
-	duringUpgrade: `
-$ edit data/a A2; try nothing $accept; try nothing did delete lab:b; rm data/sub/c; try nothing $accept sub/c
-dapple: nothing was changed, because this needs feature level 11, and the cluster has 10: ...
-exit 8
-dapple: nothing was changed, because this needs feature level 11, and the cluster has 10: ...
-exit 8
-dapple: nothing was changed, because this needs feature level 11, and the cluster has 10: ...
-exit 8
-$ disk backup; names lab:all
-a:A b:B sub/c:C
-a b sub/c`,
-
 	"closed datasets and locked rules keep their files": `
 $ dapple did add lab:paper lab:a; dapple did close lab:paper; try nothing did delete lab:b lab:a; dapple did reopen lab:paper
 dapple: nothing was changed, because lab:paper is closed. To open it: dapple did reopen lab:paper
@@ -232,11 +216,7 @@ func TestPromisesOfWhenFilesChange(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			lines := parseSessions("```console\n" + login + prelude + strings.TrimPrefix(session, "\n"))
-			cluster := testcluster.Start(t, 1, func(cfg *node.Config) {
-				if name == duringUpgrade {
-					cfg.FeatureLevel = new(uint64(10))
-				}
-			})
+			cluster := testcluster.Start(t, 1)
 			for i, printed := range play(t, program, cluster.URLs(), lines) {
 				checkPrinted(t, lines[i], printed)
 			}

@@ -24,7 +24,7 @@ func TestCheckUpgrade(t *testing.T) {
 	testrun.Slow(t)
 	var folder string
 	level := uint64(kv.Level8)
-	cluster := testcluster.Start(t, 1, func(cfg *node.Config) { cfg.FeatureLevel, folder = &level, cfg.DataDir })
+	cluster := testcluster.Start(t, 1, func(cfg *node.Config) { cfg.FeatureLevel, cfg.ServeOldLevels, folder = &level, true, cfg.DataDir })
 	u := newUser(t)
 	u.logIn(cluster.URLs(), "")
 	require.Contains(t, u.prints("cluster check-upgrade"), "No stored setting starts to delete or declare anything when the feature level rises from 8 to ")
@@ -56,7 +56,7 @@ func TestCheckUpgrade(t *testing.T) {
 }
 
 func TestCheckUpgradeNamesWhatLosesItsEffect(t *testing.T) {
-	cluster := testcluster.Start(t, 1, func(cfg *node.Config) { cfg.FeatureLevel = new(uint64(kv.Level9)) })
+	cluster := testcluster.Start(t, 1, func(cfg *node.Config) { cfg.FeatureLevel, cfg.ServeOldLevels = new(uint64(kv.Level9)), true })
 	u := newUser(t)
 	u.logIn(cluster.URLs(), "")
 	for _, words := range []string{

@@ -47,20 +47,17 @@ type fileResolver struct {
 
 // Resolve implements kong.Resolver.
 func (r *fileResolver) Resolve(_ *kong.Context, _ *kong.Path, flag *kong.Flag) (any, error) {
-	for _, key := range append([]string{flag.Name}, flag.Aliases...) {
-		value, given := r.values[key]
-		if !given {
-			continue
-		}
-		variable := overridingVariable(flag)
-		if variable == "" {
-			return fromYAML(flag, &value)
-		}
-		if os.Getenv(variable) == "" {
-			r.warnings = append(r.warnings,
-				fmt.Sprintf("the empty environment variable %s cancels %s in %s; unset the variable to use the file's value", variable, key, r.name))
-		}
-		break
+	value, given := r.values[flag.Name]
+	if !given {
+		return nil, nil
+	}
+	variable := overridingVariable(flag)
+	if variable == "" {
+		return fromYAML(flag, &value)
+	}
+	if os.Getenv(variable) == "" {
+		r.warnings = append(r.warnings,
+			fmt.Sprintf("the empty environment variable %s cancels %s in %s; unset the variable to use the file's value", variable, flag.Name, r.name))
 	}
 	return nil, nil
 }
@@ -86,7 +83,7 @@ func overridingVariable(flag *kong.Flag) string {
 // checkKeys returns an error for a key that is not a flag of the command, so that a misspelt
 // setting is not ignored.
 func checkKeys(name string, values map[string]yaml.Node, command *kong.Node) error {
-	var known, all []string
+	var known []string
 	for _, group := range command.AllFlags(false) {
 		for _, flag := range group {
 			if flag.Tag.Get("commandline") == "only" {
@@ -96,11 +93,13 @@ func checkKeys(name string, values map[string]yaml.Node, command *kong.Node) err
 				continue
 			}
 			known = append(known, flag.Name)
-			all = append(append(all, flag.Name), flag.Aliases...)
 		}
 	}
 	for _, key := range slices.Sorted(maps.Keys(values)) {
-		if !slices.Contains(all, key) {
+		if right, isRefused := refusedSpellings[key]; isRefused {
+			return fmt.Errorf("%s: %w", name, spellingError(key, right))
+		}
+		if !slices.Contains(known, key) {
 			return fmt.Errorf("%s: unknown setting %q; did you mean %q?", name, key, nearestSetting(key, known))
 		}
 	}

@@ -51,10 +51,10 @@ func variableWarnings(parser *kong.Kong) []string {
 // accepted, since commands may share an environment. So are the variables that Kubernetes sets for
 // services.
 func unknownVariables(model *kong.Node, environ []string) (lines []string) {
-	known, all := listVariables(model)
+	known := listVariables(model)
 	for _, entry := range slices.Sorted(slices.Values(environ)) {
 		name, _, _ := strings.Cut(entry, "=")
-		if !strings.HasPrefix(name, variablePrefix) || slices.Contains(all, name) ||
+		if !strings.HasPrefix(name, variablePrefix) || slices.Contains(known, name) ||
 			serviceVariable.MatchString(name) || servicePort.MatchString(entry) {
 			continue
 		}
@@ -63,23 +63,20 @@ func unknownVariables(model *kong.Node, environ []string) (lines []string) {
 	return lines
 }
 
-// listVariables returns the environment variables of all flags. known has the documented names, and
-// all also has the names of earlier versions.
-func listVariables(model *kong.Node) (known, all []string) {
-	known, all = []string{rootPasswordVariable, joinTokenVariable}, []string{rootPasswordVariable, joinTokenVariable}
+// listVariables returns the environment variables of all flags.
+func listVariables(model *kong.Node) []string {
+	known := []string{rootPasswordVariable, joinTokenVariable}
 	var visit func(*kong.Node)
 	visit = func(node *kong.Node) {
 		for _, flag := range node.Flags {
-			if len(flag.Tag.Envs) > 0 {
-				known, all = append(known, flag.Tag.Envs[0]), append(all, flag.Tag.Envs...)
-			}
+			known = append(known, flag.Tag.Envs...)
 		}
 		for _, child := range node.Children {
 			visit(child)
 		}
 	}
 	visit(model)
-	return known, all
+	return known
 }
 
 // nearestSetting returns the entry of known that is most similar to a misspelt name. known must not

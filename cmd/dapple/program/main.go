@@ -106,6 +106,10 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) (code int
 	if wrong, ok := errors.AsType[*kong.ParseError](err); ok {
 		report = newMessages(stderr, wrong.Context)
 	}
+	if misspelt := checkSpellings(args); misspelt != nil {
+		report.fail(misspelt.Error())
+		return exitUsage
+	}
 	// An unknown DAPPLE_* environment variable causes only a warning, because other programs also set variables
 	// such as DAPPLE_VERSION. Warn even if parsing failed: a misspelt variable may be why a required flag is
 	// missing.
@@ -225,7 +229,7 @@ func commandOf(err error) string {
 }
 
 // newParser returns the parser of the command line. Each flag has an environment variable and a key in the
-// configuration file. The help shows only a flag's first variable; the others are names from earlier versions.
+// configuration file.
 func newParser(c *commandLine, options ...kong.Option) (*kong.Kong, error) {
 	return kong.New(c, append([]kong.Option{
 		kong.Name("dapple"),
@@ -242,18 +246,6 @@ func newParser(c *commandLine, options ...kong.Option) (*kong.Kong, error) {
 			{Key: loginGroup, Title: "Nodes and login:"},
 		}),
 		kong.ConfigureHelp(kong.HelpOptions{Compact: true, NoExpandSubcommands: true}),
-		kong.ValueFormatter(helpText),
 		kong.Help(helpPrinter(false)),
 	}, options...)...)
-}
-
-// helpText returns the help of a flag, naming only its first environment variable.
-func helpText(value *kong.Value) string {
-	if len(value.Tag.Envs) > 1 {
-		shown, tag := *value, *value.Tag
-		tag.Envs = tag.Envs[:1]
-		shown.Tag = &tag
-		value = &shown
-	}
-	return kong.DefaultHelpValueFormatter(value)
 }

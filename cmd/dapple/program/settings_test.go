@@ -24,10 +24,9 @@ import (
 	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
 
-// foreignFlags stand in the documentation and belong to other programs or to every command, or are
-// spellings of earlier versions.
+// foreignFlags stand in the documentation and belong to other programs or to every command.
 var foreignFlags = []string{
-	"profile", "cacert", "try", "workloads", "latency", "closed", "httptls-cert", "httptls-key", "cluster-tlsca", "rse", "rses", "bytes", "copies", "did", "boost-rule", "now", "help", "run-once", "register-after-upload", "human", "parts", "watch", "tabs", "burst", "binary",
+	"profile", "cacert", "try", "workloads", "latency", "closed", "rse", "rses", "bytes", "copies", "did", "boost-rule", "now", "help", "run-once", "register-after-upload", "human", "parts", "watch", "tabs", "burst", "binary",
 	"memory", "first", "probe", "no-probe", "closed", "connections", "followers", "gzip", "changes", "pace", "tag", "hash", "reads", "no-block", "build", "work", "beside",
 	"steady", "replicas", "trials", "faults", "timeouts", "certificates", "round-trip", "data-urlencode", "from-env-file", "prune", "alone",
 	"each", "disturbances", "cluster", "stalls", "stall-trials",
@@ -97,12 +96,12 @@ func TestDocumentedFlagsExist(t *testing.T) {
 	pages := documentation(t)
 	var all strings.Builder
 	flags := map[string]bool{}
-	_, variableNames := listVariables(model(t))
+	variableNames := listVariables(model(t))
 	for _, node := range model(t).Children {
 		for name, flag := range flagsIn(node) {
 			flags[name] = true
 			if len(flag.Tag.Envs) > 0 { // what one command is about comes only from its flags
-				require.Equal(t, variablePrefix+strings.ToUpper(strings.ReplaceAll(name, "-", "_")), flag.Tag.Envs[0])
+				require.Equal(t, []string{variableOf(name)}, flag.Tag.Envs)
 			}
 		}
 	}
@@ -126,32 +125,38 @@ func TestDocumentedFlagsExist(t *testing.T) {
 	require.Empty(t, missing, "no page has these flags")
 }
 
-// The spellings of earlier versions still work as flag, variable and key of the file; the
-// documented one wins.
-func TestEarlierSpellings(t *testing.T) {
-	base := []string{"--node-id", "a", "--data-dir", "/d"}
-	c, err := parseServe(t, append(base, "--httptls-cert", "c", "--httptls-key", "k", "--cluster-tlsca", "ca")...)
-	require.NoError(t, err)
-	require.Equal(t, []string{"c", "k", "ca"}, []string{c.HTTPTLSCert, c.HTTPTLSKey, c.TLSCA})
-
-	file := writeFile(t, "httptls-cert: fc\nhttptls-key: fk\ncluster-tlsca: fca\n")
-	c, err = parseServe(t, append(base, "--config", file)...)
-	require.NoError(t, err)
-	require.Equal(t, []string{"fc", "fk", "fca"}, []string{c.HTTPTLSCert, c.HTTPTLSKey, c.TLSCA})
-
-	t.Setenv("DAPPLE_HTTPTLS_CERT", "ec")
-	t.Setenv("DAPPLE_HTTPTLS_KEY", "ek")
-	t.Setenv("DAPPLE_CLUSTER_TLSCA", "eca")
-	t.Setenv("DAPPLE_HTTP_TLS_KEY", "new")
-	c, err = parseServe(t, append(base, "--config", file)...)
-	require.NoError(t, err)
-	require.Equal(t, []string{"ec", "new", "eca"}, []string{c.HTTPTLSCert, c.HTTPTLSKey, c.TLSCA})
-
-	var out bytes.Buffer
-	require.Zero(t, run(t.Context(), []string{"serve", "--help"}, &out, &out))
-	require.Contains(t, out.String(), "DAPPLE_HTTP_TLS_CERT")
-	require.NotContains(t, out.String(), "HTTPTLS")
-	require.NotContains(t, out.String(), "tlsca")
+// A server must not start without TLS because a setting of TLS has one of these names.
+func TestRefusedSpellingsStopTheStart(t *testing.T) {
+	// The context has ended, so a server that starts stops at once, with another exit code or message.
+	ended, cancel := context.WithCancel(t.Context())
+	cancel()
+	folder := filepath.Join(t.TempDir(), "data")
+	serve := []string{"serve", "--node-id", "a", "--data-dir", folder, "--http-addr", "127.0.0.1:0", "--cluster-addr", "127.0.0.1:0"}
+	check := append(slices.Clone(serve), "--check")
+	stops := func(t *testing.T, message string, command []string, more ...string) {
+		t.Helper()
+		var out bytes.Buffer
+		require.Equal(t, exitUsage, run(ended, slices.Concat(command, more), &out, &out), out.String())
+		require.Contains(t, out.String(), message)
+		require.NoDirExists(t, folder)
+	}
+	for _, tt := range []struct{ flag, rightFlag, variable, rightVariable string }{
+		{"httptls-cert", "http-tls-cert", "DAPPLE_HTTPTLS_CERT", "DAPPLE_HTTP_TLS_CERT"},
+		{"httptls-key", "http-tls-key", "DAPPLE_HTTPTLS_KEY", "DAPPLE_HTTP_TLS_KEY"},
+		{"cluster-tlsca", "cluster-tls-ca", "DAPPLE_CLUSTER_TLSCA", "DAPPLE_CLUSTER_TLS_CA"},
+	} {
+		t.Run(tt.flag, func(t *testing.T) {
+			for _, command := range [][]string{serve, check} {
+				stops(t, "rename it to --"+tt.rightFlag, command, "--"+tt.flag, "file")
+				stops(t, "rename it to --"+tt.rightFlag, command, "--"+tt.flag+"=file")
+				stops(t, "rename it to "+tt.rightFlag, command, "--config", writeFile(t, tt.flag+": file\n"))
+			}
+			t.Setenv(tt.variable, "file")
+			for _, command := range [][]string{serve, check, {"dev"}, {"shadow"}} {
+				stops(t, "rename it to "+tt.rightVariable, command)
+			}
+		})
+	}
 }
 
 // A variable that no command has is named with the most similar setting, and stops nothing: it may be
@@ -192,7 +197,7 @@ func TestVariablesOfKubernetesAreLetThrough(t *testing.T) {
 		"DAPPLE_SERVICE_HOST=10.0.0.1", "DAPPLE_SERVICE_PORT=8080", "DAPPLE_SERVICE_PORT_HTTP=8080", "DAPPLE_PORT=tcp://10.0.0.1:8080",
 		"DAPPLE_PORT_8080_TCP=tcp://10.0.0.1:8080", "DAPPLE_PORT_8080_TCP_PROTO=tcp", "DAPPLE_PORT_8080_TCP_PORT=8080",
 		"DAPPLE_PORT_8080_TCP_ADDR=10.0.0.1", "DAPPLE_CLUSTER_SERVICE_HOST=10.0.0.1", "DAPPLE_CLUSTER_PORT=tcp://10.0.0.1:7080",
-		"DAPPLE_NODE_ID=a", "DAPPLE_HTTPTLS_CERT=x", "HOME=/", "DAPPLES=1",
+		"DAPPLE_NODE_ID=a", "HOME=/", "DAPPLES=1",
 	} {
 		require.Empty(t, unknownVariables(m, []string{entry}), entry)
 	}

@@ -15,6 +15,7 @@ import (
 // event is a line of go test -json.
 type event struct {
 	Action, Package, Test, Output string
+	Elapsed                       float64 // in seconds
 }
 
 // skip is a test, or a part of one, that did not run.
@@ -29,17 +30,24 @@ var (
 	skippedPart = regexp.MustCompile(`^(?:\s+\w+\.go:\d+: )?(SKIP\b.*)`)
 )
 
+// results is what the summary needs of a run.
+type results struct {
+	skips []skip
+	// packages and tests have the times. A subtest counts only as a part of its test.
+	packages, tests []timing
+}
+
 // printer holds the output of each running test until its result is known.
 type printer struct {
 	out io.Writer
 	// held has the lines by package and test. Lines outside of any test have an empty test name.
-	held  map[string]map[string][]string
-	skips []skip
+	held map[string]map[string][]string
+	results
 }
 
-// printEvents prints the result of each package and the output of failed tests, and returns the skips.
+// printEvents prints the result of each package and the output of failed tests, and returns the skips and the times.
 // Lines that are not events, such as those of make, pass unchanged.
-func printEvents(out io.Writer, events io.Reader) ([]skip, error) {
+func printEvents(out io.Writer, events io.Reader) (results, error) {
 	p := printer{out: out, held: map[string]map[string][]string{}}
 	lines := bufio.NewReader(events)
 	for {
@@ -53,10 +61,10 @@ func printEvents(out io.Writer, events io.Reader) ([]skip, error) {
 		}
 
 		if errors.Is(err, io.EOF) {
-			return p.skips, nil
+			return p.results, nil
 		}
 		if err != nil {
-			return nil, fmt.Errorf("read the events: %w", err)
+			return results{}, fmt.Errorf("read the events: %w", err)
 		}
 	}
 }
@@ -68,6 +76,7 @@ func (p *printer) handle(e event) {
 	case "output":
 		p.hold(e)
 	case "pass", "fail", "skip":
+		p.noteTime(e)
 		if e.Test == "" {
 			p.endPackage(e)
 		} else {
@@ -85,6 +94,18 @@ func (p *printer) hold(e event) {
 		p.held[e.Package] = map[string][]string{}
 	}
 	p.held[e.Package][e.Test] = append(p.held[e.Package][e.Test], e.Output)
+}
+
+func (p *printer) noteTime(e event) {
+	if e.Action == "skip" || strings.Contains(e.Test, "/") {
+		return
+	}
+
+	if e.Test == "" {
+		p.packages = append(p.packages, timing{e.Package, e.Elapsed})
+	} else {
+		p.tests = append(p.tests, timing{e.Package + "." + e.Test, e.Elapsed})
+	}
 }
 
 func (p *printer) endTest(e event) {

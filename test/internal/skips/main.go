@@ -1,5 +1,6 @@
 // Command skips reads the events of go test -json, and fails if a test was skipped for an unexpected reason.
-// It prints what go test prints without -v, and then the reasons for which tests were skipped.
+// It prints what go test prints without -v, the reasons for which tests were skipped,
+// and the times of the packages and of the slowest tests.
 //
 //	go test -json ./... | go run ./test/internal/skips [FILE]
 //
@@ -29,12 +30,13 @@ func run(args []string) error {
 		isExpected = listedIn(string(list))
 	}
 
-	skips, err := printEvents(os.Stdout, os.Stdin)
+	found, err := printEvents(os.Stdout, os.Stdin)
 	if err != nil {
 		return err
 	}
 
-	return report(os.Stdout, skips, isExpected)
+	defer printTimes(os.Stdout, found)
+	return report(os.Stdout, found.skips, isExpected)
 }
 
 // listedIn returns a function that reports whether a reason is a line of the list. Comments and empty lines do not count.

@@ -46,12 +46,12 @@ func eventsOf(t *testing.T, pattern string) *bytes.Reader {
 
 func TestOnlyExpectedSkipsPass(t *testing.T) {
 	var out strings.Builder
-	skips, err := printEvents(&out, eventsOf(t, "Passes|Slow|Silent|Part|Parent"))
+	found, err := printEvents(&out, eventsOf(t, "Passes|Slow|Silent|Part|Parent"))
 	require.NoError(t, err)
 	assert.Regexp(t, `^a line of make\nok +\tsample\t.*\n$`, out.String())
 
 	out.Reset()
-	require.Error(t, report(&out, skips, listedIn("# nginx is not here\n\nit is slow\nbalancer\n")))
+	require.Error(t, report(&out, found.skips, listedIn("# nginx is not here\n\nit is slow\nbalancer\n")))
 	assert.Equal(t, `--- FAIL: sample.TestSilent must run here, but was skipped: it gives no reason
 --- FAIL: sample.TestPart must run here, but was skipped: SKIP the balancer
 --- FAIL: sample.TestParent/child must run here, but was skipped: nginx is not here
@@ -60,7 +60,7 @@ SKIP sample.TestSlow (1 in all): it is slow
 `, out.String())
 
 	const all = "it is slow\nit gives no reason\nSKIP the balancer\nnginx is not here\nSKIP: the mounts"
-	require.NoError(t, report(&out, skips, listedIn(all)))
+	require.NoError(t, report(&out, found.skips, listedIn(all)))
 }
 
 func TestOnlyWholeReasonsMatch(t *testing.T) {

@@ -20,7 +20,10 @@ SHORT = $(if $(DAPPLE_LONG),,-short)
 UNIT_PACKAGES = $$(go list ./... | grep -v /dapple/test/) ./test/kit/... ./test/conformance ./test/house
 # The other packages below test are slow or need other programs. Linking each takes seconds, so a short run leaves them out.
 SHORT_PACKAGES = $(UNIT_PACKAGES) ./test/goclient ./test/reference ./test/system
-PACKAGES = $(if $(SHORT),$(SHORT_PACKAGES),./...)
+ALL_PACKAGES = ./...
+# go test starts the packages in the order given. If a slow one came last, a processor would idle until it ends.
+SLOW_PACKAGES = ./test/system ./tools/mover
+PACKAGES = $(SLOW_PACKAGES) $(if $(SHORT),$(SHORT_PACKAGES),./test/world $(ALL_PACKAGES))
 OTHER_PACKAGES = $$(go list ./test/... | grep -vE '/test/(kit/.*|conformance|house)$$')
 
 test: ## run the short tests, with a real cluster that loses its leader (TEST has more flags; DAPPLE_LONG=1 runs all at full size)
@@ -43,11 +46,11 @@ test-all: ## run every Go test at full size, also those against real storage ser
 race: ## run all tests with the race detector (needs a C compiler)
 	. scripts/go-env && go test -race -timeout 60m ./...
 
-lint: ## check formatting, vet and the pinned linter
+lint: ## check formatting, vet and the other linters
 	scripts/lint
 
 prose: ## check the prose of the Markdown pages
-	scripts/prose
+	. scripts/go-env && go test -count=1 -run Prose ./test/house
 
 fuzz: ## run each fuzz target for one minute (FUZZ=10s for another time)
 	scripts/fuzz $(FUZZ)

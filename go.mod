@@ -46,6 +46,7 @@ require (
 	github.com/swaggest/swgui v1.8.5
 	github.com/valyala/fasthttp v1.78.0
 	github.com/wneessen/go-mail v0.8.1
+	github.com/yuin/goldmark v1.8.8
 	github.com/zitadel/oidc/v3 v3.51.13
 	go.etcd.io/bbolt v1.4.3
 	go.opentelemetry.io/otel v1.47.0

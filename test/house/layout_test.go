@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-	"go.yaml.in/yaml/v3"
 )
 
 // The linter bans clocks and random numbers by folder, and the table foreign bans imports by folder. Both must cover
@@ -25,7 +24,7 @@ func TestBansCoverTheStateMachine(t *testing.T) {
 		}
 		checked++
 		if !clockBan.MatchString(pkg + "/") {
-			t.Errorf("the state machine imports %s, where .golangci.yml allows clocks: move it to catalogue", pkg)
+			t.Errorf("the state machine imports %s, where test/linter allows clocks: move it to catalogue", pkg)
 		}
 		if !bansImport(pkg, "math/rand") || !bansImport(pkg, "crypto/rand") || !bansImport(pkg, "net/http") {
 			t.Errorf("the state machine imports %s, which may import anything: move it to catalogue", pkg)
@@ -48,29 +47,10 @@ func stateMachinePackages(t *testing.T) (folders []string) {
 // clockBanPattern returns the pattern of the paths in which the linter bans clocks and random numbers.
 func clockBanPattern(t *testing.T) *regexp.Regexp {
 	t.Helper()
-	content, err := os.ReadFile("../../.golangci.yml")
-	require.NoError(t, err)
-	var config struct {
-		Linters struct {
-			Enable     []string
-			Exclusions struct {
-				Rules []struct {
-					PathExcept string `yaml:"path-except"`
-					Linters    []string
-				}
-			}
-		}
-	}
-	require.NoError(t, yaml.Unmarshal(content, &config))
-	require.Contains(t, config.Linters.Enable, "forbidigo")
-	var patterns []string
-	for _, rule := range config.Linters.Exclusions.Rules {
-		if rule.PathExcept != "" && slices.Contains(rule.Linters, "forbidigo") {
-			patterns = append(patterns, rule.PathExcept)
-		}
-	}
-	require.Len(t, patterns, 1)
-	return regexp.MustCompile(patterns[0])
+	declaration := regexp.MustCompile("(?m)^var stateMachine = regexp.MustCompile\\(`(.+)`\\)$")
+	match := declaration.FindStringSubmatch(readText(t, "test/linter/settings.go"))
+	require.NotNil(t, match)
+	return regexp.MustCompile(match[1])
 }
 
 // Whoever looks for a command searches one tree. A command is a struct with a tag for the parser, or code that imports the parser.

@@ -1,7 +1,0 @@
-# A sentence of more than 30 words has more than one idea.
-extends: occurrence
-message: "Split this sentence: it has more than 30 words."
-level: error
-scope: sentence
-max: 30
-token: '[\w][\w''’.,-]*'

@@ -1,0 +1,8 @@
+package fsm
+
+import (
+	"testing"
+	"time"
+)
+
+func TestClock(t *testing.T) { t.Log(time.Now()) }

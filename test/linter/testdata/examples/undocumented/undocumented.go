@@ -1,0 +1,1 @@
+package undocumented // want revive/package-comments

@@ -107,7 +107,7 @@ groups:
           summary: "{{ $labels.job }} needs 3 voters to survive the loss of one, and has {{ $value }}."
           runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/operate/members.md#add-a-node
 
-      # Nodes of version 0.2.0 report no cluster id, so leaders are counted too.
+      # Two halves of one cluster share its id, so leaders are counted too.
       - alert: DappleTwoClusters
         expr: |
           count by (job) (count by (job, cluster_id) (dapple_cluster_info)) > 1
@@ -121,8 +121,7 @@ groups:
           runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
 
       - alert: DappleWritesRefused
-        # During an upgrade, an earlier version may lead, which only says that it leads.
-        expr: max by (job) (dapple_cluster_accepts_writes or dapple_raft_is_leader or 0 * (up{job="dapple"} or absent(up{job="dapple"}))) == 0
+        expr: max by (job) (dapple_cluster_accepts_writes or 0 * (up{job="dapple"} or absent(up{job="dapple"}))) == 0
         for: 1m
         labels: {severity: critical}
         # Run `dapple cluster status`. This also fires if no node responds.
@@ -130,13 +129,8 @@ groups:
           summary: No node of {{ $labels.job }} accepts writes. dapple cluster status says why.
           runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
 
-      # Nodes up to version 0.4.0 only count their alarms.
       - alert: DappleAlarm
-        expr: |
-          max by (job, reason, member) (dapple_cluster_member_alarm{reason!~"settings_differ|link_broken"})
-          or on (job, reason) label_replace(
-            max by (job, reason) (dapple_cluster_alarms{reason!~"settings_differ|link_broken"}) > 0, "member", "a member", "", ""
-          )
+        expr: max by (job, reason, member) (dapple_cluster_member_alarm{reason!~"settings_differ|link_broken"})
         labels: {severity: critical}
         # See docs/reference/alerts.md#alarms.
         annotations:
@@ -161,7 +155,7 @@ groups:
           summary: The state machine of {{ $labels.instance }} has stopped.
           runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/exit-codes.md
 
-      # A node without a leader has its own alert. Nodes up to version 0.6.0 lack the first metric, so entries count too.
+      # A node without a leader has its own alert. A node that serves no reads notices no lag, so entries count too.
       - alert: DappleNodeBehind
         expr: |
           max by (job, instance) (
@@ -298,16 +292,10 @@ groups:
           summary: "Rules for {{ $labels.rse_expression }} stay stuck."
           runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/use/rules.md#fix-a-stuck-rule
 
-      # Nodes up to version 0.10.0 lack the outcomes, so their statuses count.
       - alert: DappleServerErrors
         expr: |
-          sum by (job) (
-            rate(dapple_http_outcomes_total{outcome="failed"}[5m])
-            or rate(dapple_http_requests_total{code=~"5..",route!="/readyz"}[5m]) unless on (job, instance) rate(dapple_http_outcomes_total[5m])
-          ) / sum by (job) (
-            rate(dapple_http_outcomes_total{outcome!="client_left"}[5m])
-            or rate(dapple_http_requests_total{route!="/readyz"}[5m]) unless on (job, instance) rate(dapple_http_outcomes_total[5m])
-          ) > 0.01
+          sum by (job) (rate(dapple_http_outcomes_total{outcome="failed"}[5m]))
+          / sum by (job) (rate(dapple_http_outcomes_total{outcome!="client_left"}[5m])) > 0.01
         for: 5m
         labels: {severity: warning}
         # Over 1 % of the requests fail, without clients' mistakes. Run `dapple cluster status`. 503 means overload or no

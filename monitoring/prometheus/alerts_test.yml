@@ -89,22 +89,6 @@ tests:
               summary: "2 voters can write. If one more fails, dapple accepts no writes."
               runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
 
-  - name: an earlier version leads during an upgrade, and two upgraded nodes follow
-    interval: 1m
-    input_series:
-      - {series: 'dapple_raft_is_leader{job="dapple",instance="a"}', values: "1x20"}
-      - {series: 'dapple_raft_is_leader{job="dapple",instance="b"}', values: "0x20"}
-      - {series: 'dapple_raft_is_leader{job="dapple",instance="c"}', values: "0x20"}
-      - {series: 'dapple_cluster_accepts_writes{job="dapple",instance="b"}', values: "0x20"}
-      - {series: 'dapple_cluster_accepts_writes{job="dapple",instance="c"}', values: "0x20"}
-      - {series: 'dapple_cluster_voters{job="dapple",instance="b"}', values: "3x20"}
-      - {series: 'dapple_cluster_voters{job="dapple",instance="c"}', values: "3x20"}
-      - {series: 'dapple_cluster_writing_voters{job="dapple",instance="b"}', values: "-1x20"}
-      - {series: 'dapple_cluster_writing_voters{job="dapple",instance="c"}', values: "-1x20"}
-    alert_rule_test:
-      - {alertname: DappleNoSpareNode, eval_time: 10m}
-      - {alertname: DappleWritesRefused, eval_time: 10m}
-
   - name: a shared setting is changed on one node after another, and forgotten on the last
     interval: 1m
     input_series:
@@ -162,7 +146,7 @@ tests:
   - name: members in trouble
     interval: 1m
     input_series:
-      - {series: 'dapple_cluster_alarms{job="dapple",instance="a",reason="disk_low"}', values: "2x10"}
+      - {series: 'dapple_cluster_member_alarm{job="dapple",instance="a",reason="disk_low",member="c"}', values: "1x10"}
       - {series: 'dapple_fsm_failed{job="dapple",instance="b"}', values: "1x10"}
       - {series: 'dapple_raft_commit_index{job="dapple",instance="a"}', values: "50000x10"}
       - {series: 'dapple_fsm_applied_index{job="dapple",instance="a"}', values: "50000x10"}
@@ -173,9 +157,9 @@ tests:
       - alertname: DappleAlarm
         eval_time: 5m
         exp_alerts:
-          - exp_labels: {severity: critical, job: dapple, reason: disk_low, member: a member}
+          - exp_labels: {severity: critical, job: dapple, reason: disk_low, member: c}
             exp_annotations:
-              summary: "disk_low: a member needs an operator. dapple cluster status says why."
+              summary: "disk_low: c needs an operator. dapple cluster status says why."
               runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alarms
       - alertname: DappleStateMachineStopped
         eval_time: 5m
@@ -272,13 +256,11 @@ tests:
       - {alertname: DappleClientsGiveUp, eval_time: 14m}
       - {alertname: DappleClientsGiveUp, eval_time: 20m}
 
-  - name: a fails half of its reads beside an older node, and the writes of c hang
+  - name: a fails half of its reads, and the writes of c hang
     interval: 1m
     input_series:
       - {series: 'dapple_http_outcomes_total{job="dapple",instance="a",kind="read",outcome="ok"}', values: "0+60x30"}
       - {series: 'dapple_http_outcomes_total{job="dapple",instance="a",kind="read",outcome="failed"}', values: "0+60x30"}
-      - {series: 'dapple_http_requests_total{job="dapple",instance="a",code="200",route="/dids"}', values: "0+120x30"}
-      - {series: 'dapple_http_requests_total{job="dapple",instance="b",code="200",route="/dids"}', values: "0+120x30"}
       - {series: 'dapple_http_outcomes_total{job="dapple",instance="c",kind="read",outcome="ok"}', values: "0+360x30"}
       - {series: 'dapple_http_outcomes_total{job="dapple",instance="c",kind="write",outcome="client_left"}', values: "0+6x30"}
     alert_rule_test:
@@ -287,7 +269,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: dapple}
             exp_annotations:
-              summary: 10% of the requests to dapple fail.
+              summary: 12.5% of the requests to dapple fail.
               runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
       - alertname: DappleClientsGiveUp
         eval_time: 15m
@@ -300,8 +282,8 @@ tests:
   - name: failing requests and a certificate
     interval: 1m
     input_series:
-      - {series: 'dapple_http_requests_total{job="dapple",instance="a",code="200",route="/replicas"}', values: "0+60x20"}
-      - {series: 'dapple_http_requests_total{job="dapple",instance="a",code="500",route="/replicas"}', values: "0+20x20"}
+      - {series: 'dapple_http_outcomes_total{job="dapple",instance="a",kind="write",outcome="ok"}', values: "0+60x20"}
+      - {series: 'dapple_http_outcomes_total{job="dapple",instance="a",kind="write",outcome="failed"}', values: "0+20x20"}
       - {series: 'dapple_certificate_expiry_timestamp_seconds{job="dapple",instance="a",use="cluster"}', values: "87300x20"}
     alert_rule_test:
       - alertname: DappleServerErrors

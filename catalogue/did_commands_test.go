@@ -10,6 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/did/didtest"
 	"github.com/dapple-catalogue/dapple/catalogue/invariants"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/replaytest"
@@ -167,7 +168,7 @@ func TestAddCollections(t *testing.T) {
 	require.EqualExportedValues(t, &did.DID{
 		Type: command.TypeDataset, Revision: s.tx.Revision(), Account: d.Account, Created: now, Updated: now, Open: true, Monotonic: true, HasMetadata: true,
 	}, d)
-	meta, err := did.GetMetadata(s.tx, "a", "ds")
+	meta, err := didtest.Metadata(s.tx, "a", "ds")
 	require.NoError(t, err)
 	require.Equal(t, []did.MetadataEntry{{Key: "campaign", Value: `"mc26"`}, {Key: "expired_at", Value: "68000000"}, {Key: "own", Value: `{"x":1}`}}, meta)
 

@@ -11,6 +11,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue"
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/did/didtest"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/query"
 	"github.com/dapple-catalogue/dapple/command"
@@ -76,7 +77,7 @@ func (s *didStore) index(limit uint32) {
 
 func metadataOfDID(t *testing.T, v kv.View, name string) map[string]string {
 	t.Helper()
-	meta, err := did.GetMetadata(v, "s", name)
+	meta, err := didtest.Metadata(v, "s", name)
 	require.NoError(t, err)
 	all := map[string]string{}
 	for _, e := range meta {

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/catalogue"
-	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/did/didtest"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
@@ -37,7 +37,7 @@ func TestChangeOfFilesWithManyKeys(t *testing.T) {
 	didDo(s, "root", catalogue.SetMetadata, change)
 
 	stored := func(name string) map[string]string {
-		entries, err := did.GetMetadata(s.tx, "s", name)
+		entries, err := didtest.Metadata(s.tx, "s", name)
 		require.NoError(t, err)
 		meta := map[string]string{}
 		for _, entry := range entries {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/did/didtest"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/txtest"
 	"github.com/dapple-catalogue/dapple/command"
@@ -117,7 +118,7 @@ func TestSetMetadata(t *testing.T) {
 		return &command.SetMetadata{Dids: []*command.DIDMetadata{{Scope: "s", Name: name, Set: values, Delete: take}}}
 	}
 	meta := func(name string) []did.MetadataEntry {
-		all, err := did.GetMetadata(s.tx, "s", name)
+		all, err := didtest.Metadata(s.tx, "s", name)
 		require.NoError(t, err)
 		return all
 	}
@@ -168,7 +169,7 @@ func TestEventsOfCollections(t *testing.T) {
 	s.collections(command.TypeContainer, "cont")
 	s.attach("cont", "d1", "d2")
 	events := func(name string) string {
-		all, err := did.GetMetadata(s.tx, "s", name)
+		all, err := didtest.Metadata(s.tx, "s", name)
 		require.NoError(t, err)
 		value, _ := did.FindMetadata(all, did.MetaEvents)
 		return value
@@ -231,7 +232,7 @@ func TestManyEvents(t *testing.T) {
 		return &command.SetMetadata{Dids: []*command.DIDMetadata{{Scope: "s", Name: name, Set: map[string]string{"events": events}}}}
 	}
 	events := func(name string) string {
-		meta, err := did.GetMetadata(s.tx, "s", name)
+		meta, err := didtest.Metadata(s.tx, "s", name)
 		require.NoError(t, err)
 		text, _ := did.FindMetadata(meta, "events")
 		return text

@@ -19,11 +19,6 @@ func AddReplicas(tx changes.Tx, at kv.Stamp, c *command.AddReplicas) ([]byte, er
 	return Registrar{}.Add(tx, at, c)
 }
 
-// AddReplicasReporting is Registrar.AddReporting without Rules.
-func AddReplicasReporting(tx changes.Tx, at kv.Stamp, c *command.AddReplicasReporting) ([]byte, error) {
-	return Registrar{}.AddReporting(tx, at, c)
-}
-
 // Add executes command.AddReplicas: it registers replicas of files at an RSE, all or none. Unknown
 // files become DIDs of the issuer. An existing replica stays as it is and keeps its path.
 func (r Registrar) Add(tx changes.Tx, at kv.Stamp, c *command.AddReplicas) ([]byte, error) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/did/didtest"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/catalogue/txtest"
@@ -109,7 +110,7 @@ func TestAddReplicas(t *testing.T) {
 	require.Equal(t, "d41d8cd98f00b204e9800998ecf8427e", a.MD5)
 	require.Equal(t, command.StateCopying, s.replica("ONE", "a").State)
 	require.EqualValues(t, 77, s.replica("ONE", "a").Tombstone)
-	meta, err := did.GetMetadata(s.tx, "s", "a")
+	meta, err := didtest.Metadata(s.tx, "s", "a")
 	require.NoError(t, err)
 	require.Equal(t, []did.MetadataEntry{{Key: "events", Value: "10"}, {Key: "mine", Value: `"x"`}}, meta)
 	require.Equal(t, rse.Tally{Files: 1, Bytes: 10}, s.tally("ONE", command.StateAvailable))

@@ -108,7 +108,7 @@ func TestReplicaAgainWithOtherPath(t *testing.T) {
 	didRefused(s, command.CodeFileMismatch, "root", catalogue.AddReplicas, addTo("ND", newFile("a", nd("/two/a"), func(f *command.NewFile) { f.Bytes = 1 })))
 	didRefused(s, command.CodeInvalidValue, "root", catalogue.AddReplicas, addTo("ND", newFile("a", nd("/one/a")), newFile("a", nd("/five/a"))))
 
-	payload, err := catalogue.AddReplicasReporting(s.tx, s.at("root"), &command.AddReplicasReporting{Rse: "ND", Files: []*command.NewFile{
+	payload, err := catalogue.Registrar{}.AddReporting(s.tx, s.at("root"), &command.AddReplicasReporting{Rse: "ND", Files: []*command.NewFile{
 		newFile("new", nd("/new")), newFile("b", nd("/five/b")), newFile("a", nd("/one/a")), newFile("x", nd("/one/a")), newFile("a2", nd("/a2")),
 	}})
 	require.NoError(t, err)

@@ -19,7 +19,7 @@ func TestAddReplicasReporting(t *testing.T) {
 	otherSize := func(f *command.NewFile) { f.Bytes = 11 }
 	add := func(issuer, rse string, files ...*command.NewFile) map[int]command.Code {
 		t.Helper()
-		payload, err := catalogue.AddReplicasReporting(s.tx, s.at(issuer), &command.AddReplicasReporting{Rse: rse, Files: files})
+		payload, err := catalogue.Registrar{}.AddReporting(s.tx, s.at(issuer), &command.AddReplicasReporting{Rse: rse, Files: files})
 		require.NoError(t, err)
 		require.NoError(t, invariants.Check(s.tx))
 		var report command.AddReport
@@ -49,7 +49,7 @@ func TestAddReplicasReporting(t *testing.T) {
 	require.Equal(t, map[int]command.Code{1: command.CodeAccessDenied},
 		add("bob", "A_SCRATCHDISK", newFile("a"), newFile("bobs")))
 	// A problem with the RSE or the issuer fails the whole command.
-	didRefused(s, command.CodeRSENotFound, "root", catalogue.AddReplicasReporting, &command.AddReplicasReporting{Rse: "NO", Files: []*command.NewFile{newFile("q")}})
-	didRefused(s, command.CodeAccessDenied, "bob", catalogue.AddReplicasReporting, &command.AddReplicasReporting{Rse: "ONE", Files: []*command.NewFile{newFile("q")}})
-	didRefused(s, command.CodeUnsupportedOperation, "root", catalogue.AddReplicasReporting, &command.AddReplicasReporting{Rse: "VOL", Files: []*command.NewFile{newFile("q")}})
+	didRefused(s, command.CodeRSENotFound, "root", catalogue.Registrar{}.AddReporting, &command.AddReplicasReporting{Rse: "NO", Files: []*command.NewFile{newFile("q")}})
+	didRefused(s, command.CodeAccessDenied, "bob", catalogue.Registrar{}.AddReporting, &command.AddReplicasReporting{Rse: "ONE", Files: []*command.NewFile{newFile("q")}})
+	didRefused(s, command.CodeUnsupportedOperation, "root", catalogue.Registrar{}.AddReporting, &command.AddReplicasReporting{Rse: "VOL", Files: []*command.NewFile{newFile("q")}})
 }

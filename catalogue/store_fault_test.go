@@ -70,7 +70,7 @@ func testCollectionFaults(s *didStore) {
 }
 
 func testReplicaFaults(s *didStore) {
-	faultyDo(s, "root", catalogue.AddReplicasReporting, &command.AddReplicasReporting{Rse: "ND", Files: []*command.NewFile{
+	faultyDo(s, "root", catalogue.Registrar{}.AddReporting, &command.AddReplicasReporting{Rse: "ND", Files: []*command.NewFile{
 		newFile("n1", withPFN("davs://nd.example:443/dav/n1")), newFile("f3", withPFN("davs://nd.example:443/dav/f3")),
 	}})
 	faultyDo(s, "root", catalogue.UpdateReplicaStates, updateAt("ND", &command.ReplicaChange{Scope: "s", Name: "n1", State: 'A', Path: "/other"}))

@@ -127,7 +127,7 @@ func TestWhereOwnersMayNotUpload(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := newUploadStore(t, c.limit)
 			didRefused(s, command.CodeAccessDenied, c.issuer, catalogue.AddReplicas, c.add)
-			didRefused(s, command.CodeAccessDenied, c.issuer, catalogue.AddReplicasReporting,
+			didRefused(s, command.CodeAccessDenied, c.issuer, catalogue.Registrar{}.AddReporting,
 				&command.AddReplicasReporting{Rse: c.add.Rse, Files: c.add.Files})
 		})
 	}

@@ -230,7 +230,6 @@ func TestHelloTellsNoID(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, command.CodeOK, code)
 	require.NotContains(t, string(body), a.core.Identity().Cluster)
-	require.Equal(t, nodefile.PublicNameOf(a.core.Identity().Cluster), nodefile.PublicName(a.core.Identity().ClusterID()))
 	require.Contains(t, string(body), nodefile.PublicName(a.core.Identity().ClusterID()))
 }
 

@@ -19,8 +19,5 @@ type (
 	Limits = core.Limits
 )
 
-// Historian is the optional interface of Config.Machine with which nodes compare their applied entries.
-type Historian = core.Historian
-
 // MemberChange is a membership change that an operator requests.
 type MemberChange = members.Change

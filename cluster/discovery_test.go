@@ -101,6 +101,6 @@ func TestDNSNeedsNamesOfCertificates(t *testing.T) {
 	f := newCertified(t, "a")
 	cfg := f.config("a")
 	cfg.Join, cfg.BootstrapExpect, cfg.TLS.Names = []string{"dnssrv+" + service}, 3, nil
-	_, err := Start(t.Context(), cfg)
+	_, err := startMember(t.Context(), cfg)
 	require.ErrorContains(t, err, "set cluster-tls-names")
 }

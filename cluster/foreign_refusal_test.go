@@ -45,7 +45,7 @@ func TestAnotherClusterRemovesNoMember(t *testing.T) {
 	}
 }
 
-// An earlier release responds for its new cluster on a connection that it accepted without a cluster.
+// A peer may respond for its new cluster on a connection that it accepted without a cluster.
 func TestUnconfirmedPeerStopsNoMember(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t, "a", "b")

@@ -16,6 +16,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/raftlog"
 	"github.com/dapple-catalogue/dapple/cluster/voters"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/pinned"
 	"github.com/dapple-catalogue/dapple/test/kit/ports"
 	"github.com/dapple-catalogue/dapple/test/kit/testlog"
 	"github.com/dapple-catalogue/dapple/test/kit/testrun"
@@ -120,7 +121,7 @@ func (f *fleet) config(name string) Config {
 func (f *fleet) start(name string) *member {
 	f.t.Helper()
 	cfg := f.config(name)
-	n, err := Start(f.t.Context(), cfg)
+	n, err := startMember(f.t.Context(), cfg)
 	require.NoError(f.t, err)
 	m := &member{Member: n, machine: cfg.Machine.(*memMachine)}
 	f.nodes[name] = m
@@ -313,7 +314,16 @@ func (d *slowDisk) hang() (release func()) {
 // openStore opens the log of a node that does not run.
 func openStore(t testing.TB, dir string) *raftlog.Store {
 	t.Helper()
-	s, err := raftlog.Open(dir, prometheus.ObserverFunc(func(float64) {}))
+	s, err := raftlog.Open(pinned.Unchecked(dir), prometheus.ObserverFunc(func(float64) {}))
 	require.NoError(t, err)
 	return s
+}
+
+// startMember opens a member, which then forms or joins a cluster in the background.
+func startMember(ctx context.Context, cfg Config) (*Member, error) {
+	m, err := Open(ctx, cfg)
+	if err == nil {
+		m.Join()
+	}
+	return m, err
 }

@@ -211,7 +211,7 @@ func TestSlowTransferSucceeds(t *testing.T) {
 	last := w.nodes[old].core.Raft().LastIndex()
 	eventually(t, func() bool { return w.nodes[old].core.Raft().LastIndex() > last+1 }, "nothing is written")
 	w.wall.Block(testfirewall.Everyone, w.addrs[old])
-	require.NoError(t, w.nodes[old].ChangeMember(deadline(t), members.Change{Action: members.Lead, Member: next}))
+	require.NoError(t, changeAt(t, w.nodes[old], members.Change{Action: members.Lead, Member: next}))
 	require.True(t, w.nodes[next].IsLeader())
 }
 

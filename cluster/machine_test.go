@@ -18,26 +18,26 @@ import (
 )
 
 // memMachine is a state machine of counters: the payload of a catalogue command names a counter,
-// which it raises by one; a payload that begins with "refuse" is refused. Sessions work as the
+// which it raises by one; a payload that begins with "refuse" is refused. Sequences work as the
 // contract of package command says.
 type memMachine struct {
 	beforeApply func() // delays each batch, if set
 
-	mu       sync.Mutex
-	changed  chan struct{}
-	applied  uint64
-	terms    map[uint64]uint64 // of the entries that were applied
-	cluster  *[16]byte
-	counters map[string]int
-	order    []string // payloads in the order of their effect
-	times    []int64
-	nodes    map[string]*command.RegisterSession
-	sessions map[command.SessionID]*memSession
-	gate     chan struct{} // where set, applying waits for it to be closed
-	err      error
+	mu        sync.Mutex
+	changed   chan struct{}
+	applied   uint64
+	terms     map[uint64]uint64 // of the entries that were applied
+	cluster   *[16]byte
+	counters  map[string]int
+	order     []string // payloads in the order of their effect
+	times     []int64
+	nodes     map[string]*command.RegisterSession
+	sequences map[command.SequenceID]*memSequence
+	gate      chan struct{} // where set, applying waits for it to be closed
+	err       error
 }
 
-type memSession struct {
+type memSequence struct {
 	node    string
 	lowest  uint64
 	results map[uint64]command.Result
@@ -48,7 +48,7 @@ var _ core.StateMachine = (*memMachine)(nil)
 func newMemMachine() *memMachine {
 	return &memMachine{
 		changed: make(chan struct{}), counters: map[string]int{}, terms: map[uint64]uint64{},
-		nodes: map[string]*command.RegisterSession{}, sessions: map[command.SessionID]*memSession{},
+		nodes: map[string]*command.RegisterSession{}, sequences: map[command.SequenceID]*memSequence{},
 	}
 }
 
@@ -102,12 +102,12 @@ func (m *memMachine) applyLog(l *raft.Log) any {
 }
 
 func (m *memMachine) execute(c command.Command, index uint64) command.Result {
-	if (c.Session == command.SessionID{}) {
+	if (c.Sequence == command.SequenceID{}) {
 		return m.effect(c, index)
 	}
-	s := m.sessions[c.Session]
+	s := m.sequences[c.Sequence]
 	if s == nil {
-		return command.Result{Code: command.CodeSessionUnknown, Index: index}
+		return command.Result{Code: command.CodeSequenceUnknown, Index: index}
 	}
 	for seq := range s.results {
 		if seq < c.Lowest {
@@ -135,8 +135,8 @@ func (m *memMachine) effect(c command.Command, index uint64) command.Result {
 		if err := proto.Unmarshal(c.Payload, &r); err != nil {
 			return command.Result{Code: command.CodeInternal, Index: index}
 		}
-		maps.DeleteFunc(m.sessions, func(_ command.SessionID, s *memSession) bool { return s.node == r.GetNode() })
-		m.sessions[command.SessionID(r.GetSession())] = &memSession{node: r.GetNode(), results: map[uint64]command.Result{}}
+		maps.DeleteFunc(m.sequences, func(_ command.SequenceID, s *memSequence) bool { return s.node == r.GetNode() })
+		m.sequences[command.SequenceID(r.GetSession())] = &memSequence{node: r.GetNode(), results: map[uint64]command.Result{}}
 		m.nodes[r.GetNode()] = &r
 	case command.TypeGenesis:
 		var g command.Genesis

@@ -32,16 +32,6 @@ type Member struct {
 	certificateEnds atomic.Pointer[func() map[string]int64] // set by WatchVitals
 }
 
-// Start opens the node's data folder and its port, and returns. In the background, the node then forms or joins a
-// cluster, and runs until Shutdown. ctx bounds only Start itself.
-func Start(ctx context.Context, cfg Config) (*Member, error) {
-	n, err := Open(ctx, cfg)
-	if err == nil {
-		n.Join()
-	}
-	return n, err
-}
-
 // Open opens the node's data folder and its port, but contacts no other node until Join is called. So if the rest
 // of the process fails to start before Join, the cluster has not gained a dead member. Shutdown may be called
 // without Join.
@@ -50,8 +40,7 @@ func Open(ctx context.Context, cfg Config) (*Member, error) {
 	n := &Member{core: c, join: &join.Joiner{Core: c}}
 	n.watch = watch.New(c, n.join)
 	n.time = newTimekeeper(c, n.join)
-	n.Reader, n.Writer = read.New(c, n.watch), write.NewWithClock(c, n.watch, n.time.entryTime, n.time.isKnown)
-	n.MayDate = n.time.mayDate
+	n.Reader, n.Writer = read.New(c, n.watch), write.New(c, n.watch, n.time)
 	n.Members = members.New(c, n.join, n.watch, n.Reader, n.Writer)
 	n.join.TakeIn = n.TakeIn
 	c.Foreign = n.join.NoteForeign

@@ -23,7 +23,7 @@ import (
 
 // change asks a node for a change of a member, as the membership is now.
 func (f *fleet) change(at string, action voters.Action, member string) error {
-	return f.nodes[at].ChangeMember(deadline(f.t), members.Change{Action: action, Member: member})
+	return changeAt(f.t, f.nodes[at], members.Change{Action: action, Member: member})
 }
 
 // busyRefusal matches the refusals that a member causes by missing a call, as it does on a busy machine.
@@ -159,10 +159,10 @@ func TestChangesThatAreRefused(t *testing.T) {
 	require.Equal(t, command.CodeAccessDenied, code, "only the leader says so")
 	require.NoError(t, f.change(left, voters.Promote, left), "it has its vote already")
 	first := members.Change{Action: voters.Remove, Member: gone, Membership: seen}
-	require.NoError(t, f.nodes[left].ChangeMember(deadline(t), first))
-	require.NoError(t, f.nodes[left].ChangeMember(deadline(t), first), "the answer may have been lost")
+	require.NoError(t, changeAt(t, f.nodes[left], first))
+	require.NoError(t, changeAt(t, f.nodes[left], first), "the answer may have been lost")
 	second := members.Change{Action: voters.Remove, Member: left, Membership: seen, Force: true}
-	require.Equal(t, command.CodeVersionMismatch, command.CodeOf(f.nodes[left].ChangeMember(deadline(t), second)))
+	require.Equal(t, command.CodeVersionMismatch, command.CodeOf(changeAt(t, f.nodes[left], second)))
 	f.voters(2)
 }
 
@@ -268,7 +268,7 @@ func TestTransferToAnyVoterAcceptsAnotherWinner(t *testing.T) {
 	f.startAll()
 	f.voters(5)
 	f.mustChange("a", members.Lead, "a")
-	for _, name := range f.names { // afterwards every node has a session, so the log stands still
+	for _, name := range f.names { // afterwards every node has a sequence, so the log stands still
 		f.add(name, "x")
 	}
 	others := f.followers()
@@ -342,7 +342,12 @@ func TestFormerLeadsFewer(t *testing.T) {
 	require.NoError(t, n.core.NoteFormed())
 	require.Zero(t, n.core.Identity().Forming)
 	for _, other := range others {
-		require.NoError(t, n.ChangeMember(deadline(t), members.Change{Action: voters.Remove, Member: other, Force: true}))
+		require.NoError(t, changeAt(t, n, members.Change{Action: voters.Remove, Member: other, Force: true}))
 	}
 	f.add(former, "x")
+}
+
+func changeAt(t testing.TB, at *member, change members.Change) error {
+	_, err := at.ChangeMember(deadline(t), change)
+	return err
 }

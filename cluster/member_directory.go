@@ -23,9 +23,9 @@ type directory struct {
 	byID map[string]*command.RegisterSession
 }
 
-// sessionOf returns the session registration of a server, which holds its HTTP address and version. It returns nil
-// if the server has registered no session.
-func (d *directory) sessionOf(serverID string) *command.RegisterSession {
+// sequenceOf returns the sequence registration of a server, which holds its HTTP address and version. It returns nil
+// if the server has registered no sequence.
+func (d *directory) sequenceOf(serverID string) *command.RegisterSession {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	// Reload the cache if it is old, or if it lacks this server, which may have registered since the last load.

@@ -11,19 +11,19 @@ import (
 
 // A server that is not known is looked up at once, the others after a while.
 func TestDirectory(t *testing.T) {
-	var sessions []*command.RegisterSession
+	var sequences []*command.RegisterSession
 	var failure error
 	reads := 0
 	d := directory{read: func() ([]*command.RegisterSession, error) {
 		reads++
-		return sessions, failure
+		return sequences, failure
 	}}
-	require.Nil(t, d.sessionOf("a@1"))
-	sessions = []*command.RegisterSession{{ServerId: "a@1", HttpAddress: "http://a"}}
-	require.Equal(t, "http://a", d.sessionOf("a@1").GetHttpAddress())
-	d.sessionOf("a@1")
+	require.Nil(t, d.sequenceOf("a@1"))
+	sequences = []*command.RegisterSession{{ServerId: "a@1", HttpAddress: "http://a"}}
+	require.Equal(t, "http://a", d.sequenceOf("a@1").GetHttpAddress())
+	d.sequenceOf("a@1")
 	require.LessOrEqual(t, reads, 3)
 	failure = errors.New("closed")
-	require.Nil(t, d.sessionOf("b@1"))
-	require.NotNil(t, d.sessionOf("a@1"), "what was known stays")
+	require.Nil(t, d.sequenceOf("b@1"))
+	require.NotNil(t, d.sequenceOf("a@1"), "what was known stays")
 }

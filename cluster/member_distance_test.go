@@ -132,7 +132,7 @@ func TestCallsOverLongRoundTrips(t *testing.T) {
 					require.InDelta(t, 400, m.nodes[follower].core.RoundTrip(m.nodes[to].core.ServerID()).Milliseconds(), 1, to)
 				}
 				for _, action := range []voters.Action{voters.Demote, voters.Promote} {
-					require.NoError(t, m.nodes[follower].ChangeMember(deadline(t), members.Change{Action: action, Member: other, Force: true}))
+					require.NoError(t, changeAt(t, m.nodes[follower], members.Change{Action: action, Member: other, Force: true}))
 				}
 
 				m.close(m.nodes[other])

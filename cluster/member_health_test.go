@@ -23,6 +23,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/watch"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/halt"
+	"github.com/dapple-catalogue/dapple/internal/pinned"
 	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
 
@@ -132,7 +133,9 @@ func TestReserveOfAnEarlierStart(t *testing.T) {
 	f := newFleet(t, "a")
 	file := filepath.Join(f.dirs["a"], "reserve")
 	require.NoError(t, os.WriteFile(file, make([]byte, 4096), 0o600))
-	f.tweak = func(c *Config) { c.Reserve = health.NewReserve(c.DataDir, slog.New(slog.DiscardHandler)) }
+	f.tweak = func(c *Config) {
+		c.Reserve = health.NewReserve(pinned.Unchecked(c.DataDir), slog.New(slog.DiscardHandler))
+	}
 	f.startAll()
 	require.NoFileExists(t, file)
 }
@@ -294,7 +297,7 @@ func TestVoterThatCannotWriteDoesNotCount(t *testing.T) {
 	f.add(leader, "x") // which it cannot write
 	eventually(t, func() bool { return f.nodes[stuck].watch.Own.Report().Log != "" }, "it writes")
 	for _, action := range []voters.Action{voters.Demote, voters.Remove} {
-		err := f.nodes[good].ChangeMember(deadline(t), members.Change{Action: action, Member: good, Force: true})
+		err := changeAt(t, f.nodes[good], members.Change{Action: action, Member: good, Force: true})
 		require.Equal(t, command.CodeUnsupportedOperation, command.CodeOf(err))
 		require.ErrorContains(t, err, good+" leaves 2 voters of which 1 can write, 2 are needed (the log of "+stuck+" takes no entries")
 	}

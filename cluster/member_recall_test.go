@@ -19,6 +19,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/replication"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/halt"
+	"github.com/dapple-catalogue/dapple/internal/pinned"
 	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 	"github.com/dapple-catalogue/dapple/transport"
 	"github.com/dapple-catalogue/dapple/transport/transporttest"
@@ -46,7 +47,7 @@ func (f *fleet) known(name string, index uint64) {
 			continue
 		}
 		eventually(f.t, func() bool {
-			m, err := nodefile.LoadMemory(f.dirs[other], false)
+			m, err := nodefile.LoadMemory(pinned.Unchecked(f.dirs[other]), false)
 			return err == nil && m.Peers()[id].Index >= index
 		}, "%s does not remember %s", other, name)
 	}
@@ -130,7 +131,7 @@ func TestFolderFromBeforeJoiningIsRenewed(t *testing.T) {
 	m := f.nodes[name].core.Identity()
 	f.stop(name)
 	f.wipe(name)
-	require.NoError(t, nodefile.SaveIdentity(f.dirs[name], nodefile.Identity{Name: m.Name, Incarnation: m.Incarnation}))
+	require.NoError(t, nodefile.SaveIdentity(pinned.Unchecked(f.dirs[name]), nodefile.Identity{Name: m.Name, Incarnation: m.Incarnation}))
 	f.start(name)
 	f.ready(name)
 	f.voters(3)
@@ -230,7 +231,7 @@ func (f *fleet) copyOf(name, folder string) *member {
 	cfg := f.config(name)
 	cfg.Hook = from{f.net, "copy"}
 	cfg.DataDir, cfg.ClusterAddr, cfg.ClusterAdvertise = dir, f.addrs["copy"], f.addrs["copy"]
-	n, err := Start(f.t.Context(), cfg)
+	n, err := startMember(f.t.Context(), cfg)
 	require.NoError(f.t, err)
 	m := &member{Member: n, machine: cfg.Machine.(*memMachine)}
 	f.nodes["copy"] = m
@@ -357,7 +358,7 @@ func TestRolledBackOnlyVoter(t *testing.T) {
 	require.ErrorIs(t, failure(t, f.nodes["b"]), halt.ErrDiverged)
 }
 
-// A node that refuses to answer, because it has no cluster yet or does not know the member, does
+// A node that refuses to answer, because it has no cluster yet or does not know the call, does
 // not confirm that nothing was lost.
 func TestRefusalIsNoRecall(t *testing.T) {
 	t.Parallel()
@@ -368,15 +369,11 @@ func TestRefusalIsNoRecall(t *testing.T) {
 	for _, name := range f.followers() {
 		f.stop(name)
 	}
-	for method, answers := range map[byte]int{core.MethodRecall: 0, core.MethodPoll: 1} {
+	for _, method := range []byte{core.MethodRecall, core.MethodPoll} {
 		outsider := outsider(t, transport.Config{Listen: f.addrs[other], Name: "x@1", Methods: map[byte]transport.Method{method: {Name: "x"}}}, transport.ClusterID{})
 		q, err := n.join.RecallQuestion()
 		require.NoError(t, err)
-		if answers == 0 {
-			require.Empty(t, n.join.AskRecall(q))
-		} else {
-			eventually(t, func() bool { return len(n.join.AskRecall(q)) == answers }, "no answer")
-		}
+		require.Empty(t, n.join.AskRecall(q))
 		require.NoError(t, outsider.Close())
 	}
 }
@@ -410,7 +407,7 @@ func TestFolderFromDuringFormingIsRenewed(t *testing.T) {
 		m = f.nodes["a"].core.Identity()
 	})
 	m.Forming = 3
-	require.NoError(t, nodefile.SaveIdentity(f.dirs["a"], m))
+	require.NoError(t, nodefile.SaveIdentity(pinned.Unchecked(f.dirs["a"]), m))
 	f.start("a")
 	f.ready("a")
 	f.voters(3)

@@ -52,8 +52,6 @@ func (m *Member) askForReport(ctx context.Context, id string, topic diagnosis.To
 	switch {
 	case err != nil:
 		report.Missed = "it does not respond: " + err.Error()
-	case code == command.CodeUnknownMethod:
-		report.Missed = "it runs an earlier version, which has no such report"
 	case code != command.CodeOK:
 		report.Missed = "it cannot make the report: " + string(body)
 	default:
@@ -64,7 +62,7 @@ func (m *Member) askForReport(ctx context.Context, id string, topic diagnosis.To
 
 func (m *Member) handleReport(ctx context.Context, topic []byte) (command.Code, []byte) {
 	if m.core.Config.Report == nil {
-		return command.CodeUnknownMethod, nil
+		return command.CodeUnsupportedOperation, []byte("it keeps no diagnostics")
 	}
 	body, err := m.core.Config.Report(ctx, diagnosis.Topic(topic))
 	if err != nil {

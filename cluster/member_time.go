@@ -17,13 +17,13 @@ func (m *Member) Now() time.Time { return m.time.Read().Now }
 // too.
 //
 // now is the cluster's time, with one exception. If the wall clock of the cluster's only voter has jumped forward,
-// the cluster's time ignores the jump, but now follows the wall clock. The result held is unused, and always 0.
-func (m *Member) CheckTime() (now time.Time, held time.Duration, err error) {
+// the cluster's time ignores the jump, but now follows the wall clock.
+func (m *Member) CheckTime() (now time.Time, err error) {
 	r := m.time.Read()
 	if r.Held && r.Wall.After(r.Now) {
-		return r.Wall, 0, nil
+		return r.Wall, nil
 	}
-	return r.Now, 0, clockFault(r)
+	return r.Now, clockFault(r)
 }
 
 // TimeDoubt returns the uncertainty of the cluster's time. It is not 0 after a large jump of the only voter's

@@ -2,13 +2,9 @@ package cluster
 
 import (
 	"context"
-	"sync"
 	"time"
 
-	"github.com/dapple-catalogue/dapple/cluster/core"
 	"github.com/dapple-catalogue/dapple/cluster/vitals"
-	"github.com/dapple-catalogue/dapple/cluster/watch"
-	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/timing"
 )
 
@@ -78,34 +74,4 @@ func (m *Member) ownVitals() *vitals.Report {
 	current := *latest
 	current.Certificates = (*ends)()
 	return &current
-}
-
-// completeVitals adds the measurements that the leader's list of members lacks. This node knows its own, even if the
-// leader cannot poll it. A leader of an earlier version passes on none, so this node then polls the others itself.
-func (m *Member) completeVitals(ctx context.Context, s *Status) {
-	var asking sync.WaitGroup
-	for i := range s.Members {
-		member := &s.Members[i]
-		mayHaveVitals := member.Reachable && member.ID != s.LeaderID
-		switch {
-		case member.ID == s.ServerID:
-			member.Vitals = m.vitalsOf(member.ID)
-		case member.Vitals == nil && mayHaveVitals:
-			asking.Go(func() { member.Vitals = m.askVitals(ctx, member.ID) })
-		}
-	}
-	asking.Wait()
-}
-
-// askVitals returns nil if the member does not respond, or runs an earlier version.
-func (m *Member) askVitals(ctx context.Context, id string) *vitals.Report {
-	var response watch.PollMessage
-	code, err := m.core.AskMember(ctx, id, core.MethodPoll, nil, &response)
-	if err != nil {
-		return nil
-	}
-	if code != command.CodeOK {
-		return nil
-	}
-	return response.Disk.Vitals
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/nodefile"
 	"github.com/dapple-catalogue/dapple/cluster/raftlog"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/pinned"
 	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
 
@@ -139,7 +140,7 @@ func TestAnswerToAJoin(t *testing.T) {
 
 func TestNodeNeedsAMachine(t *testing.T) {
 	t.Parallel()
-	_, err := Start(t.Context(), Config{NodeID: "a", DataDir: t.TempDir()})
+	_, err := startMember(t.Context(), Config{NodeID: "a", DataDir: t.TempDir()})
 	require.ErrorContains(t, err, "a state machine")
 }
 
@@ -228,7 +229,7 @@ func TestNameInUse(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	twin.DataDir, twin.Listener, twin.ClusterAddr, twin.ClusterAdvertise = t.TempDir(), l, "", l.Addr().String()
-	n, err := Start(t.Context(), twin)
+	n, err := startMember(t.Context(), twin)
 	require.NoError(t, err)
 	defer func() { require.NoError(t, n.Shutdown(deadline(t))) }()
 	taken := func() bool { return n.Status(t.Context()).Role != RoleJoining }
@@ -284,7 +285,7 @@ func TestFormingCrash(t *testing.T) {
 			m, err := nodefile.NewIdentity("a")
 			require.NoError(t, err)
 			m.Cluster, m.Forming = "00112233445566778899aabbccddeeff", 3
-			require.NoError(t, nodefile.SaveIdentity(f.dirs["a"], m))
+			require.NoError(t, nodefile.SaveIdentity(pinned.Unchecked(f.dirs["a"]), m))
 			if withTerm {
 				s := openStore(t, f.dirs["a"])
 				require.NoError(t, s.SetUint64([]byte("CurrentTerm"), 1))
@@ -323,7 +324,7 @@ func TestJoinCrash(t *testing.T) {
 	m, err := nodefile.LoadIdentity(f.dirs["b"])
 	require.NoError(t, err)
 	m.Started, m.Remembers = false, false
-	require.NoError(t, nodefile.SaveIdentity(f.dirs["b"], m))
+	require.NoError(t, nodefile.SaveIdentity(pinned.Unchecked(f.dirs["b"]), m))
 	f.start("b")
 	f.ready("b")
 	f.counted("b", "x", 1)
@@ -375,7 +376,7 @@ func TestFolderIsChecked(t *testing.T) {
 			f := formed(t)
 			cfg := f.config("a")
 			c.spoil(t, f, &cfg)
-			_, err := Start(t.Context(), cfg)
+			_, err := startMember(t.Context(), cfg)
 			require.ErrorContains(t, err, c.want)
 		})
 	}
@@ -388,6 +389,6 @@ func TestFolderIsLocked(t *testing.T) {
 	f.startAll()
 	cfg := f.config("a")
 	cfg.ClusterAddr, cfg.ClusterAdvertise, cfg.Join = "127.0.0.1:0", "", nil
-	_, err := Start(t.Context(), cfg)
+	_, err := startMember(t.Context(), cfg)
 	require.ErrorContains(t, err, "raft.db")
 }

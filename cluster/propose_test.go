@@ -143,9 +143,9 @@ func TestNewLeaderResetsTheLimiter(t *testing.T) {
 	require.Greater(t, fastest(), time.Duration(1))
 }
 
-// If the state machine has closed a session, the node registers a new one and the command continues
+// If the state machine has closed a sequence, the node registers a new one and the command continues
 // in it.
-func TestSessionIsReplaced(t *testing.T) {
+func TestSequenceIsReplaced(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t, "a", "b")
 	f.startAll()
@@ -156,7 +156,7 @@ func TestSessionIsReplaced(t *testing.T) {
 	for name, m := range f.nodes {
 		f.counted(name, "x", 2) // or a follower would refuse a command that the leader has applied
 		m.machine.mu.Lock()
-		clear(m.machine.sessions)
+		clear(m.machine.sequences)
 		m.machine.mu.Unlock()
 	}
 	for _, name := range f.names {

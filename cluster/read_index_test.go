@@ -305,7 +305,7 @@ func TestTheAskingVoterConfirms(t *testing.T) {
 	index, _ := binary.Uvarint(body)
 	require.GreaterOrEqual(t, index, wrote.Index)
 	for what, q := range map[string][]byte{
-		"release 0.4.0": nil, "a later term": request(term+1, voter), "an earlier term": request(term-1, voter),
+		"no voter": nil, "a later term": request(term+1, voter), "an earlier term": request(term-1, voter),
 		"no member": request(term, voter+"0"), "the leader": request(term, leader.core.ServerID()),
 	} {
 		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)

@@ -58,7 +58,7 @@ func newLed(t *testing.T, changes ...func(*Config)) *led {
 	for _, change := range changes {
 		change(&cfg)
 	}
-	n, err := Start(t.Context(), cfg)
+	n, err := startMember(t.Context(), cfg)
 	require.NoError(t, err)
 	l.member = &member{Member: n, machine: machine.memMachine}
 	f.nodes["a"] = l.member

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -92,8 +91,7 @@ type MemberStatus struct {
 	Fault  string `json:"fault,omitempty"`
 	// Reads is "refused" or "fall_back" while the member cannot serve default reads fresh.
 	Reads string `json:"reads,omitempty"`
-	// Vitals holds the member's measurements of itself, and its warnings. It is nil if the member cannot be reached,
-	// or runs an earlier version.
+	// Vitals holds the member's measurements of itself, and its warnings. It is nil if the member cannot be reached.
 	Vitals *vitals.Report `json:"vitals,omitempty"`
 }
 
@@ -137,7 +135,7 @@ func (m *Member) Status(ctx context.Context) Status {
 		s.Writes = &health.Writes{Cause: health.NoLeader, Reason: core.NameOf(v.LeaderID) + ", which leads, does not answer"}
 		return s
 	}
-	return m.mergeLeaderStatus(ctx, s, leaders)
+	return m.mergeLeaderStatus(s, leaders)
 }
 
 // statusWithoutLeader completes the status of a node that receives no heartbeats. If other members name a
@@ -152,7 +150,7 @@ func (m *Member) statusWithoutLeader(ctx context.Context, own Status) Status {
 	if code, err := m.core.AskMember(ctx, leader, core.MethodStatus, nil, &leaders); err != nil || code != command.CodeOK {
 		return own
 	}
-	s := m.mergeLeaderStatus(ctx, own, leaders)
+	s := m.mergeLeaderStatus(own, leaders)
 	s.LeaderID = leader
 	if !own.Writes.Accepted() {
 		s.Writes = own.Writes
@@ -161,44 +159,21 @@ func (m *Member) statusWithoutLeader(ctx context.Context, own Status) Status {
 }
 
 // mergeLeaderStatus adds the leader's status to this node's.
-func (m *Member) mergeLeaderStatus(ctx context.Context, s, leaders Status) Status {
+func (m *Member) mergeLeaderStatus(s, leaders Status) Status {
 	s.Members, s.Membership, s.Writes = leaders.Members, leaders.Membership, leaders.Writes
 	s.Unlinked = leaders.Unlinked
 	for i := range s.Members {
 		if member := &s.Members[i]; member.ID == s.ServerID { // the leader may be unable to poll this node
 			member.Reads = m.watch.ReadsOf(member.ID)
+			member.Vitals = m.vitalsOf(member.ID)
 		}
 	}
-	m.completeVitals(ctx, &s)
 	s.Alarms = alarm.Merge(leaders.Alarms, s.Alarms)
 	if leaders.LastBackup.After(s.LastBackup) {
 		s.LastBackup = leaders.LastBackup
 	}
 	s.LeaderHTTP = cmp.Or(s.LeaderHTTP, leaders.LeaderHTTP)
-	if s.Writes == nil {
-		s.inferMissingFields(m.core.Config.Version, m.core.Config.Features)
-	}
 	return s
-}
-
-// inferMissingFields completes the status from a leader of an earlier version, which reports neither feature
-// levels nor whether writes are accepted. Members that run this program's version get this program's feature
-// level.
-func (s *Status) inferMissingFields(version string, features uint64) {
-	for i := range s.Members {
-		m := &s.Members[i]
-		if m.Features == 0 && (m.ID == s.ServerID || m.Version == version) {
-			m.Features = features
-		}
-		low := slices.ContainsFunc(s.Alarms, func(a alarm.Alarm) bool {
-			return a.Member == m.ID && (a.Reason == alarm.Disk || a.Reason == alarm.Replication)
-		})
-		m.Writes = m.Reachable && !low
-	}
-	s.Writes = &health.Writes{}
-	if c := s.Voters(); c.Tolerance() < 0 {
-		s.Writes = &health.Writes{Cause: health.NoMajority, Reason: c.Advice()}
-	}
 }
 
 func (m *Member) localStatus() Status {
@@ -215,7 +190,7 @@ func (m *Member) localStatus() Status {
 	v := m.core.Leadership.Get()
 	s.Alarms, s.LastBackup = m.core.Alarms.All(), m.watch.LastBackup()
 	s.Role, s.Term, s.Commit = m.ownRole(c), c.CurrentTerm(), c.CommitIndex()
-	s.LeaderID, s.LeaderHTTP = v.LeaderID, m.directory.sessionOf(v.LeaderID).GetHttpAddress()
+	s.LeaderID, s.LeaderHTTP = v.LeaderID, m.directory.sequenceOf(v.LeaderID).GetHttpAddress()
 	s.LastContact = m.contactSeconds()
 	if v.Leading && v.Ready && !v.Open {
 		s.Phase = m.core.FormingMessage()
@@ -272,7 +247,7 @@ func (m *Member) contactSeconds() float64 {
 }
 
 func (m *Member) describeMember(s raft.Server, v core.View, commit uint64) MemberStatus {
-	registered := m.directory.sessionOf(string(s.ID))
+	registered := m.directory.sequenceOf(string(s.ID))
 	member := MemberStatus{
 		ID: string(s.ID), Name: core.NameOf(string(s.ID)), Address: string(s.Address), Role: RoleVoter,
 		HTTP: registered.GetHttpAddress(), Version: registered.GetVersion(),
@@ -388,5 +363,5 @@ func (m *Member) LeaderHTTP() string {
 	if v.Leading {
 		return m.core.Config.HTTPAdvertise
 	}
-	return m.directory.sessionOf(v.LeaderID).GetHttpAddress()
+	return m.directory.sequenceOf(v.LeaderID).GetHttpAddress()
 }

@@ -39,7 +39,7 @@ func (t *timekeeper) handleTime(context.Context, []byte) (command.Code, []byte) 
 // timeResponse is the outcome of asking one node for its clock.
 type timeResponse struct {
 	id   string // the server id of the node that responded; empty if the call has failed
-	vote *clock.Vote
+	vote clock.Vote
 }
 
 // compareClocks asks the other voters for their clocks, and updates the trusted time. It evaluates each
@@ -83,11 +83,7 @@ func (t *timekeeper) compareClocks() {
 			continue
 		}
 		counted[a.id] = true
-		if a.vote == nil {
-			poll.Voters--
-			continue
-		}
-		poll.Votes = append(poll.Votes, *a.vote)
+		poll.Votes = append(poll.Votes, a.vote)
 		if forming {
 			poll.Voters++
 			continue
@@ -106,22 +102,19 @@ func (t *timekeeper) compareClocks() {
 	}
 }
 
-// askMember asks a voting member for its clock. If the member runs a release that does not report its clock, the
-// result has only the member's id.
+// askMember asks a voting member for its clock.
 func (t *timekeeper) askMember(id string) timeResponse {
 	ctx, cancel := context.WithTimeout(t.core.Ctx, t.core.TimeFor(id, timeCallLimit))
 	defer cancel()
 	var m timeMessage
 	code, err := t.core.AskMemberLong(ctx, id, core.MethodTime, nil, &m)
-	if err == nil && code == command.CodeUnknownMethod {
-		code, err = t.core.AskMemberLong(ctx, id, core.MethodPoll, nil, &m)
-	}
-	switch {
-	case err != nil || code != command.CodeOK || m.ServerID != id:
+	if err != nil {
 		return timeResponse{}
-	case m.Clock == 0:
-		return timeResponse{id: id}
 	}
+	if code != command.CodeOK || m.ServerID != id {
+		return timeResponse{}
+	}
+
 	return timeResponse{id, t.toVote(m)}
 }
 
@@ -139,8 +132,8 @@ func (t *timekeeper) askAddress(address string) timeResponse {
 
 // toVote converts a node's clock readings, which have just arrived, into a clock.Vote. It adds nothing for the
 // network delay, so a slow response makes a clock look behind, never ahead.
-func (t *timekeeper) toVote(m timeMessage) *clock.Vote {
-	v := &clock.Vote{Wall: t.Origin(time.UnixMicro(m.Clock))}
+func (t *timekeeper) toVote(m timeMessage) clock.Vote {
+	v := clock.Vote{Wall: t.Origin(time.UnixMicro(m.Clock))}
 	if m.Trusted != 0 {
 		v.Trusted, v.Sure = t.Origin(time.UnixMicro(m.Trusted)), m.Sure
 	}

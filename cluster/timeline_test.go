@@ -12,6 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/nodefile"
 	"github.com/dapple-catalogue/dapple/cluster/raftlog"
 	"github.com/dapple-catalogue/dapple/internal/halt"
+	"github.com/dapple-catalogue/dapple/internal/pinned"
 	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
 
@@ -176,7 +177,7 @@ func TestDamagedMemoryIsRefused(t *testing.T) {
 	for _, content := range []string{"", "{", "null", "{}", `{"version": 99}`, `{"version":1,"commit":{"term":1,"index":9},"crc32c":"00000000"}` + "\n"} {
 		dir := t.TempDir()
 		require.NoError(t, os.WriteFile(filepath.Join(dir, nodefile.MemoryName), []byte(content), 0o600))
-		_, err := nodefile.LoadMemory(dir, false)
+		_, err := nodefile.LoadMemory(pinned.Unchecked(dir), false)
 		require.ErrorIs(t, err, halt.ErrFolderIncomplete, content)
 	}
 }

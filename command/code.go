@@ -22,9 +22,9 @@ const (
 	CodeQueueFull Code = 5
 	// CodeTooLarge means that the command is larger than a log entry may be; nothing was done.
 	CodeTooLarge Code = 6
-	// CodeSessionUnknown means that the state machine does not know the proposer's session, because the same node has restarted
+	// CodeSequenceUnknown means that the state machine does not know the proposer's sequence, because the same node has restarted
 	// and opened a new one. This proposal had no effect, but an earlier proposal of the same command may have had one.
-	CodeSessionUnknown Code = 7
+	CodeSequenceUnknown Code = 7
 	// CodeStaleSequence means that a duplicate of a command arrived after the proposing node had marked that
 	// command as finished. The duplicate was not executed.
 	CodeStaleSequence Code = 8

@@ -10,19 +10,19 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// SessionID names a session: 16 random bytes that a node chooses at each start. The zero value is no session, so the command is
-// executed each time that it arrives. Only TermStart, RegisterSession, Genesis and Digest may be sent without a session.
-type SessionID [16]byte
+// SequenceID names a sequence: 16 random bytes that a node chooses at each start. The zero value is no sequence, so the command is
+// executed each time that it arrives. Only TermStart, RegisterSession, Genesis and Digest may be sent without a sequence.
+type SequenceID [16]byte
 
-// Command is one write in the Raft log: its type and payload, its issuer, and the session and sequence number that
+// Command is one write in the Raft log: its type and payload, its issuer, and the sequence and number that
 // identify it.
 type Command struct {
 	Type Type
-	// Session and Seq identify the command uniquely. Package fsm uses them to return the first result for
+	// Sequence and Seq identify the command uniquely. Package fsm uses them to return the first result for
 	// a duplicate.
-	Session SessionID
-	Seq     uint64
-	// Lowest is the smallest sequence number of the session that had no result yet when the command was
+	Sequence SequenceID
+	Seq      uint64
+	// Lowest is the smallest number of the sequence that had no result yet when the command was
 	// sent.
 	Lowest uint64
 	// Issuer is the account on whose behalf the command runs, or "" for the cluster itself.
@@ -151,7 +151,7 @@ func parseEntry(body []byte) (Entry, error) {
 // AppendCommand appends the encoding of c, which entries and calls between nodes both use.
 func AppendCommand(b []byte, c *Command) []byte {
 	b = binary.AppendUvarint(b, uint64(c.Type))
-	b = append(b, c.Session[:]...)
+	b = append(b, c.Sequence[:]...)
 	b = binary.AppendUvarint(b, c.Seq)
 	b = binary.AppendUvarint(b, c.Lowest)
 	b = AppendBytes(b, c.Issuer)
@@ -186,11 +186,11 @@ var (
 	})
 )
 
-// readCommand decodes one command from d: its type, session, sequence numbers, issuer and payload.
+// readCommand decodes one command from d: its type, sequence, numbers, issuer and payload.
 func readCommand(d *FieldReader) Command {
 	var c Command
 	number := d.Uvarint()
-	copy(c.Session[:], d.Take(uint64(len(c.Session))))
+	copy(c.Sequence[:], d.Take(uint64(len(c.Sequence))))
 	c.Seq, c.Lowest = d.Uvarint(), d.Uvarint()
 	issuer := d.Bytes()
 	c.Payload = d.Bytes()

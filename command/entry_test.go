@@ -17,7 +17,7 @@ func sampleEntry() Entry {
 		Commands: []Command{
 			{Type: TypeTermStart},
 			{
-				Type: TypeAddScope, Session: SessionID{1, 2, 3}, Seq: 7, Lowest: 5, Issuer: "root",
+				Type: TypeAddScope, Sequence: SequenceID{1, 2, 3}, Seq: 7, Lowest: 5, Issuer: "root",
 				Payload: []byte("payload"),
 			},
 		},

@@ -10,7 +10,7 @@ import (
 // errors, and so are proposals that got no result. An error without a code is a failure of the system.
 type Error struct {
 	Code Code
-	// Message is stored with the results of sessions and of requests with an idempotency key. It is
+	// Message is stored with the results of sequences and of requests with an idempotency key. It is
 	// therefore part of the replicated state: changing the text of a refusal in a command changes the
 	// state that an old log replays to.
 	Message string

@@ -6,7 +6,7 @@ import (
 )
 
 // Result is the outcome of applying one command. It is the same on every node, and is stored with the sender's
-// session (its record for detecting retries), so that a command sent twice gets the same result both times.
+// sequence (its record for detecting retries), so that a command sent twice gets the same result both times.
 type Result struct {
 	// Code is CodeOK where the command took effect.
 	Code Code

@@ -12,13 +12,13 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// benchmarkMachine is a machine on disk with a formed cluster and the session of one node.
+// benchmarkMachine is a machine on disk with a formed cluster and the sequence of one node.
 func benchmarkMachine(b *testing.B) *Machine {
 	b.Helper()
 	m, err := Open(Config{Dir: b.TempDir() + "/state", CacheBytes: 256 << 20})
 	require.NoError(b, err)
 	b.Cleanup(func() { require.NoError(b, m.Close()) })
-	apply(b, m, configuration(1, "a"), entry(b, 2, genesis(b, 1), register(b, "a", sessionID(1))))
+	apply(b, m, configuration(1, "a"), entry(b, 2, genesis(b, 1), register(b, "a", sequenceID(1))))
 	return m
 }
 
@@ -44,19 +44,19 @@ func benchmarkEntries(b *testing.B, commandsOf func(i int) []command.Command) {
 	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(commands), "ns/command")
 }
 
-// BenchmarkApplyTermStart measures the cost of the machine itself, without a session.
+// BenchmarkApplyTermStart measures the cost of the machine itself, without a sequence.
 func BenchmarkApplyTermStart(b *testing.B) {
 	c := command.Command{Type: command.TypeTermStart, Payload: payload(b, &command.TermStart{Leader: "a-1"})}
 	benchmarkEntries(b, func(int) []command.Command { return []command.Command{c} })
 }
 
-// BenchmarkApplySession is the same within a session that has so many commands unanswered.
-func BenchmarkApplySession(b *testing.B) {
+// BenchmarkApplySequence is the same within a sequence that has so many commands unanswered.
+func BenchmarkApplySequence(b *testing.B) {
 	for _, open := range []uint64{1, 64, 1024} {
 		b.Run(fmt.Sprint(open), func(b *testing.B) {
 			benchmarkEntries(b, func(i int) []command.Command {
 				seq := uint64(i) + 1
-				return []command.Command{in(sessionID(1), seq, max(seq, open)-open+1, command.Command{Type: command.TypeTermStart})}
+				return []command.Command{in(sequenceID(1), seq, max(seq, open)-open+1, command.Command{Type: command.TypeTermStart})}
 			})
 		})
 	}

@@ -15,17 +15,17 @@ import (
 // this error stops the state machine.
 var errDirty = errors.New("command was refused after it had written")
 
-// applyCommand executes a command, unless the session of the node that proposed it is closed, or shows that the
+// applyCommand executes a command, unless the sequence of the node that proposed it is closed, or shows that the
 // command has already been answered.
 func (m *Machine) applyCommand(index uint64, c *command.Command) (command.Result, error) {
 	run, known := m.handlers[c.Type]
 	if !known {
 		return command.Result{}, errors.New("unknown command")
 	}
-	if c.Session == (command.SessionID{}) {
+	if c.Sequence == (command.SequenceID{}) {
 		return m.executeCommand(index, run, c)
 	}
-	s, answer, outcome := m.state.sessions.checkDuplicate(index, c)
+	s, answer, outcome := m.state.sequences.checkDuplicate(index, c)
 	if outcome != "" {
 		m.stats.countCommand(c.Type, outcome)
 		return answer, nil
@@ -33,7 +33,7 @@ func (m *Machine) applyCommand(index uint64, c *command.Command) (command.Result
 	result, err := m.executeCommand(index, run, c)
 	if err == nil {
 		s.keepResult(c.Seq, result)
-		m.state.sessions.markChanged(s)
+		m.state.sequences.markChanged(s)
 	}
 	return result, err
 }
@@ -48,7 +48,7 @@ func (m *Machine) executeCommand(index uint64, run *commandHandler, c *command.C
 		return m.executeOnce(index, c)
 	}
 	// At feature level 11, the only account that writes is exempt from its rate limit, so clear the excess work recorded
-	// against it, for which it would otherwise be throttled. This applies only if the command's session has no
+	// against it, for which it would otherwise be throttled. This applies only if the command's sequence has no
 	// earlier command pending, so that the exempt account cannot build a backlog that would delay another account's
 	// first write.
 	if m.state.lone.Is(c.Issuer) && c.Lowest == c.Seq {

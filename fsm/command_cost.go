@@ -16,7 +16,7 @@ const (
 	// maxWritten is the maximum number of bytes of keys, values, events and results that one command may write.
 	maxWritten = 64 << 20
 	// maxResult is the maximum size of a command's result in bytes. Large results are costly, because they are
-	// stored in the session record, which is rewritten until the proposing node has acknowledged them.
+	// stored in the sequence record, which is rewritten until the proposing node has acknowledged them.
 	maxResult = 8 << 20
 	// readPerRecord makes large values cost more: a read counts as one more record per readPerRecord bytes of
 	// the value.

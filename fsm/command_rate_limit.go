@@ -42,9 +42,9 @@ func (m *Machine) settleShare(c *command.Command, at kv.Stamp, work int, result 
 	case result.Code != command.CodeOverloaded:
 		// Charge the command's work to its account. An account that exceeds its rate limit while no other account
 		// writes becomes exempt from the limit, if it sends one command at a time. That can be seen only from the
-		// sequence numbers that a node's session gives to commands, so a command without a session earns no
+		// numbers that a node's sequence gives to commands, so a command without a sequence earns no
 		// exemption.
-		if err = debts.Charge(m.overlay, at, work); err == nil && debts[c.Issuer] > at.Time && c.Session != (command.SessionID{}) {
+		if err = debts.Charge(m.overlay, at, work); err == nil && debts[c.Issuer] > at.Time && c.Sequence != (command.SequenceID{}) {
 			owes, err = kv.Reached(m.overlay, kv.Level11)
 		}
 	case m.state.lone.Is(c.Issuer):

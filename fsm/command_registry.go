@@ -28,11 +28,11 @@ type commandHandler struct {
 	since uint64         // the first feature level at which every member knows the command
 }
 
-// ownCommands are the commands that the state machine implements itself, such as registering a session. Package
+// ownCommands are the commands that the state machine implements itself, such as registering a sequence. Package
 // registry lists the commands that change the catalogue.
 var ownCommands = [...]commandHandler{
 	ownCommand(command.TypeTermStart, termStart),
-	ownCommand(command.TypeRegisterSession, registerSession),
+	ownCommand(command.TypeRegisterSession, registerSequence),
 	ownCommand(command.TypeDigest, requestDigest),
 	ownCommand(command.TypeOnce, nestedOnce),
 	ownCommand(command.TypeTrimChanges, trimChanges),
@@ -103,8 +103,8 @@ func ownCommand[M any, P interface {
 // exists only for its timestamp, which advances the log time (the clock that commands see).
 func termStart(*Machine, kv.Stamp, *command.TermStart) ([]byte, error) { return nil, nil }
 
-func registerSession(m *Machine, _ kv.Stamp, c *command.RegisterSession) ([]byte, error) {
-	return nil, m.state.sessions.registerSession(c)
+func registerSequence(m *Machine, _ kv.Stamp, c *command.RegisterSession) ([]byte, error) {
+	return nil, m.state.sequences.registerSequence(c)
 }
 
 // requestDigest executes the Digest command, which asks each node to hash its state at this log entry. It ends the

@@ -99,7 +99,7 @@ func readGolden(t *testing.T) map[command.Type]string {
 func sampleEntry(t *testing.T, r *commandHandler) []byte {
 	t.Helper()
 	data, err := command.EncodeEntry(command.Entry{Time: 1700000000000000, Commands: []command.Command{{
-		Type: r.number, Session: sessionID(7), Seq: 300, Lowest: 299, Issuer: "root", Payload: payload(t, sample(r)),
+		Type: r.number, Sequence: sequenceID(7), Seq: 300, Lowest: 299, Issuer: "root", Payload: payload(t, sample(r)),
 	}}})
 	require.NoError(t, err)
 	return data

@@ -20,14 +20,14 @@ import (
 
 func digestCommand() command.Command { return command.Command{Type: command.TypeDigest} }
 
-// randomHistory is a log of scripts that read, scan, write and are refused, within sessions that
+// randomHistory is a log of scripts that read, scan, write and are refused, within sequences that
 // come and go.
 func randomHistory(t testing.TB, seed uint64, length int) []*raft.Log {
 	t.Helper()
 	r := rand.New(rand.NewPCG(seed, 1))
 	key := func() string { return fmt.Sprintf("%03d", r.IntN(200)) }
 	history := []*raft.Log{configuration(1, "a", "b")}
-	ids, seqs := map[string]command.SessionID{}, map[string]uint64{}
+	ids, seqs := map[string]command.SequenceID{}, map[string]uint64{}
 	index := uint64(1)
 	for len(history) < length {
 		index += 1 + uint64(r.IntN(2)) // barriers leave holes
@@ -39,7 +39,7 @@ func randomHistory(t testing.TB, seed uint64, length int) []*raft.Log {
 		for range 1 + r.IntN(5) {
 			node := string(rune('a' + r.IntN(3)))
 			if _, ok := ids[node]; !ok || r.IntN(30) == 0 {
-				ids[node], seqs[node] = command.SessionID{node[0], byte(index), byte(index >> 8), byte(len(commands)), 1}, 0
+				ids[node], seqs[node] = command.SequenceID{node[0], byte(index), byte(index >> 8), byte(len(commands)), 1}, 0
 				commands = append(commands, register(t, node, ids[node]))
 			}
 			low, high := key(), key()
@@ -109,7 +109,7 @@ func TestSameLogSameDigest(t *testing.T) {
 	for _, e := range history {
 		_, err := m.applyEntry(e)
 		require.NoError(t, err)
-		m.state.sessions.writeChanged(m.overlay)
+		m.state.sequences.writeChanged(m.overlay)
 		kv.PutClock(m.overlay, m.state.revision, m.state.time)
 		for _, place := range m.overlay.indexes {
 			switch c := m.overlay.changes[place]; c.kind {

@@ -1,5 +1,5 @@
 // Package fsm is the state machine behind Raft. It owns the catalogue's store: a Pebble database, the
-// views that requests read, the sessions that deduplicate retried commands, and snapshots.
+// views that requests read, the sequences that deduplicate retried commands, and snapshots.
 //
 // It never decides what a command does (package catalogue does), and knows neither peers nor HTTP.
 // Apply reads only the entry and the store: no clock, no random numbers, no environment.

@@ -46,7 +46,7 @@ func isClustersOwn(c *command.Command) bool {
 	return c.Issuer == "" || c.Issuer == account.Root && (c.Type == command.TypeDeclareDamaged || c.Type == command.TypeDeleteSigningKey)
 }
 
-// deferCommand returns the result of a command that was not executed because its entry is full. The session keeps it
+// deferCommand returns the result of a command that was not executed because its entry is full. The sequence keeps it
 // like any other, so no copy of the command runs, and its node can propose it again with a new sequence number.
 func (m *Machine) deferCommand(index uint64, c *command.Command) command.Result {
 	m.stats.countCommand(c.Type, outcomeDeferred)

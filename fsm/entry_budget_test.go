@@ -19,7 +19,7 @@ import (
 func machineAt(t *testing.T, level uint32) *Machine {
 	t.Helper()
 	m := mustOpen(t, testConfig(vfs.NewMem()))
-	results := apply(t, m, configuration(1, "a"), entry(t, 2, genesisAt(t, 1, level), register(t, "a", sessionID(1)),
+	results := apply(t, m, configuration(1, "a"), entry(t, 2, genesisAt(t, 1, level), register(t, "a", sequenceID(1)),
 		as(t, command.TypeAddScope, &command.AddScope{Name: "s", Account: "root"}),
 		as(t, command.TypeAddRSE, &command.AddRSE{Name: "ONE", Uuid: []byte("the uuid of ONE.")})))
 	require.Equal(t, make([]command.Code, 4), codesOf(results))
@@ -62,7 +62,7 @@ func TestDeferredCommandRunsOnce(t *testing.T) {
 	m, count := machineAt(t, kv.Level16), script(t, "append count x")
 	count.Issuer = "root"
 	keyed := func(seq uint64) command.Command {
-		return in(sessionID(1), seq, 1, once(t, "key", "f", time.Hour, count))
+		return in(sequenceID(1), seq, 1, once(t, "key", "f", time.Hour, count))
 	}
 	require.Equal(t, command.CodeQueueFull, apply(t, m, entry(t, 3, heavyFiles(t, "a", 1200), keyed(1)))[1].Code)
 	require.Equal(t, command.CodeQueueFull, apply(t, m, entry(t, 4, keyed(1)))[0].Code, "a late copy must not run beside the returning command")
@@ -114,9 +114,9 @@ func TestLargeResultSurvivesARestart(t *testing.T) {
 	answer.Issuer = "root"
 	m.handlers[typeScript].run = func(*Machine, kv.Stamp, proto.Message) ([]byte, error) { return []byte(text), nil }
 	keyed := func(seq uint64) command.Command {
-		return in(sessionID(1), seq, 1, once(t, "key", "f", time.Hour, answer))
+		return in(sequenceID(1), seq, 1, once(t, "key", "f", time.Hour, answer))
 	}
-	apply(t, m, configuration(1, "a"), entry(t, 2, genesisAt(t, 1, kv.Level16), register(t, "a", sessionID(1))), entry(t, 3, keyed(1)))
+	apply(t, m, configuration(1, "a"), entry(t, 2, genesisAt(t, 1, kv.Level16), register(t, "a", sequenceID(1))), entry(t, 3, keyed(1)))
 	require.NoError(t, m.Close())
 	m = mustOpen(t, testConfig(fs))
 	for _, result := range apply(t, m, entry(t, 4, keyed(1), keyed(2))) {

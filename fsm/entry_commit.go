@@ -10,7 +10,7 @@ import (
 )
 
 // commitBatch writes the buffered changes of the applied commands (the overlay) to Pebble in one batch, together
-// with the state machine's own records, such as sessions and the applied index. It then makes the new state visible
+// with the state machine's own records, such as sequences and the applied index. It then makes the new state visible
 // to readers.
 func (m *Machine) commitBatch() error {
 	s, err := m.stores.acquire()
@@ -19,7 +19,7 @@ func (m *Machine) commitBatch() error {
 	}
 	defer s.release()
 	st, tx := m.state, m.overlay
-	if err := st.sessions.writeChanged(tx); err != nil {
+	if err := st.sequences.writeChanged(tx); err != nil {
 		return err
 	}
 	kv.PutClock(tx, st.revision, st.time)

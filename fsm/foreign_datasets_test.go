@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/did/didtest"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
@@ -70,7 +71,7 @@ func TestDatasetsOfOthersDoNotBlockAFile(t *testing.T) {
 			requireTotals := func(want string) {
 				t.Helper()
 				for _, name := range names {
-					meta, err := did.GetMetadata(s.m.overlay.base, "eve", name)
+					meta, err := didtest.Metadata(s.m.overlay.base, "eve", name)
 					if c.closed && want == "" {
 						require.Equal(t, command.CodeDIDNotFound, command.CodeOf(err), "%s expires with its last file", name)
 						continue
@@ -116,7 +117,7 @@ func TestLargeDatasetsExpireInSmallSteps(t *testing.T) {
 		require.Less(t, s.m.overlay.cost.written, 3<<20)
 	}
 	for _, name := range names {
-		_, err := did.GetMetadata(s.m.overlay.base, "eve", name)
+		_, err := didtest.Metadata(s.m.overlay.base, "eve", name)
 		require.Equal(t, command.CodeDIDNotFound, command.CodeOf(err), name)
 	}
 }

@@ -70,9 +70,9 @@ func TestOnceKeepsRefusals(t *testing.T) {
 	require.Equal(t, command.CodeOK, apply(t, m, entry(t, 6, once(t, "key", "print", onceWindow, addScope(t, "two"))))[0].Code)
 }
 
-func TestOnceIsRepeatedThroughItsSessionToo(t *testing.T) {
+func TestOnceIsRepeatedThroughItsSequenceToo(t *testing.T) {
 	m := formedMachine(t, vfs.NewMem())
-	id := sessionID(1)
+	id := sequenceID(1)
 	apply(t, m, entry(t, 3, register(t, "a", id)))
 	c := in(id, 1, 1, once(t, "key", "print", onceWindow, addScope(t, "one")))
 	first := apply(t, m, entry(t, 4, c))

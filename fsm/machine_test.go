@@ -127,20 +127,20 @@ func script(t testing.TB, lines ...string) command.Command {
 	return command.Command{Type: typeScript, Payload: payload(t, &command.TermStart{Leader: strings.Join(lines, "\n")})}
 }
 
-// in puts a command into a session.
-func in(id command.SessionID, seq, lowest uint64, c command.Command) command.Command {
-	c.Session, c.Seq, c.Lowest = id, seq, lowest
+// in puts a command into a sequence.
+func in(id command.SequenceID, seq, lowest uint64, c command.Command) command.Command {
+	c.Sequence, c.Seq, c.Lowest = id, seq, lowest
 	return c
 }
 
-func register(t testing.TB, node string, id command.SessionID) command.Command {
+func register(t testing.TB, node string, id command.SequenceID) command.Command {
 	t.Helper()
 	return command.Command{Type: command.TypeRegisterSession, Payload: payload(t, &command.RegisterSession{
 		Session: id[:], Node: node, ServerId: node + "-1", HttpAddress: "http://" + node, Version: "1",
 	})}
 }
 
-func sessionID(b byte) command.SessionID { return command.SessionID{b, 1, 2, 3} }
+func sequenceID(b byte) command.SequenceID { return command.SequenceID{b, 1, 2, 3} }
 
 func entry(t testing.TB, index uint64, commands ...command.Command) *raft.Log {
 	t.Helper()

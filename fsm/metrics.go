@@ -17,8 +17,8 @@ const (
 	outcomeDone     = "done"
 	outcomeRefused  = "refused"
 	outcomeRepeated = "repeated" // a resent command, which got the stored result of its first execution
-	// outcomeVoid is a command that was not executed, because the session with which its proposer detects
-	// duplicates is unknown, or its sequence number in that session is stale.
+	// outcomeVoid is a command that was not executed, because the sequence with which its proposer detects
+	// duplicates is unknown, or its number in that sequence is stale.
 	outcomeVoid = "void"
 	// outcomeDeferred is a command that was not executed, because its log entry was full.
 	outcomeDeferred = "deferred"

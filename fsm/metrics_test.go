@@ -14,10 +14,10 @@ func TestMetrics(t *testing.T) {
 	m := newMachine(t)
 	registry := prometheus.NewPedanticRegistry()
 	require.NoError(t, registry.Register(m.Collector()))
-	id := sessionID(1)
+	id := sequenceID(1)
 	c := in(id, 1, 1, script(t, "put x 1"))
 	apply(t, m, configuration(1, "a"), entry(t, 2, register(t, "a", id), c, c, in(id, 2, 2, script(t, "refuse")), c),
-		entry(t, 3, in(sessionID(2), 1, 1, script(t, "put x 1"))))
+		entry(t, 3, in(sequenceID(2), 1, 1, script(t, "put x 1"))))
 	v, err := m.View()
 	require.NoError(t, err)
 

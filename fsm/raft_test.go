@@ -180,7 +180,7 @@ func TestFollowerGetsTheSnapshot(t *testing.T) {
 	a, b := newPair()
 	a.start(t, "a")
 	a.lead(t)
-	id := sessionID(1)
+	id := sequenceID(1)
 	a.propose(t, register(t, "a", id))
 	for i := uint64(1); i <= 30; i++ {
 		a.propose(t, in(id, i, max(1, i-min(i, 3)), script(t, fmt.Sprintf("append x %d,", i))))

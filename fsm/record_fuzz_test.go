@@ -87,8 +87,8 @@ func FuzzMachineRecords(f *testing.F) {
 	f.Add(appendMembership(nil, membership{index: 5, servers: servers}))
 	f.Add(raft.EncodeConfiguration(raft.Configuration{Servers: servers}))
 	f.Add(appendTimeline(nil, timeline{{term: 1, first: 1, last: 9}, {term: 3, first: 10, last: 300}}))
-	f.Add(appendSession(nil, &session{
-		member: Member{Node: "n1", Version: "1"}, lowest: 4, closed: []command.SessionID{{1}},
+	f.Add(appendSequence(nil, &sequence{
+		member: Member{Node: "n1", Version: "1"}, lowest: 4, closed: []command.SequenceID{{1}},
 		kept: []keptResult{{5, command.Result{Index: 9, Message: "no", Repeated: true, Payload: []byte{1}}}},
 	}))
 	f.Fuzz(func(t *testing.T, b []byte) {
@@ -96,7 +96,7 @@ func FuzzMachineRecords(f *testing.F) {
 			checkCodec(t, b, parsePosition, appendPosition)
 			checkCodec(t, b, parseMembership, appendMembership)
 			checkCodec(t, b, parseTimeline, appendTimeline)
-			checkCodec(t, b, parseSession, appendSession)
+			checkCodec(t, b, parseSequence, appendSequence)
 			if m, err := decodeConfiguration(1, b); err == nil {
 				_, err = parseMembership(appendMembership(nil, m))
 				require.NoError(t, err)

@@ -232,7 +232,7 @@ func (w *logWorkload) noteVersion(result command.Result) {
 func (w *logWorkload) send(c command.Command) command.Result {
 	w.now = w.now.Add(time.Duration(w.random.IntN(8)) * 10 * time.Millisecond)
 	if c.Issuer != "" {
-		c.Session, c.Seq = command.SessionID([]byte("session of node1")), uint64(len(w.log))
+		c.Sequence, c.Seq = command.SequenceID([]byte("session of node1")), uint64(len(w.log))
 		c.Lowest = c.Seq - w.random.Uint64N(2)
 	}
 	data, err := command.EncodeEntry(command.Entry{Time: w.now.UnixMicro(), Commands: []command.Command{c}})

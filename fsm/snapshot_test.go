@@ -198,8 +198,8 @@ func TestStreamAndInstall(t *testing.T) {
 	require.Equal(t, meta.Index, listed(t, m).Index)
 	require.Equal(t, meta.Configuration, listed(t, m).Configuration)
 
-	// Both reach the same state, because the snapshot has sessions and clock too.
-	more := []*raft.Log{entry(t, meta.Index+3, register(t, "z", sessionID(9)), script(t, "append 001 x"), history2(t, history))}
+	// Both reach the same state, because the snapshot has sequences and clock too.
+	more := []*raft.Log{entry(t, meta.Index+3, register(t, "z", sequenceID(9)), script(t, "append 001 x"), history2(t, history))}
 	require.Equal(t, apply(t, source, more...), apply(t, m, more...))
 	require.Equal(t, stateDigest(t, source), stateDigest(t, m))
 
@@ -209,7 +209,7 @@ func TestStreamAndInstall(t *testing.T) {
 	require.Equal(t, stateDigest(t, source), stateDigest(t, m))
 }
 
-// history2 returns the last command with a session in a history, to be sent again.
+// history2 returns the last command with a sequence in a history, to be sent again.
 func history2(t testing.TB, history []*raft.Log) command.Command {
 	t.Helper()
 	for _, e := range slices.Backward(history) {
@@ -219,7 +219,7 @@ func history2(t testing.TB, history []*raft.Log) command.Command {
 		decoded, err := command.DecodeEntry(e.Data)
 		require.NoError(t, err)
 		for _, c := range slices.Backward(decoded.Commands) {
-			if c.Session != (command.SessionID{}) {
+			if c.Sequence != (command.SequenceID{}) {
 				return c
 			}
 		}

@@ -19,10 +19,10 @@ type state struct {
 	terms   timeline
 	members membership
 	// revision is the number of the last event in the change feed, or of the last command if that emitted no events.
-	revision uint64
-	feed     changes.Feed
-	time     int64 // log time of the last entry, microseconds
-	sessions sessions
+	revision  uint64
+	feed      changes.Feed
+	time      int64 // log time of the last entry, microseconds
+	sequences sequences
 	// timeStands is set if the log time (the timestamp of the last log entry) is ahead of the leader's clock. The
 	// entry being applied has then advanced the log time by only a microsecond.
 	timeStands bool
@@ -95,7 +95,7 @@ func loadState(v kv.View) (*state, error) {
 	if s.lone, err = share.LoadLone(v); err != nil {
 		return nil, err
 	}
-	s.sessions, err = loadSessions(v)
+	s.sequences, err = loadSequences(v)
 	return s, err
 }
 

@@ -91,12 +91,12 @@ func TestReadsDoNotCountTowardsTheLimitOfOneWrite(t *testing.T) {
 
 func TestLevel12RemovesStoredDebts(t *testing.T) {
 	s := newSharedStore(t, kv.Level11, "1000")
-	s.together(register(t, "a", sessionID(1)))
+	s.together(register(t, "a", sequenceID(1)))
 	var seq uint64
 	storesDebts := func(account string) bool {
 		seq++
 		c := addDatasets(t, account, numbered(fmt.Sprint("d", seq), 0, 500)...)
-		require.Equal(t, command.CodeOK, s.together(in(sessionID(1), seq, seq, c))[0])
+		require.Equal(t, command.CodeOK, s.together(in(sequenceID(1), seq, seq, c))[0])
 		stored, err := loadState(s.m.overlay)
 		require.NoError(t, err)
 		require.Equal(t, stored.lone != "", len(stored.debts) > 0)

@@ -60,7 +60,7 @@ func TestLoneAccountPaysNoDebt(t *testing.T) {
 	s.do(command.TypeAddAccount, &command.AddAccount{Name: "eve", Type: "USER"})
 	s.do(command.TypeAddScope, &command.AddScope{Name: "eve", Account: "eve"})
 	s.index++
-	apply(t, s.m, entry(t, s.index, register(t, "a", sessionID(1))))
+	apply(t, s.m, entry(t, s.index, register(t, "a", sequenceID(1))))
 	var seq uint64
 	// write sends a command that takes over a second of the share, while so many earlier ones of the node have no result.
 	write := func(pending uint64) command.Result {
@@ -71,7 +71,7 @@ func TestLoneAccountPaysNoDebt(t *testing.T) {
 			add.Dids = append(add.Dids, &command.NewCollection{Scope: "eve", Name: name, Type: uint32(command.TypeDataset)})
 		}
 		c := command.Command{Type: command.TypeAddDIDs, Issuer: "eve", Payload: payload(t, add)}
-		result := apply(t, s.m, entry(t, s.index, in(sessionID(1), seq, seq-pending, c)))[0]
+		result := apply(t, s.m, entry(t, s.index, in(sequenceID(1), seq, seq-pending, c)))[0]
 		stored, err := share.LoadLone(s.m.overlay)
 		require.NoError(t, err)
 		require.Equal(t, s.m.state.lone, stored, "a node that restarts decides the same")

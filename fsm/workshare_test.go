@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/did/didtest"
 	"github.com/dapple-catalogue/dapple/catalogue/invariants"
 	"github.com/dapple-catalogue/dapple/command"
 )
@@ -106,7 +107,7 @@ func TestLargeContainersForgetTotals(t *testing.T) {
 		d, err := did.Get(s.m.overlay, "s", "box")
 		require.NoError(t, err)
 		_, known = d.KnownLength()
-		meta, err := did.GetMetadata(s.m.overlay, "s", "box")
+		meta, err := didtest.Metadata(s.m.overlay, "s", "box")
 		require.NoError(t, err)
 		events, _ = did.FindMetadata(meta, "events")
 		return known, events

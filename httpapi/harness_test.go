@@ -6,6 +6,7 @@ import (
 	"io"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -15,6 +16,7 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/operate"
 	"github.com/dapple-catalogue/dapple/httpapi/server"
+	"github.com/dapple-catalogue/dapple/internal/diagnosis"
 	"github.com/dapple-catalogue/dapple/test/kit/apitest"
 )
 
@@ -85,10 +87,18 @@ type fakeCluster struct {
 	refusal  error // of changes
 }
 
-func (f *fakeCluster) ChangeMember(_ context.Context, c cluster.MemberChange) error {
+func (f *fakeCluster) ChangeMember(_ context.Context, c cluster.MemberChange) (uint64, error) {
 	f.changed = append(f.changed, c)
-	return f.refusal
+	return 0, f.refusal
 }
+
+func (f *fakeCluster) CollectReports(context.Context, diagnosis.Topic, time.Duration) []diagnosis.Report {
+	return []diagnosis.Report{{Member: "n1", Missed: "it makes no reports"}}
+}
+
+func (f *fakeCluster) ConfirmTime(context.Context, time.Time) error { return nil }
+
+func (f *fakeCluster) TimeForLeader(onLAN time.Duration) time.Duration { return onLAN }
 
 func (f *fakeCluster) Status(context.Context) cluster.Status {
 	members := append([]cluster.MemberStatus{{ID: "n1", Name: "n1", Reachable: true}}, f.members...)

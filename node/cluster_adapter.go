@@ -48,13 +48,13 @@ func (m machine) Registered() ([]*command.RegisterSession, error) {
 	if err != nil {
 		return nil, err
 	}
-	sessions := make([]*command.RegisterSession, len(members))
+	sequences := make([]*command.RegisterSession, len(members))
 	for i, member := range members {
-		sessions[i] = &command.RegisterSession{
+		sequences[i] = &command.RegisterSession{
 			Node: member.Node, ServerId: member.ServerID, HttpAddress: member.HTTPAddress, Version: member.Version,
 		}
 	}
-	return sessions, nil
+	return sequences, nil
 }
 
 // leaderLog gives the log archiver, which saves Raft log entries for point-in-time restores, access to this node's

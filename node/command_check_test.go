@@ -25,12 +25,12 @@ const methodPropose = 4
 
 // peer speaks to the port between nodes as another node does.
 type peer struct {
-	t       *testing.T
-	client  *client // finds the leader
-	port    *transport.Transport
-	leader  string // its cluster address
-	session command.SessionID
-	seq     uint64
+	t        *testing.T
+	client   *client // finds the leader
+	port     *transport.Transport
+	leader   string // its cluster address
+	sequence command.SequenceID
+	seq      uint64
 }
 
 // clusterStatus is a part of the answer to GET /cluster/status.
@@ -58,7 +58,7 @@ func (s *clusterStatus) leader() string {
 	return ""
 }
 
-// newPeer makes a peer with a session of its own in the cluster of which c asks a node. It poses as
+// newPeer makes a peer with a sequence of its own in the cluster of which c asks a node. It poses as
 // a member: without a key or certificates nothing keeps it from that.
 func newPeer(t *testing.T, c *client) *peer {
 	t.Helper()
@@ -70,8 +70,8 @@ func newPeer(t *testing.T, c *client) *peer {
 	t.Cleanup(func() { require.NoError(t, port.Close()) })
 	port.SetCluster(transport.ClusterID(id))
 	port.Identify(status.Members[len(status.Members)-1].ID) // who is no member may do nothing at all
-	p := &peer{t: t, client: c, port: port, leader: status.leader(), session: command.SessionID{0: 9}}
-	r := p.send(command.Command{Type: command.TypeRegisterSession, Payload: marshal(t, &command.RegisterSession{Session: p.session[:], Node: "stranger"})})
+	p := &peer{t: t, client: c, port: port, leader: status.leader(), sequence: command.SequenceID{0: 9}}
+	r := p.send(command.Command{Type: command.TypeRegisterSession, Payload: marshal(t, &command.RegisterSession{Session: p.sequence[:], Node: "stranger"})})
 	require.Equal(t, command.CodeOK, r.Code, r.Message)
 	return p
 }
@@ -83,11 +83,11 @@ func marshal(t *testing.T, m proto.Message) []byte {
 	return b
 }
 
-// propose sends a command in the peer's session in the name of root.
+// propose sends a command in the peer's sequence in the name of root.
 func (p *peer) propose(number command.Type, payload []byte) command.Result {
 	p.t.Helper()
 	p.seq++
-	return p.send(command.Command{Type: number, Session: p.session, Seq: p.seq, Lowest: p.seq, Issuer: "root", Payload: payload})
+	return p.send(command.Command{Type: number, Sequence: p.sequence, Seq: p.seq, Lowest: p.seq, Issuer: "root", Payload: payload})
 }
 
 // send returns the outcome of a command. A busy machine may change the leader.
@@ -193,9 +193,9 @@ func TestLeadersCommandsFromTheWire(t *testing.T) {
 		command.TypeIndexLifetimes:    marshal(t, &command.IndexLifetimes{Limit: 1}),
 	} {
 		for _, issuer := range []string{"", "root"} {
-			for _, session := range []command.SessionID{{}, p.session} {
+			for _, sequence := range []command.SequenceID{{}, p.sequence} {
 				p.seq++
-				r := p.send(command.Command{Type: number, Session: session, Seq: p.seq, Issuer: issuer, Payload: payload})
+				r := p.send(command.Command{Type: number, Sequence: sequence, Seq: p.seq, Issuer: issuer, Payload: payload})
 				require.Equal(t, command.CodeAccessDenied, r.Code, "%s by %q: %s", number, issuer, r.Message)
 				require.Contains(t, r.Message, number.String())
 			}
@@ -208,7 +208,7 @@ func TestLeadersCommandsFromTheWire(t *testing.T) {
 		{Type: command.TypeAddIdentity, Payload: marshal(t, &command.AddIdentity{Type: "USERPASS", Identity: "x", Account: "root"})},
 	} {
 		p.seq++
-		anonymous.Session, anonymous.Seq = p.session, p.seq
+		anonymous.Sequence, anonymous.Seq = p.sequence, p.seq
 		r = p.send(anonymous)
 		require.Equal(t, command.CodeAccessDenied, r.Code, r.Message)
 	}

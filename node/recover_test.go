@@ -14,6 +14,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/recovery"
 	"github.com/dapple-catalogue/dapple/fsm"
 	"github.com/dapple-catalogue/dapple/internal/halt"
+	"github.com/dapple-catalogue/dapple/internal/pinned"
 	"github.com/dapple-catalogue/dapple/node"
 	"github.com/dapple-catalogue/dapple/node/backup"
 	"github.com/dapple-catalogue/dapple/test/kit/testcluster"
@@ -137,7 +138,7 @@ func TestInterruptedRecovery(t *testing.T) {
 			identity, err := nodefile.LoadIdentity(cfg.DataDir)
 			require.NoError(t, err)
 			identity.Unfinished = recovery.Command
-			require.NoError(t, nodefile.SaveIdentity(cfg.DataDir, identity))
+			require.NoError(t, nodefile.SaveIdentity(pinned.Unchecked(cfg.DataDir), identity))
 		},
 		func() { require.NoError(t, os.Remove(filepath.Join(cfg.DataDir, "raft.db"))) },
 	} {
@@ -163,7 +164,7 @@ func TestInterruptedRecovery(t *testing.T) {
 func TestUnfinishedRestore(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	require.NoError(t, recovery.Begin(dir, "node1", "restore"))
+	require.NoError(t, recovery.Begin(pinned.Unchecked(dir), "node1", "restore"))
 	_, err := node.Start(t.Context(), node.Config{
 		NodeID: "node1", DataDir: dir, HTTPAddr: "127.0.0.1:0", ClusterAddr: "127.0.0.1:0", ClusterAdvertise: "127.0.0.1:1",
 	})
@@ -179,7 +180,7 @@ func TestUnfinishedRestore(t *testing.T) {
 	require.ErrorIs(t, err, node.ErrFolderNotEmpty)
 	require.FileExists(t, filepath.Join(dir, "mine"))
 	require.NoError(t, os.Remove(filepath.Join(dir, "mine")))
-	require.NoError(t, recovery.Begin(dir, "node1", "restore"))
+	require.NoError(t, recovery.Begin(pinned.Unchecked(dir), "node1", "restore"))
 	running, err := fsm.Open(fsm.Config{Dir: filepath.Join(dir, "state")})
 	require.NoError(t, err)
 	_, err = node.Restore(t.Context(), bytes.NewReader([]byte(text)), dir, "node1")

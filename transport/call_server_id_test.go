@@ -38,8 +38,8 @@ func TestCallForAnotherServerIsNotSent(t *testing.T) {
 	require.Error(t, err, "a new incarnation answers on the connection of the old one")
 }
 
-// An earlier version accepts a connection for any server, so it is asked who it is.
-func TestEarlierVersionIsAskedWhoItIs(t *testing.T) {
+// A peer that accepts a connection without naming itself may be another server.
+func TestPeerThatConfirmsNoIDGetsNoCall(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	require.NoError(t, err)
 	defer l.Close()
@@ -64,16 +64,10 @@ func TestEarlierVersionIsAskedWhoItIs(t *testing.T) {
 			go serve(c)
 		}
 	}()
-	a := open(t, Config{WhoIs: func(call func(byte) (command.Code, []byte, error)) (string, error) {
-		_, id, err := call(members)
-		return string(id), err
-	}}, clusterA)
-	_, _, err = a.CallServer(callTime(t), "c@1", l.Addr().String(), echo, nil)
-	require.ErrorContains(t, err, "this node is b@1, not c@1")
-	require.Zero(t, echoes.Load())
+	a := open(t, Config{}, clusterA)
 	_, _, err = a.CallServer(callTime(t), "b@1", l.Addr().String(), echo, nil)
-	require.NoError(t, err)
-	require.EqualValues(t, 1, echoes.Load())
+	require.ErrorContains(t, err, "does not confirm that it is b@1")
+	require.Zero(t, echoes.Load())
 }
 
 // gate is a Hook that lets one dial through for each value that it is sent.

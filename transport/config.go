@@ -6,8 +6,6 @@ import (
 	"log/slog"
 	"net"
 	"time"
-
-	"github.com/dapple-catalogue/dapple/command"
 )
 
 // Contact is the outcome of a dial or of a call.
@@ -70,10 +68,6 @@ type Config struct {
 	Foreign func(p Peer, source string)
 	// Observe, if set, is called with the outcome of each dial and each call. It must not block.
 	Observe func(Contact)
-	// WhoIs asks a peer for its server id, to verify that a dial has reached the intended server. It is needed for
-	// peers that run an older version, whose handshake does not confirm the id. call invokes a method on the new
-	// connection. If WhoIs is nil, such a peer is assumed to be the intended server.
-	WhoIs func(call func(method byte) (command.Code, []byte, error)) (serverID string, err error)
 
 	// Resolver looks up the hosts of addresses; nil is the system's.
 	Resolver *net.Resolver

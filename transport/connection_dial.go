@@ -145,27 +145,10 @@ func (t *Transport) sendHello(ctx context.Context, c *trackedConn, kind byte, ad
 	took := time.Since(start)
 	c.cluster = a.cluster
 	if kind == kindInternal && to != "" && a.message != to {
-		if err := t.checkServerID(secure, to); err != nil {
-			return nil, 0, err
-		}
+		return nil, 0, &Refusal{Code: command.CodeNotReady, Message: "the peer does not confirm that it is " + to}
 	}
 	if !stop() {
 		return nil, 0, context.Cause(ctx)
 	}
 	return secure, took, nil
-}
-
-// checkServerID asks a peer for its server id, and returns an error unless that is wanted. The check is for nodes
-// of earlier versions, which accept a connection even if it is meant for another server.
-func (t *Transport) checkServerID(c net.Conn, wanted string) error {
-	if t.cfg.WhoIs == nil {
-		return nil
-	}
-	id, err := t.cfg.WhoIs(func(method byte) (command.Code, []byte, error) {
-		return roundTrip(c, request{method: method, timeout: t.cfg.DialTimeout}, t.cfg.MaxFrame)
-	})
-	if err == nil && id != wanted {
-		return &Refusal{Code: command.CodeNotReady, Message: wrongServerMessage(id, wanted)}
-	}
-	return err
 }

@@ -42,8 +42,7 @@ type helloResponse struct {
 	version byte
 	code    command.Code
 	cluster ClusterID
-	// message is the reason for a refusal. With CodeOK it repeats the server id that the dialling side asked for,
-	// but earlier versions leave it empty then.
+	// message is the reason for a refusal. With CodeOK it repeats the server id that the dialling side asked for.
 	message string
 }
 

@@ -10,22 +10,17 @@ import (
 
 // Peer describes the node that made an accepted connection, as far as the connection reveals it.
 type Peer struct {
-	// Name is the server id that the peer claims; earlier versions claim only their node name.
+	// Name is the server id that the peer claims.
 	Name string
 	// SameCluster reports whether the cluster id that the peer sent in the handshake is that of this node's cluster.
 	SameCluster bool
 
-	// keyed is set if the peer has proved that it has the cluster key, a shared secret. Nodes of earlier releases
-	// send no such proof.
-	keyed bool
 	cert  *x509.Certificate // the peer's certificate, verified against the trusted CAs; nil without TLS
 	files *TLSFiles
 }
 
 // Is reports whether the peer claims to be the server of that id.
-func (p Peer) Is(serverID string) bool {
-	return p.Name == serverID || !p.keyed && p.Name == nodeOf(serverID)
-}
+func (p Peer) Is(serverID string) bool { return p.Name == serverID }
 
 // nodeOf returns the node name in a Raft server id, which is the part before the "@".
 func nodeOf(serverID string) string {
@@ -65,7 +60,7 @@ func (t *Transport) describePeer(h hello, secure net.Conn) Peer {
 	own := t.Cluster()
 	return Peer{
 		Name: h.from, SameCluster: own != ClusterID{} && h.cluster == own,
-		keyed: t.cfg.Key != nil, cert: certificateOf(secure), files: t.cfg.TLS,
+		cert: certificateOf(secure), files: t.cfg.TLS,
 	}
 }
 

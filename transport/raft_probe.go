@@ -59,13 +59,6 @@ func (l *RaftLayer) Probe(ctx context.Context, serverID, address string, ended b
 	return isDead
 }
 
-// IsPortClosed dials a server, and reports whether its host says that nothing listens at the address.
-//
-// Deprecated: Use Probe, which also works behind a proxy.
-func (l *RaftLayer) IsPortClosed(ctx context.Context, serverID, address string) bool {
-	return (&probe{t: l.t, serverID: serverID, address: address}).isRefused(ctx)
-}
-
 // isRefused dials the server, and reports whether its host says that nothing listens at the address.
 func (p *probe) isRefused(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, p.t.cfg.DialTimeout)

@@ -49,15 +49,6 @@ func ParseMetadata(b []byte) ([]MetadataEntry, error) {
 	return entries, r.Done()
 }
 
-// GetMetadata returns the metadata of a DID in ascending order of key, or CodeDIDNotFound.
-func GetMetadata(v kv.View, scope, name string) ([]MetadataEntry, error) {
-	ref, d, err := Find(v, scope, name)
-	if err != nil {
-		return nil, err
-	}
-	return LoadMetadata(v, ref, d)
-}
-
 // MetadataOf returns the metadata of a DID whose record has been read.
 func MetadataOf(v kv.View, scope, name string, d *DID) ([]MetadataEntry, error) {
 	if !d.HasMetadata {

@@ -155,7 +155,8 @@ func (s *story) compareReads() {
 		listTexts(t, query.FilesAtRSEs(s.tx, ids), func(f did.Named) bool { return complete || isHeld(f) }, did.Named.String))
 
 	isHere, lockText := func(l rule.DatasetLock) bool { return slices.Contains(l.RSEs, id) }, func(l rule.DatasetLock) string { return fmt.Sprint(l) }
-	require.Equal(t, listTexts(t, rule.AllDatasetLocks(s.tx), isHere, lockText),
+	allLocks := kv.Records(s.tx, []byte{kv.TableDatasetLock}, []byte{kv.TableDatasetLock + 1}, rule.ParseDatasetLock)
+	require.Equal(t, listTexts(t, allLocks, isHere, lockText),
 		listTexts(t, rule.DatasetLocksAt(s.tx, id), func(l rule.DatasetLock) bool { return complete || isHere(l) }, lockText))
 
 	datasetText := func(r *query.DatasetReplica) string {

@@ -176,7 +176,7 @@ func TestReapersGetOnlyWhatTheyCanDo(t *testing.T) {
 	require.Empty(t, s.doomed(&command.LeaseDeletions{Mover: &command.Mover{Folders: []string{"/there"}, Schemes: []string{"davs"}}}))
 	jobs := s.doomed(&command.LeaseDeletions{Mover: &command.Mover{Folders: []string{"/here"}}})
 	require.Equal(t, []string{"old"}, names(jobs))
-	deletions, err := job.Deletions(s.tx, jobs, nil)
+	deletions, err := job.GuardedDeletions(s.tx, jobs, nil)
 	require.NoError(t, err)
 	require.Len(t, deletions, 1)
 }

@@ -130,7 +130,7 @@ func TestDeletionsSayWhatIsUnproven(t *testing.T) {
 	s.obsolete("HERE", "b")
 	for range 2 {
 		jobs := s.doomed(&command.LeaseDeletions{Limit: 10})
-		deletions, err := job.Deletions(s.tx, jobs, nil)
+		deletions, err := job.GuardedDeletions(s.tx, jobs, nil)
 		require.NoError(t, err)
 		unproven := map[string]bool{}
 		for _, d := range deletions {

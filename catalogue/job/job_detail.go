@@ -105,17 +105,6 @@ type Survivor struct {
 	Proven bool
 }
 
-// Deletions returns the replicas whose deletion a mover has leased, with the PFNs that it can use. Replicas removed
-// since the lease are omitted.
-func Deletions(v kv.View, jobs []*command.Job, abilities *command.Mover) ([]Deletion, error) {
-	guarded, err := GuardedDeletions(v, jobs, abilities)
-	all := make([]Deletion, len(guarded))
-	for i := range guarded {
-		all[i] = guarded[i].Deletion
-	}
-	return all, err
-}
-
 // GuardedDeletions is like Deletions. For each replica, it also returns the copy that must remain, and any replica of
 // another file that has the same stored path.
 func GuardedDeletions(v kv.View, jobs []*command.Job, abilities *command.Mover) ([]GuardedDeletion, error) {

@@ -10,6 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue"
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/did/didtest"
 	"github.com/dapple-catalogue/dapple/catalogue/invariants"
 	"github.com/dapple-catalogue/dapple/catalogue/job"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
@@ -109,7 +110,7 @@ func TestRestoreBringsBackDIDMetadataAndDatasets(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, before.Created, after.Created)
 	require.Equal(t, command.StateAvailable, s.replica("a", "HERE").State)
-	meta, err := did.GetMetadata(s.tx, "s", "a")
+	meta, err := didtest.Metadata(s.tx, "s", "a")
 	require.NoError(t, err)
 	require.Equal(t, []did.MetadataEntry{{Key: "events", Value: "5"}, {Key: "k", Value: `"v"`}}, meta)
 	set, err := did.Get(s.tx, "s", "set")

@@ -108,13 +108,15 @@ func LocalKey(name string) []byte { return TextKey(tableLocal, name) }
 // SystemKey returns the key of a value that the whole cluster shares.
 func SystemKey(name string) []byte { return TextKey(tableSystem, name) }
 
-// SessionKey returns the store key of a node's session, the record with which the state machine detects that the
+// SequenceKey returns the store key of a node's sequence, the record with which the state machine detects that the
 // node has sent a command twice. The node's name must not contain a zero byte.
-func SessionKey(node string) []byte { return TextKey(tableSession, node) }
+func SequenceKey(node string) []byte { return TextKey(tableSequence, node) }
 
-// SessionRange returns the key range that holds the sessions of all nodes. A session is the record with which the
+// SequenceRange returns the key range that holds the sequences of all nodes. A sequence is the record with which the
 // state machine detects that a node has sent a command twice.
-func SessionRange() (low, high []byte) { return []byte{tableSession}, PrefixEnd([]byte{tableSession}) }
+func SequenceRange() (low, high []byte) {
+	return []byte{tableSequence}, PrefixEnd([]byte{tableSequence})
+}
 
 // SharedRange returns the key range of the replicated state, which is the same on all nodes. Only the keys of
 // node-local values (LocalKey) lie outside it.

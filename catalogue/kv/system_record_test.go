@@ -51,9 +51,9 @@ func TestLocalKeysLieOutsideTheSharedRange(t *testing.T) {
 	}
 	require.False(t, inside(LocalKey("")))
 	require.False(t, inside(LocalKey("\xff\xff")))
-	for _, key := range [][]byte{SystemKey(""), SessionKey("a"), AppendRef([]byte{TableDID}, Ref{1, "x"}), {0xff, 0xff}} {
+	for _, key := range [][]byte{SystemKey(""), SequenceKey("a"), AppendRef([]byte{TableDID}, Ref{1, "x"}), {0xff, 0xff}} {
 		require.True(t, inside(key))
 	}
-	first, last := SessionRange()
-	require.True(t, bytes.Compare(SessionKey("a"), first) > 0 && bytes.Compare(SessionKey("\xff"), last) < 0)
+	first, last := SequenceRange()
+	require.True(t, bytes.Compare(SequenceKey("a"), first) > 0 && bytes.Compare(SequenceKey("\xff"), last) < 0)
 }

@@ -130,12 +130,6 @@ func (r *Rule) yieldLocks(ref kv.Ref, d *did.DID, yield func(Lock) bool) (more b
 	return true
 }
 
-// AllDatasetLocks returns the locks on all datasets.
-func AllDatasetLocks(v kv.View) iter.Seq2[DatasetLock, error] {
-	low := []byte{kv.TableDatasetLock}
-	return kv.Records(v, low, kv.PrefixEnd(low), ParseDatasetLock)
-}
-
 // DatasetLocksAt returns the locks on datasets at an RSE, in key order. Until the index of locks by RSE is
 // complete, it also returns the locks at other RSEs, so the caller must filter them.
 func DatasetLocksAt(v kv.View, rse uint32) iter.Seq2[DatasetLock, error] {

@@ -77,7 +77,7 @@ func (c *chaos) wantSubscribed() {
 func (c *chaos) compareSelections() (found int) {
 	all, err := kv.Collect(rule.All(c.tx))
 	require.NoError(c.T, err)
-	locks, err := kv.Collect(rule.AllDatasetLocks(c.tx))
+	locks, err := kv.Collect(kv.Records(c.tx, []byte{kv.TableDatasetLock}, []byte{kv.TableDatasetLock + 1}, rule.ParseDatasetLock))
 	require.NoError(c.T, err)
 	for range 8 {
 		w := rule.Where{

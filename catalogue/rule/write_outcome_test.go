@@ -41,7 +41,7 @@ func TestReportOfKeptValuesNeedsLevel13(t *testing.T) {
 		f := fileF('U')
 		f.Meta = map[string]string{"colour": `"red"`}
 		c := &command.AddReplicasReporting{Rse: "ONE", Files: []*command.NewFile{f}}
-		report := answered(newCustody(t, level), catalogue.AddReplicasReporting, c, &command.AddReport{})
+		report := answered(newCustody(t, level), catalogue.Registrar{}.AddReporting, c, &command.AddReport{})
 		require.Equal(t, want, report.StateKept)
 		require.Equal(t, want, report.MetaKept)
 	}

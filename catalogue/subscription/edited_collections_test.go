@@ -12,6 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue"
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/did/didtest"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rule"
 	"github.com/dapple-catalogue/dapple/catalogue/subscription"
@@ -54,7 +55,7 @@ func (s *store) rules(name string) (expressions []string) {
 
 func (s *store) isNew(name string) string {
 	s.t.Helper()
-	meta, err := did.GetMetadata(s.tx, "s", name)
+	meta, err := didtest.Metadata(s.tx, "s", name)
 	require.NoError(s.t, err)
 	value, _ := did.FindMetadata(meta, did.MetaIsNew)
 	return value

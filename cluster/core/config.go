@@ -42,6 +42,14 @@ type StateMachine interface {
 	// Contradicts reports whether the entry that the state has applied at index had a different term. It returns
 	// false if that is not known.
 	Contradicts(index, term uint64) bool
+	// LogTime returns the time of the last applied entry.
+	LogTime() time.Time
+	// History describes the applied entries, for ForkFrom at another node.
+	History() []byte
+	// ForkFrom reports whether this node and the one with the given History have applied different entries at one
+	// index. If so, it returns the index from which they differ. Applied entries are committed, so neither lag nor an
+	// uncommitted tail is a fork.
+	ForkFrom(history []byte) (index uint64, found bool)
 	// ClusterID returns the cluster's id, or false until Genesis, the cluster's first command, has been applied.
 	ClusterID() ([16]byte, bool)
 	// Err returns why the state machine has stopped, nil while it works.

@@ -14,33 +14,9 @@ import (
 	"github.com/dapple-catalogue/dapple/transport"
 )
 
-// Historian is a state machine that can compare its applied entries with those of another node.
-type Historian interface {
-	History() []byte
-	ForkFrom(history []byte) (index uint64, found bool)
-}
-
-// History describes the entries that this node has applied, for ForkFrom at another node.
-func (c *Core) History() []byte {
-	if machine, ok := c.Config.Machine.(Historian); ok {
-		return machine.History()
-	}
-	return nil
-}
-
-// ForkFrom reports whether this node and the one with the given History have applied different entries at one
-// index. If so, it returns the index from which they differ. Applied entries are committed, so neither lag nor an
-// uncommitted tail is a fork.
-func (c *Core) ForkFrom(history []byte) (index uint64, found bool) {
-	if machine, ok := c.Config.Machine.(Historian); ok {
-		return machine.ForkFrom(history)
-	}
-	return 0, false
-}
-
 // HandleHistory responds with this node's History.
 func (c *Core) HandleHistory(context.Context, []byte) (command.Code, []byte) {
-	return command.CodeOK, c.History()
+	return command.CodeOK, c.Config.Machine.History()
 }
 
 // sameHistoryLayer opens Raft connections only to members that share this node's history. Nodes with different
@@ -87,12 +63,10 @@ func (c *Core) compareHistory(ctx context.Context, id, address string) error {
 	switch {
 	case err != nil:
 		return err
-	case code == command.CodeUnknownMethod: // an earlier release
-		return nil
 	case code != command.CodeOK:
 		return command.Errorf(code, "that member does not report its history: %s", history)
 	}
-	if index, found := c.ForkFrom(history); found {
+	if index, found := c.Config.Machine.ForkFrom(history); found {
 		return fmt.Errorf("%w from index %d on", errOtherHistory, index)
 	}
 	return nil

@@ -23,7 +23,7 @@ func (c *Core) UpdateIdentity(change func(*nodefile.Identity)) error {
 	if next == before {
 		return nil
 	}
-	if err := c.Config.Reserve.Write(func() error { return nodefile.SaveIdentityIn(c.Config.Folder, next) }); err != nil {
+	if err := c.Config.Reserve.Write(func() error { return nodefile.SaveIdentity(c.Config.Folder, next) }); err != nil {
 		return err
 	}
 	c.mu.Lock()

@@ -12,11 +12,12 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/nodefile"
 	"github.com/dapple-catalogue/dapple/cluster/raftlog"
 	"github.com/dapple-catalogue/dapple/internal/halt"
+	"github.com/dapple-catalogue/dapple/internal/pinned"
 )
 
 func openStore(t *testing.T) *raftlog.Store {
 	t.Helper()
-	s, err := raftlog.Open(t.TempDir(), prometheus.ObserverFunc(func(float64) {}))
+	s, err := raftlog.Open(pinned.Unchecked(t.TempDir()), prometheus.ObserverFunc(func(float64) {}))
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, s.Close()) })
 	return s
@@ -41,7 +42,7 @@ func (d durable) List() ([]*raft.SnapshotMeta, error) {
 }
 
 func TestLogMustFollowState(t *testing.T) {
-	memory, err := nodefile.LoadMemory(t.TempDir(), false)
+	memory, err := nodefile.LoadMemory(pinned.Unchecked(t.TempDir()), false)
 	require.NoError(t, err)
 	c := &Core{Store: openStore(t), Memory: memory}
 	c.startLife(slog.New(slog.DiscardHandler))

@@ -2,9 +2,7 @@ package core
 
 import (
 	"context"
-	"encoding/binary"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/command"
@@ -119,17 +117,4 @@ func (c *Core) recordContact(o transport.Contact) {
 // network's round trip.
 func isCheap(method byte) bool {
 	return method == MethodPoll || method == MethodConfirm || method == MethodCommit || method == MethodLocate || method == MethodTime
-}
-
-// askServerID asks a peer for its server id, because peers of earlier versions do not confirm it in the handshake.
-// It calls MethodConfirm, whose response is the peer's Raft term as a varint, followed by the id.
-func askServerID(call func(method byte) (command.Code, []byte, error)) (string, error) {
-	code, body, err := call(MethodConfirm)
-	if err != nil {
-		return "", err
-	}
-	if _, k := binary.Uvarint(body); code == command.CodeOK && k > 0 {
-		return string(body[k:]), nil
-	}
-	return "", fmt.Errorf("the peer does not say which server it is (%s)", code)
 }

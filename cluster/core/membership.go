@@ -55,7 +55,7 @@ func (c *Core) Alive(ctx context.Context, s raft.Server) bool {
 }
 
 // RunOf asks the server with an id at an address for the random id of its process (Core.Run), and reports
-// whether the server has responded. Earlier versions respond with "".
+// whether the server has responded.
 func (c *Core) RunOf(ctx context.Context, id, address string) (run string, responds bool) {
 	var a struct { // the part of the server's response to the status poll that is needed here
 		ServerID string `json:"server_id"`

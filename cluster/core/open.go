@@ -25,7 +25,7 @@ func (c *Core) Listen(methods map[byte]transport.Method, isMember func(transport
 		Listen: cfg.ClusterAddr, Listener: cfg.Listener, Name: cfg.NodeID, Methods: methods, IsMember: isMember,
 		TLS: cfg.TLS, Key: cfg.Key, Insecure: cfg.Insecure, Resolver: cfg.Resolver, Hook: cfg.Hook, Logger: c.Log,
 		Replaced: func(id transport.ClusterID) bool { return cfg.Replaced != nil && cfg.Replaced(id) },
-		Foreign:  c.Foreign, Observe: c.recordContact, WhoIs: askServerID, DialTimeout: c.scaleTimeout(dialTime), HandshakeTimeout: c.scaleTimeout(dialTime),
+		Foreign:  c.Foreign, Observe: c.recordContact, DialTimeout: c.scaleTimeout(dialTime), HandshakeTimeout: c.scaleTimeout(dialTime),
 	})
 	if err == nil {
 		cfg.ClusterAdvertise = cmp.Or(cfg.ClusterAdvertise, c.Transport.Addr().String())
@@ -45,13 +45,13 @@ func (c *Core) OpenFolder() (err error) {
 	}
 	if c.identity, err = nodefile.LoadIdentity(c.Config.DataDir); errors.Is(err, nodefile.ErrNoIdentity) {
 		if c.identity, err = nodefile.NewIdentity(c.Config.NodeID); err == nil {
-			err = nodefile.SaveIdentityIn(c.Config.Folder, c.identity)
+			err = nodefile.SaveIdentity(c.Config.Folder, c.identity)
 		}
 	}
 	if err != nil {
 		return err
 	}
-	if c.Memory, err = nodefile.LoadMemoryIn(c.Config.Folder, c.identity.Remembers); err != nil {
+	if c.Memory, err = nodefile.LoadMemory(c.Config.Folder, c.identity.Remembers); err != nil {
 		return err
 	}
 	c.Transport.Identify(c.ServerID())
@@ -60,7 +60,7 @@ func (c *Core) OpenFolder() (err error) {
 }
 
 func (c *Core) openStore() (err error) {
-	if c.Store, err = raftlog.OpenIn(c.Config.Folder, prometheus.ObserverFunc(c.observeAppend)); err != nil {
+	if c.Store, err = raftlog.Open(c.Config.Folder, prometheus.ObserverFunc(c.observeAppend)); err != nil {
 		return err
 	}
 	c.Store.DiskFull, c.Store.WriteFailed = c.Config.Reserve.Free, c.noteFailedWrite

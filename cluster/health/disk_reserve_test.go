@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/internal/pinned"
 )
 
 // measured returns the free space in KiB that Measure reports with a watermark of 1 MiB. The reserve then has 1.5 MiB.
@@ -33,7 +35,7 @@ func TestReserve(t *testing.T) {
 		path := filepath.Join(dir, reserveName)
 		expect := func(free, total uint64, inUse bool) {
 			t.Helper()
-			found, used := measured(t, NewReserve(dir, slog.New(slog.DiscardHandler)), free) // as after a start
+			found, used := measured(t, NewReserve(pinned.Unchecked(dir), slog.New(slog.DiscardHandler)), free) // as after a start
 			require.Equal(t, total, found)
 			require.Equal(t, inUse, used)
 		}
@@ -46,7 +48,7 @@ func TestReserve(t *testing.T) {
 		require.EqualValues(t, 1536<<10, info.Size())
 		expect(0, 1536, false)
 
-		r, begin := NewReserve(dir, slog.New(slog.DiscardHandler)), time.Now()
+		r, begin := NewReserve(pinned.Unchecked(dir), slog.New(slog.DiscardHandler)), time.Now()
 		outcomes := []error{&os.PathError{Op: "write", Path: "x", Err: syscall.ENOSPC}, nil}
 		require.NoError(t, r.Write(func() (err error) { err, outcomes = outcomes[0], outcomes[1:]; return err }))
 		require.Equal(t, freeDelay, time.Since(begin))
@@ -70,7 +72,7 @@ func TestReserveIsTriedAgain(t *testing.T) {
 	}
 	synctest.Test(t, func(t *testing.T) {
 		var log bytes.Buffer
-		r := NewReserve(t.TempDir(), slog.New(slog.NewTextHandler(&log, nil)))
+		r := NewReserve(pinned.Unchecked(t.TempDir()), slog.New(slog.NewTextHandler(&log, nil)))
 		r.allocate = func(f *os.File, size int64) error {
 			return errors.Join(allocate(f, size/2), &os.PathError{Op: "allocate", Path: f.Name(), Err: syscall.ENOSPC})
 		}
@@ -108,7 +110,7 @@ func TestReserveIsTriedAgain(t *testing.T) {
 
 // A node runs without a reserve if the file system cannot hold one.
 func TestNoReserve(t *testing.T) {
-	r := NewReserve(t.TempDir(), slog.New(slog.DiscardHandler))
+	r := NewReserve(pinned.Unchecked(t.TempDir()), slog.New(slog.DiscardHandler))
 	r.allocate = func(*os.File, int64) error { return syscall.EOPNOTSUPP }
 	for range 2 {
 		total, inUse := measured(t, r, 4096)
@@ -125,7 +127,7 @@ func TestReserveIsSmall(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("only Linux can hold space for a file")
 	}
-	r := NewReserve(t.TempDir(), slog.New(slog.DiscardHandler))
+	r := NewReserve(pinned.Unchecked(t.TempDir()), slog.New(slog.DiscardHandler))
 	expect := func(minFree, size int64) {
 		t.Helper()
 		_, inUse, err := r.Measure(func() (Space, error) { return Space{Free: 1 << 40, Size: 1 << 41}, nil }, minFree)

@@ -21,8 +21,7 @@ type Report struct {
 	Tight bool `json:"tight,omitempty"`
 	// Reserve is set if the disk was full, and the node has emptied its reserve file to keep writing.
 	Reserve bool `json:"reserve,omitempty"`
-	// HoldsFrom is the index from which the member keeps its log for the archive. It is 0 without an archive, and
-	// in earlier versions.
+	// HoldsFrom is the index from which the member keeps its log for the archive. It is 0 without an archive.
 	HoldsFrom uint64 `json:"holds_from,omitempty"`
 	// HoldWanted is the free space that the member needs to keep its log for the archive or for other members. It
 	// is 0 unless the member has dropped such entries, and still lacks that space.
@@ -40,7 +39,7 @@ type Report struct {
 	Reads string `json:"reads,omitempty"`
 	// Preferred says that the member's own settings name it as a preferred leader.
 	Preferred bool `json:"preferred,omitempty"`
-	// Vitals holds the member's measurements for operators. Release 0.10.0 and earlier send none.
+	// Vitals holds the member's measurements for operators.
 	Vitals *vitals.Report `json:"vitals,omitempty"`
 }
 

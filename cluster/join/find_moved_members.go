@@ -124,10 +124,6 @@ func (j *Joiner) exchangeAddresses(id string) {
 func (j *Joiner) probeAddress(address string) {
 	var a locateMessage
 	code, err := j.Ask(j.Ctx, address, core.MethodLocate, j.knownAddresses(), &a)
-	// Nodes of earlier versions lack MethodLocate, so get the server id from their response to MethodPoll.
-	if err == nil && code == command.CodeUnknownMethod {
-		code, err = j.Ask(j.Ctx, address, core.MethodPoll, nil, &a)
-	}
 	id, listed := a.ServerID, addressbook.Plain(j.AddressOf(a.ServerID))
 	if err != nil || code != command.CodeOK || listed == "" || id == j.ServerID() {
 		return

@@ -88,7 +88,7 @@ func (j *Joiner) actOnHellos(responses []helloMessage, silence string, listenUnt
 	clusters := map[string][]helloMessage{}
 	for _, a := range responses {
 		if a.Cluster != "" {
-			name := nodefile.PublicNameOf(a.Cluster)
+			name := a.Cluster
 			clusters[name] = append(clusters[name], a)
 			continue
 		}
@@ -224,7 +224,7 @@ func (j *Joiner) collectPledges(others map[string]helloMessage) int {
 		asking.Go(func() {
 			var a pledgeMessage
 			code, err := j.AskLong(ctx, o.Address, core.MethodPledge, pledgeMessage{Candidate: j.ServerID()}, &a)
-			if err == nil && code == command.CodeOK && a.Granted && (a.By == id || a.By == "") {
+			if err == nil && code == command.CodeOK && a.Granted && a.By == id {
 				granted.Add(1)
 			}
 		})
@@ -292,7 +292,7 @@ type helloMessage struct {
 	ServerID string `json:"server_id"`
 	Address  string `json:"address"`
 	// Cluster is the public name of the sender's cluster, or empty if it has none. The name tells clusters apart
-	// without revealing the id, which only members learn. Earlier versions send the id.
+	// without revealing the id, which only members learn.
 	Cluster string `json:"cluster,omitempty"`
 	// Peers are the addresses at which the sender looks for other nodes.
 	Peers []string `json:"peers,omitempty"`
@@ -305,5 +305,5 @@ type pledgeMessage struct {
 	Candidate string `json:"candidate"`
 	Granted   bool   `json:"granted,omitempty"`
 	To        string `json:"to,omitempty"` // the candidate that the responding node has promised to let form the cluster
-	By        string `json:"by,omitempty"` // server id of the responding node; earlier releases of Dapple omit it
+	By        string `json:"by,omitempty"` // server id of the responding node
 }

@@ -42,7 +42,7 @@ func (j *Joiner) forkOf(a RecallAnswer) (index uint64, found bool) {
 	if err != nil {
 		return 0, false
 	}
-	return j.ForkFrom(history)
+	return j.Config.Machine.ForkFrom(history)
 }
 
 // watchHistory compares a follower's history with its leader's, soon after each change of leader and then every ten
@@ -73,6 +73,6 @@ func (j *Joiner) forksFromLeader(v core.View) bool {
 	if err != nil {
 		return false
 	}
-	_, found := j.ForkFrom(history)
+	_, found := j.Config.Machine.ForkFrom(history)
 	return code == command.CodeOK && found
 }

@@ -129,10 +129,10 @@ type Request struct {
 	// HasState says that the node is a member already and only announces its address.
 	HasState bool `json:"has_state,omitempty"`
 	// Run is the random id of the sender's process. It distinguishes two processes that were started from copies of
-	// one data folder. Earlier versions do not send it.
+	// one data folder.
 	Run string `json:"run,omitempty"`
 	// Settings holds a hash of each of the sender's settings that must be equal on all nodes, by name, for the
-	// leader to compare. Earlier versions do not send them.
+	// leader to compare.
 	Settings map[string]string `json:"settings,omitempty"`
 	// Token is the sender's join token, or empty.
 	Token string `json:"token,omitempty"`

@@ -16,9 +16,6 @@ type Joiner struct {
 	*core.Core
 	// TakeIn handles a join request as the leader. It must be set before the node starts.
 	TakeIn func(context.Context, Request) (Answer, error)
-	// Moved is an unused table of the members' new addresses, and is always empty. The node finds a member whose
-	// address has changed with Core.Locate instead.
-	Moved movedMembers
 
 	book    *seedAddresses
 	repeats core.RepeatedMessages

@@ -161,10 +161,8 @@ func (j *Joiner) askMember(ctx context.Context, address string, q RecallQuestion
 			responses <- RecallAnswer{replacedBy: address}
 			return
 		}
-		// CodeUnknownMethod counts as an empty response: the member runs an earlier release, which does not track
-		// the progress of others. Any other refusal is retried, because that node may not have joined its cluster
-		// yet.
-		if err == nil && (code == command.CodeOK || code == command.CodeUnknownMethod) {
+		// A refusal is retried, because that node may not have joined its cluster yet.
+		if err == nil && code == command.CodeOK {
 			if a.ServerID == j.ServerID() && a.Run != j.Run {
 				a.Elsewhere = address
 			}
@@ -220,7 +218,7 @@ func (j *Joiner) HandleRecall(ctx context.Context, body []byte) (command.Code, [
 	}
 	a := RecallAnswer{
 		ServerID: j.ServerID(), Run: j.Run, Had: j.Remembered()[q.ServerID], Voters: j.KnownVoters(), Address: j.AddressOf(q.ServerID),
-		Elsewhere: j.Elsewhere(ctx, q.ServerID, q.Run), History: hex.EncodeToString(j.History()),
+		Elsewhere: j.Elsewhere(ctx, q.ServerID, q.Run), History: hex.EncodeToString(j.Config.Machine.History()),
 	}
 	// Compare the logs only if there is a leader: without one, it is not known which log is the right one.
 	if j.Leadership.Get().LeaderID != "" {
@@ -285,7 +283,7 @@ func (j *Joiner) rejoinCluster() error {
 		// Collect the other members of this cluster. Skip this node's own response: a DNS name of the cluster may
 		// resolve to its address too.
 		for _, a := range responses {
-			if a.Cluster != "" && nodefile.PublicNameOf(a.Cluster) == own && a.Name != j.Config.NodeID {
+			if a.Cluster != "" && a.Cluster == own && a.Name != j.Config.NodeID {
 				members = append(members, a)
 			}
 		}

@@ -38,14 +38,9 @@ type Change struct {
 // retries while leaders change, until ctx ends. An error is always a *command.Error:
 // CodeKeyNotFound for an unknown member, CodeVersionMismatch if the membership has changed,
 // CodeUnsupportedOperation if the change would do harm.
-func (m *Members) ChangeMember(ctx context.Context, c Change) error {
-	_, err := m.ChangeMemberWithIndex(ctx, c)
-	return err
-}
-
-// ChangeMemberWithIndex is like ChangeMember, and also returns the index of the log entry that has made the change.
-// If the change needed no entry, it returns the leader's commit index. A leader before 0.11.0 reports no index: 0.
-func (m *Members) ChangeMemberWithIndex(ctx context.Context, c Change) (index uint64, _ error) {
+//
+// index is that of the log entry that has made the change. If the change needed no entry, it is the leader's commit index.
+func (m *Members) ChangeMember(ctx context.Context, c Change) (index uint64, _ error) {
 	ctx, cancel := m.Bounded(ctx)
 	defer cancel()
 	for {
@@ -88,14 +83,11 @@ func (m *Members) callChange(ctx context.Context, v core.View, c Change) (index 
 		return 0, &command.Error{
 			Code: command.CodeUnknownOutcome, Message: "the leader did not answer: look at the members before you repeat it", Err: err,
 		}
-	case code == command.CodeUnknownMethod:
-		return 0, command.Errorf(command.CodeUnsupportedOperation,
-			"the leader runs an earlier version: upgrade it, or stop it so that another node leads")
 	case code != command.CodeOK:
 		return 0, command.Errorf(code, "%s", body)
 	}
 
-	index, _ = binary.Uvarint(body) // 0 for the empty response of an earlier version
+	index, _ = binary.Uvarint(body)
 	return index, nil
 }
 

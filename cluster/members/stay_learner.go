@@ -34,10 +34,6 @@ func (m *Members) TellLearner(ctx context.Context, s voters.Server, learner bool
 		return command.Errorf(command.CodeUnsupportedOperation, "%s cannot be reached, and would get its vote back later: remove it instead", s.Name)
 	case err != nil:
 		return command.Errorf(command.CodeUnsupportedOperation, "%s cannot be reached: %v", s.Name, err)
-	case code == command.CodeUnknownMethod && !learner:
-		return nil // a member of an earlier version cannot be set to stay a learner, so there is no setting to clear
-	case code == command.CodeUnknownMethod:
-		return command.Errorf(command.CodeUnsupportedOperation, "%s runs an earlier version, which cannot stay a learner: upgrade it first", s.Name)
 	case code == command.CodeUnsupportedOperation:
 		return refuseByFlag(s)
 	// Any other refusal is worth a retry: the member may not know yet that this node is the leader.

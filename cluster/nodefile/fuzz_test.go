@@ -13,6 +13,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cluster/replication"
 	"github.com/dapple-catalogue/dapple/internal/halt"
+	"github.com/dapple-catalogue/dapple/internal/pinned"
 )
 
 // FuzzNodeFiles reads any object as both files of a node. It says the same with a checksum and without
@@ -55,7 +56,7 @@ func loadFiles(t *testing.T, dir string, text []byte) (said []any) {
 		require.True(t, identity.Name != "" && identity.Incarnation != "")
 		said = append(said, identity)
 	}
-	memory, err := LoadMemory(dir, true)
+	memory, err := LoadMemory(pinned.Unchecked(dir), true)
 	if !errors.Is(err, halt.ErrFolderIncomplete) {
 		require.NoError(t, err)
 		require.NotNil(t, memory.Peers())

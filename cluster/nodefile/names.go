@@ -5,7 +5,6 @@ import (
 	"encoding/hex"
 	"fmt"
 	"regexp"
-	"strings"
 
 	"github.com/dapple-catalogue/dapple/transport"
 )
@@ -36,14 +35,4 @@ const publicPrefix = "#"
 func PublicName(id transport.ClusterID) string {
 	digest := sha256.Sum256(append([]byte("dapple cluster "), id[:]...))
 	return publicPrefix + hex.EncodeToString(digest[:8])
-}
-
-// PublicNameOf returns a cluster's public name (a hash of its id) from the text that a peer sent in its hello
-// message. Current versions send that name, and earlier versions send the id itself, which is hashed here.
-func PublicNameOf(text string) string {
-	id, err := ParseClusterID(text)
-	if err != nil || strings.HasPrefix(text, publicPrefix) {
-		return text
-	}
-	return PublicName(id)
 }

@@ -12,13 +12,14 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/raftlog"
 	"github.com/dapple-catalogue/dapple/cluster/replication"
 	"github.com/dapple-catalogue/dapple/internal/halt"
+	"github.com/dapple-catalogue/dapple/internal/pinned"
 )
 
 // TestSmallFiles changes each byte of a file in turn: it is refused, or says the same.
 func TestSmallFiles(t *testing.T) {
 	dir := t.TempDir()
 	whole := Identity{Name: "n1", Incarnation: "0123456789abcdef", Cluster: "000102030405060708090a0b0c0d0e0f", Started: true}
-	require.NoError(t, SaveIdentity(dir, whole))
+	require.NoError(t, SaveIdentity(pinned.Unchecked(dir), whole))
 	path := filepath.Join(dir, IdentityName)
 	b, err := os.ReadFile(path)
 	require.NoError(t, err)
@@ -48,7 +49,7 @@ func TestSmallFiles(t *testing.T) {
 	require.Equal(t, whole, got)
 
 	later := map[string]any{"name": "n1", "incarnation": "0123", "later": true} // a member that this version does not know
-	require.NoError(t, raftlog.WriteFile(path, later))
+	require.NoError(t, raftlog.WriteFile(pinned.Unchecked(filepath.Dir(path)), filepath.Base(path), later))
 	_, err = LoadIdentity(dir)
 	require.NoError(t, err)
 }
@@ -57,7 +58,7 @@ func TestSmallFiles(t *testing.T) {
 // earlier version, has none.
 func TestLostMemoryIsRefused(t *testing.T) {
 	dir := t.TempDir()
-	m, err := LoadMemory(dir, false)
+	m, err := LoadMemory(pinned.Unchecked(dir), false)
 	require.NoError(t, err)
 	require.False(t, m.Exists())
 	require.NoError(t, m.Save())
@@ -65,11 +66,11 @@ func TestLostMemoryIsRefused(t *testing.T) {
 	m.Committed(replication.Mark{Term: 1, Index: 2})
 	require.NoError(t, m.Save())
 	require.True(t, m.Exists())
-	m, err = LoadMemory(dir, true)
+	m, err = LoadMemory(pinned.Unchecked(dir), true)
 	require.NoError(t, err)
 	require.Equal(t, replication.Mark{Term: 1, Index: 2}, m.Commit())
 	require.NoError(t, os.Remove(filepath.Join(dir, MemoryName)))
-	_, err = LoadMemory(dir, true)
+	_, err = LoadMemory(pinned.Unchecked(dir), true)
 	require.ErrorIs(t, err, halt.ErrFolderIncomplete)
 }
 
@@ -80,7 +81,7 @@ func TestIdentityRoundTrip(t *testing.T) {
 	m, err := NewIdentity("a")
 	require.NoError(t, err)
 	m.Cluster, m.Forming, m.Started = "00112233445566778899aabbccddeeff", 3, true
-	require.NoError(t, SaveIdentity(dir, m))
+	require.NoError(t, SaveIdentity(pinned.Unchecked(dir), m))
 	got, err := LoadIdentity(dir)
 	require.NoError(t, err)
 	require.Equal(t, m, got)

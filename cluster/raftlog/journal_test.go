@@ -106,11 +106,11 @@ func TestDamageIsNoTornTail(t *testing.T) {
 		"empty":              {func([]byte) []byte { return nil }, 1},
 	} {
 		folder := damagedCopy(t, dir, c.change)
-		_, err := Open(folder, noMetric)
+		_, err := Open(pinned.Unchecked(folder), noMetric)
 		require.ErrorIs(t, err, halt.ErrLogDamaged, name)
 		require.ErrorContains(t, err, JournalName, name)
 		require.NotContains(t, err.Error(), FileName, "an operator would move it aside")
-		s, err := OpenRemains(folder, noMetric)
+		s, err := OpenRemains(pinned.Unchecked(folder), noMetric)
 		require.NoError(t, err, name)
 		require.NoError(t, errors.Join(s.EndJournal(), s.Close()))
 		requireLast(t, folder, c.kept)
@@ -151,7 +151,7 @@ func TestDamageBeyondTheLastRecordIsHarmless(t *testing.T) {
 		"extended":                func(b []byte) []byte { return append(b, 1) },
 	} {
 		folder := damagedCopy(t, dir, change)
-		s, err := Open(folder, noMetric)
+		s, err := Open(pinned.Unchecked(folder), noMetric)
 		require.NoError(t, err, name)
 		s.MayJournal = func() bool { return true }
 		require.NoError(t, s.StoreLog(journalEntry(5)))
@@ -165,15 +165,15 @@ func TestALostJournalIsNoticed(t *testing.T) {
 	_, dir := journaled(t, 4)
 	dir = killed(t, dir)
 	require.NoError(t, os.Remove(filepath.Join(dir, JournalName)))
-	s, err := OpenRemains(dir, noMetric)
+	s, err := OpenRemains(pinned.Unchecked(dir), noMetric)
 	require.NoError(t, err)
 	require.NoError(t, s.Close())
-	_, err = Open(dir, noMetric)
+	_, err = Open(pinned.Unchecked(dir), noMetric)
 	require.ErrorIs(t, err, halt.ErrFolderIncomplete, "a look at the remains changes nothing")
 	_, err = OpenStopped(dir)
 	require.ErrorIs(t, err, halt.ErrFolderIncomplete)
 
-	s, err = OpenRemains(dir, noMetric)
+	s, err = OpenRemains(pinned.Unchecked(dir), noMetric)
 	require.NoError(t, err)
 	require.NoError(t, errors.Join(s.EndJournal(), s.Close()))
 	requireLast(t, dir, 1)
@@ -185,7 +185,7 @@ func TestAnOlderBoltFileIsNoticed(t *testing.T) {
 	require.NoError(t, s.StoreLog(&raft.Log{Index: 5, Data: make([]byte, largestRecord)}))
 	require.NoError(t, s.StoreLog(journalEntry(6)))
 	require.NoError(t, os.Rename(filepath.Join(killed(t, dir), JournalName), filepath.Join(older, JournalName)))
-	_, err := Open(older, noMetric)
+	_, err := Open(pinned.Unchecked(older), noMetric)
 	require.ErrorIs(t, err, halt.ErrLogDamaged)
 }
 

@@ -18,11 +18,12 @@ import (
 	"go.etcd.io/bbolt"
 
 	"github.com/dapple-catalogue/dapple/internal/halt"
+	"github.com/dapple-catalogue/dapple/internal/pinned"
 )
 
 func testStore(t *testing.T, dir string) *Store {
 	t.Helper()
-	s, err := Open(dir, prometheus.NewHistogram(prometheus.HistogramOpts{Name: "x"}))
+	s, err := Open(pinned.Unchecked(dir), prometheus.NewHistogram(prometheus.HistogramOpts{Name: "x"}))
 	require.NoError(t, err)
 	return s
 }
@@ -327,7 +328,7 @@ func TestEveryChangedByteOfTheLog(t *testing.T) {
 // readWhole reads what filledStore has stored, as a start of a node does, and wants it unchanged.
 func readWhole(t *testing.T, dir string, entries int) error {
 	t.Helper()
-	s, err := Open(dir, nil)
+	s, err := Open(pinned.Unchecked(dir), nil)
 	if err != nil {
 		return err
 	}

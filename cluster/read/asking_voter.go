@@ -4,7 +4,7 @@ import "github.com/hashicorp/raft"
 
 // indexForVoter returns the commit index without a round of calls, if this leader and the voter that asks for it
 // are a majority in one term. request holds the term and the id of the asking node, which read that term after its
-// reads had arrived. Nodes of 0.4.0 and earlier send an empty request.
+// reads had arrived.
 //
 // The index is valid only for those reads, because the request may be of any age. So it does not count as a
 // confirmation of the leadership. See DESIGN.md.

@@ -85,7 +85,7 @@ func SurveyStopped(ctx context.Context, dir string, index, term uint64, members 
 	if own.Cluster == "" || own.Unfinished != "" && own.Unfinished != Command {
 		return r, fmt.Errorf("%w: the node was not a member of a cluster yet", halt.ErrFolderIncomplete)
 	}
-	memory, err := nodefile.LoadMemory(dir, false)
+	memory, err := nodefile.LoadMemory(pinned.Unchecked(dir), false)
 	// Treat a damaged file of acknowledged log positions as empty, because a recovery deletes that file anyway.
 	if errors.Is(err, halt.ErrFolderIncomplete) {
 		memory = &nodefile.Memory{}
@@ -116,10 +116,10 @@ func SurveyStopped(ctx context.Context, dir string, index, term uint64, members 
 	return r, nil
 }
 
-// RecoverIn turns the stopped node with a data folder into the only voter of a new cluster, which keeps all
+// Recover turns the stopped node with a data folder into the only voter of a new cluster, which keeps all
 // data in that folder. It returns the id of the new cluster. If it is interrupted, no node starts from the folder
-// until RecoverIn has run again. With force, it proceeds even if other members of the old cluster respond.
-func RecoverIn(ctx context.Context, folder *pinned.Folder, m StateMachine, force bool) (cluster string, err error) {
+// until Recover has run again. With force, it proceeds even if other members of the old cluster respond.
+func Recover(ctx context.Context, folder *pinned.Folder, m StateMachine, force bool) (cluster string, err error) {
 	r, err := Survey(ctx, folder.Path(), m)
 	if err != nil {
 		return "", err
@@ -134,7 +134,7 @@ func RecoverIn(ctx context.Context, folder *pinned.Folder, m StateMachine, force
 		return "", err
 	}
 	old.Unfinished = Command
-	if err := nodefile.SaveIdentityIn(folder, old); err != nil {
+	if err := nodefile.SaveIdentity(folder, old); err != nil {
 		return "", err
 	}
 	next, err := nodefile.NewIdentity(old.Name)

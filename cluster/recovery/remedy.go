@@ -1,6 +1,9 @@
 package recovery
 
-import "github.com/dapple-catalogue/dapple/cluster/nodefile"
+import (
+	"github.com/dapple-catalogue/dapple/cluster/nodefile"
+	"github.com/dapple-catalogue/dapple/internal/pinned"
+)
 
 // Remedy is the way to repair a node whose log is damaged.
 type Remedy int
@@ -16,7 +19,7 @@ const (
 // RemedyFor returns how to repair a node whose log is damaged, based on the list of cluster members that is saved
 // in its data folder dir.
 func RemedyFor(dir string) Remedy {
-	memory, err := nodefile.LoadMemory(dir, true)
+	memory, err := nodefile.LoadMemory(pinned.Unchecked(dir), true)
 	if err != nil {
 		return RemedyUnknown
 	}

@@ -59,13 +59,6 @@ func (t *Transport) respondingVoters() (responding []raft.Server, majority int) 
 	return responding, len(voters)/2 + 1
 }
 
-// Abdicate is AbdicateTo with the first voter that can win.
-//
-// Deprecated: Use AbdicateTo.
-func (t *Transport) Abdicate() (raft.ServerID, error) {
-	return t.AbdicateTo(func(able []raft.Server) (raft.Server, error) { return able[0], nil })
-}
-
 // AbdicateTo tells a voter to start an election without waiting for it to catch up, and returns its id. choose selects
 // it among those that can win without this leader's vote, which is at least one. The shortest log comes first, because
 // a voter with a longer one may share this leader's faulty link.

@@ -13,8 +13,7 @@ import (
 )
 
 // ReadClock records how far a member's clock is from this node's. showed is the member's time, in microseconds
-// since 1970, and own is this node's time at the same moment. It ignores a showed of 0, which earlier versions
-// send.
+// since 1970, and own is this node's time at the same moment. It ignores a showed of 0, which is no reading.
 func (r *Reach) ReadClock(id string, showed int64, own time.Time) {
 	if showed == 0 {
 		return

@@ -40,7 +40,7 @@ func TestWrongClocks(t *testing.T) {
 	}
 }
 
-// Members of earlier versions do not tell the time, and those that are away may have set their clocks.
+// Members that tell no time do not count, and those that are away may have set their clocks.
 func TestUnknownClocks(t *testing.T) {
 	r, now := newReach(), time.Now()
 	r.Note("b", true, 1, health.Report{}, now)

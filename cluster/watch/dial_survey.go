@@ -45,8 +45,7 @@ func (w *Watcher) dialVoters(ctx context.Context) *dialReport {
 // dialSurvey has an entry for each voter that has responded, by server id: the voters that it cannot dial.
 type dialSurvey map[string][]string
 
-// surveyDials asks each responsive voter which other voters it can connect to. A voter that runs an earlier release
-// does not support this request, and counts as reaching all others.
+// surveyDials asks each responsive voter which other voters it can connect to.
 func (w *Watcher) surveyDials(epoch context.Context, all []voters.Server) dialSurvey {
 	limit := core.AskTime
 	for _, s := range all {

@@ -104,7 +104,7 @@ func (w *Watcher) proveStall(epoch context.Context, term uint64) (next string, p
 }
 
 // syncMajority asks the other voters to sync their logs. It returns the responses by server id once they are a majority
-// in this term, or else nil. Release 0.9.0 and earlier do not know the call, and so prove nothing.
+// in this term, or else nil.
 func (w *Watcher) syncMajority(epoch context.Context, term uint64) map[string]syncMessage {
 	type response struct {
 		id string // empty if the call has failed

@@ -20,7 +20,7 @@ import (
 const noticeTime = 300 * time.Millisecond
 
 // Notify tells all other members that this node is stopping or has started, and reports whether all have
-// responded. Members that are down or run an earlier version miss the notice, and find out by themselves.
+// responded. Members that are down miss the notice, and find out by themselves.
 func (w *Watcher) Notify(ctx context.Context, stopping bool) bool {
 	// The timeout for announcing a start is longer than that for announcing a stop, because no caller waits for it.
 	limit := core.AskTime

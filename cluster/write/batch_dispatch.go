@@ -49,7 +49,7 @@ func (w *Writer) dispatchGroups() {
 func (d *dispatcher) sendNextGroup() {
 	w := d.w
 	v := w.Leadership.Get()
-	s := w.session.Load()
+	s := w.sequence.Load()
 	// The leader has changed, so reset the retry backoff and the measured response times.
 	if d.epoch != v.Epoch {
 		d.epoch = v.Epoch
@@ -58,7 +58,7 @@ func (d *dispatcher) sendNextGroup() {
 	}
 	slots := d.remote
 	switch {
-	case v.Leading && v.Ready && v.Open && !w.watch.Cut.Load() && w.timeKnown():
+	case v.Leading && v.Ready && v.Open && !w.watch.Cut.Load() && w.clusterTime.IsKnown():
 		slots = d.local
 	case v.Leading:
 		w.Queue.Admission.NoLeader()
@@ -105,11 +105,11 @@ func (d *dispatcher) sendNextGroup() {
 
 // takeGroup takes the next group from the queue. If several clients write, it first lets the requests that are ready to
 // run queue their commands, because each group costs every node a sync. A lone client does not wait for that.
-func (d *dispatcher) takeGroup(hasSession, large bool) []*Proposal {
+func (d *dispatcher) takeGroup(hasSequence, large bool) []*Proposal {
 	if d.crowded {
 		runtime.Gosched()
 	}
-	ps := d.w.Queue.takeGroup(d.w.Config.GroupCommands, d.w.Config.GroupBytes, hasSession, large)
+	ps := d.w.Queue.takeGroup(d.w.Config.GroupCommands, d.w.Config.GroupBytes, hasSequence, large)
 	if len(ps) > 0 {
 		d.crowded = len(ps) > 1
 	}
@@ -245,7 +245,7 @@ func (d *dispatcher) forwardGroup(v core.View, ps []*Proposal, commands []comman
 
 // prepareGroup returns the proposals of a group whose callers still wait, and the commands to send for them.
 // This node's commands that have no sequence number yet get one from s. It reuses the memory of ps.
-func prepareGroup(ps []*Proposal, s *Session) ([]*Proposal, []command.Command) {
+func prepareGroup(ps []*Proposal, s *Sequence) ([]*Proposal, []command.Command) {
 	live := ps[:0]
 	commands := make([]command.Command, 0, len(ps))
 	for _, p := range ps {

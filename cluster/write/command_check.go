@@ -18,8 +18,8 @@ func (w *Writer) checkCommand(c *command.Command) *command.Result {
 		w.Metrics.NoSpace.Inc()
 		return r
 	}
-	if w.MayDate != nil && datesRecords(c.Type) {
-		if err := w.MayDate(); err != nil {
+	if datesRecords(c.Type) {
+		if err := w.clusterTime.MayDate(); err != nil {
 			return &command.Result{Code: err.Code, Message: err.Message}
 		}
 	}

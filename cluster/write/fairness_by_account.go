@@ -10,9 +10,9 @@ import (
 // does not delay the others. Forwarded proposals keep their order, because their node has already interleaved
 // its accounts.
 type lane struct {
-	from     command.SessionID // session of the node that forwarded the proposals; zero for this node's own lane
-	accounts []*accountQueue   // the queues of the accounts that have proposals
-	cursor   int               // index of the account that is served next
+	from     command.SequenceID // sequence of the node that forwarded the proposals; zero for this node's own lane
+	accounts []*accountQueue    // the queues of the accounts that have proposals
+	cursor   int                // index of the account that is served next
 	count    int
 }
 

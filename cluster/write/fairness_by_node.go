@@ -20,11 +20,11 @@ func (s *lanes) laneOf(p *Proposal) *lane {
 		return s.ownLane()
 	}
 	for _, l := range s.all[1:] {
-		if l.from == p.cmd.Session {
+		if l.from == p.cmd.Sequence {
 			return l
 		}
 	}
-	l := &lane{from: p.cmd.Session}
+	l := &lane{from: p.cmd.Sequence}
 	s.all = append(s.all, l)
 	return l
 }

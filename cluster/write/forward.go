@@ -17,12 +17,8 @@ type forwardedGroup struct {
 	parents  []string // their W3C trace contexts
 }
 
-// CallPropose forwards commands to the leader. parents are their W3C trace contexts, sent if any command is traced.
-// After a failure, sure is true if the leader has certainly not accepted any of the commands.
-func (w *Writer) CallPropose(ctx context.Context, v core.View, commands []command.Command, parents []string) (outcomes []Outcome, sure bool, failure *command.Error) {
-	return w.callPropose(ctx, v, forwardedGroup{commands: commands, parents: parents})
-}
-
+// callPropose forwards commands to the leader. After a failure, sure is true if the leader has certainly not accepted
+// any of them.
 func (w *Writer) callPropose(ctx context.Context, v core.View, group forwardedGroup) (outcomes []Outcome, sure bool, failure *command.Error) {
 	code, body, err := w.sendCommands(ctx, v, group)
 	if err != nil {
@@ -44,26 +40,17 @@ func (w *Writer) callPropose(ctx context.Context, v core.View, group forwardedGr
 	return outcomes, false, nil
 }
 
-// sendCommands calls the leader with a group of commands. A leader of an earlier version supports no logins, and
-// perhaps no traces. It gets the commands without them.
+// sendCommands calls the leader with a group of commands, by the simplest method that carries all that they have.
 func (w *Writer) sendCommands(ctx context.Context, v core.View, group forwardedGroup) (command.Code, []byte, error) {
-	if old := w.oldLeader.Load(); group.logins != nil && (old == nil || *old != v.Epoch) {
-		code, body, err := w.callLeader(ctx, v, core.MethodWithLogins, encodeWithLogins(group))
-		if err != nil {
-			return code, body, err
-		}
-		if code != command.CodeUnknownMethod {
-			return code, body, nil
-		}
-		w.oldLeader.Store(new(v.Epoch))
+	if group.logins != nil {
+		return w.callLeader(ctx, v, core.MethodWithLogins, encodeWithLogins(group))
 	}
+
 	commands := EncodeCommands(group.commands)
 	if group.parents != nil {
-		code, body, err := w.callLeader(ctx, v, core.MethodTraced, encodeTraced(group.parents, commands))
-		if err != nil || code != command.CodeUnknownMethod {
-			return code, body, err
-		}
+		return w.callLeader(ctx, v, core.MethodTraced, encodeTraced(group.parents, commands))
 	}
+
 	return w.callLeader(ctx, v, core.MethodPropose, commands)
 }
 

@@ -14,10 +14,10 @@ func refuseForwarded(c *command.Command) *command.Result {
 	case c.Type.LeaderOnly():
 		return newRefusal(command.CodeAccessDenied, "%s: only the leader itself makes this command", c.Type)
 	case c.Type == command.TypeRegisterSession:
-		// A forwarded command must normally belong to a session of the sending node, which deduplicates retries.
-		// This command is exempt, because it creates that session.
+		// A forwarded command must normally belong to a sequence of the sending node, which deduplicates retries.
+		// This command is exempt, because it creates that sequence.
 		return nil
-	case c.Session == command.SessionID{}:
+	case c.Sequence == command.SequenceID{}:
 		return newRefusal(command.CodeInvalidValue, "%s: a command of another node belongs to a session", c.Type)
 	case c.Issuer == "" && !isOpenToAllNodes(c):
 		return newRefusal(command.CodeAccessDenied, "%s: another node must name the account that asks for it", c.Type)

@@ -14,13 +14,13 @@ const separateFor = 5 * time.Second
 
 // commandKind is what the commands of a flood have in common.
 type commandKind struct {
-	session command.SessionID
-	issuer  string
-	number  uint32
+	sequence command.SequenceID
+	issuer   string
+	number   uint32
 }
 
 func kindOf(c *command.Command) commandKind {
-	kind := commandKind{c.Session, c.Issuer, uint32(c.Type)}
+	kind := commandKind{c.Sequence, c.Issuer, uint32(c.Type)}
 	if once := new(command.Once); c.Type == command.TypeOnce && proto.Unmarshal(c.Payload, once) == nil {
 		kind.number = once.Type
 	}

@@ -16,7 +16,7 @@ func entriesOf(t *testing.T, d *dispatcher, commands ...command.Command) (all []
 	t.Helper()
 	var ps []*Proposal
 	for i := range commands {
-		commands[i].Session[1], commands[i].Seq = 1, uint64(i)
+		commands[i].Sequence[1], commands[i].Seq = 1, uint64(i)
 		ps = append(ps, &Proposal{cmd: commands[i]})
 	}
 	ps, entries := d.encodeGroup(ps, commands)
@@ -38,7 +38,7 @@ func TestFloodSharesNoEntryWithOtherWrites(t *testing.T) {
 		keyed := func(node byte, issuer string, number command.Type) command.Command {
 			payload, err := proto.Marshal(&command.Once{Type: uint32(number)})
 			require.NoError(t, err)
-			return command.Command{Type: command.TypeOnce, Session: command.SessionID{node}, Issuer: issuer, Payload: payload}
+			return command.Command{Type: command.TypeOnce, Sequence: command.SequenceID{node}, Issuer: issuer, Payload: payload}
 		}
 		d, flood := &dispatcher{w: &Writer{}}, keyed(1, "root", command.TypeSetMetadata)
 		group := []command.Command{

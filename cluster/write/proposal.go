@@ -18,7 +18,7 @@ type Proposal struct {
 	// checked is set once the leader has checked the command for faults that would halt the state machines that
 	// apply it.
 	checked   bool
-	forwarded bool          // came from another node with its session and sequence number; that node does any retries
+	forwarded bool          // came from another node with its sequence and number; that node does any retries
 	added     time.Time     // when it last entered the queue; guarded by Queue.mu
 	done      chan struct{} // closed when the command has a result or has failed
 	onFinish  func(*Proposal)
@@ -26,9 +26,9 @@ type Proposal struct {
 
 	mu  sync.Mutex
 	cmd command.Command
-	// session numbers this node's commands, so that a retried one takes effect only once. It is nil until this
+	// sequence numbers this node's commands, so that a retried one takes effect only once. It is nil until this
 	// command has its sequence number, and for a command that another node has forwarded.
-	session  *Session
+	sequence *Sequence
 	copies   int // number of times that the command was sent and may have taken effect
 	finished bool
 	result   command.Result
@@ -44,7 +44,7 @@ func newProposal(ctx context.Context, c command.Command) *Proposal {
 }
 
 // newForwarded returns a proposal for a command that another node has forwarded. The command keeps that node's
-// session and sequence number, by which duplicates are detected. Only that node retries it.
+// sequence and number, by which duplicates are detected. Only that node retries it.
 func newForwarded(ctx context.Context, c command.Command) *Proposal {
 	p := newProposal(ctx, c)
 	p.forwarded = true
@@ -62,19 +62,19 @@ func (p *Proposal) runCheck(check func(*command.Command) *command.Result) *comma
 }
 
 // nextCopy returns the command for the next attempt to send it, and counts that attempt. A command of this node
-// gets a sequence number from the session s if it has none yet, so that retries take effect only once. nextCopy
+// gets a number from the sequence s if it has none yet, so that retries take effect only once. nextCopy
 // returns false if the proposal is finished.
-func (p *Proposal) nextCopy(s *Session) (command.Command, bool) {
+func (p *Proposal) nextCopy(s *Sequence) (command.Command, bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.finished {
 		return command.Command{}, false
 	}
 	if !p.forwarded {
-		if p.session == nil {
-			p.session, p.cmd.Session, p.cmd.Seq = s, s.id, s.openNumber()
+		if p.sequence == nil {
+			p.sequence, p.cmd.Sequence, p.cmd.Seq = s, s.id, s.openNumber()
 		}
-		p.cmd.Lowest = p.session.lowestOpen()
+		p.cmd.Lowest = p.sequence.lowestOpen()
 	}
 	p.copies++
 	return p.cmd, true
@@ -88,17 +88,17 @@ func (p *Proposal) finish(r command.Result, err *command.Error) {
 	p.finished, p.result, p.err = true, r, err
 	p.leaveStage(err)
 	p.cmd.Payload = nil
-	if p.session != nil {
-		p.session.closeNumber(p.cmd.Seq)
+	if p.sequence != nil {
+		p.sequence.closeNumber(p.cmd.Seq)
 	}
 	p.onFinish(p)
 	close(p.done)
 }
 
 // handleResult handles the state machine's result for one attempt to send the command. It returns true if the
-// command must be sent again. If the state machine did not know the session (by which it detects retried commands),
-// it returns that session as lost.
-func (p *Proposal) handleResult(r command.Result) (again bool, lost *Session) {
+// command must be sent again. If the state machine did not know the sequence (by which it detects retried commands),
+// it returns that sequence as lost.
+func (p *Proposal) handleResult(r command.Result) (again bool, lost *Sequence) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.finished {
@@ -109,15 +109,15 @@ func (p *Proposal) handleResult(r command.Result) (again bool, lost *Session) {
 		return false, nil
 	}
 	switch r.Code {
-	case command.CodeSessionUnknown:
-		lost = p.session
+	case command.CodeSequenceUnknown:
+		lost = p.sequence
 		p.copies--
 		if p.copies > 0 {
 			p.finish(command.Result{}, command.Errorf(command.CodeUnknownOutcome, "the session was closed while an earlier copy of the command was on its way"))
 			return false, lost
 		}
-		p.session.closeNumber(p.cmd.Seq)
-		p.session = nil
+		p.sequence.closeNumber(p.cmd.Seq)
+		p.sequence = nil
 		return true, lost
 	case command.CodeStaleSequence:
 		p.finish(command.Result{}, command.Errorf(command.CodeUnknownOutcome, "the command had been declared answered"))

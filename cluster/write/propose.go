@@ -39,7 +39,7 @@ func (w *Writer) propose(ctx context.Context, t command.Type, issuer string, pay
 	if err := w.watch.Unable(); err != nil {
 		return command.Result{}, err
 	}
-	if s := w.session.Load(); s != nil && s.isFull() {
+	if s := w.sequence.Load(); s != nil && s.isFull() {
 		return command.Result{}, command.Errorf(command.CodeQueueFull, "an old command is unanswered")
 	}
 	ctx, cancel := w.Bounded(ctx)
@@ -82,11 +82,11 @@ func (w *Writer) whyWaiting() *command.Error {
 		return command.Errorf(command.CodeNotReady, "the new leader has not caught up")
 	case v.Leading && !v.Open:
 		return command.Errorf(command.CodeNotReady, "%s", w.FormingMessage())
-	case v.Leading && !w.timeKnown():
+	case v.Leading && !w.clusterTime.IsKnown():
 		return command.Errorf(command.CodeNotReady, "the leader has not compared its clock with the voters yet")
 	case !v.Leading && v.LeaderAddr == "":
 		return w.watch.NoLeader()
-	case w.session.Load() == nil:
+	case w.sequence.Load() == nil:
 		return command.Errorf(command.CodeNotReady, "this node has no session yet")
 	default:
 		return command.Errorf(command.CodeDeadline, "the deadline passed before the command was sent")
@@ -99,7 +99,7 @@ func (w *Writer) sendDirect(ctx context.Context, v core.View, cmd command.Comman
 	if v.Leading {
 		return w.ApplyDirect(cmd)
 	}
-	outcomes, _, err := w.CallPropose(ctx, v, []command.Command{cmd}, nil)
+	outcomes, _, err := w.callPropose(ctx, v, forwardedGroup{commands: []command.Command{cmd}})
 	if err != nil {
 		return command.Result{}, err
 	}

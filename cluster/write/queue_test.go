@@ -19,7 +19,7 @@ func ownProposal(t *testing.T, q *Queue, size int) *Proposal {
 
 func forwardedProposal(t *testing.T, q *Queue, from byte) *Proposal {
 	t.Helper()
-	p := newForwarded(t.Context(), command.Command{Session: command.SessionID{from}, Payload: make([]byte, 10)})
+	p := newForwarded(t.Context(), command.Command{Sequence: command.SequenceID{from}, Payload: make([]byte, 10)})
 	require.Nil(t, q.add(p))
 	return p
 }

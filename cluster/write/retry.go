@@ -3,11 +3,11 @@ package write
 import "github.com/dapple-catalogue/dapple/command"
 
 // deliverResult passes a result to the proposal that waits for it. If the result says that the cluster no longer
-// knows this node's session, which deduplicates its commands, the proposal may be queued again.
+// knows this node's sequence, which deduplicates its commands, the proposal may be queued again.
 func (d *dispatcher) deliverResult(p *Proposal, r command.Result) {
 	d.failures.Store(0)
 	again, lost := p.handleResult(r)
-	d.w.loseSession(lost)
+	d.w.loseSequence(lost)
 	if again {
 		d.w.Queue.requeue([]*Proposal{p})
 	}

@@ -22,7 +22,7 @@ func TestStages(t *testing.T) {
 	recorder := tracetest.NewSpanRecorder()
 	tracer := sdktrace.NewTracerProvider(sdktrace.WithSpanProcessor(recorder)).Tracer("")
 	q := newQueue(10, 1<<20)
-	s, err := newSession()
+	s, err := newSequence()
 	require.NoError(t, err)
 	p, plain := newProposal(t.Context(), command.Command{}), newProposal(t.Context(), command.Command{})
 	p.startTrace(withTraceparent(t.Context(), caller), tracer)

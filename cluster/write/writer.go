@@ -1,7 +1,6 @@
 package write
 
 import (
-	"context"
 	"sync/atomic"
 	"time"
 
@@ -16,35 +15,32 @@ type Writer struct {
 	*core.Core
 	Queue   *Queue
 	Metrics *metrics
-	// MayDate, if set before Start, returns an error while the leader cannot trust its clock to timestamp log
-	// entries. The leader then refuses commands with that error.
-	MayDate func() *command.Error
 
 	watch       *watch.Watcher
 	clock       Clock
-	timeKnown   func() bool
-	session     atomic.Pointer[Session] // numbers this node's commands and tracks the pending ones; nil until registered
-	unfitLogged atomic.Int64            // Unix time of the last log message about an invalid command; allows one per second
-	// oldLeader is the core.View.Epoch in which the leader did not know core.MethodWithLogins. It saves each
-	// later group in that epoch a round trip.
-	oldLeader atomic.Pointer[context.Context]
+	clusterTime ClusterTime
+	sequence    atomic.Pointer[Sequence] // numbers this node's commands and tracks the pending ones; nil until registered
+	unfitLogged atomic.Int64             // Unix time of the last log message about an invalid command; allows one per second
 
 	localGroups    chan struct{} // semaphore for the groups that this node checks, appends and applies as the leader
 	directCommands atomic.Int32  // the calls of ApplyDirect that wait for their results
 }
 
-// New returns a Writer, which works only after Start. Log entries get their timestamps from the clock in c's
-// configuration.
-func New(c *core.Core, w *watch.Watcher) *Writer {
-	return NewWithClock(c, w, c.Config.Now, func() bool { return true })
+// ClusterTime is the time with which a leader dates the entries of the log. No method may block.
+type ClusterTime interface {
+	// EntryTime returns the time for the next entry.
+	EntryTime() time.Time
+	// IsKnown reports whether there is such a time. Until then, a leader appends only the cluster's internal commands.
+	// Call Leadership.WakeAll when it becomes true.
+	IsKnown() bool
+	// MayDate returns an error while the leader cannot trust the time. The leader refuses commands with that error.
+	MayDate() *command.Error
 }
 
-// NewWithClock returns a Writer as New does, but takes the timestamps of entries from now. While known returns
-// false, a leader appends only the cluster's internal commands. Call Leadership.WakeAll when known becomes true.
-// Neither function may block.
-func NewWithClock(c *core.Core, w *watch.Watcher, now func() time.Time, known func() bool) *Writer {
+// New returns a Writer, which works only after Start.
+func New(c *core.Core, w *watch.Watcher, clusterTime ClusterTime) *Writer {
 	return &Writer{
-		Core: c, watch: w, clock: Clock{now: now}, timeKnown: known,
+		Core: c, watch: w, clock: Clock{now: clusterTime.EntryTime}, clusterTime: clusterTime,
 		Queue: newQueue(c.Config.QueueCommands, c.Config.QueueBytes), Metrics: newMetrics(),
 		localGroups: make(chan struct{}, c.Config.GroupsInFlight),
 	}
@@ -52,7 +48,7 @@ func NewWithClock(c *core.Core, w *watch.Watcher, now func() time.Time, known fu
 
 // Start begins to send the proposed commands.
 func (w *Writer) Start() {
-	w.Tasks.Go(w.keepSession)
+	w.Tasks.Go(w.keepSequence)
 	w.Tasks.Go(w.dispatchGroups)
 }
 

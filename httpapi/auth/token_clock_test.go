@@ -20,8 +20,8 @@ type clusterClock struct {
 	wrong error
 }
 
-func (c *clusterClock) CheckTime() (time.Time, time.Duration, error) {
-	return time.Now().Add(c.ahead), 0, c.wrong
+func (c *clusterClock) CheckTime() (time.Time, error) {
+	return time.Now().Add(c.ahead), c.wrong
 }
 
 func TestTokensFollowTheTimeOfTheCluster(t *testing.T) {

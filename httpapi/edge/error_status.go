@@ -45,7 +45,7 @@ var errorRows = [...]errorRow{
 	{code: command.CodeNoLeader, status: 503, class: classBusy, retry: true},
 	{code: command.CodeQueueFull, status: 503, class: classBusy, retry: true},
 	{code: command.CodeTooLarge, status: 413, class: classTooBig},
-	{code: command.CodeSessionUnknown, status: 503, class: classBusy, retry: true},
+	{code: command.CodeSequenceUnknown, status: 503, class: classBusy, retry: true},
 	{code: command.CodeStaleSequence, status: 500, class: classInternal, hidden: true},
 	{code: command.CodeFailed, status: 503, class: classBusy, retry: true, hidden: true}, // only this node has failed: retry at another
 	{code: command.CodeNotReady, status: 503, class: classBusy, retry: true},

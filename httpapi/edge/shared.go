@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"google.golang.org/protobuf/proto"
@@ -110,9 +111,8 @@ func NewShared(cfg Config) (*Shared, error) {
 	n.compressors, n.viewTurns, n.slotWaits = newCompressors(room), newViewTurns(room), newSlotWaits(room)
 	n.deferredWrites = slots.New(returningWrites, 0)
 	n.requestIDs, n.longReads = newRequestIDs(), newLongReads(&n.limits)
-	if measured, ok := cfg.Reader.(interface{ Pace() *share.Pace }); ok {
-		n.pace, n.longReads.pace = measured.Pace(), measured.Pace()
-	}
+	n.pace = cfg.Reader.Pace()
+	n.longReads.pace = n.pace
 	if cfg.AuditLog != nil {
 		n.audit = newAuditLog(cfg.AuditLog)
 	}
@@ -135,6 +135,9 @@ func (s *Shared) Reader() state.Reader { return s.reader }
 
 // Freshness returns the interface that reports how far this node's copy may lag behind the cluster.
 func (s *Shared) Freshness() state.Freshness { return s.freshness }
+
+// CheckTime returns the cluster's time, and an error if this node's clock is wrong.
+func (s *Shared) CheckTime() (time.Time, error) { return s.freshness.CheckTime() }
 
 // Limits returns the configured limits with their defaults. They must not be modified.
 func (s *Shared) Limits() *Limits { return &s.limits }

@@ -5,17 +5,9 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
-	"github.com/dapple-catalogue/dapple/cluster"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )
-
-// timeConfirmer is a Cluster whose time an operator can confirm.
-type timeConfirmer interface {
-	ConfirmTime(ctx context.Context, now time.Time) error
-}
-
-var _ timeConfirmer = (*cluster.Member)(nil)
 
 func (o *Operator) timeRoutes() []edge.Route {
 	return []edge.Route{edge.Put("/cluster/time", o.confirmTime)}
@@ -40,9 +32,7 @@ func (o *Operator) confirmTime(req *edge.Request) {
 		req.Fail(err)
 		return
 	}
-	if c, ok := o.Cluster.(timeConfirmer); ok {
-		err = c.ConfirmTime(ctx, now)
-	}
+	err = o.Cluster.ConfirmTime(ctx, now)
 	req.Audit("ConfirmTime", edge.Outcome(err), 0, struct{ Time string }{text})
 	if err != nil {
 		req.Fail(err)

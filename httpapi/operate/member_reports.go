@@ -6,18 +6,10 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/cluster"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/traffic"
 	"github.com/dapple-catalogue/dapple/internal/diagnosis"
 )
-
-// reportCollector is an optional extension of Cluster, which *cluster.Member implements.
-type reportCollector interface {
-	CollectReports(ctx context.Context, topic diagnosis.Topic, wait time.Duration) []diagnosis.Report
-}
-
-var _ reportCollector = (*cluster.Member)(nil)
 
 func (o *Operator) reportRoutes() []edge.Route {
 	// Operators need both most when no leader responds.
@@ -43,14 +35,9 @@ func pauseForMembers(req *edge.Request) (resume func()) {
 
 // collectReports asks all members for a report. It returns the reports, and the members that have sent none.
 func collectReports[T any](ctx context.Context, o *Operator, topic diagnosis.Topic, wait time.Duration) ([]memberReport[T], []client.MissedMember) {
-	collector, canAsk := o.Cluster.(reportCollector)
-	if !canAsk {
-		return nil, []client.MissedMember{{Name: o.node, Reason: "this server cannot ask members for reports"}}
-	}
-
 	var reports []memberReport[T]
 	missed := []client.MissedMember{}
-	for _, report := range collector.CollectReports(ctx, topic, wait) {
+	for _, report := range o.Cluster.CollectReports(ctx, topic, wait) {
 		if report.Missed != "" {
 			missed = append(missed, client.MissedMember{Name: report.Member, Reason: report.Missed})
 			continue

@@ -61,28 +61,13 @@ func (o *Operator) changeMember(req *edge.Request, body *rucio.Fields, c cluster
 		req.Fail(err)
 		return
 	}
-	index, err := o.requestChange(ctx, c)
+	index, err := o.Cluster.ChangeMember(ctx, c)
 	req.Audit("ChangeMember", edge.Outcome(err), index, auditedChange(c))
 	if err != nil {
 		req.Fail(err)
 		return
 	}
 	req.WriteEmpty()
-}
-
-// indexedChanger is a Cluster that also reports the position of a membership change in the log.
-type indexedChanger interface {
-	ChangeMemberWithIndex(ctx context.Context, c cluster.MemberChange) (uint64, error)
-}
-
-var _ indexedChanger = (*cluster.Member)(nil)
-
-// requestChange makes a membership change, and returns its index in the log, or 0 if that is unknown.
-func (o *Operator) requestChange(ctx context.Context, c cluster.MemberChange) (uint64, error) {
-	if indexed, ok := o.Cluster.(indexedChanger); ok {
-		return indexed.ChangeMemberWithIndex(ctx, c)
-	}
-	return 0, o.Cluster.ChangeMember(ctx, c)
 }
 
 // auditedChange holds the fields of a membership change in the audit log.

@@ -9,12 +9,14 @@ import (
 	"errors"
 	"net/http"
 	"slices"
+	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"golang.org/x/sync/singleflight"
 
 	"github.com/dapple-catalogue/dapple/cluster"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
+	"github.com/dapple-catalogue/dapple/internal/diagnosis"
 )
 
 // Config holds the dependencies of the endpoints for operators. All fields are required.
@@ -36,8 +38,14 @@ type Cluster interface {
 	// accepts writes. Otherwise it returns the members that the leader cannot reach.
 	ReadyWithout(ctx context.Context) (missing []cluster.Missing, err error)
 	// ChangeMember changes the cluster's membership, and waits until the change is committed or the context ends.
-	// Every error wraps a command.Error.
-	ChangeMember(ctx context.Context, c cluster.MemberChange) error
+	// It returns the index of the change in the log. Every error wraps a command.Error.
+	ChangeMember(ctx context.Context, c cluster.MemberChange) (index uint64, err error)
+	// CollectReports asks all members for their report on a topic.
+	CollectReports(ctx context.Context, topic diagnosis.Topic, wait time.Duration) []diagnosis.Report
+	// ConfirmTime tells the only voter that its clock is right.
+	ConfirmTime(ctx context.Context, now time.Time) error
+	// TimeForLeader extends a time limit that suits a local network by the time to connect to a distant leader.
+	TimeForLeader(onLAN time.Duration) time.Duration
 	// JoinFlags returns the command-line flags that a new node needs to connect to this cluster and to have the
 	// same settings.
 	JoinFlags() []string

@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/dapple-catalogue/dapple/cluster"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
@@ -25,21 +24,9 @@ func (o *Operator) probeRoutes() []edge.Route {
 // probeTime is the timeout of the probe and status endpoints. It is short because probes give up quickly.
 const probeTime = 2 * time.Second
 
-// distantCluster is an optional extension of Cluster, for a node that measures its distance to the leader.
-type distantCluster interface {
-	TimeForLeader(onLAN time.Duration) time.Duration
-}
-
-var _ distantCluster = (*cluster.Member)(nil)
-
 // probeTimeout returns the time limit of a health probe or status request: the base limit probeTime, plus the time
 // that it takes to connect to a distant leader.
-func (o *Operator) probeTimeout() time.Duration {
-	if c, ok := o.Cluster.(distantCluster); ok {
-		return c.TimeForLeader(probeTime)
-	}
-	return probeTime
-}
+func (o *Operator) probeTimeout() time.Duration { return o.Cluster.TimeForLeader(probeTime) }
 
 // respondToPing responds with the version, as Rucio's clients expect it.
 func (o *Operator) respondToPing(req *edge.Request) {

@@ -22,7 +22,7 @@ const watchClient = "(watch)"
 func (f *freshReads) watch(ctx context.Context) {
 	for pause := watchPause; timing.Sleep(ctx, pause) == nil; {
 		failing, wouldRefuse := false, false
-		if !f.isSingle() && f.node.RequireCluster() == nil {
+		if !f.node.Freshness().IsSingleServer() && f.node.RequireCluster() == nil {
 			waiting, cancel := context.WithTimeout(ctx, f.node.Limits().Wait)
 			mode, _ := f.tryCatchUp(waiting, watchClient)
 			cancel()

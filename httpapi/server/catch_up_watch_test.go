@@ -53,7 +53,7 @@ func TestNodeKeepsConnectionsThroughAShortFaultAndAsASingleServer(t *testing.T) 
 		}
 	})
 	behindLeader(t, func(t *testing.T, ts *routeServer) {
-		ts.fresh.isSingle = func() bool { return true }
+		ts.Freshness.Change(func(f *apitest.Freshness) { f.Single = true })
 		go ts.fresh.watch(t.Context())
 		ts.wantClosing(t, time.Minute, false)
 	})

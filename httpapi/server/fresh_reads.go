@@ -11,7 +11,6 @@ import (
 
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
-	"github.com/dapple-catalogue/dapple/httpapi/state"
 	"github.com/dapple-catalogue/dapple/internal/timing"
 )
 
@@ -45,10 +44,6 @@ var (
 // continue without the wait. It is safe for concurrent use.
 type freshReads struct {
 	node *edge.Shared
-	// isSingle reports whether the node is a single server, whose state is always fresh.
-	isSingle func() bool
-	// member is nil if the node's cluster cannot tell whether there is a leader.
-	member state.Member
 	// defaultReadsSkipWait is set if default reads have the level session, so that the node never refuses them.
 	defaultReadsSkipWait bool
 	// serving ends when the server has shut down.
@@ -70,17 +65,13 @@ type freshReads struct {
 
 func newFreshReads(node *edge.Shared) (*freshReads, error) {
 	f := &freshReads{
-		node: node, isSingle: func() bool { return false },
+		node:  node,
 		slots: edge.NewShares(int64(max(1, node.Limits().Connections/2))),
 		fallbacks: prometheus.NewCounter(prometheus.CounterOpts{
 			Namespace: "dapple", Name: "read_fallbacks_total",
 			Help: "Reads without a consistency level that may have missed writes because the node knew no leader. Logins do not count.",
 		}),
 	}
-	if single, ok := node.Freshness().(state.SingleServer); ok {
-		f.isSingle = single.IsSingleServer
-	}
-	f.member, _ = node.Freshness().(state.Member)
 	f.serving, f.stop = context.WithCancel(context.Background())
 	f.timeout = sharedTimeout{parent: f.serving, length: node.Limits().Wait}
 	return f, errors.Join(node.Registry().Register(f.fallbacks), node.Registry().Register(newCatchUpGauge(node)))
@@ -90,7 +81,7 @@ func newFreshReads(node *edge.Shared) (*freshReads, error) {
 // If the request falls back instead, await sets req.FellBack. It fails if the read is refused, or if the request
 // needs a token and has no valid one.
 func (f *freshReads) await(req *edge.Request) (err error) {
-	if f.isSingle() {
+	if f.node.Freshness().IsSingleServer() {
 		return nil
 	}
 	client := ""
@@ -157,7 +148,7 @@ func (f *freshReads) tryCatchUp(ctx context.Context, client string) (readMode, e
 
 // modeAfterFailure returns what to do with a read for which the node cannot catch up.
 func (f *freshReads) modeAfterFailure() readMode {
-	if f.member != nil && f.member.KnowsLeader() {
+	if f.node.Freshness().KnowsLeader() {
 		return modeRefuse
 	}
 	return modeFallBack
@@ -219,9 +210,7 @@ func (f *freshReads) reportReads() {
 	if mode == modeWait && f.wouldRefuse {
 		mode = modeRefuse
 	}
-	if f.member != nil {
-		f.member.ReportReads(modeNames[mode])
-	}
+	f.node.Freshness().ReportReads(modeNames[mode])
 }
 
 // awaitRecovery repeats the wait of a read until it succeeds in time, and then lets reads wait again.

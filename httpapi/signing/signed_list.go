@@ -106,7 +106,7 @@ func (l *List) prepareStore(element *rse.RSE, service string) (*listedStore, err
 		return nil, command.Errorf(command.CodeInvalidValue, "the attribute sign_url must be gcs, s3 or swift, not '%.64s'", service)
 	}
 	// Refuse to sign if this node's clock is wrong, because the signature's expiry is computed from it.
-	if _, _, err := l.req.Shared.CheckTime(); err != nil {
+	if _, err := l.req.Shared.CheckTime(); err != nil {
 		return nil, err
 	}
 	key, err := l.signer.keyOf(element)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/share"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
@@ -31,6 +32,8 @@ type View interface {
 	// Generation returns a number that changes whenever an account, identity, scope, token or RSE changes, as of
 	// the time when the view was opened. 0 means that it is not known.
 	Generation() uint64
+	// ReleaseIterators frees the memory that the view keeps between scans. Call it before a wait.
+	ReleaseIterators() error
 	// Close releases the view.
 	Close()
 }
@@ -50,9 +53,11 @@ type Reader interface {
 	Generation() uint64
 	// WaitApplied returns nil once AppliedIndex is at least index, or the context's error.
 	WaitApplied(ctx context.Context, index uint64) error
+	// Pace returns the measurements of apply by which the API slows down costly accounts.
+	Pace() *share.Pace
 }
 
-// Freshness reports how far this node's state can be behind the cluster's. Errors have a command.Error in
+// Freshness reports how far this node's state and clock can be behind the cluster's. Errors have a command.Error in
 // their chain.
 type Freshness interface {
 	// ReadIndex returns a log index that is at least as high as that of any state that any node has served before the
@@ -64,36 +69,22 @@ type Freshness interface {
 	// LeaderContact returns the time since this node last heard from a leader. On the leader, it returns
 	// the time since a majority of the voters confirmed it. It returns false if there was no contact yet.
 	LeaderContact() (age time.Duration, known bool)
-}
-
-// SingleServer is an optional extension of Freshness, with which the reads of a single server need no read index.
-type SingleServer interface {
-	// IsSingleServer reports whether this node is the only member, and has applied every acknowledged write.
+	// IsSingleServer reports whether this node is the only member, and has applied every acknowledged write. Its reads
+	// then need no read index.
 	IsSingleServer() bool
-}
 
-// Member is an optional extension of Freshness. Without it, a default read falls back whenever the node cannot catch up.
-type Member interface {
 	// KnowsLeader reports whether this node knows of a working leader, even one that it cannot catch up with.
 	KnowsLeader() bool
 	// ReportReads shows in the cluster's status what this node does with default reads: "refused", "fall_back", or ""
 	// if it serves them fresh.
 	ReportReads(state string)
-}
 
-// StallDetector is an optional extension of Freshness, for a node that notices a stall of its disk.
-type StallDetector interface {
 	// CheckStall returns an error while this node applies nothing because its disk has stalled.
 	CheckStall() error
 	// AwaitUnlessStalled waits until this node has applied index. It fails as soon as CheckStall would.
 	AwaitUnlessStalled(ctx context.Context, index uint64) error
-}
 
-// Clock provides the time that the cluster agrees on. It is optional: the API uses it if its implementation of the
-// interface Freshness also implements Clock, and otherwise uses the node's own clock.
-type Clock interface {
-	// CheckTime returns the time of the cluster, and an error with a command.Error in its chain if this node's own
-	// clock is wrong. The second result, held, has no meaning: a cluster node always returns 0. CheckTime does not
-	// block.
-	CheckTime() (now time.Time, held time.Duration, err error)
+	// CheckTime returns the time that the cluster agrees on, and an error if this node's own clock is wrong. It does
+	// not block.
+	CheckTime() (time.Time, error)
 }

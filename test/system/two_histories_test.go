@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/cluster/raftlog"
+	"github.com/dapple-catalogue/dapple/internal/pinned"
 )
 
 // lostHistory is a stopped cluster in which only the keeper has 600 acknowledged writes. Another voter had them too,
@@ -29,7 +30,7 @@ type lostHistory struct {
 // withRaftLog opens the Raft log of a stopped node.
 func (p *process) withRaftLog(use func(*raftlog.Store) error) {
 	p.t.Helper()
-	store, err := raftlog.Open(p.dir, prometheus.ObserverFunc(func(float64) {}))
+	store, err := raftlog.Open(pinned.Unchecked(p.dir), prometheus.ObserverFunc(func(float64) {}))
 	require.NoError(p.t, err)
 	require.NoError(p.t, use(store))
 	require.NoError(p.t, store.Close())

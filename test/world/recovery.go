@@ -11,6 +11,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/nodefile"
 	"github.com/dapple-catalogue/dapple/cluster/recovery"
 	"github.com/dapple-catalogue/dapple/fsm"
+	"github.com/dapple-catalogue/dapple/internal/pinned"
 )
 
 // recoverCluster follows the runbook after the loss of all folders but one. All nodes have stopped. The nodes that once
@@ -77,7 +78,7 @@ func recoverFolder(f folder) error {
 	if err != nil {
 		return err
 	}
-	_, err = recovery.Recover(context.Background(), f.dir, machine, false)
+	_, err = recovery.Recover(context.Background(), pinned.Unchecked(f.dir), machine, false)
 	return errors.Join(err, machine.Close())
 }
 

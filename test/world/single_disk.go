@@ -19,6 +19,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/recovery"
 	"github.com/dapple-catalogue/dapple/fsm"
 	"github.com/dapple-catalogue/dapple/internal/halt"
+	"github.com/dapple-catalogue/dapple/internal/pinned"
 )
 
 // fillLogDisk checks that the server outlasts a full disk.
@@ -109,7 +110,7 @@ func (s *single) recoverServer() {
 	}
 	if err == nil {
 		s.log.Info("STEP", "what", "recover", "last", left.Last.Index, "lost", left.Lost(), "damage", left.Damage)
-		_, err = recovery.Recover(ctx, m.dir, machine, false)
+		_, err = recovery.Recover(ctx, pinned.Unchecked(m.dir), machine, false)
 	}
 	if err = errors.Join(err, machine.Close()); err != nil {
 		s.abort("recovery", "%v", err)

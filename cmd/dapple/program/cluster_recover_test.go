@@ -16,6 +16,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cluster/nodefile"
 	"github.com/dapple-catalogue/dapple/cluster/raftlog"
+	"github.com/dapple-catalogue/dapple/internal/pinned"
 	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
 
@@ -83,7 +84,7 @@ func TestRecoverASingleServer(t *testing.T) {
 	n := serveScopes(t, 10)
 	killed, merged := copyRunning(t, n.dir), copyRunning(t, n.dir)
 	require.Zero(t, n.ends(), "%s", &n.stderr)
-	log, err := raftlog.Open(merged, nil)
+	log, err := raftlog.Open(pinned.Unchecked(merged), nil)
 	require.NoError(t, err)
 	require.NoError(t, log.Close()) // moves the journal's entries into raft.db
 

@@ -131,10 +131,8 @@ type Fixture struct {
 
 // NewFixture makes what is under a server; bind tells which.
 func NewFixture(t *testing.T) *Fixture {
-	return &Fixture{
-		T: t, Logs: &Log{}, Freshness: &Freshness{},
-		Store: &Store{Tx: txtest.New(), Time: 1_767_261_600_000_000},
-	}
+	store := &Store{Tx: txtest.New(), Time: 1_767_261_600_000_000}
+	return &Fixture{T: t, Logs: &Log{}, Store: store, Freshness: &Freshness{store: store}}
 }
 
 // Bind sends the requests of the test to a server.

@@ -16,6 +16,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/registry"
+	"github.com/dapple-catalogue/dapple/catalogue/share"
 	"github.com/dapple-catalogue/dapple/catalogue/txtest"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/state"
@@ -44,6 +45,7 @@ type Store struct {
 	Scanned atomic.Int64
 	// changed is closed and replaced with each command; nil until a request waits.
 	changed chan struct{}
+	pace    share.Pace
 }
 
 // Admit implements Proposer.
@@ -141,6 +143,9 @@ func (m *Store) AppliedIndex() uint64 {
 // Generation implements Reader: each entry begins another.
 func (m *Store) Generation() uint64 { return m.AppliedIndex() + 1 }
 
+// Pace implements Reader. The store measures no work, so no account is slowed down.
+func (m *Store) Pace() *share.Pace { return &m.pace }
+
 // WaitApplied implements Reader.
 func (m *Store) WaitApplied(ctx context.Context, index uint64) error {
 	for {
@@ -207,6 +212,8 @@ func (v *view) Index() uint64 { return v.store.Index }
 
 func (v *view) Generation() uint64 { return v.store.Index + 1 }
 
+func (v *view) ReleaseIterators() error { return nil }
+
 func (v *view) Close() {
 	v.store.Open.Add(-1)
 	v.store.Mu.Unlock()
@@ -221,14 +228,17 @@ func Fault(code command.Code) error {
 type Freshness struct {
 	mu sync.Mutex // held by the methods
 	// Index is the index that ReadIndex and HeardWithin return, unless err is set.
-	Index uint64
-	Err   error
-	Limit time.Duration // that HeardWithin was last asked for
-	Age   time.Duration // since the leader's last word
-	Heard time.Duration // what age is after ReadIndex and HeardWithin
-	Alone bool          // no leader was ever heard of
+	Index  uint64
+	Err    error
+	Limit  time.Duration // that HeardWithin was last asked for
+	Age    time.Duration // since the leader's last word
+	Heard  time.Duration // what age is after ReadIndex and HeardWithin
+	Alone  bool          // no leader was ever heard of
+	Single bool          // the node is a single server
 	// Reads is what ReportReads was last given.
 	Reads string
+
+	store *Store // whose applied index requests wait for
 }
 
 // Change calls change while no method runs. Use it once the server has goroutines that call them.
@@ -238,15 +248,33 @@ func (f *Freshness) Change(change func(*Freshness)) {
 	change(f)
 }
 
-// KnowsLeader implements state.Member. It returns false if Err has the code CodeNoLeader.
+// KnowsLeader implements state.Freshness. It returns false if Err has the code CodeNoLeader.
 func (f *Freshness) KnowsLeader() bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return f.Err == nil || command.CodeOf(f.Err) != command.CodeNoLeader
 }
 
-// ReportReads implements state.Member.
+// ReportReads implements state.Freshness.
 func (f *Freshness) ReportReads(state string) { f.Change(func(f *Freshness) { f.Reads = state }) }
+
+// IsSingleServer implements state.Freshness.
+func (f *Freshness) IsSingleServer() bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	return f.Single
+}
+
+// CheckStall implements state.Freshness. The disk never stalls.
+func (f *Freshness) CheckStall() error { return nil }
+
+// AwaitUnlessStalled implements state.Freshness.
+func (f *Freshness) AwaitUnlessStalled(ctx context.Context, index uint64) error {
+	return f.store.WaitApplied(ctx, index)
+}
+
+// CheckTime implements state.Freshness with the local clock.
+func (f *Freshness) CheckTime() (time.Time, error) { return time.Now(), nil }
 
 // ReadIndex implements state.Freshness.
 func (f *Freshness) ReadIndex(context.Context) (uint64, error) {

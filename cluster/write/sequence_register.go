@@ -10,15 +10,15 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// keepSession registers a session for this node, and a new one whenever the state machine no longer knows it. A
-// session stores the results of the node's commands, so that a retried command executes only once.
-func (w *Writer) keepSession() {
+// keepSequence registers a sequence for this node, and a new one whenever the state machine no longer knows it. A
+// sequence stores the results of the node's commands, so that a retried command executes only once.
+func (w *Writer) keepSequence() {
 	for {
 		v := w.Leadership.Get()
-		if w.session.Load() == nil && (v.Ready || (!v.Leading && v.LeaderAddr != "")) {
-			s, err := w.registerSession(v)
+		if w.sequence.Load() == nil && (v.Ready || (!v.Leading && v.LeaderAddr != "")) {
+			s, err := w.registerSequence(v)
 			if err == nil {
-				w.session.Store(s)
+				w.sequence.Store(s)
 				w.Leadership.WakeAll()
 				continue
 			}
@@ -36,12 +36,12 @@ func (w *Writer) keepSession() {
 	}
 }
 
-// registerSession registers a new session for this node through the log. A session stores the results of the node's
-// commands, so that each executes only once. Every attempt uses a new session id, because an earlier attempt that
-// timed out may still be applied later. With its own id, that late attempt closes the session in use, which later
-// commands detect. With the same id, it would silently clear that session's stored results.
-func (w *Writer) registerSession(v core.View) (*Session, error) {
-	s, err := newSession()
+// registerSequence registers a new sequence for this node through the log. A sequence stores the results of the node's
+// commands, so that each executes only once. Every attempt uses a new sequence id, because an earlier attempt that
+// timed out may still be applied later. With its own id, that late attempt closes the sequence in use, which later
+// commands detect. With the same id, it would silently clear that sequence's stored results.
+func (w *Writer) registerSequence(v core.View) (*Sequence, error) {
+	s, err := newSequence()
 	if err != nil {
 		return nil, err
 	}
@@ -64,9 +64,9 @@ func (w *Writer) registerSession(v core.View) (*Session, error) {
 	return s, nil
 }
 
-// loseSession forgets s if it is the current session, so that a new one is registered.
-func (w *Writer) loseSession(s *Session) {
-	if s != nil && w.session.CompareAndSwap(s, nil) {
+// loseSequence forgets s if it is the current sequence, so that a new one is registered.
+func (w *Writer) loseSequence(s *Sequence) {
+	if s != nil && w.sequence.CompareAndSwap(s, nil) {
 		w.Log.Warn("the session was closed by another incarnation of this node; registering a new one")
 		w.Leadership.WakeAll()
 	}

@@ -15,7 +15,7 @@ import (
 
 func TestRepeatedCommandIsAnsweredAsTheFirstTime(t *testing.T) {
 	m := newMachine(t)
-	id := sessionID(1)
+	id := sequenceID(1)
 	apply(t, m, entry(t, 1, register(t, "a", id)))
 	done := in(id, 1, 1, script(t, "append x 1", "answer first"))
 	refused := in(id, 2, 1, script(t, "refuse"))
@@ -32,18 +32,18 @@ func TestRepeatedCommandIsAnsweredAsTheFirstTime(t *testing.T) {
 
 func TestRepeatWithinOneEntry(t *testing.T) {
 	m := newMachine(t)
-	id := sessionID(1)
+	id := sequenceID(1)
 	c := in(id, 1, 1, script(t, "append x 1"))
 	results := apply(t, m, entry(t, 1, register(t, "a", id), c, c))
 	require.Equal(t, results[1], results[2])
 	require.Equal(t, "1", get(t, m, "x"))
 }
 
-func TestSessionRefusals(t *testing.T) {
+func TestSequenceRefusals(t *testing.T) {
 	m := newMachine(t)
-	a, b := sessionID(1), sessionID(2)
+	a, b := sequenceID(1), sequenceID(2)
 	unknown := apply(t, m, entry(t, 1, in(a, 1, 1, script(t, "append x 1"))))
-	require.Equal(t, command.CodeSessionUnknown, unknown[0].Code)
+	require.Equal(t, command.CodeSequenceUnknown, unknown[0].Code)
 	require.Zero(t, unknown[0].Revision)
 
 	apply(t, m, entry(t, 2, register(t, "a", a), in(a, 1, 1, script(t, "append x 1")), in(a, 3, 3, script(t, "append x 3"))))
@@ -51,11 +51,11 @@ func TestSessionRefusals(t *testing.T) {
 	require.Equal(t, command.CodeStaleSequence, late[0].Code, "its result has been forgotten")
 	require.Equal(t, command.CodeStaleSequence, late[1].Code, "never seen and declared answered: must not be executed")
 
-	// A new incarnation of the node closes the session, for good.
+	// A new incarnation of the node closes the sequence, for good.
 	apply(t, m, entry(t, 4, register(t, "a", b)))
 	closed := apply(t, m, entry(t, 5, in(a, 4, 3, script(t, "append x 4")), register(t, "a", a), in(a, 4, 3, script(t, "append x 4"))))
 	for _, r := range closed {
-		require.Equal(t, command.CodeSessionUnknown, r.Code)
+		require.Equal(t, command.CodeSequenceUnknown, r.Code)
 	}
 	ok := apply(t, m, entry(t, 6, in(b, 1, 1, script(t, "append x 5"))))
 	require.Equal(t, command.CodeOK, ok[0].Code)
@@ -64,7 +64,7 @@ func TestSessionRefusals(t *testing.T) {
 
 func TestLateCopyOfRegistrationKeepsResults(t *testing.T) {
 	m := newMachine(t)
-	id := sessionID(1)
+	id := sequenceID(1)
 	c := in(id, 1, 1, script(t, "append x 1"))
 	first := apply(t, m, entry(t, 1, register(t, "a", id), c))
 	again := apply(t, m, entry(t, 2, register(t, "a", id), c))
@@ -75,13 +75,13 @@ func TestLateCopyOfRegistrationKeepsResults(t *testing.T) {
 
 func TestMalformedRegistrations(t *testing.T) {
 	m := newMachine(t)
-	apply(t, m, entry(t, 1, register(t, "a", sessionID(1))))
+	apply(t, m, entry(t, 1, register(t, "a", sequenceID(1))))
 	for name, c := range map[string]*command.RegisterSession{
 		"short id":          {Session: []byte("short"), Node: "a"},
 		"zero id":           {Session: make([]byte, 16), Node: "a"},
 		"no node":           {Session: []byte("0123456789abcdef")},
 		"zero byte":         {Session: []byte("0123456789abcdef"), Node: "a\x00b"},
-		"of another node":   {Session: idBytes(sessionID(1)), Node: "b"},
+		"of another node":   {Session: idBytes(sequenceID(1)), Node: "b"},
 		"node name is zero": {Session: []byte("0123456789abcdef"), Node: "\x00"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -95,18 +95,18 @@ func TestMalformedRegistrations(t *testing.T) {
 	require.Equal(t, []Member{{Node: "a", ServerID: "a-1", HTTPAddress: "http://a", Version: "1"}}, members)
 }
 
-func idBytes(id command.SessionID) []byte { return id[:] }
+func idBytes(id command.SequenceID) []byte { return id[:] }
 
 func TestKeptResultsAreBounded(t *testing.T) {
 	testrun.Slow(t)
 	m := newMachine(t)
-	id := sessionID(1)
+	id := sequenceID(1)
 	apply(t, m, entry(t, 1, register(t, "a", id)))
 	big := strings.Repeat("x", maxKeptBytes/4)
 	for i := uint64(1); i <= 6; i++ {
 		apply(t, m, entry(t, i+1, in(id, i, 1, script(t, "answer "+big))))
 	}
-	s := m.state.sessions.byID[id]
+	s := m.state.sequences.byID[id]
 	require.LessOrEqual(t, s.bytes, maxKeptBytes)
 	require.Len(t, s.kept, 4)
 	r := apply(t, m, entry(t, 8, in(id, 2, 1, script(t, "append x no")), in(id, 6, 1, script(t, "append x no"))))
@@ -122,21 +122,21 @@ func TestKeptResultsAreBounded(t *testing.T) {
 	require.Len(t, s.kept, maxKept)
 }
 
-func TestSessionRecord(t *testing.T) {
-	s := &session{
-		id: sessionID(3), member: Member{Node: "n", ServerID: "n-1", HTTPAddress: "https://n", Version: "2"}, lowest: 7,
-		closed: []command.SessionID{sessionID(1), sessionID(2)}, bytes: 7,
+func TestSequenceRecord(t *testing.T) {
+	s := &sequence{
+		id: sequenceID(3), member: Member{Node: "n", ServerID: "n-1", HTTPAddress: "https://n", Version: "2"}, lowest: 7,
+		closed: []command.SequenceID{sequenceID(1), sequenceID(2)}, bytes: 7,
 		kept: []keptResult{{7, command.Result{Code: 3, Index: 1, Revision: 2, Message: "no"}}, {1 << 40, command.Result{Payload: []byte("bytes")}}},
 	}
-	b := appendSession(nil, s)
-	parsed, err := parseSession(b)
+	b := appendSequence(nil, s)
+	parsed, err := parseSequence(b)
 	require.NoError(t, err)
 	require.Equal(t, s, parsed)
 	for i := range b {
-		_, err := parseSession(b[:i])
+		_, err := parseSequence(b[:i])
 		require.Error(t, err, "cut at %d", i)
 	}
-	_, err = parseSession(append(b, 0))
+	_, err = parseSequence(append(b, 0))
 	require.Error(t, err)
 }
 
@@ -144,7 +144,7 @@ func TestSessionRecord(t *testing.T) {
 // replays from what it has on disk, flushes and is snapshotted at every point; each command must
 // have taken effect once, in order.
 func TestExactlyOnceAcrossCrashes(t *testing.T) {
-	id := sessionID(1)
+	id := sequenceID(1)
 	history := []*raft.Log{configuration(1, "a"), entry(t, 2, register(t, "a", id))}
 	want := ""
 	for i := uint64(1); i <= 30; i++ {

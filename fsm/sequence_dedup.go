@@ -7,31 +7,31 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// A session makes commands execute exactly once. Each run of a node numbers its commands, and the state keeps
+// A sequence makes commands execute exactly once. Each run of a node numbers its commands, and the state keeps
 // the results of the commands that the node may still resend. These rules must never change, because replaying
 // a log must always give the same state.
 const (
-	// maxKept and maxKeptBytes limit the number and total size of the command results that a session keeps until its
+	// maxKept and maxKeptBytes limit the number and total size of the command results that a sequence keeps until its
 	// node acknowledges them. Beyond these limits, the oldest results are dropped. If their commands are sent again,
 	// they are refused as stale instead of executed again.
 	maxKept      = 16384
 	maxKeptBytes = 8 << 20
 )
 
-// keptResult is the stored result of the command with sequence number seq. A session keeps them in
+// keptResult is the stored result of the command with number seq. A sequence keeps them in
 // ascending order.
 type keptResult struct {
 	seq    uint64
 	result command.Result
 }
 
-// checkDuplicate looks up the session of a command that has a sequence number. If the command is a duplicate or its
-// session is not open, it must not be executed. checkDuplicate then also returns the result for the sender, and a
+// checkDuplicate looks up the sequence of a command that has a number. If the command is a duplicate or its
+// sequence is not open, it must not be executed. checkDuplicate then also returns the result for the sender, and a
 // non-empty outcome, which labels the command in the metrics.
-func (all *sessions) checkDuplicate(index uint64, c *command.Command) (s *session, result command.Result, outcome string) {
-	s = all.byID[c.Session]
+func (all *sequences) checkDuplicate(index uint64, c *command.Command) (s *sequence, result command.Result, outcome string) {
+	s = all.byID[c.Sequence]
 	if s == nil {
-		return nil, command.Result{Code: command.CodeSessionUnknown, Index: index, Message: "the session is not open"}, outcomeVoid
+		return nil, command.Result{Code: command.CodeSequenceUnknown, Index: index, Message: "the session is not open"}, outcomeVoid
 	}
 	if c.Lowest > s.lowest {
 		s.dropResultsBelow(c.Lowest)
@@ -46,16 +46,16 @@ func (all *sessions) checkDuplicate(index uint64, c *command.Command) (s *sessio
 	return s, command.Result{}, ""
 }
 
-// findResult returns the position of the result of command number seq among the results that the session keeps, and
+// findResult returns the position of the result of command number seq among the results that the sequence keeps, and
 // whether that result is there.
-func (s *session) findResult(seq uint64) (int, bool) {
+func (s *sequence) findResult(seq uint64) (int, bool) {
 	if n := len(s.kept); n == 0 || s.kept[n-1].seq < seq {
 		return n, false // fast path: a new sequence number is usually the highest so far
 	}
 	return slices.BinarySearchFunc(s.kept, seq, func(k keptResult, seq uint64) int { return cmp.Compare(k.seq, seq) })
 }
 
-func (s *session) keepResult(seq uint64, r command.Result) {
+func (s *sequence) keepResult(seq uint64, r command.Result) {
 	place, _ := s.findResult(seq)
 	s.kept = slices.Insert(s.kept, place, keptResult{seq, r})
 	s.bytes += len(r.Message) + len(r.Payload)
@@ -64,9 +64,9 @@ func (s *session) keepResult(seq uint64, r command.Result) {
 	}
 }
 
-// dropResultsBelow records that the session's node has received the results of all its commands with sequence
+// dropResultsBelow records that the sequence's node has received the results of all its commands with sequence
 // numbers below lowest. It drops those results, which were kept in case the node resent a command.
-func (s *session) dropResultsBelow(lowest uint64) {
+func (s *sequence) dropResultsBelow(lowest uint64) {
 	if lowest <= s.lowest {
 		return
 	}

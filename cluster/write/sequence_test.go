@@ -8,8 +8,8 @@ import (
 )
 
 // The lowest unanswered number is compared with a naive model, over random answers in any order.
-func TestSessionAgainstModel(t *testing.T) {
-	s, err := newSession()
+func TestSequenceAgainstModel(t *testing.T) {
+	s, err := newSequence()
 	require.NoError(t, err)
 	open := map[uint64]bool{}
 	next := uint64(1)
@@ -33,8 +33,8 @@ func TestSessionAgainstModel(t *testing.T) {
 	require.Less(t, len(s.ended), maxOpen)
 }
 
-func TestSessionIsFull(t *testing.T) {
-	s, err := newSession()
+func TestSequenceIsFull(t *testing.T) {
+	s, err := newSequence()
 	require.NoError(t, err)
 	first := s.openNumber()
 	for range maxOpen - 2 {

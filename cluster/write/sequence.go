@@ -12,12 +12,12 @@ import (
 // fsm). If a command is retried after its result was dropped, the client learns that the outcome is unknown.
 const maxOpen = 1 << 16
 
-// Session numbers the commands of this node and knows which are pending. It is safe for
+// Sequence numbers the commands of this node and knows which are pending. It is safe for
 // concurrent use.
-type Session struct {
+type Sequence struct {
 	// id identifies this node's sequence of commands, so that the state machine can recognize a retried command.
 	// It never changes.
-	id command.SessionID
+	id command.SequenceID
 
 	mu     sync.Mutex
 	next   uint64          // the number of the next command
@@ -25,16 +25,16 @@ type Session struct {
 	ended  map[uint64]bool // sequence numbers of commands that have finished while an older one is pending
 }
 
-// newSession returns a session, which numbers this node's commands, with a random id. The session is not yet
+// newSequence returns a sequence, which numbers this node's commands, with a random id. The sequence is not yet
 // registered with the state machine.
-func newSession() (*Session, error) {
-	s := &Session{next: 1, lowest: 1, ended: map[uint64]bool{}}
+func newSequence() (*Sequence, error) {
+	s := &Sequence{next: 1, lowest: 1, ended: map[uint64]bool{}}
 	_, err := rand.Read(s.id[:])
 	return s, err
 }
 
 // openNumber returns the sequence number for a new command. The number is pending until closeNumber.
-func (s *Session) openNumber() uint64 {
+func (s *Sequence) openNumber() uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	seq := s.next
@@ -45,7 +45,7 @@ func (s *Session) openNumber() uint64 {
 // closeNumber marks the command with the sequence number seq as finished or abandoned. The state machine, which
 // keeps results to recognize retries, may then forget that command's result, and refuses the command if it arrives
 // again.
-func (s *Session) closeNumber(seq uint64) {
+func (s *Sequence) closeNumber(seq uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if seq < s.lowest || seq >= s.next {
@@ -58,7 +58,7 @@ func (s *Session) closeNumber(seq uint64) {
 	}
 }
 
-func (s *Session) lowestOpen() uint64 {
+func (s *Sequence) lowestOpen() uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.lowest
@@ -66,7 +66,7 @@ func (s *Session) lowestOpen() uint64 {
 
 // isFull reports whether new commands must wait until the oldest pending one has finished, because sequence
 // numbers may run only a limited distance (maxOpen) ahead of it.
-func (s *Session) isFull() bool {
+func (s *Sequence) isFull() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.next-s.lowest >= maxOpen

@@ -11,67 +11,67 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// maxClosed is the number of closed session ids that are remembered per node name. A delayed RegisterSession
-// command for one of these ids is refused, instead of reopening the session.
+// maxClosed is the number of closed sequence ids that are remembered per node name. A delayed RegisterSession
+// command for one of these ids is refused, instead of reopening the sequence.
 const maxClosed = 16
 
-type session struct {
-	id     command.SessionID
+type sequence struct {
+	id     command.SequenceID
 	member Member
-	lowest uint64 // the session's node has received the results of all its commands with a lower sequence number
+	lowest uint64 // the sequence's node has received the results of all its commands with a lower number
 	kept   []keptResult
-	// bytes is the total size of the messages and payloads of the command results that the session keeps for
+	// bytes is the total size of the messages and payloads of the command results that the sequence keeps for
 	// retries.
 	bytes  int
-	closed []command.SessionID
+	closed []command.SequenceID
 
-	// touched is set if the session has changed since it was last written to the store.
+	// touched is set if the sequence has changed since it was last written to the store.
 	touched bool
 }
 
-// sessions holds the open sessions, by id and by node name. Each node has one. It records the results of the node's
+// sequences holds the open sequences, by id and by node name. Each node has one. It records the results of the node's
 // recent commands, so that a command that is sent again is not executed twice.
-type sessions struct {
-	byID   map[command.SessionID]*session
-	byNode map[string]*session
-	// touched lists the changed sessions that the next commit to the store must write, in the order of their first
+type sequences struct {
+	byID   map[command.SequenceID]*sequence
+	byNode map[string]*sequence
+	// touched lists the changed sequences that the next commit to the store must write, in the order of their first
 	// change.
-	touched []*session
+	touched []*sequence
 }
 
-func loadSessions(v kv.View) (sessions, error) {
-	all := sessions{byID: map[command.SessionID]*session{}, byNode: map[string]*session{}}
-	stored, err := listSessions(v)
+func loadSequences(v kv.View) (sequences, error) {
+	all := sequences{byID: map[command.SequenceID]*sequence{}, byNode: map[string]*sequence{}}
+	stored, err := listSequences(v)
 	for _, s := range stored {
 		all.byID[s.id], all.byNode[s.member.Node] = s, s
 	}
 	return all, err
 }
 
-func listSessions(v kv.View) ([]*session, error) {
-	low, high := kv.SessionRange()
-	return kv.Collect(kv.Records(v, low, high, func(key, first []byte) (*session, error) {
+func listSequences(v kv.View) ([]*sequence, error) {
+	low, high := kv.SequenceRange()
+	return kv.Collect(kv.Records(v, low, high, func(key, first []byte) (*sequence, error) {
 		value, err := kv.CompleteLong(v, key, first)
 		if err != nil {
 			return nil, err
 		}
-		return parseSession(value)
+		return parseSequence(value)
 	}))
 }
 
-func (all *sessions) markChanged(s *session) {
+func (all *sequences) markChanged(s *sequence) {
 	if !s.touched {
 		s.touched = true
 		all.touched = append(all.touched, s)
 	}
 }
 
-// writeChanged writes each session that has changed since the last commit to the store, as one record.
-func (all *sessions) writeChanged(tx changes.Tx) error {
+// writeChanged writes each sequence that has changed since the last commit to the store, as one record.
+func (all *sequences) writeChanged(tx changes.Tx) error {
 	for _, s := range all.touched {
 		s.touched = false
-		if all.byID[s.id] == s { // skip a session that a newer session of the same node has replaced
-			if err := kv.PutLong(tx, kv.SessionKey(s.member.Node), appendSession(nil, s)); err != nil {
+		if all.byID[s.id] == s { // skip a sequence that a newer sequence of the same node has replaced
+			if err := kv.PutLong(tx, kv.SequenceKey(s.member.Node), appendSequence(nil, s)); err != nil {
 				return err
 			}
 		}
@@ -80,14 +80,14 @@ func (all *sessions) writeChanged(tx changes.Tx) error {
 	return nil
 }
 
-// registerSession opens a session, and closes the earlier one of the same node name. Repeating a
-// registration only updates the node's details. Registering a closed session is refused.
-func (all *sessions) registerSession(c *command.RegisterSession) error {
-	if len(c.Session) != len(command.SessionID{}) || c.Node == "" || strings.IndexByte(c.Node, 0) >= 0 {
+// registerSequence opens a sequence, and closes the earlier one of the same node name. Repeating a
+// registration only updates the node's details. Registering a closed sequence is refused.
+func (all *sequences) registerSequence(c *command.RegisterSession) error {
+	if len(c.Session) != len(command.SequenceID{}) || c.Node == "" || strings.IndexByte(c.Node, 0) >= 0 {
 		return command.Errorf(command.CodeInvalidValue, "a session needs 16 bytes and a node name without zero bytes")
 	}
-	id := command.SessionID(c.Session)
-	if id == (command.SessionID{}) {
+	id := command.SequenceID(c.Session)
+	if id == (command.SequenceID{}) {
 		return command.Errorf(command.CodeInvalidValue, "a session of zeros means no session")
 	}
 	if same := all.byID[id]; same != nil && same.member.Node != c.Node {
@@ -95,10 +95,10 @@ func (all *sessions) registerSession(c *command.RegisterSession) error {
 	}
 	s := all.byNode[c.Node]
 	if s != nil && slices.Contains(s.closed, id) {
-		return command.Errorf(command.CodeSessionUnknown, "the session was closed by a later one of node %s", c.Node)
+		return command.Errorf(command.CodeSequenceUnknown, "the session was closed by a later one of node %s", c.Node)
 	}
 	if s == nil || s.id != id {
-		next := &session{id: id}
+		next := &sequence{id: id}
 		if s != nil {
 			delete(all.byID, s.id)
 			next.closed = append(slices.Clone(s.closed), s.id)
@@ -112,7 +112,7 @@ func (all *sessions) registerSession(c *command.RegisterSession) error {
 	return nil
 }
 
-// Member holds the details that a node gave when it registered its session.
+// Member holds the details that a node gave when it registered its sequence.
 type Member struct {
 	// Node is the node's name. ServerID is its Raft server id, which changes if the node rejoins with an empty data
 	// folder.
@@ -123,7 +123,7 @@ type Member struct {
 	Version string
 }
 
-// Members lists the nodes that have a session, sorted by name. It does not tell who votes or is up.
+// Members lists the nodes that have a sequence, sorted by name. It does not tell who votes or is up.
 func (m *Machine) Members() ([]Member, error) {
 	v, err := m.View()
 	if err != nil {
@@ -131,14 +131,14 @@ func (m *Machine) Members() ([]Member, error) {
 	}
 	defer v.Close()
 	var members []Member
-	stored, err := listSessions(v)
+	stored, err := listSequences(v)
 	for _, s := range stored {
 		members = append(members, s.member)
 	}
 	return members, err
 }
 
-func appendSession(b []byte, s *session) []byte {
+func appendSequence(b []byte, s *sequence) []byte {
 	b = append(b, localFormat)
 	b = append(b, s.id[:]...)
 	for _, text := range []string{s.member.Node, s.member.ServerID, s.member.HTTPAddress, s.member.Version} {
@@ -159,15 +159,15 @@ func appendSession(b []byte, s *session) []byte {
 	return b
 }
 
-// parseSession decodes the stored record of a session. The result does not alias b.
-func parseSession(b []byte) (*session, error) {
+// parseSequence decodes the stored record of a sequence. The result does not alias b.
+func parseSequence(b []byte) (*sequence, error) {
 	r := newReader(bytes.Clone(b))
-	s := &session{}
+	s := &sequence{}
 	copy(s.id[:], r.Take(uint64(len(s.id))))
 	s.member = Member{Node: string(r.Bytes()), ServerID: string(r.Bytes()), HTTPAddress: string(r.Bytes()), Version: string(r.Bytes())}
 	s.lowest = r.Uvarint()
 	for range r.Count(len(s.id)) {
-		var id command.SessionID
+		var id command.SequenceID
 		copy(id[:], r.Take(uint64(len(id))))
 		s.closed = append(s.closed, id)
 	}

@@ -1,7 +1,6 @@
 package client
 
 import (
-	"cmp"
 	"context"
 	"io"
 	"net/http"
@@ -38,7 +37,7 @@ type ClusterStatus struct {
 	// API's time format. It is empty if there is none.
 	LastBackup string `json:"last_backup,omitempty"`
 	// Warnings lists the members' lasting faults that are not alarms. It is nil if no member has reported its
-	// measurements, as with release 0.10.0 and earlier.
+	// measurements.
 	Warnings []MemberWarning `json:"warnings,omitzero"`
 }
 
@@ -98,7 +97,7 @@ type Member struct {
 	RoundTripSeconds *float64 `json:"round_trip_seconds,omitempty"`
 
 	// UptimeSeconds is the time since the member's start. It is nil, and the fields below are unknown, if the member
-	// cannot be reached or runs release 0.10.0 or earlier.
+	// cannot be reached or has not reported them.
 	UptimeSeconds *float64 `json:"uptime_seconds,omitempty"`
 	// StartedAfterCrash says whether the member's last run ended in a crash or a kill. It is nil if unknown.
 	StartedAfterCrash *bool `json:"started_after_crash,omitempty"`
@@ -160,7 +159,6 @@ func (c *Client) ClusterStatus(ctx context.Context) (ClusterStatus, error) {
 	if err := c.callJSON(ctx, r, &status); err != nil {
 		return status, err
 	}
-	status.fillMissingFields()
 	asked, others := c.next.Load(), make(chan ClusterStatus)
 	if status.Writes.Accepted {
 		return status, nil
@@ -209,46 +207,5 @@ func (c *Client) statusOf(ctx context.Context, node string, r request) (status C
 	if err == nil {
 		err = decodeAnswer(body, &status)
 	}
-	status.fillMissingFields()
 	return status, err
-}
-
-// fillMissingFields fills in the fields that nodes of earlier versions do not report.
-func (s *ClusterStatus) fillMissingFields() {
-	if s.Voters.Total == 0 {
-		s.countVoters()
-	}
-	if s.Writes != (Writes{}) {
-		return
-	}
-	s.Voters.Writing = cmp.Or(s.Voters.Writing, s.Voters.Reachable)
-	switch {
-	case s.Leader == nil:
-		s.Writes = Writes{Cause: "no_leader", Reason: "no leader is known to " + s.NodeID}
-	case s.Voters.Tolerates < 0:
-		s.Writes = Writes{Cause: "no_majority", Reason: s.Voters.Advice}
-	default:
-		s.Writes.Accepted = true
-	}
-}
-
-// countVoters derives Voters from the members, for an older node that does not report it. Such a node reports
-// the roles leader, follower, learner and unknown, and a lag only for the members that it reaches.
-func (s *ClusterStatus) countVoters() {
-	for i := range s.Members {
-		m := &s.Members[i]
-		m.Leader, m.Reachable = m.Role == "leader", m.Lag != nil
-		if m.Role == "learner" {
-			continue
-		}
-		m.Role = "voter"
-		s.Voters.Total++
-		if m.Reachable {
-			s.Voters.Reachable++
-		}
-	}
-	if s.Voters.Total > 0 {
-		s.Voters.Needed = s.Voters.Total/2 + 1
-		s.Voters.Tolerates = s.Voters.Reachable - s.Voters.Needed
-	}
 }

@@ -48,23 +48,3 @@ func TestClusterStatusOfTheNodeThatKnows(t *testing.T) {
 		})
 	}
 }
-
-// Nodes of earlier versions count no voters, and do not say whether writes are accepted.
-func TestClusterStatusOfEarlierVersions(t *testing.T) {
-	first := `{"node_id": "n1", "leader": {"id": "n1@1"}, "members": [{"id": "n1@1", "role": "leader", "lag": 0}, {"id": "n2@1", "role": "follower", "lag": 3}, {"id": "n3@1", "role": "unknown"}, {"id": "r@1", "role": "learner", "lag": 0}]}`
-	second := `{"node_id": "n1", "leader": {"id": "n1@1"}, "voters": {"total": 3, "reachable": 1, "needed": 2, "tolerates": -1, "advice": "no majority"}}`
-	ask := func(status string) client.ClusterStatus {
-		c, err := client.New(client.Config{URLs: []string{nodeSaying(t, status)}, Token: "t"})
-		require.NoError(t, err)
-		defer c.Close()
-		s, err := c.ClusterStatus(t.Context())
-		require.NoError(t, err)
-		return s
-	}
-	s := ask(first)
-	require.Equal(t, client.Voters{Total: 3, Reachable: 2, Writing: 2, Needed: 2}, s.Voters)
-	require.Equal(t, client.Writes{Accepted: true}, s.Writes)
-	require.Equal(t, []string{"voter", "voter", "voter", "learner"}, []string{s.Members[0].Role, s.Members[1].Role, s.Members[2].Role, s.Members[3].Role})
-	require.True(t, s.Members[0].Leader)
-	require.Equal(t, client.Writes{Cause: "no_majority", Reason: "no majority"}, ask(second).Writes)
-}

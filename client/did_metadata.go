@@ -21,9 +21,6 @@ func (c *Client) AllMetadata(ctx context.Context, did DIDName) (map[string]any, 
 
 func (c *Client) getMetadata(ctx context.Context, did DIDName, query url.Values) (meta map[string]any, err error) {
 	err = c.callJSON(ctx, request{method: http.MethodGet, path: escapePath("dids", did.Scope, did.Name, "meta"), query: query}, &meta)
-	if floatNumbers {
-		withFloats(meta)
-	}
 	return meta, err
 }
 

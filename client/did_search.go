@@ -10,7 +10,6 @@ import (
 	"net/http"
 	"net/url"
 	"strconv"
-	"strings"
 )
 
 // DIDSearch selects DIDs in a scope. Empty fields match all DIDs.
@@ -27,8 +26,7 @@ type DIDSearch struct {
 	// set. A value is a string, a number, a boolean, or nil for a missing value.
 	Any []map[string]any
 	// Current requests the current sizes of datasets instead of the sizes recorded when they were last closed, and
-	// fills in FoundDID.AccessedAt and CreatedAt. Rucio does not support it, and a Dapple node of release 0.1.0
-	// ignores it.
+	// fills in FoundDID.AccessedAt and CreatedAt. Rucio does not support it.
 	Current bool
 	// MixedKeys allows conditions on built-in keys, such as project, together with keys that clients
 	// have added. Rucio refuses such a search, and a node before 0.3.0 causes ErrNeedsUpgrade.
@@ -76,19 +74,7 @@ func (c *Client) SearchDIDs(ctx context.Context, s DIDSearch) iter.Seq2[FoundDID
 		}
 		query.Set("filters", string(filters))
 	}
-	return func(yield func(FoundDID, error) bool) {
-		for found, err := range c.sendSearch(ctx, s, query) {
-			if s.Current && lacksCurrent(err) {
-				plain := s
-				plain.Current = false
-				c.SearchDIDs(ctx, plain)(yield)
-				return
-			}
-			if !yield(found, err) {
-				return
-			}
-		}
-	}
+	return c.sendSearch(ctx, s, query)
 }
 
 // sendSearch sends a search request. It adds the parameter for DIDSearch.MixedKeys only after the node has refused the
@@ -110,11 +96,4 @@ func (c *Client) sendSearch(ctx context.Context, s DIDSearch, query url.Values) 
 			}
 		}
 	}
-}
-
-// lacksCurrent reports whether err shows that the server is too old (release 0.1.0) for the search option
-// DIDSearch.Current.
-func lacksCurrent(err error) bool {
-	var refusal *Error
-	return errors.As(err, &refusal) && refusal.Status == http.StatusBadRequest && strings.Contains(refusal.Message, "'long'")
 }

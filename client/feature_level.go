@@ -23,9 +23,6 @@ const SetMetaLevel = 16
 // conditionsLevel is the feature level from which a deletion can keep copies, and a write can return versions.
 const conditionsLevel = 14
 
-// lastUntoldLevel is the highest feature level of the releases that tell the level only to admins.
-const lastUntoldLevel = 11
-
 // FeatureLevel returns the cluster's feature level. The level decides what the cluster can do: during an upgrade, a
 // node's version is ahead of it. known is false if the node is older than 0.5.0 and the account is no admin, or if
 // the server is not Dapple. The level is then below 12.
@@ -44,7 +41,7 @@ func (c *Client) FeatureLevel(ctx context.Context) (level uint64, known bool, er
 }
 
 // RequireFeatureLevel returns ErrNeedsUpgrade if the cluster is below the level that a feature needs. The error
-// begins with the feature's name. It returns nil if an older node may have the level, but does not tell.
+// begins with the feature's name. A server that does not tell its level causes the same error.
 func (c *Client) RequireFeatureLevel(ctx context.Context, needed uint64, feature string) error {
 	level, known, err := c.FeatureLevel(ctx)
 	switch {
@@ -53,8 +50,8 @@ func (c *Client) RequireFeatureLevel(ctx context.Context, needed uint64, feature
 	case known && level < needed:
 		return fmt.Errorf("%s needs feature level %d, and the cluster has %d: %w, and restart those that run with --hold-feature-level without it",
 			feature, needed, level, ErrNeedsUpgrade)
-	case !known && needed > lastUntoldLevel:
-		return fmt.Errorf("%s needs feature level %d, which the node's version lacks: %w", feature, needed, ErrNeedsUpgrade)
+	case !known:
+		return fmt.Errorf("%s needs feature level %d, and the server tells no level: %w", feature, needed, ErrNeedsUpgrade)
 	}
 	return nil
 }

@@ -16,7 +16,7 @@ func TestRequireFeatureLevel(t *testing.T) {
 		"upgraded":                 {"/cluster/feature-level", "12", 12},
 		"held":                     {"/cluster/feature-level", "10", 10},
 		"old node, admin":          {"/cluster/status", "10", 10},
-		"old node, other accounts": {"", "", 11},
+		"old node, other accounts": {"", "", 0},
 	} {
 		node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			switch r.URL.Path {
@@ -33,7 +33,31 @@ func TestRequireFeatureLevel(t *testing.T) {
 		api, err := New(Config{URLs: []string{node.URL}, Token: "t"})
 		require.NoError(t, err)
 		t.Cleanup(api.Close)
-		require.NoError(t, api.RequireFeatureLevel(t.Context(), c.highest, "this"), name)
+		if c.highest > 0 {
+			require.NoError(t, api.RequireFeatureLevel(t.Context(), c.highest, "this"), name)
+		}
 		require.ErrorIs(t, api.RequireFeatureLevel(t.Context(), c.highest+1, "this"), ErrNeedsUpgrade, name)
 	}
+}
+
+// A node says only in words that the level is too low for a request.
+func TestRefusalForTheLevelAsksForAnUpgrade(t *testing.T) {
+	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodGet {
+			http.NotFound(w, r)
+			return
+		}
+		w.Header().Set("ExceptionMessage", "this needs feature level 9")
+		w.WriteHeader(http.StatusServiceUnavailable)
+	}))
+	t.Cleanup(node.Close)
+	api, err := New(Config{URLs: []string{node.URL}, Token: "t", Attempts: 1})
+	require.NoError(t, err)
+	t.Cleanup(api.Close)
+
+	require.ErrorIs(t, api.AddPathScope(t.Context(), "root", "s"), ErrNeedsUpgrade)
+	_, err = Collect(api.FindFiles(t.Context(), FileQuery{Scope: "s"}))
+	require.ErrorIs(t, err, ErrNeedsUpgrade)
+	_, err = api.CountFiles(t.Context(), FileQuery{Scope: "s"})
+	require.ErrorIs(t, err, ErrNeedsUpgrade)
 }

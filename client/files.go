@@ -81,8 +81,8 @@ type FolderEntry struct {
 }
 
 // FindFiles lists files and folders. Without Sort, they are in the order of their names, an entry that exists
-// throughout comes exactly once, and a search that finds little in a large scope does not time out. A node before
-// release 0.6.0 causes ErrNeedsUpgrade, and so does a node that lacks one of the query's options.
+// throughout comes exactly once, and a search that finds little in a large scope does not time out. A server that lacks
+// these lists causes ErrNeedsUpgrade.
 func (c *Client) FindFiles(ctx context.Context, q FileQuery) iter.Seq2[FolderEntry, error] {
 	return func(yield func(FolderEntry, error) bool) {
 		r, err := q.newRequest()
@@ -100,7 +100,7 @@ func (c *Client) FindFiles(ctx context.Context, q FileQuery) iter.Seq2[FolderEnt
 				return func(entry *FolderEntry) error { return decoder.Decode(entry) }
 			}) {
 				if err != nil {
-					yield(entry, fileListError(err))
+					yield(entry, needsUpgrade(err, "lists of files by prefix"))
 					return
 				}
 				if count++; !yield(entry, nil) || count == q.Limit {
@@ -128,8 +128,8 @@ type FileGroup struct {
 	FileCount
 }
 
-// CountFiles counts the files of a query, which must not set Folders, Sort, Limit or a With field. A node before
-// release 0.8.0 causes ErrNeedsUpgrade.
+// CountFiles counts the files of a query, which must not set Folders, Sort, Limit or a With field. A server that lacks
+// lists of files causes ErrNeedsUpgrade.
 func (c *Client) CountFiles(ctx context.Context, q FileQuery) (FileCount, error) {
 	groups, err := c.countFiles(ctx, q, url.Values{"count": {"true"}})
 	if err != nil {
@@ -157,18 +157,9 @@ func (c *Client) countFiles(ctx context.Context, q FileQuery, parameters url.Val
 	maps.Copy(r.query, parameters)
 	r.header = http.Header{"Accept": {"application/json"}}
 	if err := c.callJSON(ctx, r, &groups); err != nil {
-		return nil, fileListError(err)
+		return nil, needsUpgrade(err, "lists of files by prefix")
 	}
 	return groups, nil
-}
-
-// fileListError recognises a node that is too old for a list of files. Every node that has the route refuses the
-// parameters that it does not know.
-func fileListError(err error) error {
-	if e, ok := errors.AsType[*Error](err); ok && e.Status == http.StatusBadRequest && strings.HasPrefix(e.Message, "unknown parameter '") {
-		return fmt.Errorf("this node does not support the parameter '%s' in lists of files: %w", strings.Split(e.Message, "'")[1], ErrNeedsUpgrade)
-	}
-	return needsUpgrade(err, "lists of files by prefix")
 }
 
 // newRequest returns the request for a query, without the parameters for pages.

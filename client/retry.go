@@ -56,7 +56,7 @@ func (c *Client) sendWithRetries(ctx context.Context, r request) (*http.Response
 		}
 		renewed = false // the new token can expire too while the cluster is unavailable
 		c.leaveBusyNode(attempt, err)
-		if !waitBeforeRetry(ctx, attempt, err) {
+		if isLast := attempt+1 == c.cfg.Attempts; isLast || !waitBeforeRetry(ctx, attempt, err) {
 			break
 		}
 	}

@@ -123,9 +123,6 @@ func (c *Client) FindTrash(ctx context.Context, q TrashQuery, ids []uint64) (map
 			texts[i] = strconv.FormatUint(id, 10)
 		}
 		query.Set("id", strings.Join(texts, ","))
-		// A server of version 0.3.0 ignores the id filter and lists all entries. No further request is needed
-		// then.
-		listsAll := false
 		for e, err := range streamLines[TrashEntry](ctx, c, request{method: http.MethodGet, path: "/trash", query: query}) {
 			if err != nil {
 				return nil, err
@@ -133,10 +130,6 @@ func (c *Client) FindTrash(ctx context.Context, q TrashQuery, ids []uint64) (map
 			if _, wanted := slices.BinarySearch(sorted, e.ID); wanted {
 				found[e.ID] = e
 			}
-			listsAll = listsAll || !slices.Contains(some, e.ID)
-		}
-		if listsAll {
-			break
 		}
 	}
 	return found, nil

@@ -33,15 +33,11 @@ var textMatches = map[string]struct {
 	"catalogue/confine.namesHiddenRule":        {1, "httpapi.TestRefusalHelpsUnlessItNamesAnotherScope"},
 
 	// Old nodes send only the text.
-	"client.needsUpgrade":                 {1, "cmd/dapple/program.TestRefusalsOfAnOldClusterAskForAnUpgrade"},
-	"client.fileListError":                {1, "cmd/dapple/program.TestRefusalsOfAnOldClusterAskForAnUpgrade"},
-	"cmd/dapple/locations.lacksAlgorithm": {1, "cmd/dapple/program.TestRefusalsOfAnOldClusterAskForAnUpgrade"},
-	"client.lacksCurrent":                 {1, "test/compat.TestCommandsAtOldNodes"},
-	"cmd/dapple/cli.lacksFeature":         {1, "test/compat.TestCommandsAtOldNodes"},
-	"cmd/dapple/operate.needsForce":       {1, "cmd/dapple/program.TestClusterCommands"},
-	"tools/mover.isMissingRoute":          {1, "tools/mover.TestRouteOfALaterLevelCountsAsMissing"},
-	"transport.fromOtherServer":           {1, "transport.TestCallForAnotherServerIsNotSent"},
-	"cluster/watch.isRefusedBy":           {1, "cluster.TestRaftLevels"},
+	"client.needsUpgrade":           {1, "client.TestRefusalForTheLevelAsksForAnUpgrade"},
+	"cmd/dapple/operate.needsForce": {1, "cmd/dapple/program.TestClusterCommands"},
+	"tools/mover.isMissingRoute":    {1, "tools/mover.TestRouteOfALaterLevelCountsAsMissing"},
+	"transport.fromOtherServer":     {1, "transport.TestCallForAnotherServerIsNotSent"},
+	"cluster/watch.isRefusedBy":     {1, "cluster.TestRaftLevels"},
 
 	// Rucio's API gives several causes one class, and names the value at fault only in the message.
 	"client.matchesNoRSE":            {1, "cmd/dapple/program.TestErrorsNameTheWayOut"},

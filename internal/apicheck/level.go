@@ -25,11 +25,16 @@ const (
 // If the server responds, but not with such a level, the error matches client.ErrNeedsUpgrade and says what to do.
 // Other errors are those of the client. Every account may ask, and a node responds even if it knows no leader.
 func RequireLevel(ctx context.Context, api *client.Client) error {
-	// The level never falls, so a node's own state is enough to accept it. But the node may lag behind a raise.
-	if err := askLevel(ctx, api.Reading(client.Reads{Level: client.Local})); !errors.Is(err, client.ErrNeedsUpgrade) {
-		return err
+	// The level never falls, so a node's own state is enough to accept it.
+	err := askLevel(ctx, api.Reading(client.Reads{Level: client.Local}))
+
+	// But a node that lags may not know of a raise yet, or of the key behind a valid token. After a wrong password, the
+	// client has no token.
+	isTokenRefused := errors.Is(err, client.ErrUnauthenticated) && api.Token() != ""
+	if isTokenRefused || errors.Is(err, client.ErrNeedsUpgrade) {
+		return askLevel(ctx, api)
 	}
-	return askLevel(ctx, api)
+	return err
 }
 
 // askLevel is RequireLevel at the consistency level of api.

@@ -64,12 +64,17 @@ func TestRequireLevelNeedsOneLocalRead(t *testing.T) {
 	}
 }
 
-func TestRequireLevelAcceptsANodeThatLagsBehindTheRaise(t *testing.T) {
-	require.NoError(t, requireLevelAt(t, func(w http.ResponseWriter, r *http.Request) {
-		if r.Header.Get("X-Dapple-Consistency") == "local" {
-			_, _ = io.WriteString(w, `{"feature_level":0}`)
-			return
-		}
-		_, _ = io.WriteString(w, `{"feature_level":19}`)
-	}))
+func TestRequireLevelAcceptsANodeThatLags(t *testing.T) {
+	for name, respondStale := range map[string]func(http.ResponseWriter){
+		"behind the raise": func(w http.ResponseWriter) { _, _ = io.WriteString(w, `{"feature_level":0}`) },
+		"behind a new key": func(w http.ResponseWriter) { w.WriteHeader(http.StatusUnauthorized) },
+	} {
+		require.NoError(t, requireLevelAt(t, func(w http.ResponseWriter, r *http.Request) {
+			if r.Header.Get("X-Dapple-Consistency") == "local" {
+				respondStale(w)
+				return
+			}
+			_, _ = io.WriteString(w, `{"feature_level":19}`)
+		}), name)
+	}
 }

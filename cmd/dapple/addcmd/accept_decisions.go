@@ -35,7 +35,7 @@ type difference struct {
 	// wrongAt names another RSE whose copy of the file also differs from the catalogue, or is "". That prevents
 	// replacing the file, because movers would refuse to move such a copy to the trash.
 	wrongAt string
-	// keepers says which rules keep the file's copies. It is nil if the node is too old to say that.
+	// keepers says which rules keep the file's copies. It is nil if the catalogue no longer lists the file.
 	keepers *client.Keepers
 }
 

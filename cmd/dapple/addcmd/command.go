@@ -59,7 +59,7 @@ func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 		return err
 	}
 	// Stale lists could hide a missing file, or let --accept rely on a copy that is gone.
-	return c.DoFresh(s, func(api *client.Client) error {
+	return c.DoFresh(ctx, s, func(api *client.Client) error {
 		if err := api.RefuseConfined(ctx, "dapple add"); err != nil {
 			return err
 		}
@@ -70,11 +70,6 @@ func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 		}
 
 		r.api = api
-		level, _, err := r.api.FeatureLevel(ctx)
-		if err != nil {
-			return err
-		}
-		r.takesSHA256 = level >= client.SHA256Level
 		if err := r.prepareTarget(ctx, c.RSE, protocol, func(text string) { fmt.Fprintln(s.Err, text) }); err != nil {
 			return err
 		}
@@ -90,7 +85,7 @@ func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 			r.renames.missing = nil
 		}
 		r.report = cli.NewFindings(s.Out, c.JSON, progress.Show(s.Err, r.formatProgress))
-		err = filetree.Guard(ctx, c.Stall, r.scanFolder)
+		err := filetree.Guard(ctx, c.Stall, r.scanFolder)
 		if ctx.Err() == nil && !errors.Is(err, filetree.ErrNoAnswer) {
 			err = cmp.Or(err, r.recordFindings(ctx, c.Stall))
 		}

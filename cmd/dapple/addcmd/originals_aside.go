@@ -9,9 +9,6 @@ import (
 	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
 )
 
-// This file has the code that dapple add and dapple free share. An original is a user's own file in a
-// catalogued folder.
-
 // asidePrefix begins the name that an original has while dapple free checks it. It differs from the names of
 // Dapple's temporary files, which movers delete.
 const asidePrefix = ".dapple_free."
@@ -19,8 +16,8 @@ const asidePrefix = ".dapple_free."
 // longestFileName is the maximum length of a file's name in bytes, on common file systems.
 const longestFileName = 255
 
-// Aside returns the path that an original has while dapple free checks it. The path is in the same folder, so that
-// the rename needs no new folder on a full disk.
+// Aside returns the path that an original, a user's own file in a catalogued folder, has while dapple free checks it.
+// The path is in the same folder, so that the rename needs no new folder on a full disk.
 func Aside(original string) string {
 	folder, name := path.Split(original)
 	if len(asidePrefix+name) > longestFileName {
@@ -32,7 +29,7 @@ func Aside(original string) string {
 // IsAside reports whether a path has the form that Aside returns.
 func IsAside(name string) bool { return strings.HasPrefix(path.Base(name), asidePrefix) }
 
-// ExplainAside says what to do about a file whose absolute path has the form that Aside returns.
-func ExplainAside(local string) string {
+// explainAside says what to do about a file whose absolute path has the form that Aside returns.
+func explainAside(local string) string {
 	return "dapple free has left this original aside; give it its name back, or run: dapple free " + locations.Quote(path.Dir(local))
 }

@@ -105,9 +105,9 @@ func (r *run) registerFiles(ctx context.Context, batch []readFile) error {
 	}
 	files := make([]client.NewFile, len(batch))
 	for i, f := range batch {
-		files[i] = client.NewFile{Scope: f.DID.Scope, Name: f.DID.Name, Bytes: f.content.Bytes, Adler32: f.content.Adler32, MD5: f.content.MD5, PFN: r.address + f.Path}
-		if r.takesSHA256 {
-			files[i].SHA256 = f.content.SHA256
+		files[i] = client.NewFile{
+			Scope: f.DID.Scope, Name: f.DID.Name, Bytes: f.content.Bytes, PFN: r.address + f.Path,
+			Adler32: f.content.Adler32, MD5: f.content.MD5, SHA256: f.content.SHA256,
 		}
 	}
 	results, err := r.api.AddExistingReplicas(ctx, r.place.Name, files)

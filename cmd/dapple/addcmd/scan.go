@@ -33,8 +33,6 @@ type run struct {
 	exclude    filetree.Patterns
 	dryRun     bool
 	unfinished unfinished
-	// takesSHA256 is set if the feature level of the cluster allows files to have a SHA-256.
-	takesSHA256 bool
 	target
 	report *cli.Findings
 	stamps *stamps
@@ -60,7 +58,7 @@ type counts struct {
 	asides atomic.Int64
 }
 
-// file is a file of the folder or of the catalogue. Its fields are exported so that package spool can encode them.
+// file is a file of the folder or of the catalogue. Its fields are exported so that cli.Spool can encode them.
 type file struct {
 	// Path is the file's path below the prefix of the RSE.
 	Path string
@@ -142,7 +140,7 @@ func (r *run) listFiles(ctx context.Context, visit func(file) error) error {
 		case len(listed) > 0 && listed.has(keyOf(path)):
 		case IsAside(path):
 			r.asides.Add(1)
-			r.addFinding(notAdded, path, ExplainAside(r.localPath(path)))
+			r.addFinding(notAdded, path, explainAside(r.localPath(path)))
 		case e.Excluded:
 			if r.excluded.Add(1); r.dryRun {
 				r.addFinding(excluded, path, "")
@@ -322,7 +320,7 @@ func (r *run) readNew(ctx context.Context, path string) (content filetree.File, 
 			return content, false
 		}
 		if content.Bytes = uint64(info.Size()); !r.dryRun {
-			content, err = r.hashFile(ctx, path, r.takesSHA256)
+			content, err = r.hashFile(ctx, path, true)
 		} else {
 			var opened *os.File
 			if opened, err = filetree.Await(ctx, local, func() (*os.File, error) { return os.Open(local) }); err == nil {

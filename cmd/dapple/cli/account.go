@@ -41,7 +41,7 @@ type accountListCmd struct {
 
 // Run lists the active accounts.
 func (l *accountListCmd) Run(ctx context.Context, s *Streams) error {
-	return l.Do(s, func(api *client.Client) error {
+	return l.Do(ctx, s, func(api *client.Client) error {
 		return PrintList(s, &l.Format, atMost(api.ListAccounts(ctx), l.Limit),
 			Col("ACCOUNT", func(a *client.ListedAccount) string { return a.Account }),
 			Col("TYPE", func(a *client.ListedAccount) string { return a.Type }),
@@ -67,7 +67,7 @@ type shownAccount struct {
 
 // Run shows the account.
 func (c *accountShowCmd) Run(ctx context.Context, s *Streams) error {
-	return c.Do(s, func(api *client.Client) error {
+	return c.Do(ctx, s, func(api *client.Client) error {
 		found, err := api.GetAccount(ctx, c.Name)
 		if err != nil {
 			return err
@@ -133,8 +133,8 @@ type accountAddCmd struct {
 
 // Run adds the account.
 func (a *accountAddCmd) Run(ctx context.Context, s *Streams) error {
-	return a.Do(s, func(api *client.Client) error {
-		return s.confirmSuccess(addAccount(ctx, api, a.Name, a.Type, a.Email), "added the account %s; to let someone log in to it: dapple account identity %s USER", a.Name, a.Name)
+	return a.Do(ctx, s, func(api *client.Client) error {
+		return s.confirmSuccess(api.AddAccount(ctx, a.Name, a.Type, a.Email), "added the account %s; to let someone log in to it: dapple account identity %s USER", a.Name, a.Name)
 	})
 }
 
@@ -145,7 +145,7 @@ type accountDeleteCmd struct {
 
 // Run deletes the account.
 func (d *accountDeleteCmd) Run(ctx context.Context, s *Streams) error {
-	return d.Do(s, func(api *client.Client) error {
+	return d.Do(ctx, s, func(api *client.Client) error {
 		return s.confirmSuccess(api.DeleteAccount(ctx, d.Name), "deleted the account %s", d.Name)
 	})
 }
@@ -160,7 +160,7 @@ type accountMayCmd struct {
 
 // Run prints whether the account may perform the action, and why.
 func (m *accountMayCmd) Run(ctx context.Context, s *Streams) error {
-	return m.Do(s, func(api *client.Client) error {
+	return m.Do(ctx, s, func(api *client.Client) error {
 		p, err := api.May(ctx, m.Name, m.Action, m.Objects...)
 		if err != nil {
 			return err

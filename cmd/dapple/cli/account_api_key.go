@@ -17,12 +17,9 @@ type apiKeyCmd struct {
 	Revoke apiKeyRevokeCmd `cmd:"" help:"Revoke an API key and its tokens."`
 }
 
-// withAPIKeys calls work with the caller's login, if the cluster has API keys.
-func (c *Caller) withAPIKeys(ctx context.Context, to *Streams, work func(*client.Client, client.Login) error) error {
-	return c.Do(to, func(api *client.Client) error {
-		if err := api.RequireFeatureLevel(ctx, client.APIKeyLevel, "an API key"); err != nil {
-			return err
-		}
+// withLogin is Do, and also gives work the caller's login.
+func (c *Caller) withLogin(ctx context.Context, to *Streams, work func(*client.Client, client.Login) error) error {
+	return c.Do(ctx, to, func(api *client.Client) error {
 		me, err := api.LogIn(ctx)
 		if err != nil {
 			return err
@@ -49,7 +46,7 @@ func (c *apiKeyAddCmd) Run(ctx context.Context, s *Streams) error {
 	if lifetime < time.Second || lifetime > apikey.MaxSeconds*time.Second {
 		return usageError("--lifetime must be from 1s to 366d")
 	}
-	return c.withAPIKeys(ctx, s, func(api *client.Client, me client.Login) error {
+	return c.withLogin(ctx, s, func(api *client.Client, me client.Login) error {
 		password, err := c.ReadPassword(s, me.Identity)
 		if err != nil {
 			return &exitError{ExitUsage, err}
@@ -85,7 +82,7 @@ type apiKeyListCmd struct {
 
 // Run lists the keys.
 func (c *apiKeyListCmd) Run(ctx context.Context, s *Streams) error {
-	return c.withAPIKeys(ctx, s, func(api *client.Client, me client.Login) error {
+	return c.withLogin(ctx, s, func(api *client.Client, me client.Login) error {
 		keys, err := api.APIKeys(ctx, cmp.Or(c.Owner, me.Account))
 		if err != nil {
 			return err
@@ -110,7 +107,7 @@ func (c *apiKeyRevokeCmd) Run(ctx context.Context, s *Streams) error {
 	if err := apikey.CheckName(c.Name); err != nil {
 		return &exitError{ExitUsage, err}
 	}
-	return c.withAPIKeys(ctx, s, func(api *client.Client, me client.Login) error {
+	return c.withLogin(ctx, s, func(api *client.Client, me client.Login) error {
 		return s.confirmSuccess(api.RevokeAPIKey(ctx, cmp.Or(c.Owner, me.Account), c.Name), "revoked the API key %s", c.Name)
 	})
 }

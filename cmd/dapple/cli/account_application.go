@@ -15,12 +15,8 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-const (
-	// attributeApplications is the attribute of an RSE that lists the accounts of its applications.
-	attributeApplications = rseattr.ApplicationAccounts
-	// applicationLevel is the feature level from which these attributes have an effect.
-	applicationLevel = 12
-)
+// attributeApplications is the attribute of an RSE that lists the accounts of its applications.
+const attributeApplications = rseattr.ApplicationAccounts
 
 type addApplicationCmd struct {
 	Result   `embed:""`
@@ -78,7 +74,7 @@ func (c *addApplicationCmd) Run(ctx context.Context, s *Streams) (err error) {
 	if c.Confined {
 		a.kind = client.AccountConfined
 	}
-	return c.DoFresh(s, func(api *client.Client) error {
+	return c.DoFresh(ctx, s, func(api *client.Client) error {
 		a.api = api
 		if err := c.plan(ctx, s, a); err != nil {
 			return err
@@ -99,9 +95,6 @@ func (c *addApplicationCmd) Run(ctx context.Context, s *Streams) (err error) {
 
 // plan finds the changes, and refuses those that would not work. It changes nothing in the catalogue.
 func (c *addApplicationCmd) plan(ctx context.Context, s *Streams, a *application) (err error) {
-	if err = a.api.RequireFeatureLevel(ctx, applicationLevel, "the account of an application"); err != nil {
-		return err
-	}
 	if a.rses, err = selectRSEs(ctx, a.api, c.RSEs); err != nil {
 		return err
 	}

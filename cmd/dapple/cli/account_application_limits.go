@@ -12,8 +12,8 @@ import (
 const (
 	// maxApplications and maxAttributes are the server's limits for one RSE.
 	maxApplications, maxAttributes = 200, 256
-	// maxAttributeBytes limits the value of an attribute. From manyApplicationsLevel, the list of applications is exempt.
-	maxAttributeBytes, manyApplicationsLevel = 255, 16
+	// maxAttributeBytes limits the value of an attribute. The list of applications is exempt.
+	maxAttributeBytes = 255
 )
 
 // checkLimits returns an error if an RSE would refuse the attributes of the application.
@@ -26,9 +26,9 @@ func (a *application) checkLimits(ctx context.Context, rse string) error {
 	if !slices.Contains(listed, a.name) {
 		listed = append(listed, a.name)
 	}
-	list, folder := strings.Join(listed, ","), a.folders[rse]
+	folder := a.folders[rse]
 	delete(attributes, rse) // this one is not stored
-	attributes[attributeApplications] = list
+	attributes[attributeApplications] = strings.Join(listed, ",")
 	if folder != "" {
 		attributes[rseattr.ApplicationFolder+a.name] = folder
 	}
@@ -39,8 +39,6 @@ func (a *application) checkLimits(ctx context.Context, rse string) error {
 		return &exitError{ExitConflict, fmt.Errorf("%s can have at most %d applications: remove one, or choose another RSE", rse, maxApplications)}
 	case len(attributes) > maxAttributes:
 		return &exitError{ExitConflict, fmt.Errorf("%s can have at most %d attributes, and each folder needs one: remove some, or choose another RSE", rse, maxAttributes)}
-	case len(list) > maxAttributeBytes:
-		return a.api.RequireFeatureLevel(ctx, manyApplicationsLevel, "a further application at "+rse)
 	}
 	return nil
 }

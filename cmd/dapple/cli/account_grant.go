@@ -17,7 +17,7 @@ type accountGrantCmd struct {
 
 // Run adds or revokes the grant. An existing grant is no error.
 func (c *accountGrantCmd) Run(ctx context.Context, s *Streams) error {
-	return c.DoFresh(s, func(api *client.Client) error {
+	return c.DoFresh(ctx, s, func(api *client.Client) error {
 		found, err := api.GetAccount(ctx, c.Name)
 		if err != nil {
 			return err
@@ -55,15 +55,4 @@ func (c *accountGrantCmd) addGrant(ctx context.Context, api *client.Client) erro
 
 func notConfinedError(account string) error {
 	return &exitError{ExitConflict, fmt.Errorf("the account %s reads every scope, and only a new account can be confined", account)}
-}
-
-// addAccount adds an account. For a confined one, it first checks the feature level, because older nodes only say
-// that they do not know the type.
-func addAccount(ctx context.Context, api *client.Client, name, kind, email string) error {
-	if kind == client.AccountConfined {
-		if err := api.RequireFeatureLevel(ctx, client.ConfinedLevel, "a confined account"); err != nil {
-			return err
-		}
-	}
-	return api.AddAccount(ctx, name, kind, email)
 }

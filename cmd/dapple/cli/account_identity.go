@@ -34,7 +34,7 @@ func (c *accountIdentityCmd) Run(ctx context.Context, s *Streams) error {
 	case c.Delete != "":
 		return (&deleteIdentityCmd{Caller: c.Caller, Type: kind, Name: c.Name, Identity: c.Delete}).Run(ctx, s)
 	}
-	return c.Do(s, func(api *client.Client) error {
+	return c.Do(ctx, s, func(api *client.Client) error {
 		all, err := client.Collect(api.Identities(ctx, c.Name))
 		if err != nil {
 			return err
@@ -59,7 +59,7 @@ type addIdentityCmd struct {
 
 // Run adds the identity to the account. It reads a password only for an identity of the type USERPASS.
 func (a *addIdentityCmd) Run(ctx context.Context, s *Streams) error {
-	return a.Do(s, func(api *client.Client) (err error) {
+	return a.Do(ctx, s, func(api *client.Client) (err error) {
 		password := ""
 		if a.Type == "USERPASS" {
 			if password, err = a.readNew(s); err != nil {
@@ -80,7 +80,7 @@ type deleteIdentityCmd struct {
 
 // Run removes the identity from the account, unless no one could log in as root afterwards.
 func (d *deleteIdentityCmd) Run(ctx context.Context, s *Streams) error {
-	return d.DoFresh(s, func(api *client.Client) error {
+	return d.DoFresh(ctx, s, func(api *client.Client) error {
 		if d.Name == "root" {
 			identities, err := collectIfPermitted(api.Identities(ctx, d.Name))
 			if err != nil {

@@ -11,35 +11,25 @@ import (
 	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
 )
 
-const (
-	// attributeMovers is the attribute of an RSE that lists the accounts of its movers.
-	attributeMovers = rseattr.MoverAccounts
-	// moverLevel is the cluster feature level from which the accounts listed in an RSE's attribute mover_accounts
-	// may act as movers at that RSE.
-	moverLevel = 10
-)
+// attributeMovers is the attribute of an RSE that lists the accounts of its movers.
+const attributeMovers = rseattr.MoverAccounts
 
 type addMoverCmd struct {
 	Result `embed:""`
 	Caller `embed:""`
-	// These four fields repeat serviceLogin, because they are part of the released Go API.
-	Type            string `env:"-" default:"USERPASS" enum:"USERPASS,X509,OIDC" help:"How the program logs in: USERPASS, X509 or OIDC."`
-	Identity        string `env:"-" help:"User name, by default that of the account; or the subject of the certificate or token."`
-	NewPasswordFile string `env:"-" help:"File with the program's password; by default the command makes one and prints it." placeholder:"FILE"`
-	Existing        bool   `env:"-" help:"Add RSEs to an existing account. A login is added only if the account has none, or with --identity or --new-password-file."`
-	Name            string `arg:"" name:"account" help:"Name of the new account."`
-	RSEs            string `arg:"" name:"rses" help:"RSE expression, such as site=NORTH. It is evaluated once, now."`
+	Login  serviceLogin `embed:""`
+	Name   string       `arg:"" name:"account" help:"Name of the new account."`
+	RSEs   string       `arg:"" name:"rses" help:"RSE expression, such as site=NORTH. It is evaluated once, now."`
 }
 
 // Run adds the mover's account. If it has generated a password, it prints that password.
 func (c *addMoverCmd) Run(ctx context.Context, s *Streams) error {
 	s = c.Text(s)
-	flags := serviceLogin{Type: c.Type, Identity: c.Identity, NewPasswordFile: c.NewPasswordFile, Existing: c.Existing}
-	mover, err := flags.account(c.Name)
+	mover, err := c.Login.account(c.Name)
 	if err != nil {
 		return err
 	}
-	return c.DoFresh(s, func(api *client.Client) error {
+	return c.DoFresh(ctx, s, func(api *client.Client) error {
 		rses, err := selectRSEs(ctx, api, c.RSEs)
 		if err != nil {
 			return err
@@ -53,9 +43,6 @@ func (c *addMoverCmd) Run(ctx context.Context, s *Streams) error {
 
 // addMover adds the account and its login, and makes the account a mover of the RSEs.
 func addMover(ctx context.Context, api *client.Client, mover *serviceAccount, rses []string) error {
-	if err := api.RequireFeatureLevel(ctx, moverLevel, "the account of a site's mover"); err != nil {
-		return err
-	}
 	if err := mover.add(ctx, api); err != nil {
 		return err
 	}

@@ -34,7 +34,7 @@ func (c *accountQuotaCmd) Run(ctx context.Context, s *Streams) error {
 	if changes == nil {
 		return (&usageCmd{Caller: c.Caller, Format: c.Format, Name: c.Name}).Run(ctx, s)
 	}
-	return c.Do(s, func(api *client.Client) error {
+	return c.Do(ctx, s, func(api *client.Client) error {
 		for _, change := range changes {
 			if err := setQuota(ctx, s, api, c.Name, change[0], change[1]); err != nil {
 				return err
@@ -57,7 +57,7 @@ func (l *accountLimitCmd) Run(ctx context.Context, s *Streams) error {
 	if _, _, err := parseQuota(text); err != nil {
 		return err
 	}
-	return l.Do(s, func(api *client.Client) error { return setQuota(ctx, s, api, l.Name, l.RSE, text) })
+	return l.Do(ctx, s, func(api *client.Client) error { return setQuota(ctx, s, api, l.Name, l.RSE, text) })
 }
 
 // parseQuota parses a size, "unlimited" or "none". limit is the size in bytes, or -1 for either word. stored is the
@@ -95,7 +95,7 @@ type usageCmd struct {
 
 // Run lists the usage by RSE.
 func (u *usageCmd) Run(ctx context.Context, s *Streams) error {
-	return u.Do(s, func(api *client.Client) error {
+	return u.Do(ctx, s, func(api *client.Client) error {
 		usage, err := u.listUsage(ctx, api)
 		if err != nil {
 			return err

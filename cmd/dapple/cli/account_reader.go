@@ -8,11 +8,8 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-const (
-	// typeReader is the type of an account that changes nothing, and readerLevel the feature level that introduced it.
-	typeReader  = "READER"
-	readerLevel = 13
-)
+// typeReader is the type of an account that changes nothing.
+const typeReader = "READER"
 
 type addReaderCmd struct {
 	Result          `embed:""`
@@ -31,7 +28,7 @@ func (c *addReaderCmd) Run(ctx context.Context, s *Streams) error {
 	if err != nil {
 		return err
 	}
-	return c.DoFresh(s, func(api *client.Client) error {
+	return c.DoFresh(ctx, s, func(api *client.Client) error {
 		err := addReader(ctx, api, reader)
 		result, unprinted := reader.result(s, nil, !c.JSON)
 		delete(result, "rses")
@@ -41,9 +38,6 @@ func (c *addReaderCmd) Run(ctx context.Context, s *Streams) error {
 
 // addReader adds the account and its login. It completes a reader whose login an earlier run could not add.
 func addReader(ctx context.Context, api *client.Client, reader *serviceAccount) error {
-	if err := api.RequireFeatureLevel(ctx, readerLevel, "the account of a reader"); err != nil {
-		return err
-	}
 	// The login of another account could change the catalogue as that account.
 	if accounts, err := reader.accountsOfLogin(ctx, api); err != nil {
 		return err

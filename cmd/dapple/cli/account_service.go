@@ -69,7 +69,7 @@ func (a *serviceAccount) add(ctx context.Context, api *client.Client) error {
 // ensureAccount adds or finds the account, and reports whether it lacks a login.
 func (a *serviceAccount) ensureAccount(ctx context.Context, api *client.Client) (needsLogin bool, err error) {
 	if !a.existing {
-		err = addAccount(ctx, api, a.name, a.kind, "")
+		err = api.AddAccount(ctx, a.name, a.kind, "")
 		if errors.Is(err, client.ErrConflict) {
 			err = fmt.Errorf("the account %s exists; to give it rights at these RSEs, add --existing: %w", a.name, err)
 		}

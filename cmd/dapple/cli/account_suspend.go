@@ -15,7 +15,7 @@ type accountSuspendCmd struct {
 
 // Run suspends the account.
 func (c *accountSuspendCmd) Run(ctx context.Context, s *Streams) error {
-	return c.Do(s, func(api *client.Client) error {
+	return c.Do(ctx, s, func(api *client.Client) error {
 		err := setAccountStatus(ctx, api, c.Name, "SUSPENDED")
 		return s.confirmSuccess(err, "suspended the account %s; to undo this: dapple account resume %s", c.Name, c.Name)
 	})
@@ -28,7 +28,7 @@ type accountResumeCmd struct {
 
 // Run makes the account active.
 func (c *accountResumeCmd) Run(ctx context.Context, s *Streams) error {
-	return c.Do(s, func(api *client.Client) error {
+	return c.Do(ctx, s, func(api *client.Client) error {
 		return s.confirmSuccess(setAccountStatus(ctx, api, c.Name, "ACTIVE"), "the account %s is active", c.Name)
 	})
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/apikey"
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/apicheck"
 )
 
 // DefaultPort is the port at which nodes serve clients by default. The struct tags that define command-line flags
@@ -38,16 +39,30 @@ type Caller struct {
 	Account    string `group:"login" help:"Account to act for. The default is the account of the saved login, or else the user's default or only account."`
 }
 
-// Do calls work with a client for the caller's account. It adds an exit code and a readable message to
-// the error that work returns.
-func (c *Caller) Do(to *Streams, work func(*client.Client) error) error {
-	return c.DoAs(to, c.Account, work)
+// Do calls work with a client for the caller's account, once the cluster has shown the feature level of the previous
+// release. It is the commands' only check of the level. It adds an exit code and a readable message to the error.
+func (c *Caller) Do(ctx context.Context, to *Streams, work func(*client.Client) error) error {
+	return c.DoAtAnyLevel(to, func(api *client.Client) error {
+		if err := apicheck.RequireLevel(ctx, api); err != nil {
+			return err
+		}
+		return work(api)
+	})
+}
+
+// DoAtAnyLevel is Do without the check of the level. It is for three kinds of commands:
+//
+//   - those for logins, and those that show or repair a cluster, which may be below the level,
+//   - services that must start while the nodes are down, such as a mover, which checks the level itself,
+//   - migrate, whose target may be Rucio, and which also checks the level itself.
+func (c *Caller) DoAtAnyLevel(to *Streams, work func(*client.Client) error) error {
+	return c.DoAtAnyLevelAs(to, c.Account, work)
 }
 
 // DoFresh is like Do, but every read sees all acknowledged writes, or fails. Use it for a command that deletes or
 // replaces something because of what it reads, or that gives an all-clear.
-func (c *Caller) DoFresh(to *Streams, work func(*client.Client) error) error {
-	return c.Do(to, func(api *client.Client) error { return work(Fresh(api)) })
+func (c *Caller) DoFresh(ctx context.Context, to *Streams, work func(*client.Client) error) error {
+	return c.Do(ctx, to, func(api *client.Client) error { return work(Fresh(api)) })
 }
 
 // Fresh returns a client like api whose reads never fall back.
@@ -65,8 +80,8 @@ func warnOfFallback(s *Streams) func(context.Context, string) {
 	}
 }
 
-// DoAs is like Caller.Do for the given account. "" selects the account of the login.
-func (c *Connection) DoAs(s *Streams, account string, work func(*client.Client) error) error {
+// DoAtAnyLevelAs is like Caller.DoAtAnyLevel for the given account. "" selects the account of the login.
+func (c *Connection) DoAtAnyLevelAs(s *Streams, account string, work func(*client.Client) error) error {
 	cfg, err := c.ClientConfig(s, account)
 	if err != nil {
 		return err
@@ -80,7 +95,7 @@ func (c *Connection) DoAs(s *Streams, account string, work func(*client.Client) 
 	err = work(api)
 	token := stop()
 	if err != nil {
-		return withUpgradeHint(api, c.Explain(&cfg, withNearest(api, err)))
+		return c.Explain(&cfg, withNearest(api, err))
 	}
 	renewLogin(context.Background(), api, c.Context, token)
 	return nil

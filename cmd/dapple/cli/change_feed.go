@@ -38,7 +38,7 @@ func (c *changesCmd) Run(ctx context.Context, s *Streams) error {
 			return err
 		}
 	}
-	err := c.Do(s, func(api *client.Client) error {
+	err := c.Do(ctx, s, func(api *client.Client) error {
 		for change, err := range atMost(api.Changes(ctx, query), c.Limit) {
 			if err == nil {
 				err = show(&change)

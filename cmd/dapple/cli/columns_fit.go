@@ -5,17 +5,16 @@ import (
 	"unicode/utf8"
 )
 
-// This file fits the columns of a table into a terminal.
-
 const (
-	// Gap is the number of spaces between columns.
+	// columnGap is the number of spaces between columns.
 	columnGap = 2
 	// minWidth is the minimum width to which a column is truncated. If that does not suffice, lines
 	// are longer than the terminal.
 	minWidth = 12
 )
 
-// fitColumns cuts the cells of the widest columns until a line has at most width characters.
+// fitColumns fits a table into a terminal: it cuts the cells of the widest columns until a line has at most width
+// characters.
 func fitColumns(rows [][]string, width int) {
 	var columns []int
 	for _, cells := range rows {

@@ -110,7 +110,7 @@ func listCompletions(ctx context.Context, list func(context.Context, *client.Cli
 	ctx, cancel := context.WithTimeout(ctx, completionTimeout)
 	defer cancel()
 	quiet := &Streams{Out: io.Discard, Err: io.Discard}
-	_ = (&Connection{}).DoAs(quiet, "", func(api *client.Client) (err error) {
+	_ = (&Connection{}).DoAtAnyLevelAs(quiet, "", func(api *client.Client) (err error) {
 		names, err = list(ctx, api)
 		return err
 	})

@@ -24,7 +24,7 @@ type didAddCmd struct {
 // Run creates the dataset or container together with its contents, atomically.
 func (a *didAddCmd) Run(ctx context.Context, s *Streams) error {
 	kind := map[string]string{"dataset": "DATASET", "container": "CONTAINER"}[a.Type]
-	return a.Do(s, func(api *client.Client) error {
+	return a.Do(ctx, s, func(api *client.Client) error {
 		err := api.AddDIDs(ctx, []client.NewDID{{
 			Scope: a.DID.Scope, Name: a.DID.Name, Type: kind, Lifetime: time.Duration(a.Lifetime), Monotonic: a.Monotonic, Children: clientNames(a.Children),
 		}})
@@ -40,7 +40,7 @@ type didAttachCmd struct {
 
 // Run attaches the DIDs to the collection, atomically.
 func (a *didAttachCmd) Run(ctx context.Context, s *Streams) error {
-	return a.Do(s, func(api *client.Client) error {
+	return a.Do(ctx, s, func(api *client.Client) error {
 		return s.confirmSuccess(api.Attach(ctx, client.DIDName(a.DID), clientNames(a.Children)), "attached %s to %s", describeDIDs(a.Children), a.DID)
 	})
 }
@@ -53,7 +53,7 @@ type didDetachCmd struct {
 
 // Run detaches the DIDs from the collection, atomically.
 func (d *didDetachCmd) Run(ctx context.Context, s *Streams) error {
-	return d.Do(s, func(api *client.Client) error {
+	return d.Do(ctx, s, func(api *client.Client) error {
 		freshHost(s, api).WarnOfLeaving(ctx, []client.DIDName{client.DIDName(d.DID)}, clientNames(d.Children))
 		return s.confirmSuccess(api.Detach(ctx, client.DIDName(d.DID), clientNames(d.Children)), "detached %s from %s", describeDIDs(d.Children), d.DID)
 	})
@@ -66,7 +66,7 @@ type didCloseCmd struct {
 
 // Run closes the collection.
 func (c *didCloseCmd) Run(ctx context.Context, s *Streams) error {
-	return c.Do(s, func(api *client.Client) error {
+	return c.Do(ctx, s, func(api *client.Client) error {
 		return s.confirmSuccess(api.SetOpen(ctx, client.DIDName(c.DID), false), "closed %s", c.DID)
 	})
 }
@@ -78,7 +78,7 @@ type didReopenCmd struct {
 
 // Run reopens the collection.
 func (r *didReopenCmd) Run(ctx context.Context, s *Streams) error {
-	return r.Do(s, func(api *client.Client) error {
+	return r.Do(ctx, s, func(api *client.Client) error {
 		return s.confirmSuccess(api.SetOpen(ctx, client.DIDName(r.DID), true), "%s is open", r.DID)
 	})
 }
@@ -93,7 +93,7 @@ type didDeleteCmd struct {
 // Run deletes the DIDs. It deletes a collection, or a lost file without replicas, by giving it a lifetime. It
 // removes other files directly, because expiry would only detach them from their datasets.
 func (d *didDeleteCmd) Run(ctx context.Context, s *Streams) error {
-	return d.Do(s, func(api *client.Client) error {
+	return d.Do(ctx, s, func(api *client.Client) error {
 		host := freshHost(s, api)
 		api = host.API
 		var files, ending []didName
@@ -148,7 +148,7 @@ func (d *didDeleteCmd) confirmLastCopies(ctx context.Context, s *Streams, host r
 	if !host.WarnOfLeaving(ctx, collections, collections) || d.Yes || !isTerminal(s.Err) {
 		return nil
 	}
-	if answer, err := Ask(ctx, s, "Give up these files? Type yes: "); err != nil || answer != "yes" {
+	if answer, err := ask(ctx, s, "Give up these files? Type yes: "); err != nil || answer != "yes" {
 		return errors.New("nothing was deleted: to keep the files, first attach them to another dataset that has a rule; to delete without the question, add --yes")
 	}
 	return nil

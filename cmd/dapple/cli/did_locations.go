@@ -29,7 +29,7 @@ type location struct {
 
 // Run lists the RSEs that hold files of the DID, the most complete first.
 func (l *didLocationsCmd) Run(ctx context.Context, s *Streams) error {
-	return l.Do(s, func(api *client.Client) error {
+	return l.Do(ctx, s, func(api *client.Client) error {
 		found, err := locationsOf(ctx, api, client.DIDName(l.DID))
 		if err != nil {
 			return err

@@ -30,7 +30,7 @@ func (m *didMetaCmd) Run(ctx context.Context, s *Streams) error {
 		return usageError("--text is for the values to set: give KEY=VALUE")
 	}
 	did := client.DIDName(m.DID)
-	return m.Do(s, func(api *client.Client) error {
+	return m.Do(ctx, s, func(api *client.Client) error {
 		if len(m.Set)+len(m.Delete) == 0 {
 			all, err := api.AllMetadata(ctx, did)
 			if err != nil {
@@ -71,11 +71,6 @@ func (m *didMetaCmd) valueOf(s *Streams, set setting) any {
 
 // deleteKey deletes a metadata key, or drops the file's SHA-256.
 func (m *didMetaCmd) deleteKey(ctx context.Context, api *client.Client, key string) error {
-	if key == client.SHA256Key {
-		if err := api.RequireFeatureLevel(ctx, client.DropSHA256Level, "dropping a SHA-256"); err != nil {
-			return err
-		}
-	}
 	err := api.DeleteMetadata(ctx, client.DIDName(m.DID), key)
 	// Like Rucio, the API reports an unknown key with a message that consists only of the key.
 	if answered, ok := errors.AsType[*client.Error](err); !ok || answered.Class != "KeyNotFound" {
@@ -130,7 +125,7 @@ func ConfirmLifetime(ctx context.Context, s *Streams) error {
 	if !isTerminal(s.Err) {
 		return nil
 	}
-	if answer, err := Ask(ctx, s, "Set this lifetime? Type yes: "); err != nil || answer != "yes" {
+	if answer, err := ask(ctx, s, "Set this lifetime? Type yes: "); err != nil || answer != "yes" {
 		return errors.New("the lifetime was not set: to store a measured value, use another key, such as my_lifetime; to skip the question, add --yes")
 	}
 	return nil

@@ -29,7 +29,7 @@ func (c *didRenameCmd) Run(ctx context.Context, s *Streams) error {
 	if err != nil {
 		return usageError("%w", err)
 	}
-	return c.Do(s, func(api *client.Client) error {
+	return c.Do(ctx, s, func(api *client.Client) error {
 		if err := locations.RefuseReadOnlyKey(ctx, api); err != nil {
 			return err
 		}

@@ -24,11 +24,7 @@ type didRestoreCmd struct {
 // all files are restored. Without --wait, missing files cause only a warning, so that a script can continue and
 // add the rules again.
 func (c *didRestoreCmd) Run(ctx context.Context, s *Streams) error {
-	return c.DoFresh(s, func(api *client.Client) error {
-		tooOld := checkRestoresFiles(ctx, api)
-		if tooOld != nil && (c.Waiting.Wait || !errors.Is(tooOld, client.ErrNeedsUpgrade)) {
-			return tooOld
-		}
+	return c.DoFresh(ctx, s, func(api *client.Client) error {
 		deletion, err := beginUndo(ctx, api, clientNames(c.DIDs), c.Waiting.Wait)
 		if errors.Is(err, client.ErrConflict) {
 			return &exitError{ExitConflict, fmt.Errorf("%w. Do not delete the new DID to free the name: only the latest deletion of a name "+
@@ -37,22 +33,21 @@ func (c *didRestoreCmd) Run(ctx context.Context, s *Streams) error {
 		if err != nil {
 			return err
 		}
-		deletion.LeavesTrash = tooOld != nil
 		files := localcopies.Restore{Config: localcopies.Config{Client: api, Folders: c.Waiting.Folder, Err: s.Err}}
-		err = deletion.RestoreFiles(ctx, &files)
+		err = deletion.restoreFiles(ctx, &files)
 		if err == nil && c.Waiting.Wait {
 			err = files.Wait(ctx)
 		}
 		if err == nil && !c.Waiting.Wait && len(files.Accepted) > 0 {
 			fmt.Fprintf(s.Err, "movers will bring back %d copies from the trash; to wait for them, repeat the command with --wait\n", len(files.Accepted))
 		}
-		if len(deletion.MissingRules) > 0 {
+		if len(deletion.missingRules) > 0 {
 			fmt.Fprintln(s.Err, "rules are not restored; once the files are back, add the rules again:")
 		}
-		for i := range deletion.MissingRules {
-			fmt.Fprintln(s.Err, " ", ruleAddCommand(&deletion.MissingRules[i]))
+		for i := range deletion.missingRules {
+			fmt.Fprintln(s.Err, " ", ruleAddCommand(&deletion.missingRules[i]))
 		}
-		shortfall := deletion.Shortfall(&files)
+		shortfall := deletion.shortfall(&files)
 		if c.Waiting.Wait {
 			err = cmp.Or(err, shortfall)
 		} else if err == nil && shortfall != nil {
@@ -60,26 +55,6 @@ func (c *didRestoreCmd) Run(ctx context.Context, s *Streams) error {
 		}
 		return s.confirmSuccess(err, "restored %s", describeDIDs(c.DIDs))
 	})
-}
-
-// restoreLevel is the feature level from which a file returns from the trash to a dataset that was restored first.
-const restoreLevel = 11
-
-// checkRestoresFiles returns client.ErrNeedsUpgrade if the cluster is below restoreLevel. If an older node does not
-// tell the level, its version decides.
-func checkRestoresFiles(ctx context.Context, api *client.Client) error {
-	level, known, err := api.FeatureLevel(ctx)
-	switch {
-	case err != nil || level >= restoreLevel:
-		return err
-	case known:
-		return fmt.Errorf("nothing was changed, because --wait needs feature level %d, and the cluster has %d: %w. "+
-			"Or restore the files with dapple trash restore --wait, and then repeat this command without --wait", restoreLevel, level, client.ErrNeedsUpgrade)
-	}
-	if theirs, _ := api.Ping(ctx); isOlder(theirs, "0.4") {
-		return fmt.Errorf("--wait cannot restore the files at a node of version %s: %w", escapeControls(theirs), client.ErrNeedsUpgrade)
-	}
-	return nil
 }
 
 // ruleAddCommand returns the dapple rule add command line that recreates a rule. If the rule has options that no

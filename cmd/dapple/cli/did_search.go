@@ -47,7 +47,7 @@ func (l *didListCmd) Run(ctx context.Context, s *Streams) error {
 	if l.UnreadFor > 0 {
 		columns = append(columns, Col("LAST READ", func(d *client.FoundDID) string { return Moment(d.AccessedAt) }))
 	}
-	return l.Do(s, func(api *client.Client) error {
+	return l.Do(ctx, s, func(api *client.Client) error {
 		found := onEmpty(findDIDs(ctx, api, search, s.Err, !l.ForPrograms()), func() {
 			explainEmpty(ctx, l.Where, sampleDIDs(api, search), where.Condition.Mismatch, s.Err)
 		})

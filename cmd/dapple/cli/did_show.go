@@ -2,7 +2,6 @@ package cli
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strconv"
 
@@ -38,7 +37,7 @@ type didShowCmd struct {
 
 // Run shows the DID.
 func (c *didShowCmd) Run(ctx context.Context, s *Streams) error {
-	return c.Do(s, func(api *client.Client) error {
+	return c.Do(ctx, s, func(api *client.Client) error {
 		get := api.GetDID
 		if c.Count {
 			get = api.CountDID
@@ -92,20 +91,17 @@ type completeness struct {
 }
 
 // fetchCompleteness fetches the completeness of a DID. Without --complete, it returns nil for
-// files, for output that is not for a terminal, and if the node is too old.
+// files, and for output that is not for a terminal.
 func (c *didShowCmd) fetchCompleteness(ctx context.Context, s *Streams, api *client.Client, d *client.DID) (*completeness, error) {
 	if !c.Complete && (d.Type == "FILE" || c.ForPrograms() || !isTerminal(s.Out)) {
 		return nil, nil
 	}
 	found, err := api.Completeness(ctx, client.DIDName(c.DID))
-	if !c.Complete && errors.Is(err, client.ErrNeedsUpgrade) {
-		return nil, nil
-	}
 	return &completeness{found.Complete(), found}, err
 }
 
 // factsFlag holds --verification, which makes piped output also say when replicas were last verified. That is off
-// by default, because scripts parse the output format of earlier releases.
+// by default, because scripts parse that output.
 type factsFlag struct {
 	Verification bool `env:"-" help:"Show when replicas were last verified, even in JSON or piped output, and even if counting them is slow."`
 }
@@ -115,16 +111,16 @@ type factsFlag struct {
 func (c factsFlag) readFacts(ctx context.Context, s *Streams, api *client.Client, f *Format, facts *safetyFacts, q client.VerificationQuery, ofFile bool) (lines []field, err error) {
 	counts := c.Verification || !f.ForPrograms() && isTerminal(s.Out)
 	if counts {
-		err = facts.ReadVerification(ctx, api, q, c.Verification)
+		err = facts.readVerification(ctx, api, q, c.Verification)
 	}
 	if err == nil && q.RSE != "" {
-		err = facts.ReadTrash(ctx, api, q.RSE)
+		err = facts.readTrash(ctx, api, q.RSE)
 	}
-	// Piped text stays that of earlier releases, none of which had an RSE that keeps last copies.
+	// Scripts parse piped text, so it mentions the trash only for an RSE that keeps last copies.
 	if !counts && !f.ForPrograms() && facts.Trash != nil && !facts.Trash.KeepsLastCopies {
 		facts.Trash = nil
 	}
-	return facts.Lines(ofFile, Moment), err
+	return facts.lines(ofFile, Moment), err
 }
 
 // formatExactSize formats a size with a unit and as an exact byte count, or "-" for nil.
@@ -144,7 +140,7 @@ type didContentCmd struct {
 
 // Run lists the children.
 func (c *didContentCmd) Run(ctx context.Context, s *Streams) error {
-	return c.Do(s, func(api *client.Client) error {
+	return c.Do(ctx, s, func(api *client.Client) error {
 		return PrintList(s, &c.Format, atMost(api.ListContent(ctx, client.DIDName(c.DID)), c.Limit),
 			Col("NAME", func(d *client.Child) string { return d.Scope + ":" + d.Name }),
 			Col("TYPE", func(d *client.Child) string { return d.Type }),
@@ -190,7 +186,7 @@ func (c *didFilesCmd) Run(ctx context.Context, s *Streams) error {
 	if c.MD5Sum && (c.JSON || c.Output != "" || c.Limit != 0) {
 		return usageError("--md5sum prints all files in the format of md5sum: leave out --json, --output and --limit")
 	}
-	return c.Do(s, func(api *client.Client) error {
+	return c.Do(ctx, s, func(api *client.Client) error {
 		if c.MD5Sum {
 			if err := printMD5Sums(ctx, s, api, client.DIDName(c.DID)); err != nil || c.IgnoreLost {
 				return err

@@ -93,7 +93,7 @@ func (l *lsCmd) Run(ctx context.Context, s *Streams) error {
 	if l.Count || l.GroupBy != nil {
 		return l.printCounts(ctx, s, q)
 	}
-	return l.Do(s, func(api *client.Client) error {
+	return l.Do(ctx, s, func(api *client.Client) error {
 		err := PrintList(s, &l.Format, onEmpty(api.FindFiles(ctx, q), func() { l.explainEmpty(ctx, api, q, s.Err) }), l.columns(q)...)
 		if l.Sort == "" || l.Limit != nil {
 			return err
@@ -107,7 +107,7 @@ func (l *lsCmd) printCounts(ctx context.Context, s *Streams, q client.FileQuery)
 		return usageError("--count and --group-by cannot be combined with --totals, --sort, --limit or --with")
 	}
 	q.Folders = false
-	return l.Do(s, func(api *client.Client) error {
+	return l.Do(ctx, s, func(api *client.Client) error {
 		if l.GroupBy == nil {
 			total, err := api.CountFiles(ctx, q)
 			if err != nil {

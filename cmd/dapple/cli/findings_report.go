@@ -14,8 +14,6 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/filetree"
 )
 
-// This file prints what dapple add and dapple verify find about single files, as they find it.
-
 // UnreadableAdvice says how to repair a copy with an I/O error, which movers never replace by themselves.
 const UnreadableAdvice = "If an I/O error persists, let a mover replace that copy: dapple replica bad RSE SCOPE:NAME --reason TEXT"
 
@@ -32,7 +30,8 @@ type Finding struct {
 	Reason string `json:"reason,omitempty"`
 }
 
-// Findings prints findings above a progress line, and counts them. It is safe for concurrent use.
+// Findings prints what dapple add and dapple verify find about single files above a progress line, and counts it.
+// It is safe for concurrent use.
 type Findings struct {
 	out    io.Writer
 	asJSON bool

@@ -151,7 +151,7 @@ func (l *logoutCmd) Run(ctx context.Context, s *Streams) error {
 	token := saved.Token
 	if apikey.Account(token) == "" {
 		connection := Connection{Context: name}
-		err = connection.DoAs(s, "", func(api *client.Client) error { return api.RevokeToken(ctx, token) })
+		err = connection.DoAtAnyLevelAs(s, "", func(api *client.Client) error { return api.RevokeToken(ctx, token) })
 	} else {
 		fmt.Fprintln(s.Err, "dapple: the API key stays valid; to end it: dapple account api-key revoke NAME")
 	}
@@ -188,7 +188,7 @@ type whoamiResult struct {
 
 // Run shows the current account. It queries a node, so it also verifies that the login still works.
 func (w *whoamiCmd) Run(ctx context.Context, s *Streams) error {
-	return w.Do(s, func(api *client.Client) error {
+	return w.DoAtAnyLevel(s, func(api *client.Client) error {
 		account, err := api.Whoami(ctx)
 		if err != nil {
 			return err

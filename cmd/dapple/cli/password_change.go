@@ -23,7 +23,7 @@ type setPasswordCmd struct {
 
 // Run changes or resets a password.
 func (p *setPasswordCmd) Run(ctx context.Context, s *Streams) error {
-	return p.Do(s, func(api *client.Client) error {
+	return p.Do(ctx, s, func(api *client.Client) error {
 		current := ""
 		if p.Identity == "" {
 			me, err := api.LogIn(ctx)

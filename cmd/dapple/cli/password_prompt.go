@@ -162,8 +162,8 @@ func promptUser(w io.Writer) (string, error) {
 	return strings.TrimSpace(line), nil
 }
 
-// Ask prints a question and returns the line that the user types. It fails without a terminal.
-func Ask(ctx context.Context, s *Streams, question string) (string, error) {
+// ask prints a question and returns the line that the user types. It fails without a terminal.
+func ask(ctx context.Context, s *Streams, question string) (string, error) {
 	tty, err := openTerminal(s.Err)
 	if err != nil {
 		return "", err
@@ -178,7 +178,7 @@ func Ask(ctx context.Context, s *Streams, question string) (string, error) {
 // Confirm asks a question, and returns nil only if the user types yes. Otherwise the error begins with outcome, such
 // as "nothing was changed". Without a terminal, it also says that --yes is needed to do action.
 func Confirm(ctx context.Context, s *Streams, question, outcome, action string) error {
-	answer, err := Ask(ctx, s, question+" Type yes: ")
+	answer, err := ask(ctx, s, question+" Type yes: ")
 	switch {
 	case ctx.Err() != nil:
 		return ctx.Err()

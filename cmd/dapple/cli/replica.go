@@ -39,7 +39,7 @@ type replicaRow struct{ name, rse, state, pfn string }
 
 // Run prints one table row per replica or, with --json or --output, one item per file.
 func (l *replicaListCmd) Run(ctx context.Context, s *Streams) error {
-	return l.Do(s, func(api *client.Client) error {
+	return l.Do(ctx, s, func(api *client.Client) error {
 		unknown := checkAllExist(ctx, api, l.DIDs)
 		files := atMost(explainExpressionErrors(api.ListReplicas(ctx, client.ReplicaQuery{DIDs: clientNames(l.DIDs), RSEs: l.RSE, AllStates: l.AllStates}), l.RSE), l.Limit)
 		if l.JSON || l.Output != "" {
@@ -89,12 +89,7 @@ type replicaAddCmd struct {
 
 // Run registers the file.
 func (a *replicaAddCmd) Run(ctx context.Context, s *Streams) error {
-	return a.Do(s, func(api *client.Client) error {
-		if a.SHA256 != "" {
-			if err := api.RequireFeatureLevel(ctx, client.SHA256Level, "--sha256"); err != nil {
-				return err
-			}
-		}
+	return a.Do(ctx, s, func(api *client.Client) error {
 		err := api.AddReplicas(ctx, a.RSE, []client.NewFile{{
 			Scope: a.DID.Scope, Name: a.DID.Name, Bytes: uint64(a.Size), Adler32: a.Adler32, MD5: a.MD5, SHA256: a.SHA256, PFN: a.PFN,
 		}})
@@ -119,7 +114,7 @@ var stateLetters = map[string]string{
 
 // Run sets the replica's state.
 func (c *replicaStateCmd) Run(ctx context.Context, s *Streams) error {
-	return c.Do(s, func(api *client.Client) error {
+	return c.Do(ctx, s, func(api *client.Client) error {
 		err := api.UpdateStates(ctx, c.RSE, []client.NewState{{Scope: c.DID.Scope, Name: c.DID.Name, State: stateLetters[string(c.State)]}})
 		return s.confirmSuccess(err, "%s at %s is %s", c.DID, c.RSE, c.State)
 	})
@@ -134,7 +129,7 @@ type replicaDeleteCmd struct {
 
 // Run deletes the replicas from the catalogue, atomically.
 func (d *replicaDeleteCmd) Run(ctx context.Context, s *Streams) error {
-	return d.Do(s, func(api *client.Client) error {
+	return d.Do(ctx, s, func(api *client.Client) error {
 		files := make([]client.Versioned, len(d.DIDs))
 		for i, name := range d.DIDs {
 			files[i] = client.Versioned{Scope: name.Scope, Name: name.Name}

@@ -73,7 +73,7 @@ type replicaBadCmd struct {
 
 // Run declares the replicas bad.
 func (b *replicaBadCmd) Run(ctx context.Context, s *Streams) error {
-	return b.Do(s, func(api *client.Client) error { return b.declareReplicas(ctx, s, api, "bad", "replicas") })
+	return b.Do(ctx, s, func(api *client.Client) error { return b.declareReplicas(ctx, s, api, "bad", "replicas") })
 }
 
 type replicaSuspiciousCmd struct {
@@ -83,7 +83,7 @@ type replicaSuspiciousCmd struct {
 
 // Run declares the replicas suspicious.
 func (c *replicaSuspiciousCmd) Run(ctx context.Context, s *Streams) error {
-	return c.Do(s, func(api *client.Client) error { return c.declareReplicas(ctx, s, api, "suspicious", "pfns") })
+	return c.Do(ctx, s, func(api *client.Client) error { return c.declareReplicas(ctx, s, api, "suspicious", "pfns") })
 }
 
 type replicaListBadCmd struct {
@@ -102,7 +102,7 @@ func (l *replicaListBadCmd) Run(ctx context.Context, s *Streams) error {
 	if l.Younger > 0 {
 		query.Since = time.Now().Add(-time.Duration(l.Younger))
 	}
-	return l.Do(s, func(api *client.Client) error {
+	return l.Do(ctx, s, func(api *client.Client) error {
 		return PrintList(s, &l.Format, atMost(api.ListDeclarations(ctx, query), l.Limit),
 			Col("NAME", func(d *client.Declaration) string { return d.Scope + ":" + d.Name }),
 			Col("RSE", func(d *client.Declaration) string { return d.RSE }),

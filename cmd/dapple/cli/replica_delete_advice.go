@@ -17,11 +17,11 @@ func (d *replicaDeleteCmd) adviseDetaching(ctx context.Context, api *client.Clie
 	if !errors.As(refusal, &locked) || locked.Class != "ReplicaIsLocked" {
 		return refusal
 	}
-	query := client.ReplicaQuery{AllStates: true, IgnoreAvailability: true, Keepers: true, Parents: true}
+	query := client.ReplicaQuery{AllStates: true, IgnoreAvailability: true, Parents: true}
 	for _, name := range d.DIDs {
 		query.DIDs = append(query.DIDs, client.DIDName(name))
 	}
-	for f, err := range api.ListReplicas(ctx, query) {
+	for f, err := range locations.ListWithKeepers(ctx, api, query) {
 		if err != nil {
 			break
 		}
@@ -43,9 +43,6 @@ func (d *replicaDeleteCmd) adviseDetaching(ctx context.Context, api *client.Clie
 
 // findCollectionRule returns a rule of a dataset or container that locks a file's replica at an RSE, or nil.
 func findCollectionRule(ctx context.Context, api *client.Client, f *client.Replicas, rse string) *client.Rule {
-	if f.Keepers == nil {
-		return nil
-	}
 	for _, keeper := range f.Keepers.Rules {
 		if keeper.ID == "" || !slices.Contains(keeper.RSEs, rse) {
 			continue

@@ -64,7 +64,7 @@ type reportUsageCmd struct {
 
 // Run shows the usage per account and RSE, largest first.
 func (r *reportUsageCmd) Run(ctx context.Context, s *Streams) error {
-	return r.Do(s, func(api *client.Client) error {
+	return r.Do(ctx, s, func(api *client.Client) error {
 		rows, err := client.Collect(api.ReportUsage(ctx, client.ReportFilter{Account: r.Owner, RSEExpression: r.RSE}))
 		if err != nil {
 			return err
@@ -95,7 +95,7 @@ type reportGrowthCmd struct {
 
 // Run shows the growth per week, oldest first.
 func (r *reportGrowthCmd) Run(ctx context.Context, s *Streams) error {
-	return r.Do(s, func(api *client.Client) error {
+	return r.Do(ctx, s, func(api *client.Client) error {
 		weeks, err := api.ReportGrowth(ctx, client.ReportFilter{Account: r.Owner, RSEExpression: r.RSE}, r.Weeks)
 		if err != nil {
 			return err
@@ -148,7 +148,7 @@ type movedWeek struct {
 
 // Run shows the copied files and bytes per week, or per source and destination.
 func (r *reportMovedCmd) Run(ctx context.Context, s *Streams) error {
-	return r.Do(s, func(api *client.Client) error {
+	return r.Do(ctx, s, func(api *client.Client) error {
 		moved := api.ReportMoved(ctx, r.Weeks)
 		if r.By == "week" {
 			return r.printWeeks(s, moved)
@@ -230,7 +230,7 @@ type reportDatasetsCmd struct {
 
 // Run lists the largest datasets.
 func (r *reportDatasetsCmd) Run(ctx context.Context, s *Streams) error {
-	return r.Do(s, func(api *client.Client) error {
+	return r.Do(ctx, s, func(api *client.Client) error {
 		datasets, _, err := api.LargestDatasets(ctx, client.DatasetFilter{Scope: r.Scope}, r.Limit)
 		if err != nil {
 			return err
@@ -255,7 +255,7 @@ type reportSpaceCmd struct {
 
 // Run shows the space that datasets use, grouped as --by says, largest first.
 func (r *reportSpaceCmd) Run(ctx context.Context, s *Streams) error {
-	return r.Do(s, func(api *client.Client) error {
+	return r.Do(ctx, s, func(api *client.Client) error {
 		groups, _, err := api.ReportSpace(ctx, client.DatasetFilter{Scope: r.Scope}, r.By)
 		if err != nil {
 			return err

@@ -54,10 +54,7 @@ func (a *rseAddCmd) Run(ctx context.Context, s *Streams) error {
 	}
 	warnOfMissingBucket(s, protocols...)
 	deterministic := !a.NonDeterministic
-	return a.Do(s, func(api *client.Client) error {
-		if err := a.checkKeeping(ctx, api); err != nil {
-			return err
-		}
+	return a.Do(ctx, s, func(api *client.Client) error {
 		err := api.AddRSE(ctx, a.RSE, client.RSESettings{Type: a.Type, Deterministic: &deterministic, Volatile: &a.Volatile})
 		if err != nil {
 			return err
@@ -92,10 +89,7 @@ func (a *rseAddCmd) addLocation(ctx context.Context, s *Streams) error {
 		return usageError("%w", err)
 	}
 	warnOfMissingBucket(s, protocol)
-	return a.DoFresh(s, func(api *client.Client) error {
-		if err := a.checkKeeping(ctx, api); err != nil {
-			return err
-		}
+	return a.DoFresh(ctx, s, func(api *client.Client) error {
 		if err := locations.Add(ctx, api, a.RSE, protocol, func(text string) { fmt.Fprintln(s.Err, text) }); err != nil {
 			return a.suggestName(err)
 		}
@@ -153,7 +147,7 @@ type rseAttributeCmd struct {
 
 // Run changes the attributes, or shows them.
 func (a *rseAttributeCmd) Run(ctx context.Context, s *Streams) error {
-	return a.Do(s, func(api *client.Client) error {
+	return a.Do(ctx, s, func(api *client.Client) error {
 		if len(a.Set)+len(a.Delete) == 0 {
 			all, err := api.RSEAttributes(ctx, a.RSE)
 			if err != nil {
@@ -197,7 +191,7 @@ func (u *rseUpdateCmd) Run(ctx context.Context, s *Streams) error {
 	if update == (client.RSEUpdate{}) {
 		return usageError("nothing to change: give --read, --write or --delete, or one of them with --no-, such as --no-write")
 	}
-	return u.Do(s, func(api *client.Client) error {
+	return u.Do(ctx, s, func(api *client.Client) error {
 		if err := api.UpdateRSE(ctx, u.RSE, update); err != nil || !isTerminal(s.Err) {
 			return err
 		}
@@ -232,7 +226,7 @@ func (l *sizeLimit) UnmarshalText(text []byte) error {
 
 // Run changes the limits, or shows them.
 func (l *rseLimitCmd) Run(ctx context.Context, s *Streams) error {
-	return l.Do(s, func(api *client.Client) error {
+	return l.Do(ctx, s, func(api *client.Client) error {
 		if len(l.Set)+len(l.Delete) == 0 {
 			limits, err := api.RSELimits(ctx, l.RSE)
 			if err != nil {
@@ -277,7 +271,7 @@ func (i *rseImportCmd) Run(ctx context.Context, s *Streams) error {
 	if err != nil {
 		return err
 	}
-	return i.DoFresh(s, func(api *client.Client) error {
+	return i.DoFresh(ctx, s, func(api *client.Client) error {
 		s.printWarnings(rseattr.DocumentNotes(document))
 		if !i.DryRun {
 			return s.confirmSuccess(api.ImportData(ctx, document), "imported %s", i.File)
@@ -331,7 +325,7 @@ func (d *rseDeleteCmd) hasReplicas(ctx context.Context, api *client.Client) bool
 
 // Run deletes the RSE.
 func (d *rseDeleteCmd) Run(ctx context.Context, s *Streams) error {
-	return d.DoFresh(s, func(api *client.Client) error {
+	return d.DoFresh(ctx, s, func(api *client.Client) error {
 		// Read the size of the RSE's trash while the RSE still exists. usage is nil if the server has no trash.
 		usage, err := api.TrashUsageAt(ctx, d.RSE)
 		if err != nil && !errors.Is(err, client.ErrNotFound) {

@@ -94,7 +94,7 @@ func (c *rseDrainCmd) Run(ctx context.Context, s *Streams) error {
 	if atEnd {
 		d.report = func(*drainedRule) error { return nil }
 	}
-	return c.DoFresh(s, func(api *client.Client) error { // operators switch sites off based on the result
+	return c.DoFresh(ctx, s, func(api *client.Client) error { // operators switch sites off based on the result
 		d.api = api
 		err := d.run(ctx)
 		if atEnd {
@@ -338,7 +338,7 @@ type drainedTrash struct {
 func (d *drain) surveyTrash(ctx context.Context, others *otherStorages) (*drainedTrash, error) {
 	found := &drainedTrash{files: map[client.DIDName]bool{}}
 	usage, err := d.api.TrashUsageAt(ctx, d.RSE)
-	if err != nil && !errors.Is(err, client.ErrNotFound) { // an older node has no trash
+	if err != nil {
 		return nil, err
 	}
 	if usage == nil || usage.Files == 0 {

@@ -31,9 +31,10 @@ func (d *drain) warnIfRefused(ctx context.Context, r *client.Rule, expression st
 			return err
 		}
 		may, err := d.api.May(ctx, me.Account, "move_rule", r.Account, d.RSE)
-		// Warn only if the server says that the user may not move the rule. If the permission query fails, as it
-		// does on older nodes that lack it, print no warning.
-		if err == nil && !may.Allowed {
+		if err != nil {
+			return err
+		}
+		if !may.Allowed {
 			d.streams.printWarnings([]string{fmt.Sprintf("the rules of %s would stay: %s lacks the permission move_rule", r.Account, me.Account)})
 		}
 	}

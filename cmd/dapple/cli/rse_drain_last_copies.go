@@ -74,23 +74,21 @@ func (d *drain) countLeftovers(ctx context.Context, files []client.DIDName, hasA
 	if err != nil {
 		return err
 	}
-	query := client.ReplicaQuery{DIDs: files, AllStates: true, IgnoreAvailability: true, Verdicts: true, Keepers: true}
-	for file, err := range d.api.ListReplicas(ctx, query) {
+	query := client.ReplicaQuery{DIDs: files, AllStates: true, IgnoreAvailability: true, Verdicts: true}
+	for file, err := range locations.ListWithKeepers(ctx, d.api, query) {
 		switch {
 		case errors.Is(err, client.ErrNotFound): // all these files have been deleted
 		case err != nil:
 			return err
 		case len(file.Verdicts) < len(file.States):
-			return fmt.Errorf("the nodes do not say which copies are good: %w", client.ErrNeedsUpgrade)
-		case hasApplications && file.Keepers == nil:
-			return removal.ErrNoKeepers
+			return errors.New("the node does not say which copies are good")
 		case hasApplications && file.Keepers.Originals[d.RSE] != "":
 			left.original, left.application = file.Scope+":"+file.Name, file.Keepers.Originals[d.RSE]
 			left.originals++
 		case d.hasLastCopy(others, &file, trashed[client.DIDName{Scope: file.Scope, Name: file.Name}]):
 			left.lastCopy = file.Scope + ":" + file.Name
 			left.lastCopies++
-		case file.Keepers != nil && d.leavesUnkept(&file, held[removal.NameOf(&file)]):
+		case d.leavesUnkept(&file, held[removal.NameOf(&file)]):
 			left.unkeptFile = file.Scope + ":" + file.Name
 			left.unkept++
 		}

@@ -8,19 +8,9 @@ import (
 
 	"github.com/dustin/go-humanize"
 
-	"github.com/dapple-catalogue/dapple/catalogue/rseattr"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/keeping"
 )
-
-// checkKeeping refuses --keep-last-copies before anything is created, if the RSE could not keep that promise.
-// A node of an earlier release would store the attribute, and ignore it.
-func (a *rseAddCmd) checkKeeping(ctx context.Context, api *client.Client) error {
-	if !a.KeepLastCopies {
-		return nil
-	}
-	return api.RequireFeatureLevel(ctx, rseattr.KeepingLevel, "--keep-last-copies")
-}
 
 // setKeeping gives the added RSE the attribute keep_last_copies, if the flag asks for it.
 func (a *rseAddCmd) setKeeping(ctx context.Context, api *client.Client) error {
@@ -41,7 +31,7 @@ func (a *rseAddCmd) hintAtKeeping(ctx context.Context, s *Streams, api *client.C
 		return
 	}
 	if attributes, err := api.RSEAttributes(ctx, a.RSE); err == nil {
-		keeping.Hint(ctx, s.Err, api, &added, attributes)
+		keeping.Hint(s.Err, &added, attributes)
 	}
 }
 

@@ -53,7 +53,7 @@ type rseListCmd struct {
 
 // Run lists the RSEs.
 func (l *rseListCmd) Run(ctx context.Context, s *Streams) error {
-	return l.Do(s, func(api *client.Client) error {
+	return l.Do(ctx, s, func(api *client.Client) error {
 		return PrintList(s, &l.Format, explainExpressionErrors(matchingRSEs(ctx, api, l.Expression), l.Expression),
 			Col("RSE", func(r *client.RSE) string { return r.RSE }),
 			Col("TYPE", func(r *client.RSE) string { return r.Type }),
@@ -128,7 +128,7 @@ type shownRSE struct {
 
 // Run shows the RSE.
 func (c *rseShowCmd) Run(ctx context.Context, s *Streams) error {
-	return c.Do(s, func(api *client.Client) error {
+	return c.Do(ctx, s, func(api *client.Client) error {
 		details, err := api.GetRSE(ctx, c.RSE)
 		if err != nil {
 			return err
@@ -187,7 +187,7 @@ func (c *rseShowCmd) Run(ctx context.Context, s *Streams) error {
 		}
 
 		if isTerminal(s.Out) && !c.ForPrograms() {
-			keeping.HintInTerminal(ctx, s.Err, api, &details, r.Attributes)
+			keeping.HintInTerminal(s.Err, &details, r.Attributes)
 		}
 		return nil
 	})
@@ -214,7 +214,7 @@ type rseUsageCmd struct {
 // Run lists the RSE's usage as reported by each source of figures, such as the catalogue's own count or the
 // storage.
 func (u *rseUsageCmd) Run(ctx context.Context, s *Streams) error {
-	return u.Do(s, func(api *client.Client) error {
+	return u.Do(ctx, s, func(api *client.Client) error {
 		return PrintList(s, &u.Format, api.RSEUsage(ctx, u.RSE),
 			Col("SOURCE", func(u *client.Usage) string { return u.Source }),
 			Col("USED", func(u *client.Usage) string { return formatSize(u.Used) }),
@@ -233,7 +233,7 @@ type rseAccountsCmd struct {
 
 // Run lists the accounts, those that use most first.
 func (u *rseAccountsCmd) Run(ctx context.Context, s *Streams) error {
-	return u.Do(s, func(api *client.Client) error {
+	return u.Do(ctx, s, func(api *client.Client) error {
 		accounts, err := client.Collect(api.RSEAccounts(ctx, u.RSE))
 		if err != nil {
 			return err
@@ -254,7 +254,7 @@ type rseExportCmd struct {
 
 // Run prints the exported description of the RSEs as JSON.
 func (e *rseExportCmd) Run(ctx context.Context, s *Streams) error {
-	return e.Do(s, func(api *client.Client) error {
+	return e.Do(ctx, s, func(api *client.Client) error {
 		document, err := api.ExportData(ctx, client.ExportQuery{NoDistances: e.NoDistances, Accounts: e.Accounts})
 		if err != nil {
 			return err

@@ -21,7 +21,7 @@ type rseProtocolsCmd struct {
 
 // Run lists the RSE's protocols.
 func (l *rseProtocolsCmd) Run(ctx context.Context, s *Streams) error {
-	return l.Do(s, func(api *client.Client) error {
+	return l.Do(ctx, s, func(api *client.Client) error {
 		rse, err := api.GetRSE(ctx, l.RSE)
 		if err != nil {
 			return err
@@ -68,7 +68,7 @@ func (c *rseSetProtocolCmd) Run(ctx context.Context, s *Streams) error {
 	if parts := strings.Split(c.Impl, "."); c.Impl != "" && (len(parts) < 2 || slices.Contains(parts, "")) {
 		return usageError("--impl %q is not MODULE.CLASS, such as rucio.rse.protocols.webdav.Default", c.Impl)
 	}
-	return c.DoFresh(s, func(api *client.Client) error {
+	return c.DoFresh(ctx, s, func(api *client.Client) error {
 		known, err := findProtocol(ctx, api, c.RSE, wanted)
 		if err != nil {
 			return err
@@ -126,7 +126,7 @@ func (d *rseDeleteProtocolCmd) Run(ctx context.Context, s *Streams) error {
 	if err != nil {
 		return err
 	}
-	return d.DoFresh(s, func(api *client.Client) error {
+	return d.DoFresh(ctx, s, func(api *client.Client) error {
 		if err := d.checkPrefix(ctx, api, protocol); err != nil {
 			return err
 		}

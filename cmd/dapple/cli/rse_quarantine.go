@@ -20,7 +20,7 @@ type rseQuarantinedCmd struct {
 
 // Run lists the RSE's quarantined files by path.
 func (q *rseQuarantinedCmd) Run(ctx context.Context, s *Streams) error {
-	return q.Do(s, func(api *client.Client) error {
+	return q.Do(ctx, s, func(api *client.Client) error {
 		return PrintList(s, &q.Format, atMost(api.ListQuarantined(ctx, q.RSE, time.Time{}), q.Limit),
 			Col("PATH", func(f *client.QuarantinedFile) string { return f.Path }),
 			Col("SIZE", func(f *client.QuarantinedFile) string {
@@ -49,7 +49,7 @@ func (r *rseReleaseCmd) Run(ctx context.Context, s *Streams) error {
 	if r.All == (len(r.Paths) > 0) {
 		return usageError("name the paths to release, or give --all")
 	}
-	return r.DoFresh(s, func(api *client.Client) error {
+	return r.DoFresh(ctx, s, func(api *client.Client) error {
 		unknown := map[string]bool{}
 		for _, name := range r.Paths {
 			unknown[name] = true

@@ -32,7 +32,7 @@ func (d *rseDistanceCmd) Run(ctx context.Context, s *Streams) error {
 	case d.Both && !changes:
 		return usageError("--both changes the way back too: give a distance or --delete")
 	}
-	return d.Do(s, func(api *client.Client) error {
+	return d.Do(ctx, s, func(api *client.Client) error {
 		if !changes {
 			return PrintList(s, &d.Format, d.listDistances(ctx, api),
 				Col("FROM", func(d *client.Distance) string { return d.Source }),
@@ -102,7 +102,7 @@ func (t *rseTransfersCmd) Run(ctx context.Context, s *Streams) error {
 	if t.From {
 		limit.Direction = "SOURCE"
 	}
-	return t.Do(s, func(api *client.Client) error {
+	return t.Do(ctx, s, func(api *client.Client) error {
 		switch {
 		case t.Delete:
 			return s.confirmSuccess(api.DeleteTransferLimit(ctx, limit), "deleted the limit of %s", t.Expression)
@@ -177,7 +177,7 @@ type activityShare struct {
 
 // Run changes or shows the share of transfers that each activity gets.
 func (a *rseSharesCmd) Run(ctx context.Context, s *Streams) error {
-	return a.Do(s, func(api *client.Client) error {
+	return a.Do(ctx, s, func(api *client.Client) error {
 		for _, share := range a.Set {
 			if err := api.SetActivityShare(ctx, share.key, fmt.Sprint(share.value)); err != nil {
 				return err

@@ -40,7 +40,7 @@ func (a *ruleAddCmd) Run(ctx context.Context, s *Streams) error {
 			return err
 		}
 	}
-	return a.DoFresh(s, func(api *client.Client) error {
+	return a.DoFresh(ctx, s, func(api *client.Client) error {
 		rule := client.NewRule{
 			Copies: int(a.Copies), RSEExpression: a.Expression, Account: a.Owner, Lifetime: time.Duration(a.Lifetime), Grouping: string(a.Grouping),
 			Activity: a.Activity, Comment: a.Comment, AskApproval: a.AskApproval, Notify: string(a.Notify),
@@ -125,7 +125,7 @@ func (c *ruleWaitCmd) Run(ctx context.Context, s *Streams) error {
 	if err != nil {
 		return err
 	}
-	return c.DoFresh(s, func(api *client.Client) (err error) {
+	return c.DoFresh(ctx, s, func(api *client.Client) (err error) {
 		ids := []string{""}
 		if scope, name, isDID := strings.Cut(c.Rule, ":"); !isDID {
 			ids[0], err = expandRuleID(ctx, api, c.Rule)

@@ -18,12 +18,12 @@ type ruleCaller struct {
 // doRule expands the rule id, which may be a prefix, and calls work with a client and the full id. All reads are
 // fresh, because a prefix that is unique at a stale node may select the wrong rule.
 func (r *ruleCaller) doRule(ctx context.Context, s *Streams, work func(api *client.Client, id string) error) error {
-	return r.DoFresh(s, r.withFullID(ctx, work))
+	return r.DoFresh(ctx, s, r.withFullID(ctx, work))
 }
 
 // showRule is like doRule for a command that changes nothing, so its reads may fall back.
 func (r *ruleCaller) showRule(ctx context.Context, s *Streams, work func(api *client.Client, id string) error) error {
-	return r.Do(s, r.withFullID(ctx, work))
+	return r.Do(ctx, s, r.withFullID(ctx, work))
 }
 
 func (r *ruleCaller) withFullID(ctx context.Context, work func(api *client.Client, id string) error) func(*client.Client) error {

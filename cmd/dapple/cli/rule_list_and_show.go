@@ -1,17 +1,16 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"iter"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
@@ -55,14 +54,17 @@ func (l *ruleListCmd) Run(ctx context.Context, s *Streams) error {
 	if l.DID != nil {
 		filters["scope"], filters["name"] = l.DID.Scope, l.DID.Name
 	}
-	return l.Do(s, func(api *client.Client) error {
+	return l.Do(ctx, s, func(api *client.Client) error {
 		if l.Owner != "" && isTerminal(s.Err) {
 			if _, err := api.GetAccount(ctx, l.Owner); errors.Is(err, client.ErrNotFound) {
 				fmt.Fprintf(s.Err, "dapple: %v\n", explainError(withNearest(api, err)))
 				return nil
 			}
 		}
-		rules := listRulesFor(ctx, api, filters, l.RSE)
+		if l.RSE != "" {
+			filters["may_use"] = l.RSE
+		}
+		rules := api.ListRules(ctx, filters)
 		if l.Keeps != nil {
 			rules = filterItems(api.RulesKeeping(ctx, client.DIDName(*l.Keeps)), func(r *client.Rule) bool {
 				return (l.Owner == "" || r.Account == l.Owner) && (l.State == "" || r.State == string(l.State))
@@ -105,16 +107,19 @@ func noteOtherKeepers(ctx context.Context, api *client.Client, s *Streams, file 
 		return
 	}
 	hidden := 0
-	for f, err := range api.ListReplicas(ctx, client.ReplicaQuery{DIDs: []client.DIDName{file}, AllStates: true, IgnoreAvailability: true, Keepers: true}) {
-		if err != nil && !errors.Is(err, client.ErrNotFound) {
+	for f, err := range locations.ListWithKeepers(ctx, api, client.ReplicaQuery{DIDs: []client.DIDName{file}, AllStates: true, IgnoreAvailability: true}) {
+		if errors.Is(err, client.ErrNotFound) {
+			return
+		}
+		if err != nil {
 			fmt.Fprintln(s.Err, "warning: hidden rules could not be counted:", err)
+			return
 		}
 
-		keepers := cmp.Or(f.Keepers, &client.Keepers{})
-		if keepers.OutlivesRules {
+		if f.Keepers.OutlivesRules {
 			fmt.Fprintln(s.Err, "the file outlives its rules: movers keep its last good copy until you delete the file or set a tombstone")
 		}
-		for _, rule := range keepers.Rules {
+		for _, rule := range f.Keepers.Rules {
 			if rule.ID == "" {
 				hidden++
 			}
@@ -145,27 +150,6 @@ func stuckReasons(ctx context.Context, api *client.Client) func(*client.Rule) st
 			return why[0].Reason
 		}
 		return textOrEmpty(r.Error)
-	}
-}
-
-// listRulesFor lists the rules that match filters. If expression is not empty, it asks only for the rules that may use
-// one of its RSEs. A node before 0.4.0 refuses that filter, and is asked without it, so the caller must filter too.
-func listRulesFor(ctx context.Context, api *client.Client, filters map[string]string, expression string) iter.Seq2[client.Rule, error] {
-	if expression == "" {
-		return api.ListRules(ctx, filters)
-	}
-	return func(yield func(client.Rule, error) bool) {
-		narrow, isFirst := maps.Clone(filters), true
-		narrow["may_use"] = expression
-		for r, err := range api.ListRules(ctx, narrow) {
-			if isFirst && errors.Is(err, client.ErrInvalid) {
-				api.ListRules(ctx, filters)(yield)
-				return
-			}
-			if isFirst = false; !yield(r, err) {
-				return
-			}
-		}
 	}
 }
 

@@ -21,7 +21,7 @@ type scopeListCmd struct {
 
 // Run lists the scopes with their owners.
 func (l *scopeListCmd) Run(ctx context.Context, s *Streams) error {
-	return l.Do(s, func(api *client.Client) error {
+	return l.Do(ctx, s, func(api *client.Client) error {
 		all, err := api.ScopeOwners(ctx)
 		if err != nil {
 			return err
@@ -53,7 +53,7 @@ type scopeAddCmd struct {
 
 // Run adds the scope.
 func (a *scopeAddCmd) Run(ctx context.Context, s *Streams) error {
-	return a.Do(s, func(api *client.Client) error {
+	return a.Do(ctx, s, func(api *client.Client) error {
 		owner := a.Owner
 		if owner == "" {
 			me, err := api.Whoami(ctx)

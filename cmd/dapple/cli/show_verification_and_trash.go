@@ -14,8 +14,7 @@ import (
 )
 
 // safetyFacts holds the details that `rse show` and `did show` add to an RSE or a DID: the counts of replicas with
-// verified checksums, and the size of the trash. Parts that the node cannot give, or that the account may not see,
-// are absent.
+// verified checksums, and the size of the trash. Parts that the account may not see are absent.
 type safetyFacts struct {
 	Verification []client.Verification `json:"verification,omitzero"`
 	Trash        *client.TrashUsage    `json:"trash,omitempty"`
@@ -28,9 +27,9 @@ type safetyFacts struct {
 // catalogue.
 const countTimeout = 2 * time.Second
 
-// ReadVerification fetches the counts of replicas whose checksums were verified. If asked is false (the user has not
-// requested them), it gives up after countTimeout, and ignores a node that cannot count.
-func (f *safetyFacts) ReadVerification(ctx context.Context, api *client.Client, q client.VerificationQuery, asked bool) error {
+// readVerification fetches the counts of replicas whose checksums were verified. If asked is false (the user has not
+// requested them), it gives up after countTimeout, and ignores a refusal.
+func (f *safetyFacts) readVerification(ctx context.Context, api *client.Client, q client.VerificationQuery, asked bool) error {
 	counting := ctx
 	if !asked {
 		var cancel context.CancelFunc
@@ -43,10 +42,8 @@ func (f *safetyFacts) ReadVerification(ctx context.Context, api *client.Client, 
 		case err == nil:
 			sums = append(sums, sum)
 		case !asked:
-			f.tooSlow = !isUnavailable(err)
+			f.tooSlow = !errors.Is(err, client.ErrDenied)
 			return ctx.Err()
-		case errors.Is(err, client.ErrNotFound):
-			return errors.New("this node does not know when replicas were verified: upgrade it")
 		default:
 			return err
 		}
@@ -55,22 +52,17 @@ func (f *safetyFacts) ReadVerification(ctx context.Context, api *client.Client, 
 	return nil
 }
 
-// isUnavailable reports whether the node is too old for a request, or refuses it to the account.
-func isUnavailable(err error) bool {
-	return errors.Is(err, client.ErrNotFound) || errors.Is(err, client.ErrDenied)
-}
-
-// ReadTrash fetches whether an RSE keeps deleted files in a trash, and the size of that trash.
-func (f *safetyFacts) ReadTrash(ctx context.Context, api *client.Client, rse string) (err error) {
-	if f.Trash, err = api.TrashUsageAt(ctx, rse); isUnavailable(err) {
+// readTrash fetches whether an RSE keeps deleted files in a trash, and the size of that trash.
+func (f *safetyFacts) readTrash(ctx context.Context, api *client.Client, rse string) (err error) {
+	if f.Trash, err = api.TrashUsageAt(ctx, rse); errors.Is(err, client.ErrDenied) {
 		return nil
 	}
 	return err
 }
 
-// Lines formats the facts as lines for display. moment formats an API timestamp. Set ofFile if the facts are about
+// lines formats the facts as lines for display. moment formats an API timestamp. Set ofFile if the facts are about
 // one file, so that each RSE's counts describe a single replica.
-func (f *safetyFacts) Lines(ofFile bool, moment func(*string) string) (lines []field) {
+func (f *safetyFacts) lines(ofFile bool, moment func(*string) string) (lines []field) {
 	if t := f.Trash; t != nil {
 		kept := "keeps files for " + strconv.FormatFloat(t.Days, 'f', -1, 64) + " days"
 		if t.Days == 0 {

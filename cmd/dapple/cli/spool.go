@@ -10,10 +10,9 @@ import (
 	"os"
 )
 
-// This file buffers a long list in a temporary file. A node aborts a response that is read too slowly, so a
-// command that spends much time on each item reads the whole list first.
-
-// Spool reads a list to its end, and then yields its items. T must have exported fields.
+// Spool reads a list to its end, and then yields its items. It buffers a long list in a temporary file. Use it for a
+// command that spends much time on each item, because a node aborts a response that is read too slowly.
+// T must have exported fields.
 func Spool[T any](items iter.Seq2[T, error]) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
 		if err := spoolAndYield(items, yield); err != nil {

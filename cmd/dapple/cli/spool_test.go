@@ -4,9 +4,12 @@ import (
 	"io"
 	"iter"
 	"os"
+	"slices"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/client"
 )
 
 type item struct{ N int }
@@ -50,5 +53,14 @@ func TestErrors(t *testing.T) {
 		}
 		require.Len(t, got, 1)
 		require.ErrorContains(t, got[0], want)
+	}
+}
+
+// Commands rely on the keepers that locations.ListWithKeepers has checked.
+func TestSpoolKeepsEmptyKeepers(t *testing.T) {
+	files := slices.Repeat([]client.Replicas{{Keepers: &client.Keepers{}}}, 2*maxInMemory)
+	for file, err := range Spool(Each(files)) {
+		require.NoError(t, err)
+		require.NotNil(t, file.Keepers)
 	}
 }

@@ -31,7 +31,7 @@ type subscriptionListCmd struct {
 
 // Run lists the subscriptions.
 func (l *subscriptionListCmd) Run(ctx context.Context, s *Streams) error {
-	return l.Do(s, func(api *client.Client) error {
+	return l.Do(ctx, s, func(api *client.Client) error {
 		wanted := filterItems(api.ListSubscriptions(ctx), func(u *client.Subscription) bool {
 			return (l.Owner == "" || u.Account == l.Owner) && (l.State == "" || u.State == string(l.State))
 		})
@@ -75,7 +75,7 @@ type shownSubscription struct {
 
 // Run shows the subscription.
 func (c *subscriptionShowCmd) Run(ctx context.Context, s *Streams) error {
-	return c.Do(s, func(api *client.Client) error {
+	return c.Do(ctx, s, func(api *client.Client) error {
 		owner, err := c.resolveOwner(ctx, api)
 		if err != nil {
 			return err
@@ -126,7 +126,7 @@ type subscriptionAddCmd struct {
 
 // Run adds the subscription.
 func (a *subscriptionAddCmd) Run(ctx context.Context, s *Streams) error {
-	return a.Do(s, func(api *client.Client) error {
+	return a.Do(ctx, s, func(api *client.Client) error {
 		owner, err := a.resolveOwner(ctx, api)
 		if err != nil {
 			return err
@@ -154,7 +154,7 @@ func (u *subscriptionUpdateCmd) Run(ctx context.Context, s *Streams) error {
 	if u.Filter == "" && u.Rules == "" && u.Comment == nil && u.Priority == nil && u.Lifetime == nil && !u.Endless {
 		return usageError("nothing to change: give --filter, --rules, --comment, --priority, --lifetime or --endless")
 	}
-	return u.Do(s, func(api *client.Client) error {
+	return u.Do(ctx, s, func(api *client.Client) error {
 		owner, err := u.resolveOwner(ctx, api)
 		if err != nil {
 			return err
@@ -174,7 +174,7 @@ type subscriptionEndCmd struct {
 
 // Run ends the subscription. The rules that it created remain.
 func (e *subscriptionEndCmd) Run(ctx context.Context, s *Streams) error {
-	return e.Do(s, func(api *client.Client) error {
+	return e.Do(ctx, s, func(api *client.Client) error {
 		owner, err := e.resolveOwner(ctx, api)
 		if err != nil {
 			return err
@@ -194,7 +194,7 @@ func (c *subscriptionTouchCmd) Run(ctx context.Context, s *Streams) error {
 	for i, d := range c.DIDs {
 		dids[i] = client.DIDMetadata{Scope: d.Scope, Name: d.Name, Meta: map[string]any{"is_new": true}}
 	}
-	return c.Do(s, func(api *client.Client) error {
+	return c.Do(ctx, s, func(api *client.Client) error {
 		return s.confirmSuccess(api.SetMetadataOfMany(ctx, dids), "subscriptions will look at %s again", describeDIDs(c.DIDs))
 	})
 }

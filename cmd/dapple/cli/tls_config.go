@@ -22,7 +22,3 @@ func TLSConfig(prefix, ca, cert, key string) (*tls.Config, error) {
 	}
 	return config, nil
 }
-
-// TrustCA returns a client TLS configuration that trusts only the authorities in file, and has no client
-// certificate. It remains for programs written against Dapple 0.1.0.
-func TrustCA(file string) (*tls.Config, error) { return TLSConfig("", file, "", "") }

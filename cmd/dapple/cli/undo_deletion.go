@@ -14,16 +14,11 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/timing"
 )
 
-// This file undoes the deletion of datasets and containers: it restores the collections, cancels the
-// deletion of their replicas, and selects their files in the trash.
-
-// deletionUndo holds the state of undoing the deletion of some collections.
+// deletionUndo undoes the deletion of datasets and containers: it restores the collections, cancels the deletion of
+// their replicas, and selects their files in the trash.
 type deletionUndo struct {
-	// MissingRules are the rules that were deleted with the collections, and have not been added again.
-	MissingRules []client.Rule
-	// LeavesTrash keeps RestoreFiles from restoring files from the trash. Set it if the cluster would not return
-	// them to their datasets.
-	LeavesTrash bool
+	// missingRules are the rules that were deleted with the collections, and have not been added again.
+	missingRules []client.Rule
 
 	api *client.Client
 	// rules are all rules that were deleted with the collections.
@@ -36,14 +31,12 @@ type deletionUndo struct {
 }
 
 // beginUndo restores the collections atomically. If resume is set, and an earlier attempt has restored the
-// collections but not their rules, Begin continues that attempt instead of failing.
+// collections but not their rules, beginUndo continues that attempt instead of failing.
 func beginUndo(ctx context.Context, api *client.Client, collections []client.DIDName, resume bool) (*deletionUndo, error) {
 	d := &deletionUndo{api: api, absent: map[client.DIDName]bool{}}
 	for _, c := range collections {
 		for child, err := range client.Lines[client.Child](ctx, api, []string{"dids", c.Scope, c.Name, "dids", "history"}, nil, nil) {
-			// Ignore ErrNotFound from an older node that cannot list a collection's former content. Restoring the
-			// collections, below, then fails with a clearer error.
-			if err != nil && !errors.Is(err, client.ErrNotFound) {
+			if err != nil {
 				return nil, err
 			}
 			if child.Type == "FILE" {
@@ -72,18 +65,8 @@ func (d *deletionUndo) readRules(ctx context.Context, c client.DIDName) error {
 		if err != nil {
 			return err
 		}
-		current, err := client.Collect(d.api.RulesOf(ctx, c))
-		if err != nil {
-			return err
-		}
-		// Drop rules that still exist from the list of deleted ones. A node of an older release lists the current
-		// rules when it is asked for deleted ones.
-		ended = slices.DeleteFunc(ended, func(r client.Rule) bool {
-			return slices.ContainsFunc(current, func(other client.Rule) bool { return other.ID == r.ID })
-		})
 		if !slices.ContainsFunc(ended, func(r client.Rule) bool { return r.LocksOK+r.LocksReplicating+r.LocksStuck > 0 }) {
-			d.addRules(ended, current)
-			return nil
+			return d.addRules(ctx, c, ended)
 		}
 		if err := timing.Sleep(ctx, pollInterval); err != nil {
 			return err
@@ -91,20 +74,27 @@ func (d *deletionUndo) readRules(ctx context.Context, c client.DIDName) error {
 	}
 }
 
-func (d *deletionUndo) addRules(ended, current []client.Rule) {
+// addRules records the ended rules of a collection, and which of them no current rule replaces.
+func (d *deletionUndo) addRules(ctx context.Context, c client.DIDName, ended []client.Rule) error {
+	current, err := client.Collect(d.api.RulesOf(ctx, c))
+	if err != nil {
+		return err
+	}
+
 	d.rules = append(d.rules, ended...)
 	for _, r := range ended {
 		if !slices.ContainsFunc(current, func(other client.Rule) bool {
 			return other.Account == r.Account && other.Copies == r.Copies && other.RSEExpression == r.RSEExpression
 		}) {
-			d.MissingRules = append(d.MissingRules, r)
+			d.missingRules = append(d.missingRules, r)
 		}
 	}
+	return nil
 }
 
-// Shortfall returns an error if the deletion of the collections was only partly undone, for example because some
+// shortfall returns an error if the deletion of the collections was only partly undone, for example because some
 // files are not in the trash or could not be restored from it.
-func (d *deletionUndo) Shortfall(restore *localcopies.Restore) error {
+func (d *deletionUndo) shortfall(restore *localcopies.Restore) error {
 	switch {
 	case restore.Failed > 0:
 		return restore.Failure()

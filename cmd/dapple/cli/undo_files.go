@@ -20,17 +20,17 @@ const (
 	filesAtOnce = 1000
 	// filesByName is the maximum number of files that are looked up in the trash with one request each.
 	filesByName = 200
-	// deletionTimeout is the time for which RestoreFiles waits for movers that are deleting replicas.
+	// deletionTimeout is the time for which restoreFiles waits for movers that are deleting replicas.
 	deletionTimeout = 30 * time.Second
 	// pollInterval is the pause before the catalogue is asked again.
 	pollInterval = time.Second / 2
 )
 
-// RestoreFiles undoes the deletion of files. It cancels the pending deletion of replicas that movers have not
+// restoreFiles undoes the deletion of files. It cancels the pending deletion of replicas that movers have not
 // deleted yet, and requests that the others are restored from the trash.
-func (d *deletionUndo) RestoreFiles(ctx context.Context, restore *localcopies.Restore) error {
-	for i := range d.MissingRules {
-		if err := d.keepReplicas(ctx, &d.MissingRules[i]); err != nil {
+func (d *deletionUndo) restoreFiles(ctx context.Context, restore *localcopies.Restore) error {
+	for i := range d.missingRules {
+		if err := d.keepReplicas(ctx, &d.missingRules[i]); err != nil {
 			return err
 		}
 	}
@@ -50,11 +50,6 @@ func (d *deletionUndo) RestoreFiles(ctx context.Context, restore *localcopies.Re
 	entries, err := d.selectEntries(ctx)
 	if err != nil {
 		return err
-	}
-	if d.LeavesTrash && len(entries) > 0 {
-		d.unfinished = errors.Join(d.unfinished, fmt.Errorf("%d copies stay in the trash, because the cluster's feature level cannot return files to a "+
-			"restored dataset: restore them with dapple trash restore, and attach them with dapple did attach", len(entries)))
-		return nil
 	}
 	return restore.Request(ctx, entries)
 }
@@ -144,9 +139,7 @@ func (d *deletionUndo) findTombstoned(ctx context.Context, r *client.Rule) (doom
 // stopped locking the file. Older entries stay in the trash.
 func (d *deletionUndo) selectEntries(ctx context.Context) (selected []client.TrashEntry, err error) {
 	for _, r := range d.rules {
-		entries, err := d.listRestorable(ctx, client.TrashQuery{RuleID: r.ID}, func(e *client.TrashEntry) bool {
-			return e.RuleID == r.ID && e.Cause != "detached" // an older node ignores the query's rule
-		})
+		entries, err := d.listRestorable(ctx, client.TrashQuery{RuleID: r.ID}, func(e *client.TrashEntry) bool { return e.Cause != "detached" })
 		if err != nil {
 			return nil, err
 		}

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"iter"
 	"os"
 	"sync"
 
@@ -69,7 +70,7 @@ func (c *Get) Run(ctx context.Context, s *cli.Streams) error {
 	if err != nil {
 		return err
 	}
-	return c.Do(s, func(api *client.Client) (err error) {
+	return c.Do(ctx, s, func(api *client.Client) (err error) {
 		if c.Overwrite { // stale checksums could replace a file with its earlier content
 			api = cli.Fresh(api)
 		}
@@ -199,8 +200,13 @@ func (d *download) enqueueFiles(ctx context.Context, batch []client.DIDName, que
 // replicasOf returns the replicas of the files that a query names, by file. It omits files that do not exist.
 func replicasOf(ctx context.Context, api *client.Client, q client.ReplicaQuery) (map[client.DIDName]*client.Replicas, error) {
 	q.OnlyOwn = true
-	found := make(map[client.DIDName]*client.Replicas, len(q.DIDs))
-	for f, err := range api.ListReplicas(ctx, q) {
+	return byName(api.ListReplicas(ctx, q))
+}
+
+// byName collects a list of files with their replicas.
+func byName(files iter.Seq2[client.Replicas, error]) (map[client.DIDName]*client.Replicas, error) {
+	found := map[client.DIDName]*client.Replicas{}
+	for f, err := range files {
 		if hasClass(err, "DataIdentifierNotFound") { // none of the files exists
 			break
 		} else if err != nil {

@@ -11,7 +11,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 
 	"github.com/dapple-catalogue/dapple/catalogue/names"
@@ -68,11 +67,9 @@ type upload struct {
 	sources     sourceSearch
 	trash       trashSum
 	reportFault faultReporter
-	level       uint64 // the cluster's feature level
 
-	meta              map[string]any
-	metaBytes         int
-	warnedOfTwoWrites sync.Once
+	meta      map[string]any
+	metaBytes int
 	// With --replace, taken has the names of all files so far. unread has those of the excluded or unreadable files and folders.
 	taken, unread map[string]bool
 
@@ -100,18 +97,12 @@ func (c *Put) Run(ctx context.Context, s *cli.Streams) error {
 		return err
 	}
 	// A node that lags behind might not show a file that another run of put has already uploaded.
-	return c.DoFresh(s, func(api *client.Client) (err error) {
+	return c.DoFresh(ctx, s, func(api *client.Client) (err error) {
 		if err := locations.RefuseReadOnlyKey(ctx, api); err != nil {
 			return err
 		}
 
 		u.api = api
-		if u.level, _, err = api.FeatureLevel(ctx); err != nil {
-			return err
-		}
-		if c.Replace && u.level < replaceLevel {
-			return fmt.Errorf("--replace needs feature level %d: %w", replaceLevel, client.ErrNeedsUpgrade)
-		}
 		if u.replicas, err = c.Options.openReplicas(api, web); err != nil {
 			return err
 		}
@@ -126,7 +117,7 @@ func (c *Put) Run(ctx context.Context, s *cli.Streams) error {
 		for _, cause := range u.passedOver {
 			fmt.Fprintln(s.Err, "warning:", filetree.PrintableLine(cause.Error()))
 		}
-		keeping.HintInTerminal(ctx, s.Err, api, &u.to.RSEDetails, u.to.attributes)
+		keeping.HintInTerminal(s.Err, &u.to.RSEDetails, u.to.attributes)
 
 		var release func()
 		u.writer, release = takeWriter()

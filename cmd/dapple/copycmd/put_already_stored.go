@@ -104,8 +104,7 @@ func (u *upload) recheckReplicas(ctx context.Context, batch []*localFile) error 
 			held = again[f.did]
 		}
 
-		nodeReportsStates := len(f.held) > 0 || u.level >= replaceLevel
-		if rse := u.holderOf(f); nodeReportsStates && held[rse].State != "AVAILABLE" {
+		if rse := u.holderOf(f); held[rse].State != "AVAILABLE" {
 			return fmt.Errorf("its copy at %s is no longer available: run the command again", rse)
 		}
 		return nil

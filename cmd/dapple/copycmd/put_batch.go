@@ -15,6 +15,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/keeping"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
+	"github.com/dapple-catalogue/dapple/internal/apicheck"
 	"github.com/dapple-catalogue/dapple/internal/filetree"
 	"github.com/dapple-catalogue/dapple/internal/storage"
 	"github.com/dapple-catalogue/dapple/internal/watchdog"
@@ -195,7 +196,7 @@ func eachHalf(batch []*localFile, request func([]*localFile) error) error {
 	}
 	err := request(batch)
 	switch {
-	case !isRefusal(err):
+	case !apicheck.IsRefusal(err):
 		return err
 	case len(batch) == 1:
 		batch[0].err = err
@@ -298,13 +299,13 @@ func (u *upload) registerReplicas(ctx context.Context, batch []*localFile) error
 // newReplica returns the item with which registerReplicas registers a file.
 func (u *upload) newReplica(f *localFile) client.NewFile {
 	item := client.NewFile{Scope: f.did.Scope, Name: f.did.Name, Bytes: f.Bytes, Adler32: f.Adler32, MD5: f.MD5, State: "C"}
-	if u.level >= client.SHA256Level && (f.known == nil || f.known.SHA256 != "") {
+	if f.known == nil || f.known.SHA256 != "" {
 		item.SHA256 = f.SHA256
 	}
 	if f.known == nil {
 		item.Meta = u.meta
 	} else if !slices.Contains(slices.Collect(maps.Values(f.known.States)), "AVAILABLE") { // otherwise, setMetadata compares first
-		item.SetMeta = u.metaToSet()
+		item.SetMeta = u.meta
 	}
 	if !u.to.Deterministic {
 		item.PFN = f.pfn
@@ -340,10 +341,8 @@ func (u *upload) makeAvailable(ctx context.Context, batch []*localFile) error {
 	err := eachHalf(batch, func(some []*localFile) error {
 		states := make([]client.NewState, len(some))
 		for i, f := range some {
-			states[i] = client.NewState{Scope: f.did.Scope, Name: f.did.Name, State: "A"}
-			if sums := f.registeredSums(); u.level >= replaceLevel {
-				states[i].Adler32, states[i].MD5, states[i].SHA256 = sums.Adler32, sums.MD5, sums.SHA256
-			}
+			sums := f.registeredSums()
+			states[i] = client.NewState{Scope: f.did.Scope, Name: f.did.Name, State: "A", Adler32: sums.Adler32, MD5: sums.MD5, SHA256: sums.SHA256}
 			if isFresh(f.pfn) {
 				states[i].PFN = f.pfn
 			}

@@ -15,14 +15,6 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// metaToSet returns the metadata for a registration of a known file, or nil if the cluster needs a second write for it.
-func (u *upload) metaToSet() map[string]any {
-	if u.level < client.SetMetaLevel {
-		return nil
-	}
-	return u.meta
-}
-
 // setMetadata sets the metadata of the files that did not get it with their registration, and lack one of its values.
 // A write of equal values would count as a change of the file, in searches and in the change feed.
 func (u *upload) setMetadata(ctx context.Context, batch []*localFile) error {
@@ -36,9 +28,6 @@ func (u *upload) setMetadata(ctx context.Context, batch []*localFile) error {
 	}
 	if batch = filterFiles(batch, func(f *localFile) bool { return !described[f.did] }); len(batch) == 0 {
 		return nil
-	}
-	if u.level < client.SetMetaLevel {
-		return u.setMetadataBlindly(ctx, batch)
 	}
 	byRSE := map[string][]*localFile{}
 	for _, f := range batch {
@@ -123,34 +112,4 @@ func (u *upload) setMetadataOfContent(ctx context.Context, rse string, batch []*
 		}
 	}
 	return err
-}
-
-// setMetadataBlindly uses a write that cannot name the content. So it then checks that no other writer has come between.
-func (u *upload) setMetadataBlindly(ctx context.Context, batch []*localFile) error {
-	u.warnedOfTwoWrites.Do(func() {
-		u.report.printMessage(fmt.Sprintf("warning: below feature level %d, the metadata of a known file is a second write: "+
-			"after an interruption or beside another writer, it may describe other content", client.SetMetaLevel))
-	})
-	err := eachHalf(batch, func(some []*localFile) error {
-		items := make([]client.DIDMetadata, len(some))
-		for i, f := range some {
-			items[i] = client.DIDMetadata{Scope: f.did.Scope, Name: f.did.Name, Meta: u.meta}
-		}
-		return u.api.SetMetadataOfMany(ctx, items)
-	})
-	if err != nil {
-		return err
-	}
-	now, err := u.listFiles(ctx, didsOf(batch))
-	if err != nil {
-		return err
-	}
-	for _, f := range batch {
-		if f.err != nil {
-			f.err = fmt.Errorf("the content is stored, but not its metadata: %w", f.err)
-		} else if !hasContent(now[f.did], f.Sums) {
-			f.err = errors.New("another writer has replaced the file, which may now have this upload's metadata: write it again")
-		}
-	}
-	return nil
 }

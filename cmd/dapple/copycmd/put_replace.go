@@ -22,8 +22,6 @@ import (
 // file, not even its own upload after a refusal: a mistake about the outcome would destroy the only copy.
 
 const (
-	// replaceLevel is the feature level from which if_version never registers a file that was deleted.
-	replaceLevel = 14
 	// noVersion is a version that no replica has. An item with it can neither add a replica nor change the content.
 	noVersion = 1 << 53
 	// switchPause is the time between two attempts to switch a name to its new content.
@@ -88,7 +86,7 @@ func isFresh(pfn string) bool { return mover.FreshPart(pfn) != "" }
 func (u *upload) replacementOf(f *localFile, version uint64) client.NewFile {
 	return client.NewFile{
 		Scope: f.did.Scope, Name: f.did.Name, Bytes: f.Bytes, Adler32: f.Adler32, MD5: f.MD5, SHA256: f.SHA256,
-		PFN: f.pfn, Replace: true, IfVersion: version, SetMeta: u.metaToSet(),
+		PFN: f.pfn, Replace: true, IfVersion: version, SetMeta: u.meta,
 	}
 }
 
@@ -155,7 +153,7 @@ func (u *upload) noteSwitch(f *localFile, result client.Added) error {
 		u.report.updateSummary(func(s *summary) { s.Replaced++ })
 		u.trash.bytes += f.known.Bytes
 	}
-	f.hasMeta = u.metaToSet() != nil
+	f.hasMeta = u.meta != nil
 	return nil
 }
 

@@ -2,7 +2,6 @@ package copycmd
 
 import (
 	"encoding/json"
-	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -78,30 +77,21 @@ func (o outputs) before(n int64, suffix string, act func()) outputs {
 }
 
 func TestPutReplacesContentAndMergesMetadata(t *testing.T) {
-	for _, level := range []uint64{15, 16} {
-		t.Run(fmt.Sprint(level), func(t *testing.T) {
-			o := newOutputs(t, atLevel(level))
-			require.NoError(t, o.SetRSEAttribute(t.Context(), "FREE", "trash_days", "3"))
-			file := tree{"m": "\ufeff" + `{"a": 0, "b": ["1.10"]}`}.write(t, t.TempDir()) + "/m"
-			require.NotContains(t, o.put(0, "aca", "lab:all", "--replace", "--meta-file", file, "--meta", "a=1"), "second write")
-			o.put(cli.ExitConflict, "bab", "lab:all", "--meta", "a=2")
-			o.requireOutput("aca", `[1,["1.10"]]`)
+	o := newOutputs(t)
+	require.NoError(t, o.SetRSEAttribute(t.Context(), "FREE", "trash_days", "3"))
+	file := tree{"m": "\ufeff" + `{"a": 0, "b": ["1.10"]}`}.write(t, t.TempDir()) + "/m"
+	o.put(0, "aca", "lab:all", "--replace", "--meta-file", file, "--meta", "a=1")
+	o.put(cli.ExitConflict, "bab", "lab:all", "--meta", "a=2")
+	o.requireOutput("aca", `[1,["1.10"]]`)
 
-			out := o.put(0, "bab", "lab:all", "--replace", "--meta", "a=2", "--json")
-			require.Regexp(t, `(?s)"replaced": 1.*"complete": true.*expires in 3 ?d.*\(\d{4}-\d\d-\d\d .*unless space runs short`, out)
-			require.Equal(t, level < 16, strings.Contains(out, "second write"))
-			o.requireOutput("bab", `[2,["1.10"]]`)
-			require.Contains(t, o.put(0, "bab", "lab:all", "--replace", "--meta", "a=x,y"), "1 already there")
-			o.requireOutput("bab", `["x,y",["1.10"]]`)
-			o.put(0, "bab", "lab:elsewhere", "--meta", "b=true")
-			o.requireOutput("bab", `["x,y",true]`)
-			o.requireVersions(2)
-		})
-	}
-}
-
-func atLevel(level uint64) func(*node.Config) {
-	return func(c *node.Config) { c.FeatureLevel = &level }
+	out := o.put(0, "bab", "lab:all", "--replace", "--meta", "a=2", "--json")
+	require.Regexp(t, `(?s)"replaced": 1.*"complete": true.*expires in 3 ?d.*\(\d{4}-\d\d-\d\d .*unless space runs short`, out)
+	o.requireOutput("bab", `[2,["1.10"]]`)
+	require.Contains(t, o.put(0, "bab", "lab:all", "--replace", "--meta", "a=x,y"), "1 already there")
+	o.requireOutput("bab", `["x,y",["1.10"]]`)
+	o.put(0, "bab", "lab:elsewhere", "--meta", "b=true")
+	o.requireOutput("bab", `["x,y",true]`)
+	o.requireVersions(2)
 }
 
 func TestPutRefusesAReplacementBeforeTheUpload(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cmd/dapple/keeping"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/localcopies"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
+	"github.com/dapple-catalogue/dapple/internal/apicheck"
 	"github.com/dapple-catalogue/dapple/internal/storage"
 )
 
@@ -82,7 +83,7 @@ func (u *upload) addDatasetRule(ctx context.Context) error {
 
 	here := u.to.RSE.RSE
 	ids, err := u.api.AddRules(ctx, []client.DIDName{u.dataset}, u.keepingRule(here))
-	if isRefusal(err) {
+	if apicheck.IsRefusal(err) {
 		return nil
 	}
 	if err != nil {
@@ -94,11 +95,6 @@ func (u *upload) addDatasetRule(ctx context.Context) error {
 	}
 	u.report.printMessage(fmt.Sprintf("added a rule that keeps %s at %s", didText(u.dataset), here))
 	return nil
-}
-
-// isRefusal reports whether the catalogue has understood a request, and does not allow it.
-func isRefusal(err error) bool {
-	return errors.Is(err, client.ErrConflict) || errors.Is(err, client.ErrDenied) || errors.Is(err, client.ErrInvalid) || errors.Is(err, client.ErrNotFound)
 }
 
 // keepFiles adds a rule for each file to protect it from deletion, unless a rule of the dataset does so already.
@@ -136,7 +132,7 @@ func (u *upload) keepKnown(ctx context.Context, f *localFile) error {
 	if hasClass(err, "InsufficientAccountLimit") {
 		u.lacksQuota.Store(true)
 	}
-	if isRefusal(err) && isSafe {
+	if apicheck.IsRefusal(err) && isSafe {
 		return nil
 	}
 	return err

@@ -69,7 +69,8 @@ func (u *upload) findExposed(ctx context.Context, batch []*localFile) (map[strin
 		return nil, nil
 	}
 
-	listed, err := replicasOf(ctx, u.api, client.ReplicaQuery{DIDs: didsOf(batch), AllStates: true, IgnoreAvailability: true, Keepers: true})
+	query := client.ReplicaQuery{DIDs: didsOf(batch), AllStates: true, IgnoreAvailability: true, OnlyOwn: true}
+	listed, err := byName(locations.ListWithKeepers(ctx, u.api, query))
 	if err != nil {
 		return nil, err
 	}
@@ -85,7 +86,7 @@ func (u *upload) findExposed(ctx context.Context, batch []*localFile) (map[strin
 // hasTrustedRule reports whether an account that is not a stranger keeps a file at an RSE. A rule of the dataset counts even
 // if the dataset has a lifetime, because the upload is to last only as long as the dataset.
 func (u *upload) hasTrustedRule(file *client.Replicas, rse string) bool {
-	if file == nil || file.Keepers == nil {
+	if file == nil {
 		return false
 	}
 

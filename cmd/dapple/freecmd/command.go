@@ -84,7 +84,7 @@ func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 	if c.Stall <= 0 {
 		return usageError("--stall must be more than 0")
 	}
-	return c.DoFresh(s, func(api *client.Client) error {
+	return c.DoFresh(ctx, s, func(api *client.Client) error {
 		if err := api.RefuseConfined(ctx, "dapple free"); err != nil {
 			return err
 		}
@@ -133,9 +133,6 @@ func (c *Command) planAndFree(ctx context.Context, s *cli.Streams, r *run, paths
 	return nil
 }
 
-// neededLevel is the feature level from which the catalogue deletes a replica at an RSE that forbids deletions.
-const neededLevel = 11
-
 // checkAllowed returns an error if the catalogue would refuse to forget a replica after its file is gone.
 func (r *run) checkAllowed(ctx context.Context) error {
 	if err := locations.RefuseReadOnlyKey(ctx, r.API); err != nil {
@@ -153,7 +150,7 @@ func (r *run) checkAllowed(ctx context.Context) error {
 	if !may.Allowed {
 		return cli.WithCode(cli.ExitDenied, fmt.Errorf("nothing was removed, because your account lacks the permission delete_replicas at %s, which needs '%s'", r.place.Name, may.Permission))
 	}
-	return r.API.RequireFeatureLevel(ctx, neededLevel, "dapple free")
+	return nil
 }
 
 // makePlan returns the files that can be freed if they and a copy prove intact. It reports all others.

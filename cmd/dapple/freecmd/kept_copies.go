@@ -88,8 +88,8 @@ type keptCopies struct {
 // earlier calls, so a call just before an unlink is current.
 func (r *run) findKeptCopies(ctx context.Context, files []*original) (map[client.DIDName]keptCopies, error) {
 	names, all := namesOf(files), map[client.DIDName]keptCopies{}
-	listed, err := client.Collect(r.API.ListReplicas(ctx, client.ReplicaQuery{
-		DIDs: names, Domain: "all", AllStates: true, IgnoreAvailability: true, Verdicts: true, Keepers: true, Parents: true, OnlyOwn: true,
+	listed, err := client.Collect(locations.ListWithKeepers(ctx, r.API, client.ReplicaQuery{
+		DIDs: names, Domain: "all", AllStates: true, IgnoreAvailability: true, Verdicts: true, Parents: true, OnlyOwn: true,
 	}))
 	if err != nil {
 		return nil, err
@@ -102,8 +102,6 @@ func (r *run) findKeptCopies(ctx context.Context, files []*original) (map[client
 		now, did := &listed[i], removal.NameOf(&listed[i])
 		f, found := r.files[did], keptCopies{}
 		switch {
-		case now.Keepers == nil:
-			return nil, removal.ErrNoKeepers
 		case locations.SumsOf(now) != f.Sums, !slices.Equal(now.RSEs[r.place.Name], f.pfns[r.place.Name]):
 			found.whyNone = errors.New("its record has just changed; run the command again")
 		case now.States[r.place.Name] != "AVAILABLE":

@@ -1,7 +1,6 @@
 package keeping
 
 import (
-	"context"
 	"fmt"
 	"io"
 	"os"
@@ -17,17 +16,13 @@ func LastCopiesCommand(rse string) string {
 	return fmt.Sprintf("dapple rse attribute %s %s=true", rse, client.AttributeKeepLastCopies)
 }
 
-// Hint prints how to let an RSE keep last copies, if it could do so and nobody has decided on that. It prints nothing if a
-// request fails, because a hint must not fail a command.
-func Hint(ctx context.Context, w io.Writer, api *client.Client, rse *client.RSEDetails, attributes map[string]any) {
+// Hint prints how to let an RSE keep last copies, if it could do so and nobody has decided on that.
+func Hint(w io.Writer, rse *client.RSEDetails, attributes map[string]any) {
 	deletions := rseattr.Deletions{Volatile: rse.Volatile, Allowed: rse.Deletable}
 	for _, p := range rse.Protocols {
 		deletions.ByProtocol = append(deletions.ByProtocol, p.WAN.Delete > 0 || p.LAN.Delete > 0)
 	}
 	if !rseattr.RisksLastCopies(attributes, deletions) {
-		return
-	}
-	if err := api.RequireFeatureLevel(ctx, rseattr.KeepingLevel, ""); err != nil {
 		return
 	}
 
@@ -36,8 +31,8 @@ func Hint(ctx context.Context, w io.Writer, api *client.Client, rse *client.RSED
 }
 
 // HintInTerminal is Hint for commands that scripts repeat. It prints nothing unless w is a terminal.
-func HintInTerminal(ctx context.Context, w io.Writer, api *client.Client, rse *client.RSEDetails, attributes map[string]any) {
+func HintInTerminal(w io.Writer, rse *client.RSEDetails, attributes map[string]any) {
 	if file, isFile := w.(*os.File); isFile && term.IsTerminal(int(file.Fd())) {
-		Hint(ctx, w, api, rse, attributes)
+		Hint(w, rse, attributes)
 	}
 }

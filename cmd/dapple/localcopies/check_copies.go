@@ -2,7 +2,6 @@ package localcopies
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"github.com/dapple-catalogue/dapple/client"
@@ -18,7 +17,7 @@ func (w *waiter) checkGood(ctx context.Context) error {
 		did := client.DIDName{Scope: r.Scope, Name: r.Name}
 		if counts, err := w.Client.Completeness(ctx, did); counts.Lost != "" {
 			return locations.ExplainLost(ctx, w.Client, did, counts.Lost, "")
-		} else if err != nil && !errors.Is(err, client.ErrNeedsUpgrade) {
+		} else if err != nil {
 			return err
 		}
 		verdicts, err := w.findNotGood(ctx, did)

@@ -19,19 +19,15 @@ func IsNamesake(e *client.TrashEntry) bool { return e.SupersededBy == byFile }
 // WithoutEarlier drops the entries of earlier content, unless the user has chosen them. It drops an earlier namesake only
 // if found has an entry of a later file, because a selection such as that of a rule may mean the earlier one.
 func WithoutEarlier(found []client.TrashEntry, isChosen func(*client.TrashEntry) bool) []client.TrashEntry {
-	// Nodes up to 0.9.0 mark only the copies that a file had when it got new content, so drop the older entries too.
-	replaced, hasLatestFile := map[string]uint64{}, map[string]bool{}
+	hasLatestFile := map[string]bool{}
 	for i := range found {
 		e := &found[i]
-		if e.EarlierContent {
-			replaced[FileOf(e)] = max(replaced[FileOf(e)], e.ID)
-		}
 		if e.Replica && !IsNamesake(e) {
 			hasLatestFile[FileOf(e)] = true
 		}
 	}
 	return slices.DeleteFunc(slices.Clone(found), func(e client.TrashEntry) bool {
-		isEarlier := e.SupersededBy == byContent || e.ID <= replaced[FileOf(&e)] || IsNamesake(&e) && hasLatestFile[FileOf(&e)]
+		isEarlier := e.SupersededBy == byContent || e.EarlierContent || (IsNamesake(&e) && hasLatestFile[FileOf(&e)])
 		return isEarlier && !isChosen(&e)
 	})
 }

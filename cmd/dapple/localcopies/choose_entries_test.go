@@ -16,12 +16,13 @@ func TestEntriesWithAnEarlierSHA256AreNotRestored(t *testing.T) {
 	require.Equal(t, found[1:], LatestEntries(found, func(*client.TrashEntry) bool { return false }))
 }
 
-// A node of 0.9.0 sends no SupersededBy.
-func TestEntriesBeforeAMarkedOneAreEarlierToo(t *testing.T) {
-	entry := func(id uint64, name string, marked bool) client.TrashEntry {
-		return client.TrashEntry{ID: id, Scope: "lab", Name: name, Replica: true, EarlierContent: marked}
+func TestEarlierContentIsRestoredOnlyIfChosen(t *testing.T) {
+	found := []client.TrashEntry{
+		{ID: 1, Scope: "lab", Name: "f", Replica: true, SupersededBy: byContent},
+		{ID: 3, Scope: "lab", Name: "f", Replica: true, EarlierContent: true},
+		{ID: 2, Scope: "lab", Name: "other", Replica: true},
+		{ID: 4, Scope: "lab", Name: "f", Replica: true},
 	}
-	found := []client.TrashEntry{entry(1, "f", false), entry(3, "f", true), entry(2, "other", false), entry(4, "f", false)}
 	require.Equal(t, found[2:], WithoutEarlier(found, func(*client.TrashEntry) bool { return false }))
 	require.Equal(t, found[1:], WithoutEarlier(found, func(e *client.TrashEntry) bool { return e.ID == 3 }))
 }

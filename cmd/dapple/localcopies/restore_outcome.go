@@ -97,8 +97,7 @@ func markRestored(e *client.TrashEntry) {
 }
 
 // foundEqualContent reports whether an entry has stayed in the trash although its restore has succeeded. That restore
-// holds the entry, which moves its expiry. Only the stored error tells the outcome if the entry was held already, or if
-// the node is older than 0.9.0.
+// holds the entry, which moves its expiry. Only the stored error tells the outcome if the entry was held already.
 func foundEqualContent(before, now *client.TrashEntry) bool {
 	newlyHeld := now.Held && now.ExpiresAt != before.ExpiresAt
 	return newlyHeld || strings.Contains(now.Error, "a restore found equal content at its path")

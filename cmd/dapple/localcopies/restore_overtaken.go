@@ -18,8 +18,8 @@ func isReplicaInTheWay(err error) bool {
 }
 
 // isOvertaken reports whether the RSE of a held entry has a good copy of its content. Once a withdrawn file is available
-// again, its rules ask for the missing copies. These can arrive first below feature level 19, or if a mover has leased
-// them before the restore was requested.
+// again, its rules ask for the missing copies. These can arrive first if a mover has leased them
+// before the restore was requested.
 func isOvertaken(e *client.TrashEntry, file *locations.File) bool {
 	if !e.Withdrawn || file == nil {
 		return false

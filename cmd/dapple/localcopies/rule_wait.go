@@ -220,7 +220,7 @@ func (w *waiter) describeActivity(ctx context.Context) (note string, err error) 
 			switch {
 			case errors.Is(err, client.ErrDenied) && w.OnlyOwn: // a confined account makes no copies itself
 				return "", nil
-			case errors.Is(err, client.ErrNotFound), errors.Is(err, client.ErrDenied): // older nodes and confined accounts lack this report
+			case errors.Is(err, client.ErrDenied): // confined accounts lack this report
 				return "the nodes do not report whether a mover works; dapple rule show " + r.ID, nil
 			case err != nil:
 				return "", err

@@ -186,18 +186,11 @@ func pathAlgorithm(inPlace bool) string {
 	return client.PathsByScope
 }
 
-// lacksAlgorithm reports whether a cluster has refused an RSE for its path algorithm. Nodes that old tell their feature
-// level only to admins.
-func lacksAlgorithm(answer *client.Error) bool { return strings.Contains(answer.Message, "algorithm") }
-
 // addBareRSE adds the RSE without its protocol. It accepts an existing RSE that an interrupted command has left
 // without a protocol, or that has the protocol p already.
 func addBareRSE(ctx context.Context, api *client.Client, name string, p client.Protocol, inPlace bool) error {
 	settings := map[string]any{"deterministic": !inPlace, "availability_delete": !inPlace, "lfn2pfn_algorithm": pathAlgorithm(inPlace)}
 	err := api.Call(ctx, http.MethodPost, []string{"rses", name}, settings, nil)
-	if answer := (*client.Error)(nil); inPlace && errors.As(err, &answer) && lacksAlgorithm(answer) {
-		return newRefusal(err, "the cluster cannot catalogue a folder in place until all its nodes are upgraded: %s", answer.Message)
-	}
 	if !errors.Is(err, client.ErrConflict) {
 		return err
 	}

@@ -19,7 +19,6 @@ func CheckNoneLost(ctx context.Context, api *client.Client, collection client.DI
 	switch {
 	case counts.Lost != "":
 		return ExplainLost(ctx, api, collection, counts.Lost, ", or add --ignore-lost")
-	case errors.Is(err, client.ErrNeedsUpgrade):
 	case err != nil:
 		return err
 	case counts.Missing > 0 || counts.Partial:
@@ -40,21 +39,9 @@ func ExplainLost(ctx context.Context, api *client.Client, collection client.DIDN
 	cause := "is lost, and has left its datasets; list the lost files with dapple did list " + Quote(scope) +
 		" --type file --where availability=LOST, and recover or delete them"
 	if IsWithdrawn(ctx, api, client.DIDName{Scope: scope, Name: name}) {
-		cause = "is withdrawn; finish dapple add --accept, or " + howToKeepWithdrawn(ctx, api, file)
+		cause = "is withdrawn; finish dapple add --accept, or let an administrator keep its content with dapple trash restore --wait " + Quote(file)
 	}
 	return fmt.Errorf("%s is incomplete: %s %s%s", filetree.Printable(collection.Scope+":"+collection.Name), filetree.Printable(file), cause, hint)
-}
-
-// HoldLevel is the feature level from which the trash holds a withdrawn file's copies, and making the file available
-// keeps the others.
-const HoldLevel = 18
-
-// howToKeepWithdrawn returns the steps that give a withdrawn file its content back.
-func howToKeepWithdrawn(ctx context.Context, api *client.Client, file string) string {
-	if level, _, err := api.FeatureLevel(ctx); err == nil && level < HoldLevel {
-		return "keep its content with dapple did meta " + Quote(file) + " availability=AVAILABLE, and restore its copies from the trash"
-	}
-	return "let an administrator keep its content with dapple trash restore --wait " + Quote(file)
 }
 
 // lostSearchTimeout bounds the search for lost files, which reads a whole scope.

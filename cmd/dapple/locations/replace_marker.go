@@ -50,7 +50,7 @@ func (m Marking) Mark(ctx context.Context, api *client.Client, say func(string))
 	}
 	i := slices.IndexFunc(storages, func(s client.MarkedStorage) bool { return s.RSE == m.RSE && s.MayReport })
 	if i < 0 {
-		return newRefusal(newConflictError(), "%s cannot get a marker: that needs an administrator, a cluster at feature level 11, "+
+		return newRefusal(newConflictError(), "%s cannot get a marker: that needs an administrator, "+
 			"and an RSE of disks that is open for writing and has a prefix of its own", m.RSE)
 	}
 	if p.Folder == "" {

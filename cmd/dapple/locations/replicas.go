@@ -3,6 +3,7 @@ package locations
 import (
 	"context"
 	"errors"
+	"iter"
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/dump"
@@ -32,8 +33,7 @@ func (r Replica) Stays() bool {
 	return r.State != "" && r.Tombstone == "" && (!r.Locked || r.Borrowed && r.Returns == "")
 }
 
-// Replicas returns the replicas of files, by file and RSE. If the node runs an older release that cannot report
-// these details, the files appear to have no replicas.
+// Replicas returns the replicas of files, by file and RSE.
 func Replicas(ctx context.Context, api *client.Client, files []client.DIDName) (map[client.DIDName]map[string]Replica, error) {
 	type line struct {
 		Scope, Name string
@@ -71,5 +71,22 @@ func EachReplica(ctx context.Context, api *client.Client, rse string, pageSize i
 			return err
 		}
 		after = page.Next
+	}
+}
+
+// ListWithKeepers lists replicas together with the rules that keep them. Keepers is set in every file: a response
+// without them ends the list with an error, because it must not pass for a file that no rule keeps.
+func ListWithKeepers(ctx context.Context, api *client.Client, query client.ReplicaQuery) iter.Seq2[client.Replicas, error] {
+	query.Keepers = true
+	return func(yield func(client.Replicas, error) bool) {
+		for file, err := range api.ListReplicas(ctx, query) {
+			if err == nil && file.Keepers == nil {
+				yield(client.Replicas{}, errors.New("the node does not say which rules keep a copy"))
+				return
+			}
+			if !yield(file, err) {
+				return
+			}
+		}
 	}
 }

@@ -32,7 +32,7 @@ func (c *clusterDebugCmd) Run(ctx context.Context, s *cli.Streams) error {
 	if c.File == "-" {
 		return cli.WithCode(cli.ExitUsage, errors.New("the archive cannot go to standard output: name a new file"))
 	}
-	return c.Do(s, func(api *client.Client) error {
+	return c.DoAtAnyLevel(s, func(api *client.Client) error {
 		file, err := createPrivateFile(c.File)
 		if err != nil {
 			return err

@@ -25,7 +25,7 @@ type clusterStatusCmd struct {
 // ExitUnhealthy, except with --json or --output: the caller then reads from the output whether writes are accepted.
 // With --check, every problem causes that exit code, in every format.
 func (c *clusterStatusCmd) Run(ctx context.Context, s *cli.Streams) error {
-	return c.Do(s, func(api *client.Client) error {
+	return c.DoAtAnyLevel(s, func(api *client.Client) error {
 		status, err := statusAfter(ctx, api, c.mayPass)
 		if err != nil {
 			return err
@@ -274,7 +274,7 @@ type clusterMembersCmd struct {
 
 // Run prints one line per member. With --json it prints a single array, as in the API's response.
 func (c *clusterMembersCmd) Run(ctx context.Context, s *cli.Streams) error {
-	return c.Do(s, func(api *client.Client) error {
+	return c.DoAtAnyLevel(s, func(api *client.Client) error {
 		status, err := sortedStatus(ctx, api)
 		if err != nil {
 			return err

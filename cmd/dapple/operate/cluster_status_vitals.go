@@ -14,7 +14,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/units"
 )
 
-// unknownVital stands for a measurement of a member that cannot be reached, or runs an earlier version.
+// unknownVital stands for a measurement of a member that cannot be reached, or has not reported it.
 const unknownVital = "unknown"
 
 func isTerminal(w io.Writer) bool {

@@ -24,7 +24,7 @@ func (c *clusterTopCmd) Run(ctx context.Context, s *cli.Streams) error {
 	if c.Limit < 0 {
 		return cli.WithCode(cli.ExitUsage, errors.New("--limit must not be negative"))
 	}
-	return c.Do(s, func(api *client.Client) error {
+	return c.DoAtAnyLevel(s, func(api *client.Client) error {
 		top, err := api.ClusterTop(ctx)
 		if err != nil {
 			return err

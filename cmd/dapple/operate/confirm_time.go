@@ -21,7 +21,7 @@ type confirmTimeCmd struct {
 // jump of its clock. It prints the confirmed time.
 func (c *confirmTimeCmd) Run(ctx context.Context, s *cli.Streams) error {
 	s = c.Text(s)
-	return c.Do(s, func(api *client.Client) error {
+	return c.DoAtAnyLevel(s, func(api *client.Client) error {
 		now := c.Time
 		if now.IsZero() {
 			now = time.Now()

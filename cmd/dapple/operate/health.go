@@ -20,10 +20,22 @@ import (
 // with it.
 type healthCmd struct {
 	cli.Result `embed:""`
-	URL        string        `name:"url" type:"comma-list" default:"http://127.0.0.1:${http_port}" help:"Base URLs of the nodes, separated by commas. With several, print a line for each, and exit with 4 unless all are ready."`
+	URL        urlList       `name:"url" default:"http://127.0.0.1:${http_port}" help:"Base URLs of the nodes, separated by commas. With several, print a line for each, and exit with 4 unless all are ready."`
 	Alive      bool          `help:"Check only whether the process responds, not whether the node is ready."`
 	CA         string        `name:"ca" help:"CA certificates that must have signed the node's certificate (PEM); by default those of the system." placeholder:"FILE"`
 	Timeout    time.Duration `default:"2s" help:"How long to wait for the responses."`
+}
+
+// urlList is URLs separated by commas. A trailing comma makes a list of one URL, which a []string could not show.
+type urlList string
+
+// UnmarshalText appends to the list, so that the flag can be repeated.
+func (l *urlList) UnmarshalText(text []byte) error {
+	if *l != "" {
+		*l += ","
+	}
+	*l += urlList(text)
+	return nil
 }
 
 // Run exits with ExitUnhealthy if a node responds but is not ready. In a list, so does a node that does not respond.
@@ -41,11 +53,11 @@ func (h *healthCmd) Run(ctx context.Context, s *cli.Streams) error {
 
 	ctx, cancel := context.WithTimeout(ctx, h.Timeout)
 	defer cancel()
-	if strings.Contains(h.URL, ",") {
+	if strings.Contains(string(h.URL), ",") {
 		return h.checkAll(ctx, s, web)
 	}
 
-	status, err := h.ask(ctx, web, h.URL)
+	status, err := h.ask(ctx, web, string(h.URL))
 	if err != nil {
 		return err
 	}
@@ -143,7 +155,7 @@ type nodeHealth struct {
 
 // checkAll asks all nodes at once, and prints their results in the order of the list, also if some are not ready.
 func (h *healthCmd) checkAll(ctx context.Context, s *cli.Streams, web *http.Client) error {
-	nodes, err := parseNodeURLs(strings.Split(strings.TrimSuffix(h.URL, ","), ","))
+	nodes, err := parseNodeURLs(strings.Split(strings.TrimSuffix(string(h.URL), ","), ","))
 	if err != nil {
 		return err
 	}

@@ -29,7 +29,7 @@ func (j *joinTokenCmd) Run(ctx context.Context, s *cli.Streams) error {
 	if err := checkLifetime(j.Lifetime); err != nil {
 		return err
 	}
-	return j.DoAs(s, "root", func(c *client.Client) error {
+	return j.DoAtAnyLevelAs(s, "root", func(c *client.Client) error {
 		token := rand.Text()
 		if err := c.AddJoinToken(ctx, token, j.Lifetime); err != nil {
 			return err
@@ -52,7 +52,7 @@ func (j *joinCmd) Run(ctx context.Context, s *cli.Streams) error {
 	if err := checkLifetime(j.Lifetime); err != nil {
 		return err
 	}
-	return j.Do(s, func(c *client.Client) error {
+	return j.DoAtAnyLevel(s, func(c *client.Client) error {
 		addresses, https, err := waitForAddresses(ctx, c)
 		if err != nil {
 			return err

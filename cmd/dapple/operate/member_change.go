@@ -31,7 +31,7 @@ func needsForce(err error) bool {
 // succeed.
 func (a *memberArgs) changeMember(ctx context.Context, s *cli.Streams, done string, change func(*client.Client, client.MemberChange) error) error {
 	s = a.Text(s)
-	return a.Do(s, func(api *client.Client) error {
+	return a.DoAtAnyLevel(s, func(api *client.Client) error {
 		status, err := sortedStatus(ctx, api)
 		if err == nil {
 			err = checkMember(status, a.Name, a.Target())
@@ -115,7 +115,7 @@ const leaderPollInterval = 100 * time.Millisecond
 // Run transfers leadership and prints the new leader.
 func (c *clusterLeaderCmd) Run(ctx context.Context, s *cli.Streams) error {
 	s = c.Text(s)
-	return c.Do(s, func(api *client.Client) error {
+	return c.DoAtAnyLevel(s, func(api *client.Client) error {
 		before, err := api.ClusterStatus(ctx)
 		if err != nil {
 			return err

@@ -49,7 +49,7 @@ func (c *clusterSettingCmd) Run(ctx context.Context, s *cli.Streams) error {
 	if slices.ContainsFunc(changes, func(one setting) bool { return one.Name == "" }) {
 		return cli.WithCode(cli.ExitUsage, errors.New("the name of a setting is missing"))
 	}
-	return c.Do(s, func(api *client.Client) error {
+	return c.DoAtAnyLevel(s, func(api *client.Client) error {
 		if len(changes) == 0 {
 			return c.printSettings(ctx, s, api)
 		}

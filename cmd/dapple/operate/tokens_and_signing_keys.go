@@ -34,7 +34,7 @@ func (r *revokeCmd) Run(ctx context.Context, s *cli.Streams) error {
 	if apikey.IsIn(r.Of) || apikey.Account(r.TokenFile) != "" && !fileExists(r.TokenFile) {
 		return cli.WithCode(cli.ExitUsage, errKeyAsArgument)
 	}
-	return r.Do(s, func(c *client.Client) error {
+	return r.Do(ctx, s, func(c *client.Client) error {
 		if r.Of != "" {
 			return c.RevokeTokens(ctx, r.Of)
 		}
@@ -62,7 +62,7 @@ type listKeysCmd struct {
 // Run lists the keys that sign tokens, the newest last.
 func (l *listKeysCmd) Run(ctx context.Context, s *cli.Streams) error {
 	s = l.Text(s)
-	return l.Do(s, func(c *client.Client) error {
+	return l.Do(ctx, s, func(c *client.Client) error {
 		keys, err := c.SigningKeys(ctx)
 		for _, key := range keys {
 			mark := ""
@@ -83,7 +83,7 @@ type rotateKeyCmd struct {
 // Run creates a new key for signing tokens, and prints its id.
 func (r *rotateKeyCmd) Run(ctx context.Context, s *cli.Streams) error {
 	s = r.Text(s)
-	return r.Do(s, func(c *client.Client) error {
+	return r.Do(ctx, s, func(c *client.Client) error {
 		id, err := c.RotateSigningKey(ctx)
 		if err == nil {
 			fmt.Fprintln(s.Out, id)
@@ -102,5 +102,5 @@ func (d *deleteKeyCmd) Run(ctx context.Context, s *cli.Streams) error {
 	if apikey.IsIn(d.ID) {
 		return cli.WithCode(cli.ExitUsage, errKeyAsArgument)
 	}
-	return d.Do(s, func(c *client.Client) error { return c.DeleteSigningKey(ctx, d.ID) })
+	return d.Do(ctx, s, func(c *client.Client) error { return c.DeleteSigningKey(ctx, d.ID) })
 }

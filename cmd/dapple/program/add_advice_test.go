@@ -15,7 +15,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/node"
 	"github.com/dapple-catalogue/dapple/test/kit/testcluster"
 )
 
@@ -73,29 +72,25 @@ func (l *laboratory) rootClient() *client.Client {
 	return root
 }
 
-func TestAddRegistersTheSHA256FromLevel13(t *testing.T) {
-	for _, level := range []uint64{12, 13} {
-		t.Run(fmt.Sprint("level ", level), func(t *testing.T) {
-			l := newLaboratory(t, map[string]string{"a": "old"}, func(cfg *node.Config) { cfg.FeatureLevel = &level })
-			requireContent := func(content string) {
-				t.Helper()
-				file, err := l.rootClient().GetDID(t.Context(), client.DIDName{Scope: "lab", Name: "a"})
-				require.NoError(t, err)
-				require.Equal(t, fmt.Sprintf("%x", md5.Sum([]byte(content))), *file.MD5)
-				require.Equal(t, map[uint64]string{13: fmt.Sprintf("%x", sha256.Sum256([]byte(content)))}[level], file.SHA256)
-				numbers, _ := l.report(0, "add data lab:all")
-				require.Zero(t, numbers["read"])
-			}
-			l.prints("add data lab:all")
-			requireContent("old")
-			l.writeAt("data/a", "edited", time.Minute)
-			l.prints("add data lab:all --accept --yes a")
-			requireContent("edited")
-			l.prints("rse add DISK2 backup")
-			l.prints("rule add lab:all 1 DISK2 --wait")
-			l.expect("free data --yes", 0, "freed 1 file ")
-		})
+func TestAddRegistersTheSHA256(t *testing.T) {
+	l := newLaboratory(t, map[string]string{"a": "old"})
+	requireContent := func(content string) {
+		t.Helper()
+		file, err := l.rootClient().GetDID(t.Context(), client.DIDName{Scope: "lab", Name: "a"})
+		require.NoError(t, err)
+		require.Equal(t, fmt.Sprintf("%x", md5.Sum([]byte(content))), *file.MD5)
+		require.Equal(t, fmt.Sprintf("%x", sha256.Sum256([]byte(content))), file.SHA256)
+		numbers, _ := l.report(0, "add data lab:all")
+		require.Zero(t, numbers["read"])
 	}
+	l.prints("add data lab:all")
+	requireContent("old")
+	l.writeAt("data/a", "edited", time.Minute)
+	l.prints("add data lab:all --accept --yes a")
+	requireContent("edited")
+	l.prints("rse add DISK2 backup")
+	l.prints("rule add lab:all 1 DISK2 --wait")
+	l.expect("free data --yes", 0, "freed 1 file ")
 }
 
 func TestAddComparesAFileThatHasOnlyASHA256(t *testing.T) {

@@ -45,9 +45,15 @@ func labFiles() map[string]string {
 
 func newLaboratory(t *testing.T, files map[string]string, options ...func(*node.Config)) *laboratory {
 	t.Helper()
+	return newLaboratoryAt(t, testcluster.Start(t, 1, options...).URLs(), files)
+}
+
+// newLaboratoryAt is newLaboratory for a cluster that runs already.
+func newLaboratoryAt(t *testing.T, urls []string, files map[string]string) *laboratory {
+	t.Helper()
 	top, err := filepath.EvalSymlinks(t.TempDir())
 	require.NoError(t, err)
-	l := &laboratory{newUser(t), top, testcluster.Start(t, 1, options...).URLs()}
+	l := &laboratory{newUser(t), top, urls}
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	t.Chdir(top)
 	l.logIn(l.urls, "")

@@ -3,13 +3,9 @@
 package program
 
 import (
-	"net/http"
 	"testing"
 
-	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
-	"github.com/dapple-catalogue/dapple/node"
-	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
 
 // Each hint depends on the words of a node or a library.
@@ -28,18 +24,4 @@ func TestHintsFollowRealErrors(t *testing.T) {
 	l.expect("import data/name.csv --scope s --rse A", cli.ExitFailure, "a scope for paths accepts")
 	l.expect("import data/plain.csv --scope s --rse DATA", cli.ExitFailure, "--column 'TITLE=path'")
 	l.expect("import data/key.json --rse A", cli.ExitFailure, "store a key with --meta")
-}
-
-func TestRefusalsOfAnOldClusterAskForAnUpgrade(t *testing.T) {
-	testrun.Slow(t)
-	l := newLaboratory(t, map[string]string{"f": "1"}, func(cfg *node.Config) { cfg.FeatureLevel = new(uint64(kv.Level9)) })
-	l.prints("scope add s")
-	l.expect("add data s:all", cli.ExitFailure, "cannot catalogue a folder in place")
-	l.expect("scope add p --path-names", cli.ExitFailure, "this cluster does not support")
-	l.throughProxy(func(r *http.Request) {
-		if r.URL.Query().Has("prefix") {
-			r.URL.RawQuery += "&future=1"
-		}
-	})
-	l.expect("ls s:folder/", cli.ExitFailure, "does not support the parameter 'future'")
 }

@@ -51,7 +51,7 @@ func (b *clusterBackupCmd) Run(ctx context.Context, s *cli.Streams) error {
 	if err := checkNameUnused(ctx, place, name); err != nil {
 		return err
 	}
-	return b.Do(s, func(c *client.Client) error {
+	return b.DoAtAnyLevel(s, func(c *client.Client) error {
 		from, err := c.Backup(ctx)
 		if err != nil {
 			return err

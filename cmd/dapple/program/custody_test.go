@@ -14,10 +14,8 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
-	"github.com/dapple-catalogue/dapple/node"
 	"github.com/dapple-catalogue/dapple/test/kit/testcluster"
 	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
@@ -148,16 +146,6 @@ func TestAccountShowHasUnlockedBytes(t *testing.T) {
 	require.Equal(t, piped+"unlocked: NORTH: 10 B without a rule\ntotal: NORTH: 10 B of 1.0 kB\n", s.prints("account show joe"))
 }
 
-// Until the feature level has risen, the new parts say so or stay out of the way.
-func TestCustodyBelowItsFeatureLevel(t *testing.T) {
-	u, level := newUser(t), uint64(kv.Level9)
-	u.logIn(testcluster.Start(t, 1, func(cfg *node.Config) { cfg.FeatureLevel = &level }).URLs(), "")
-	u.prints("rse add NORTH")
-	u.fails(cli.ExitFailure, "needs feature level 10", "account add-mover north NORTH")
-	u.fails(cli.ExitNotFound, "", "account show north")
-	require.NotContains(t, u.prints("rse show NORTH --json"), "trash")
-}
-
 func TestTrashCommands(t *testing.T) {
 	testrun.Slow(t)
 	s := newTwoSites(t)
@@ -222,7 +210,7 @@ func TestShowWhenReplicasWereVerified(t *testing.T) {
 	s.prints("replica add NORTH s:bare 1")
 	s.prints("did add s:set s:read s:edited s:bare")
 	before := s.prints("rse show NORTH") + s.prints("did show s:set") + s.prints("did show s:read")
-	require.NotContains(t, before, "verified", "scripts get the lines of earlier releases")
+	require.NotContains(t, before, "verified", "scripts parse this output")
 	require.NotContains(t, before, "trash")
 	require.Contains(t, s.prints("did show s:bare --verification"), "last verified: never at NORTH (without a checksum)\n")
 

@@ -69,7 +69,7 @@ func TestNewClusterFromOldStatePausesDeletions(t *testing.T) {
 			code, status, warning := l.run("cluster status")
 			require.Zero(t, code, warning)
 			require.Contains(t, warning, resume)
-			require.NotContains(t, status, "paused", "scripts get the lines of earlier releases")
+			require.NotContains(t, status, "paused", "scripts parse this output")
 			code, _, log := l.run("mover --once --greedy --folder a")
 			require.Zero(t, code, log)
 			require.Equal(t, before, l.disk("a"))

@@ -39,7 +39,7 @@ func (d *dumpCmd) Run(ctx context.Context, s *cli.Streams) error {
 	case perRSE && isParquet: // one Parquet writer per RSE would buffer too many rows in memory
 		return cli.WithCode(exitUsage, fmt.Errorf("%s: a Parquet file has all RSEs; leave out %s", d.To, dump.Placeholder))
 	}
-	return d.Caller.Do(s, func(c *client.Client) error {
+	return d.Caller.Do(ctx, s, func(c *client.Client) error {
 		rses, err := d.listRSEs(ctx, c, perRSE)
 		if err != nil {
 			return err

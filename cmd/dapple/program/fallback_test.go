@@ -30,7 +30,7 @@ func TestCommandsWarnOfAFallbackOrUseNone(t *testing.T) {
 		case r.Header.Get("X-Dapple-Consistency") == "", strings.HasPrefix(r.Request.URL.Path, "/auth/"): // a write or a login
 		case r.Request.Header.Get("X-Dapple-Consistency") == "":
 			r.Header.Set("X-Dapple-Fallback", "true")
-		default:
+		case r.Request.URL.Path != "/cluster/feature-level":
 			named.Add(1)
 		}
 		return nil

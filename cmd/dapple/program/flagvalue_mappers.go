@@ -14,11 +14,9 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/units"
 )
 
-// This file makes the command line read sizes, durations and times with package units, whether
-// they come from a flag, a variable or the configuration file.
-
 // flagMappers returns an option that makes kong, the command-line parser, read durations, times and sizes with package
-// units. A flag is a size if it is an integer with the tag type:"size", or with a name that ends in -bytes.
+// units, whether they come from a flag, a variable or the configuration file.
+// A flag is a size if it is an integer with the tag type:"size", or with a name that ends in -bytes.
 func flagMappers() kong.Option {
 	return kong.OptionFunc(func(k *kong.Kong) error {
 		for _, option := range []kong.Option{

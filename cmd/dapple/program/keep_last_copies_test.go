@@ -14,9 +14,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
-	"github.com/dapple-catalogue/dapple/node"
 )
 
 const keepingHint = "hint: without --keep-last-copies"
@@ -43,18 +41,6 @@ func TestRSEAddKeepsLastCopiesOnlyWithItsFlag(t *testing.T) {
 	}
 	l.fails(cli.ExitUsage, "does not go with --volatile", "rse add E --volatile --keep-last-copies")
 	l.fails(cli.ExitFailure, "dapple rse add E e --keep-last-copies", "rse add e e --keep-last-copies")
-}
-
-func TestRSEAddCreatesNothingThatCannotKeepLastCopies(t *testing.T) {
-	l := newLaboratory(t, nil, func(cfg *node.Config) { cfg.FeatureLevel = new(uint64(kv.Level13)) })
-	for _, words := range []string{"A a", "A"} {
-		l.fails(cli.ExitFailure, "--keep-last-copies needs feature level 14", "rse add "+words+" --keep-last-copies")
-		l.fails(cli.ExitNotFound, "A", "rse show A")
-		require.NoDirExists(t, "a")
-	}
-	code, _, said := l.run("rse add A a")
-	require.Zero(t, code, said)
-	require.NotContains(t, said, keepingHint)
 }
 
 func TestKeptSpaceIsVisible(t *testing.T) {

@@ -34,7 +34,7 @@ func (l *laboratory) throughProxy(edit func(*http.Request)) {
 	l.logIn([]string{proxy.URL}, "")
 }
 
-// withoutKeepers makes the node look like one of 0.6.0, which ignores the request for keepers.
+// withoutKeepers makes the node ignore the request for keepers.
 func (l *laboratory) withoutKeepers() {
 	l.t.Helper()
 	l.throughProxy(func(r *http.Request) {
@@ -82,12 +82,11 @@ func TestCommandsAreSafeAtANodeWithoutKeepers(t *testing.T) {
 	folder, backup := l.disk("data"), l.stored("backup/lab")
 	l.withoutKeepers()
 	const unknown = "the node does not say which rules keep a copy"
-	for _, words := range []string{"free data/there --yes", "did rename lab:here lab:there --yes"} {
+	for _, words := range []string{"free data/there --yes", "did rename lab:here lab:there --yes", "verify lab:there"} {
 		code, _, said := l.run(words)
 		require.NotZero(t, code, words)
-		require.Contains(t, said, unknown)
+		require.Contains(t, said, unknown, words)
 	}
-	l.prints("verify lab:there")
 	l.fails(0, "this may give up the last copies of files, because the search for them has failed: "+unknown, "rule delete "+rule)
 	require.Equal(t, folder, l.disk("data"))
 	require.Equal(t, backup, l.stored("backup/lab"))

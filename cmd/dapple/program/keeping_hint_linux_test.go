@@ -5,9 +5,6 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-
-	"github.com/dapple-catalogue/dapple/catalogue/kv"
-	"github.com/dapple-catalogue/dapple/node"
 )
 
 // hintsInTerminal runs a command in a terminal, and returns the number of its hints at keep_last_copies.
@@ -56,12 +53,4 @@ func TestTerminalHintsAtKeepingLastCopies(t *testing.T) {
 	l.prints("add data lab:own --rse DATA --prefix own")
 	require.Zero(t, l.hintsInTerminal("rse show DATA"))
 	require.Zero(t, l.hintsInTerminal("rse add DATA data"))
-}
-
-func TestTerminalHintsAtNoAttributeThatTheClusterLacks(t *testing.T) {
-	l := newLaboratory(t, map[string]string{"a": "1"}, func(cfg *node.Config) { cfg.FeatureLevel = new(uint64(kv.Level13)) })
-	l.prints("rse add DISK disk")
-	require.Zero(t, l.hintsInTerminal("rse show DISK"))
-	require.Zero(t, l.hintsInTerminal("put data lab:all"))
-	require.Equal(t, map[string]string{"lab/a": "1"}, l.disk("disk"))
 }

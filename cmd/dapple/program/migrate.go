@@ -38,7 +38,7 @@ func (m *migrateCmd) Run(ctx context.Context, s *cli.Streams) error {
 	if err != nil {
 		return cli.WithCode(exitUsage, err)
 	}
-	return m.Do(s, func(first *client.Client) error {
+	return m.DoAtAnyLevel(s, func(first *client.Client) error {
 		if _, err := first.Whoami(ctx); err != nil {
 			return err
 		}

@@ -225,7 +225,7 @@ func newMoverSummary(work *mover.Mover, checks *checkTotals) *moverSummary {
 // to the RSEs of the expression rses, and the replicas reported as damaged, missing or changed.
 func (s *moverSummary) countLeft(ctx context.Context, c *client.Client, work *mover.Mover, rses string) error {
 	for at, failed := range c.ReportTransfers(ctx, rses) {
-		if failed != nil { // nodes of older versions lack the transfer report, so leave the counts as they are
+		if failed != nil { // the mover has done its work, so a missing count must not fail it
 			break
 		}
 		s.Waiting, s.Retrying = s.Waiting+at.Waiting, s.Retrying+at.Failed

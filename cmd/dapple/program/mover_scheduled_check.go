@@ -17,6 +17,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/apicheck"
 	"github.com/dapple-catalogue/dapple/internal/dump"
 	"github.com/dapple-catalogue/dapple/internal/storage"
 	"github.com/dapple-catalogue/dapple/internal/timing"
@@ -104,13 +105,13 @@ func (t *taskQueue) runTask(ctx context.Context, name string, do func()) {
 	if _, busy := t.busy.LoadOrStore(name, true); busy {
 		return
 	}
-	turn, end := context.WithTimeout(ctx, t.foregroundTime)
+	foreground, end := context.WithTimeout(ctx, t.foregroundTime)
 	t.work.Go(func() {
 		defer end()
 		defer t.busy.Delete(name)
 		do()
 	})
-	<-turn.Done()
+	<-foreground.Done()
 }
 
 // wait waits for all tasks, and reports whether they finished. Once ctx is done or the timeout has passed, it
@@ -150,6 +151,12 @@ func (m *moverCmd) checkIfDue(ctx context.Context, c *client.Client, web storage
 	if err != nil && !errors.Is(err, client.ErrNotFound) || time.Since(last).Abs() < time.Duration(m.Check) {
 		return err
 	}
+
+	// The checks run beside the mover's queues, so they do not wait for the mover's own check of the level.
+	if err := apicheck.RequireLevel(ctx, c); err != nil {
+		return err
+	}
+
 	folder, err := os.MkdirTemp("", "dapple-check-")
 	if err != nil {
 		return err

@@ -8,7 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A storage that does not answer keeps the others waiting for one turn only.
+// A storage that does not answer keeps the others waiting only for foregroundTime.
 func TestTurnsOfChecks(t *testing.T) {
 	t.Parallel()
 	checks, answer, began := taskQueue{foregroundTime: 10 * time.Millisecond}, make(chan struct{}), 0

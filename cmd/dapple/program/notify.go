@@ -57,7 +57,7 @@ func (c *notifyCmd) Run(ctx context.Context, s *cli.Streams, v *serviceOutput) e
 	if err != nil {
 		return cli.WithCode(exitUsage, err)
 	}
-	return c.Login.Do(s, func(catalogue *client.Client) error { return c.deliverEvents(ctx, v, logger, catalogue, targets) })
+	return c.Login.DoAtAnyLevel(s, func(catalogue *client.Client) error { return c.deliverEvents(ctx, v, logger, catalogue, targets) })
 }
 
 func (c *notifyCmd) deliverEvents(ctx context.Context, v *serviceOutput, logger *slog.Logger, catalogue *client.Client, targets []notify.Target) error {

@@ -5,9 +5,6 @@ package program
 import (
 	"context"
 	"io"
-	"net/http"
-	"net/http/httptest"
-	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
@@ -17,7 +14,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
-	"github.com/dapple-catalogue/dapple/test/kit/testproxy"
 	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
 
@@ -106,26 +102,6 @@ func TestSlipsOfTheFirstDay(t *testing.T) {
 	require.NoError(t, os.Mkdir("unnamed", 0o755))
 	l.prints("rse add UNNAMED --context default --protocol file://localhost" + l.top + "/unnamed")
 	l.fails(cli.ExitFailure, "you have not named its folder: add --folder "+l.top+"/unnamed; joe also has no quota there", "put data/a joe:all")
-}
-
-func TestVerifyNamesOldNodes(t *testing.T) {
-	l := newLaboratory(t, map[string]string{"a": "1"})
-	node, err := url.Parse(l.urls[0])
-	require.NoError(t, err)
-	forward := testproxy.To(node)
-	old := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if strings.Contains(r.URL.Path, "/verif") {
-			http.NotFound(w, r)
-		} else {
-			forward.ServeHTTP(w, r)
-		}
-	}))
-	defer old.Close()
-	l.logIn([]string{old.URL}, "")
-	l.prints("add data lab:all")
-	code, _, said := l.run("verify lab:all")
-	require.Zero(t, code, said)
-	require.Contains(t, said, "the time was not recorded for 1 copy: upgrade all nodes")
 }
 
 // The reason of a check must not pass for the word of a person, or a mover would replace the file.

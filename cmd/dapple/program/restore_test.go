@@ -16,9 +16,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
-	"github.com/dapple-catalogue/dapple/node"
 	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
 
@@ -184,25 +182,21 @@ func TestRestoreSaysWhatItCannotBringBack(t *testing.T) {
 	l.fails(cli.ExitConflict, "Do not delete the new DID", "did restore lab:all")
 }
 
-// Scripts for 0.3.0 add the rules if did restore succeeds, so its exit code concerns only the collections.
+// Scripts add the rules if did restore succeeds, so its exit code concerns only the collections.
 func TestRestoreWithoutWaitKeepsItsExitCodes(t *testing.T) {
 	testrun.Slow(t)
-	for _, level := range []uint64{kv.Level9, kv.Level10, kv.Level11} {
-		t.Run(fmt.Sprint(level), func(t *testing.T) {
-			l := newLaboratory(t, nil, func(cfg *node.Config) { cfg.FeatureLevel = &level })
-			for _, words := range []string{
-				"rse add A a", "scope add lab", "replica add A lab:gone 1", "did add lab:all lab:gone", "rule add lab:all 1 A",
-				"did delete lab:all", "replica delete A lab:gone",
-			} {
-				l.prints(words)
-			}
-			code, out, said := l.run("did restore lab:all")
-			require.Zero(t, code, said)
-			require.Empty(t, out)
-			require.Contains(t, said, "lacks 1 of the files")
-			l.fails(cli.ExitNotFound, "not found", "did restore lab:all")
-		})
+	l := newLaboratory(t, nil)
+	for _, words := range []string{
+		"rse add A a", "scope add lab", "replica add A lab:gone 1", "did add lab:all lab:gone", "rule add lab:all 1 A",
+		"did delete lab:all", "replica delete A lab:gone",
+	} {
+		l.prints(words)
 	}
+	code, out, said := l.run("did restore lab:all")
+	require.Zero(t, code, said)
+	require.Empty(t, out)
+	require.Contains(t, said, "lacks 1 of the files")
+	l.fails(cli.ExitNotFound, "not found", "did restore lab:all")
 }
 
 func TestRestoreWaitsForAMoverOutsideNamedFolders(t *testing.T) {

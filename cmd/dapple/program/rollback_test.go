@@ -22,7 +22,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
@@ -474,17 +473,4 @@ func TestRollbackOfAnOriginalUsesTheFoldersOfItsFlags(t *testing.T) {
 	l.prints("trash restore --replace lab:f --folder data --folder backup")
 	require.Equal(t, "old", l.disk("data")["f"])
 	require.Equal(t, "old", l.disk("backup")["lab/f"])
-}
-
-func TestRollbackAtLevel17(t *testing.T) {
-	s := newRollbackScene(t, func(cfg *node.Config) { cfg.FeatureLevel = new(uint64(kv.Level17)) })
-	s.putTwice("f")
-	s.prints("trash restore --replace lab:f")
-	s.requireServes(map[string]string{"f": "old f"})
-
-	s.killAt("/replicas/tombstone", "trash restore --replace lab:f")
-	s.fails(cli.ExitConflict, "availability=AVAILABLE", "trash restore --replace lab:f")
-	s.prints("did meta lab:f availability=AVAILABLE")
-	s.outliveTrash()
-	s.requireServes(map[string]string{"f": "old f"})
 }

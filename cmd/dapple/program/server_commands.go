@@ -4,7 +4,6 @@ package program
 
 import (
 	"errors"
-	"reflect"
 	"strconv"
 
 	"github.com/alecthomas/kong"
@@ -40,22 +39,6 @@ func declareServerTags() kong.Option {
 		return errors.Join(
 			kong.Vars{"cache_bytes": strconv.Itoa(node.DefaultCacheBytes)}.Apply(k),
 			kong.NamedMapper("free-disk", kong.MapperFunc(decodeFreeDisk)).Apply(k),
-			kong.NamedMapper("comma-list", kong.MapperFunc(appendToCommaList)).Apply(k),
 		)
 	})
-}
-
-// appendToCommaList lets a flag be repeated although its released type is a string. It joins the values with commas.
-func appendToCommaList(ctx *kong.DecodeContext, target reflect.Value) error {
-	var value string
-	if err := ctx.Scan.PopValueInto("list", &value); err != nil {
-		return err
-	}
-
-	if earlier := target.String(); earlier != "" {
-		value = earlier + "," + value
-	}
-	target.SetString(value)
-
-	return nil
 }

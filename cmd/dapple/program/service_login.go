@@ -8,9 +8,8 @@ import (
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
 )
 
-// workCaller holds the login flags (cli.Caller) of long-running commands. For compatibility with earlier
-// releases, it accepts --target, and a login by user name defaults to the account root. An API key has its
-// own account.
+// workCaller holds the login flags (cli.Caller) of long-running commands. It also accepts --target, and a login by
+// user name defaults to the account root. An API key has its own account.
 type workCaller struct {
 	cli.Caller `embed:""`
 	Target     []string `help:"Same as --url." placeholder:"URL" rare:""`
@@ -18,18 +17,18 @@ type workCaller struct {
 
 // buildConfig returns the client configuration for the caller.
 func (w *workCaller) buildConfig(s *cli.Streams) (client.Config, error) {
-	w.applyOldDefaults(s)
+	w.applyDefaults(s)
 	return w.ClientConfig(s, w.Account)
 }
 
 // withClient calls work with a client for the caller's account. It adds an exit code and a readable message to
-// the error that work returns.
+// the error that work returns. It leaves the check of the feature level to work.
 func (w *workCaller) withClient(s *cli.Streams, work func(*client.Client) error) error {
-	w.applyOldDefaults(s)
-	return w.Do(s, work)
+	w.applyDefaults(s)
+	return w.DoAtAnyLevel(s, work)
 }
 
-func (w *workCaller) applyOldDefaults(s *cli.Streams) {
+func (w *workCaller) applyDefaults(s *cli.Streams) {
 	if len(w.Target) > 0 {
 		w.URL = w.Target
 	}

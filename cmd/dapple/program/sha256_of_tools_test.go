@@ -10,10 +10,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
-	"github.com/dapple-catalogue/dapple/node"
 	"github.com/dapple-catalogue/dapple/test/kit/testcluster"
 )
 
@@ -26,24 +24,20 @@ func (l *laboratory) clientOfRoot() *client.Client {
 	return api
 }
 
-func TestPutStoresASHA256FromLevel13(t *testing.T) {
-	for level, want := range map[uint64]string{kv.Level12: "", kv.Level13: fmt.Sprintf("%x", sha256.Sum256([]byte("content")))} {
-		t.Run(fmt.Sprint("level ", level), func(t *testing.T) {
-			files := map[string]string{"f": "content"}
-			l := newLaboratory(t, files, func(cfg *node.Config) { cfg.FeatureLevel = &level })
-			for _, words := range []string{
-				"rse add A a", "rse add B b", "rse add C c", "put data lab:all --rse A", "put data lab:all --rse B", "rule add lab:all 1 C",
-				"mover --once --folder a --folder c", "verify lab:all", "get lab:all copy",
-			} {
-				l.prints(words)
-			}
-			require.Equal(t, files, l.disk("c/lab"))
-			require.Equal(t, files, l.disk("copy"))
-			listed, err := client.Collect(l.clientOfRoot().ListReplicas(t.Context(), client.ReplicaQuery{DIDs: []client.DIDName{{Scope: "lab", Name: "f"}}}))
-			require.NoError(t, err)
-			require.Equal(t, want, listed[0].SHA256)
-		})
+func TestPutStoresASHA256(t *testing.T) {
+	files := map[string]string{"f": "content"}
+	l := newLaboratory(t, files)
+	for _, words := range []string{
+		"rse add A a", "rse add B b", "rse add C c", "put data lab:all --rse A", "put data lab:all --rse B", "rule add lab:all 1 C",
+		"mover --once --folder a --folder c", "verify lab:all", "get lab:all copy",
+	} {
+		l.prints(words)
 	}
+	require.Equal(t, files, l.disk("c/lab"))
+	require.Equal(t, files, l.disk("copy"))
+	listed, err := client.Collect(l.clientOfRoot().ListReplicas(t.Context(), client.ReplicaQuery{DIDs: []client.DIDName{{Scope: "lab", Name: "f"}}}))
+	require.NoError(t, err)
+	require.Equal(t, fmt.Sprintf("%x", sha256.Sum256([]byte("content"))), listed[0].SHA256)
 }
 
 func TestCommandsCompareTheSHA256OfAFileWithNoOtherChecksum(t *testing.T) {

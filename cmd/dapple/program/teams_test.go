@@ -13,7 +13,6 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
-	"github.com/dapple-catalogue/dapple/node"
 	"github.com/dapple-catalogue/dapple/test/kit/testcluster"
 	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 	"github.com/dapple-catalogue/dapple/tools/mover"
@@ -186,30 +185,27 @@ func TestBackupOfTheSiteLeavesATeamItsCommands(t *testing.T) {
 
 func TestAddApplicationChecksTheLimitsFirst(t *testing.T) {
 	testrun.Slow(t)
-	for level, most := range map[uint64]int{15: 9, 16: 200} {
-		t.Run(fmt.Sprint("level ", level), func(t *testing.T) {
-			l := newLaboratory(t, nil, func(cfg *node.Config) { cfg.FeatureLevel = &level })
-			l.prints("rse add STORE --non-deterministic --protocol file://" + l.top)
-			root, name := l.rootClient(), func(i int) string { return fmt.Sprintf("team%021d", i) }
-			add := func(i int) string {
-				return "account add-application " + name(i) + " STORE --confined --folder " + name(i)
-			}
-			var listed []string
-			for i := 1; i < most; i++ {
-				listed = append(listed, name(i))
-				require.NoError(t, root.SetRSEAttribute(t.Context(), "STORE", "application_folder."+name(i), "/"+name(i)))
-			}
-			require.NoError(t, root.SetRSEAttribute(t.Context(), "STORE", "application_accounts", strings.Join(listed, ",")))
-			l.fails(cli.ExitUsage, "fewer than 255", add(0)+strings.Repeat("x", 255))
-			l.prints(add(most))
-			l.prints(add(most))
-			code, _, said := l.run(add(0))
-			require.NotZero(t, code)
-			require.Regexp(t, "at most 200 applications|level 16", said)
-			require.NotContains(t, l.prints("account list"), name(0))
-			tooMany := strings.Join(append(listed, name(most), name(0)), ",")
-			require.ErrorIs(t, root.SetRSEAttribute(t.Context(), "STORE", "application_accounts", tooMany), client.ErrInvalid)
-			l.checkInvariants()
-		})
+	const most = 200
+	l := newLaboratory(t, nil)
+	l.prints("rse add STORE --non-deterministic --protocol file://" + l.top)
+	root, name := l.rootClient(), func(i int) string { return fmt.Sprintf("team%021d", i) }
+	add := func(i int) string {
+		return "account add-application " + name(i) + " STORE --confined --folder " + name(i)
 	}
+	var listed []string
+	for i := 1; i < most; i++ {
+		listed = append(listed, name(i))
+		require.NoError(t, root.SetRSEAttribute(t.Context(), "STORE", "application_folder."+name(i), "/"+name(i)))
+	}
+	require.NoError(t, root.SetRSEAttribute(t.Context(), "STORE", "application_accounts", strings.Join(listed, ",")))
+	l.fails(cli.ExitUsage, "fewer than 255", add(0)+strings.Repeat("x", 255))
+	l.prints(add(most))
+	l.prints(add(most))
+	code, _, said := l.run(add(0))
+	require.NotZero(t, code)
+	require.Contains(t, said, "at most 200 applications")
+	require.NotContains(t, l.prints("account list"), name(0))
+	tooMany := strings.Join(append(listed, name(most), name(0)), ",")
+	require.ErrorIs(t, root.SetRSEAttribute(t.Context(), "STORE", "application_accounts", tooMany), client.ErrInvalid)
+	l.checkInvariants()
 }

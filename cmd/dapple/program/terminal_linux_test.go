@@ -72,7 +72,7 @@ func TestTerminalShowsTheLimitsOfAnRSE(t *testing.T) {
 	u.logIn(testcluster.Start(t, 1).URLs(), "")
 	u.prints("rse add DISK")
 	u.prints("rse limit DISK MinFreeSpace=1TB MaxSpaceAvailable=9TB")
-	require.NotContains(t, u.prints("rse show DISK"), "limit", "scripts get the lines of earlier releases")
+	require.NotContains(t, u.prints("rse show DISK"), "limit", "scripts parse this output")
 	terminal, screen := openTerminal(t)
 	require.Zero(t, run(t.Context(), []string{"rse", "show", "DISK"}, terminal, terminal))
 	_, err := terminal.WriteString("\x00")

@@ -3,6 +3,7 @@
 package program
 
 import (
+	"net/http"
 	"net/http/httptest"
 	"os"
 	"strings"
@@ -15,8 +16,11 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
+	"github.com/dapple-catalogue/dapple/internal/apicheck"
 	"github.com/dapple-catalogue/dapple/node"
+	"github.com/dapple-catalogue/dapple/test/kit/testcluster"
 	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 	"github.com/dapple-catalogue/dapple/test/kit/teststorage"
 )
@@ -165,14 +169,37 @@ func TestFilesWithoutACopyAreMissed(t *testing.T) {
 	l.prints("verify lab:all")
 }
 
-// Below feature level 11, a dataset does not remember its lost files.
+// A dataset does not remember the files that it has lost below feature level 11, even after the upgrade.
 func TestLostFileOfAnOldDatasetIsMissed(t *testing.T) {
 	testrun.Slow(t)
-	l := newLaboratory(t, map[string]string{"good": "1", "lost": "2"}, func(cfg *node.Config) { cfg.FeatureLevel = new(uint64(kv.Level10)) })
-	l.prints("add data lab:all")
+	cluster := testcluster.Start(t, 1, func(cfg *node.Config) { cfg.FeatureLevel, cfg.ServeOldLevels = new(uint64(kv.Level10)), true })
+	l := newLaboratoryAt(t, cluster.URLs(), map[string]string{"good": "1"})
 	l.prints("cluster setting lost-grace=0s")
-	l.prints("replica bad DATA lab:lost --reason gone")
-	require.Eventually(t, func() bool { return len(l.names("lab:all")) == 1 }, time.Minute, 50*time.Millisecond)
+	root, lost := l.rootClient(), []client.DIDName{{Scope: "lab", Name: "lost"}}
+	for _, write := range []struct {
+		path string
+		body map[string]any
+	}{
+		{"accounts/root/scopes/lab", nil},
+		{"rses/GONE", map[string]any{}},
+		{"replicas", map[string]any{"rse": "GONE", "files": []client.NewFile{{Scope: "lab", Name: "lost", Bytes: 1, Adler32: "00330033"}}}},
+		{"dids/lab/all", map[string]any{"type": "DATASET"}},
+		{"dids/lab/all/dids", map[string]any{"dids": lost}},
+		{"replicas/bad/dids", map[string]any{"rse": "GONE", "dids": lost, "reason": "gone", "expires_at": nil}},
+	} {
+		require.NoError(t, root.Call(t.Context(), http.MethodPost, strings.Split(write.path, "/"), write.body, nil), write.path)
+	}
+	require.Eventually(t, func() bool {
+		files, err := client.Collect(root.ListFiles(t.Context(), client.DIDName{Scope: "lab", Name: "all"}))
+		return err == nil && len(files) == 0
+	}, time.Minute, 50*time.Millisecond)
+
+	cluster.StopNode(0)
+	cluster.Configure(0, func(cfg *node.Config) { cfg.FeatureLevel = nil })
+	cluster.StartNode(0)
+	require.Eventually(t, func() bool { return apicheck.RequireLevel(t.Context(), root) == nil }, time.Minute, 50*time.Millisecond)
+
+	l.prints("add data lab:all")
 	l.fails(exitFindings, "lab:lost is lost", "verify lab:all")
 	l.fails(cli.ExitFailure, "lab:lost is lost", "get lab:all copy")
 	l.prints("get lab:all copy --ignore-lost")

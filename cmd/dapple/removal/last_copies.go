@@ -15,15 +15,10 @@ import (
 // maxLastCopies is the number of files at which a warning stops counting.
 const maxLastCopies = 1000
 
-// originalsLevel is the feature level from which an application's original outlives the rules of all accounts.
-const originalsLevel = 14
-
 // ruleEnd describes the rules that will no longer apply to some files.
 type ruleEnd struct {
 	// rules are these rules, by id.
 	rules map[string]client.Rule
-	// sparesOriginals is set if the cluster has originalsLevel.
-	sparesOriginals bool
 	// siblings has the ids of other rules that cover all the files, and have all their copies.
 	siblings map[string]bool
 }
@@ -110,11 +105,6 @@ func (h Host) findUnkept(ctx context.Context, end *ruleEnd, dids []client.DIDNam
 	if err != nil {
 		return nil, err
 	}
-	level, _, err := h.API.FeatureLevel(ctx)
-	if err != nil {
-		return nil, err
-	}
-	end.sparesOriginals = level >= originalsLevel
 	var doubtful []client.Replicas
 	for f, err := range h.listWithKeepers(ctx, dids) {
 		switch {
@@ -123,8 +113,6 @@ func (h Host) findUnkept(ctx context.Context, end *ruleEnd, dids []client.DIDNam
 		case len(unkept) == maxLastCopies, len(unkept)+len(doubtful) == 0 && end.leavesSibling(&f):
 			return unkept, nil
 		case len(f.States) == 0, folders.hasOriginal(&f, named):
-		case f.Keepers == nil:
-			return nil, ErrNoKeepers
 		case !end.leavesRule(&f) && !end.leavesOriginal(&f) && !end.leavesLastCopy(&f):
 			doubtful = append(doubtful, f)
 		}
@@ -141,8 +129,8 @@ func (h Host) findUnkept(ctx context.Context, end *ruleEnd, dids []client.DIDNam
 func (h Host) listWithKeepers(ctx context.Context, dids []client.DIDName) iter.Seq2[client.Replicas, error] {
 	return func(yield func(client.Replicas, error) bool) {
 		for some := range slices.Chunk(dids, Batch) {
-			query := client.ReplicaQuery{DIDs: some, Domain: "all", AllStates: true, IgnoreAvailability: true, Verdicts: true, Keepers: true, OnlyOwn: true}
-			for f, err := range h.API.ListReplicas(ctx, query) {
+			query := client.ReplicaQuery{DIDs: some, Domain: "all", AllStates: true, IgnoreAvailability: true, Verdicts: true, OnlyOwn: true}
+			for f, err := range locations.ListWithKeepers(ctx, h.API, query) {
 				if !yield(f, err) {
 					return
 				}
@@ -211,7 +199,7 @@ func (e *ruleEnd) leavesRule(f *client.Replicas) bool {
 
 // leavesSibling reports whether a rule that takes over one file takes over all of them, so that none need be examined.
 func (e *ruleEnd) leavesSibling(f *client.Replicas) bool {
-	return f.Keepers != nil && slices.ContainsFunc(f.Keepers.Rules, func(rule client.KeepingRule) bool { return e.siblings[rule.ID] && e.keepsOn(f, &rule) })
+	return slices.ContainsFunc(f.Keepers.Rules, func(rule client.KeepingRule) bool { return e.siblings[rule.ID] && e.keepsOn(f, &rule) })
 }
 
 // leavesOriginal reports whether an application has a good original of a file that no ending rule purges.
@@ -220,7 +208,7 @@ func (e *ruleEnd) leavesOriginal(f *client.Replicas) bool {
 		purges := func(rule client.KeepingRule) bool {
 			return e.rules[rule.ID].PurgeReplicas && slices.Contains(rule.RSEs, rse)
 		}
-		if e.sparesOriginals && f.Verdicts[rse] == client.VerdictGood && !slices.ContainsFunc(f.Keepers.Rules, purges) {
+		if f.Verdicts[rse] == client.VerdictGood && !slices.ContainsFunc(f.Keepers.Rules, purges) {
 			return true
 		}
 	}

@@ -23,13 +23,6 @@ import (
 // Batch is the maximum number of files in one request.
 const Batch = 500
 
-// neededLevel is the lowest feature level that a removal needs. From this level on, a replica can be deleted from
-// the catalogue at an RSE that forbids deletions, and the trash keeps the last copy of a file.
-const neededLevel = 11
-
-// ErrNoKeepers is the error of a command that relies on client.Keepers, at a node that does not send them.
-var ErrNoKeepers = fmt.Errorf("the node does not say which rules keep a copy: %w", client.ErrNeedsUpgrade)
-
 // Host holds a command's access to the catalogue and to storage servers.
 type Host struct {
 	API *client.Client
@@ -99,8 +92,8 @@ func (h Host) newPlan() *Plan {
 func (h Host) Locate(ctx context.Context, files []client.DIDName) (*Plan, error) {
 	p := h.newPlan()
 	for some := range slices.Chunk(files, Batch) {
-		query := client.ReplicaQuery{DIDs: some, Domain: "all", AllStates: true, IgnoreAvailability: true, Versions: true, Verdicts: true, Keepers: true, OnlyOwn: true}
-		for f, err := range h.API.ListReplicas(ctx, query) {
+		query := client.ReplicaQuery{DIDs: some, Domain: "all", AllStates: true, IgnoreAvailability: true, Versions: true, Verdicts: true, OnlyOwn: true}
+		for f, err := range locations.ListWithKeepers(ctx, h.API, query) {
 			if err != nil {
 				return nil, err
 			}
@@ -216,12 +209,6 @@ func (h Host) prepareChange(ctx context.Context, files []client.DIDName) (*Plan,
 }
 
 func (p *Plan) checkAllowed(ctx context.Context) error {
-	// Older nodes tell the level only to administrators. By default, the permission checks below refuse all others.
-	if level, known, err := p.API.FeatureLevel(ctx); err != nil {
-		return err
-	} else if known && level < neededLevel {
-		return Refusal("this needs feature level %d, and the cluster has %d: finish the upgrade of all nodes", neededLevel, level)
-	}
 	var needs [][]string // the required permissions: each is an action followed by its arguments
 	for rse := range p.originals {
 		needs = append(needs, []string{"delete_replicas", rse})

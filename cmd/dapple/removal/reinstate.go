@@ -10,6 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/apicheck"
 )
 
 // Reinstate undoes Withdraw for the files that have not got other content. It cancels the deletion of their remaining
@@ -63,7 +64,7 @@ func (p *Plan) Reinstate(ctx context.Context, restore func([]client.TrashEntry) 
 }
 
 // CancelUnbegunDeletions cancels those deletions of withdrawn files that a stopped command has leased, and that no mover has
-// got on with. From feature level 18, MakeAvailable cancels the deletions that were never leased.
+// got on with. MakeAvailable cancels the deletions that were never leased.
 func (h Host) CancelUnbegunDeletions(ctx context.Context, files []client.Replicas) error {
 	for i := range files {
 		f := &files[i]
@@ -93,7 +94,7 @@ func (h Host) cancelUnbegun(ctx context.Context, f *client.Replicas, rse string)
 	if !h.liesInPlace(ctx, f, rse) {
 		return nil
 	}
-	if err := h.stopDeleting(ctx, f, rse); !isRefusal(err) {
+	if err := h.stopDeleting(ctx, f, rse); !apicheck.IsRefusal(err, apicheck.NotDenied, apicheck.NotInvalid) {
 		return err
 	}
 	return nil
@@ -107,7 +108,7 @@ func (h Host) MakeAvailable(ctx context.Context, files []client.Replicas) (map[c
 		some := batches[0]
 		switch err := h.setAvailabilityOf(ctx, some, "AVAILABLE"); {
 		case err == nil:
-		case !isRefusal(err):
+		case !apicheck.IsRefusal(err, apicheck.NotDenied, apicheck.NotInvalid):
 			return nil, err
 		case len(some) == 1:
 			refused[NameOf(&some[0])] = err
@@ -116,11 +117,6 @@ func (h Host) MakeAvailable(ctx context.Context, files []client.Replicas) (map[c
 		}
 	}
 	return refused, nil
-}
-
-// isRefusal reports whether the catalogue has refused a request because of the state of a file.
-func isRefusal(err error) bool {
-	return errors.Is(err, client.ErrConflict) || errors.Is(err, client.ErrNotFound)
 }
 
 // listAgain returns the present records of those of the plan's files that still exist.

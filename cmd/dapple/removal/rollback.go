@@ -70,8 +70,8 @@ func (p *Plan) RollBack(ctx context.Context, restore func(context.Context) error
 	failures = errors.Join(failures, err, errors.Join(slices.Collect(maps.Values(refused))...))
 
 	// Attach the files to the datasets that they were in before this call. Moving all replicas of a file to the
-	// trash has removed it from the catalogue, unless it has an original in a user's folder. Below feature level 18, or
-	// for an earlier file with the same name, the restore attaches it only to the datasets of the earlier version.
+	// trash has removed it from the catalogue, unless it has an original in a user's folder. For an earlier
+	// file with the same name, the restore attaches it only to the datasets of the earlier version.
 	return errors.Join(failures, inBatches(p.members, func(dataset client.DIDName, files []client.DIDName) error {
 		return p.attachFiles(ctx, dataset, files)
 	}))

@@ -143,9 +143,6 @@ func (p *Plan) compareNames(ctx context.Context) (err error) {
 	listed := map[client.DIDName]*client.Replicas{}
 	for _, files := range [][]client.Replicas{p.before.Files, p.after.Files} {
 		for i := range files {
-			if files[i].Keepers == nil {
-				return removal.ErrNoKeepers
-			}
 			listed[removal.NameOf(&files[i])] = &files[i]
 		}
 	}

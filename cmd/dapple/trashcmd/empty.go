@@ -41,7 +41,7 @@ func (c *emptyCmd) AfterApply(parsed *kong.Context) error {
 
 // Run lists the files, and after a confirmation lets movers destroy exactly those.
 func (c *emptyCmd) Run(ctx context.Context, s *cli.Streams) error {
-	return c.DoFresh(s, func(api *client.Client) error {
+	return c.DoFresh(ctx, s, func(api *client.Client) error {
 		found, err := c.Selection.collectEntries(ctx, api, c.All)
 		if err != nil {
 			return err
@@ -70,7 +70,7 @@ func (c *emptyCmd) Run(ctx context.Context, s *cli.Streams) error {
 		if len(found) == 0 {
 			return skipped.asError()
 		}
-		warnOfLastCopies(ctx, api, s.Err, found)
+		warnOfLastCopies(s.Err, found)
 		if err := c.askConfirmation(ctx, s, describeEntries(found)); err != nil {
 			return err
 		}

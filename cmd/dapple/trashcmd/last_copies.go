@@ -11,9 +11,6 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// lastCopiesLevel is the feature level from which the server says which entries may be last copies.
-const lastCopiesLevel = 14
-
 // lastCopies counts the listed entries that may be last copies.
 type lastCopies struct {
 	files int
@@ -68,11 +65,7 @@ func (l *lastCopies) printKeptSpace(ctx context.Context, api *client.Client, w i
 }
 
 // warnOfLastCopies prints how many of the entries may be last copies.
-func warnOfLastCopies(ctx context.Context, api *client.Client, w io.Writer, entries []client.TrashEntry) {
-	if api.RequireFeatureLevel(ctx, lastCopiesLevel, "") != nil { // an older node marks no entry
-		fmt.Fprintln(w, "any of the files may be a last copy")
-		return
-	}
+func warnOfLastCopies(w io.Writer, entries []client.TrashEntry) {
 	var last lastCopies
 	var earlier []client.TrashEntry
 	for i := range entries {

@@ -23,12 +23,8 @@ func (c *restoreCmd) replaceFiles(ctx context.Context, r *localcopies.Restore, f
 		return err
 	}
 	r.Web, r.Hosts, r.AtServers = host.Web, host.Hosts, true
-	advice, err := howToRecover(ctx, r.Client)
-	if err != nil {
-		return err
-	}
 
-	present, err := readPresentFiles(ctx, r.Client, found, advice)
+	present, err := readPresentFiles(ctx, r.Client, found)
 	if err != nil {
 		return err
 	}
@@ -60,7 +56,7 @@ func (c *restoreCmd) replaceFiles(ctx context.Context, r *localcopies.Restore, f
 	if err := checkEarlierContentStays(ctx, plan, entries); err != nil {
 		return err
 	}
-	return rollBack(ctx, plan, r, entries, advice)
+	return rollBack(ctx, plan, r, entries)
 }
 
 func nameOf(e *client.TrashEntry) client.DIDName { return client.DIDName{Scope: e.Scope, Name: e.Name} }
@@ -74,7 +70,7 @@ type presentFile struct {
 
 // readPresentFiles returns the present content under the names of trashed replicas. It refuses a withdrawn file with
 // advice, because it cannot tell how far the command that has withdrawn the file has got.
-func readPresentFiles(ctx context.Context, api *client.Client, found []client.TrashEntry, advice string) (map[client.DIDName]presentFile, error) {
+func readPresentFiles(ctx context.Context, api *client.Client, found []client.TrashEntry) (map[client.DIDName]presentFile, error) {
 	present, asked := map[client.DIDName]presentFile{}, map[client.DIDName]bool{}
 	for _, e := range slices.SortedFunc(slices.Values(found), func(a, b client.TrashEntry) int { return cmp.Compare(b.ID, a.ID) }) {
 		name, trashed := nameOf(&e), removal.TrashedContentOf(&e)
@@ -88,7 +84,7 @@ func readPresentFiles(ctx context.Context, api *client.Client, found []client.Tr
 			return nil, err
 		}
 		if withdrawn {
-			return nil, removal.Refusal("%s is withdrawn by a run that has not finished. %s", locations.Quote(localcopies.FileOf(&e)), advice)
+			return nil, removal.Refusal("%s is withdrawn by a run that has not finished. %s", locations.Quote(localcopies.FileOf(&e)), recoveryAdvice)
 		}
 
 		switch now, err := api.GetDID(ctx, name); {
@@ -136,23 +132,15 @@ func (c *restoreCmd) preferOtherContent(r *localcopies.Restore, found []client.T
 	})
 }
 
-// howToRecover returns the advice for a file whose replacement has stopped halfway.
-func howToRecover(ctx context.Context, api *client.Client) (string, error) {
-	const ofFolders = "move the edited file away, put the old one there with dapple get, and run dapple add"
-	holds, err := holdsWithdrawnFiles(ctx, api)
-	if holds {
-		return "To get a file back, run dapple trash restore --wait SCOPE:NAME. " +
-			"If the catalogue then has the old content and a folder the edit, " + ofFolders, err
-	}
-	return "To finish a file, run dapple did meta SCOPE:NAME availability=AVAILABLE, or dapple trash restore SCOPE:NAME if it has left the catalogue. " +
-		"If its old content is still in the trash, restore those entries by their ids, with --replace. Otherwise, " + ofFolders, err
-}
+// recoveryAdvice is the advice for a file whose replacement has stopped halfway.
+const recoveryAdvice = "To get a file back, run dapple trash restore --wait SCOPE:NAME. If the catalogue then has the old content and a folder the edit, " +
+	"move the edited file away, put the old one there with dapple get, and run dapple add"
 
 var errPending = errors.New("it stays in the trash, because a mover will still restore the earlier content")
 
 // rollBack replaces the files of a plan by the content of entries. A file whose earlier content does not arrive gets its
 // present content back, also after Ctrl-C, unless a restore is still pending: the two contents would then race for the name.
-func rollBack(ctx context.Context, plan *removal.Plan, r *localcopies.Restore, entries []client.TrashEntry, advice string) error {
+func rollBack(ctx context.Context, plan *removal.Plan, r *localcopies.Restore, entries []client.TrashEntry) error {
 	reinstate := sync.OnceValue(func() error {
 		if r.IsPending() {
 			return errPending
@@ -184,7 +172,7 @@ func rollBack(ctx context.Context, plan *removal.Plan, r *localcopies.Restore, e
 	}
 	failedMidway := err != nil && len(r.Accepted) > 0
 	if unfinished != nil || failedMidway {
-		fmt.Fprintln(r.Err, advice)
+		fmt.Fprintln(r.Err, recoveryAdvice)
 	}
 	return cmp.Or(failure, err, unfinished)
 }

@@ -141,11 +141,11 @@ func (s *selection) visitEntries(ctx context.Context, api *client.Client, needsE
 	}
 	entries, err := s.listCandidates(ctx, api, targets)
 	if err != nil {
-		return explainOldNode(ctx, api, err)
+		return err
 	}
 	for e, err := range entries {
 		if err != nil {
-			return explainOldNode(ctx, api, err)
+			return err
 		}
 		if !s.passesFlags(&e, now) {
 			continue
@@ -184,16 +184,6 @@ func (s *selection) checkKnown(ctx context.Context, api *client.Client) error {
 		return nil
 	}
 	return doubtful.visitEntries(ctx, api, func(*target) bool { return true }, func(client.TrashEntry) bool { return true })
-}
-
-// explainOldNode replaces a "not found" error with advice if the cause is a node whose version has no trash.
-func explainOldNode(ctx context.Context, api *client.Client, err error) error {
-	if errors.Is(err, client.ErrNotFound) {
-		if _, other := api.TrashUsages(ctx); errors.Is(other, client.ErrNotFound) {
-			return errors.New("this node runs a version without a trash: upgrade all nodes of the cluster first")
-		}
-	}
-	return err
 }
 
 // collectEntries returns the entries that dapple trash restore or dapple trash empty should change. all is the

@@ -16,23 +16,11 @@ import (
 // A rollback that is killed leaves its files withdrawn, with some or all copies in the trash. An administrator's plain
 // restore undoes that. A file may not have a trash entry yet, so the command also looks in the catalogue.
 
-func holdsWithdrawnFiles(ctx context.Context, api *client.Client) (bool, error) {
-	level, _, err := api.FeatureLevel(ctx)
-	return level >= locations.HoldLevel, err
-}
-
 // findWithdrawn returns the withdrawn files that the names and patterns of a plain restore select, if the account may
 // make them available. --rse, --by and --rule describe entries, so with them it returns none.
 func (c *restoreCmd) findWithdrawn(ctx context.Context, api *client.Client) (files []client.DIDName, _ error) {
 	s := &c.Selection
 	if c.Replace || len(s.Files) == 0 || s.RSE != "" || s.By != "" || s.Rule != "" {
-		return nil, nil
-	}
-	holds, err := holdsWithdrawnFiles(ctx, api)
-	if err != nil {
-		return nil, err
-	}
-	if !holds {
 		return nil, nil
 	}
 

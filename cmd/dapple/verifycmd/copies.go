@@ -183,17 +183,6 @@ func (r *run) takeResult(file client.DIDName, rse string, result mover.Result, c
 	}
 }
 
-// hasOldNodes reports whether the cluster runs a release that lacks the API routes for replica verification
-// results.
-func (r *run) hasOldNodes(ctx context.Context) bool {
-	for _, err := range r.api.Verification(ctx, client.VerificationQuery{Scope: r.did.Scope, Name: r.did.Name}) {
-		if err != nil {
-			return errors.Is(err, client.ErrNotFound)
-		}
-	}
-	return false
-}
-
 // printAdvice says what the run could not do, and what to do about its findings.
 func (r *run) printAdvice(ctx context.Context, s *cli.Streams, result *summary) {
 	wait := "dapple rule wait " + locations.Quote(r.did.Scope+":"+r.did.Name)
@@ -206,10 +195,8 @@ func (r *run) printAdvice(ctx context.Context, s *cli.Streams, result *summary) 
 		fmt.Fprintf(s.Err, "to get deleted originals back: dapple get %s FOLDER\n", locations.Quote(r.did.Scope+":"+r.did.Name))
 	}
 	if left := r.right.Load() - result.Recorded; left > 0 {
-		why := []string{"that needs an administrator or a mover of the RSE, in a cluster whose nodes are all upgraded"}
-		if r.hasOldNodes(ctx) {
-			why = []string{"upgrade all nodes, because this version cannot record it"}
-		} else if folder, found := r.unrecorded.Load().(string); found {
+		why := []string{"that needs an administrator or a mover of the RSE"}
+		if folder, found := r.unrecorded.Load().(string); found {
 			why = []string{"add --folder " + locations.Quote(folder), why[0]}
 		}
 		fmt.Fprintf(s.Err, "the time was not recorded for %s: %s\n", cli.FormatNumber(left, "copy/copies"), strings.Join(why, ". Besides, "))

@@ -35,8 +35,8 @@ func (r *run) listFiles(ctx context.Context) iter.Seq2[client.Replicas, error] {
 			return
 		}
 		query := r.replicaQuery(r.did)
-		query.Parents, query.Keepers = len(stuck) > 0, true
-		for file, err := range cli.Spool(r.api.ListReplicas(ctx, query)) {
+		query.Parents = len(stuck) > 0
+		for file, err := range cli.Spool(locations.ListWithKeepers(ctx, r.api, query)) {
 			if err == nil {
 				r.separateStrangersRequests(&file)
 				isNew(file.Scope, file.Name)

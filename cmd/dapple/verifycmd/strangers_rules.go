@@ -6,14 +6,8 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// Any account can add a rule for any file. Such a rule must not change the verdict about the owner's copies. A node of
-// 0.6.0 or earlier does not say whose rules want a copy, so there every rule counts.
-
 // rulesOf returns the rules of a listed file that match.
 func rulesOf(file *client.Replicas, matches func(client.KeepingRule) bool) (rules []client.KeepingRule) {
-	if file.Keepers == nil {
-		return nil
-	}
 	for _, rule := range file.Keepers.Rules {
 		if matches(rule) {
 			rules = append(rules, rule)
@@ -23,6 +17,7 @@ func rulesOf(file *client.Replicas, matches func(client.KeepingRule) bool) (rule
 }
 
 // ignoreStrangers reports whether there are rules, and all of them are strangers'. It then notes them for the summary.
+// Any account can add a rule for any file, and such a rule must not change the verdict about the owner's copies.
 // The owner of the verified DID is no stranger, even to the files of other accounts.
 func (r *run) ignoreStrangers(rules []client.KeepingRule) bool {
 	if len(rules) == 0 || slices.ContainsFunc(rules, func(rule client.KeepingRule) bool { return rule.Trusted || rule.Account == r.owner }) {

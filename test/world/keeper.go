@@ -181,9 +181,6 @@ func (k *keeper) checkUnmounted(site string) {
 
 // explainAtLength asks for a lease with a text that is longer than any command may carry. No handler has a limit of its own for it.
 func (k *keeper) explainAtLength(site string) {
-	if k.world.plan.upgrade { // below the level of the field, nodes leave it out
-		return
-	}
 	ctx, cancel := deadline(30 * time.Second)
 	defer cancel()
 	lease := client.Lease{RSEExpression: site, Limit: 1, Seconds: 1, Mover: &client.MoverAbilities{Schemes: []string{strings.Repeat("x", 1000)}}}

@@ -10,7 +10,6 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/cluster/raftlog"
 	"github.com/dapple-catalogue/dapple/internal/halt"
 )
@@ -81,7 +80,8 @@ func (w *world) lose(m *member, old folder) {
 // startAsNew starts a node that may join as a new server. It gets the newest program, because the
 // feature level may rise while it is no member.
 func (m *member) startAsNew() {
-	m.level, m.joining = kv.NewestFeatureLevel, true
+	m.isOld = false
+	m.joining = true
 	m.start()
 }
 

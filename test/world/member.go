@@ -47,7 +47,7 @@ type member struct {
 	*boot           // nil while it is down
 	folder
 	mend        func() // ends its fault; nil if it has none
-	level       uint64 // the newest feature level that its program knows
+	isOld       bool   // its program stands for the previous release
 	readReplica bool
 	joining     bool // it may not have joined yet
 
@@ -80,7 +80,7 @@ func (m *member) config(b *boot) node.Config {
 		ClusterAddr: netip.AddrPortFrom(m.peerAddress, clusterPort).String(), ClusterAdvertise: m.clusterAddress(), ClusterListener: b.host.listen(clusterPort), Hook: b.host,
 		ClusterKeyFile: m.world.keyFile, JoinToken: m.joinToken,
 		BeforeSync:      func() { time.Sleep(time.Duration(m.world.syncTime.Load())) },
-		BootstrapExpect: len(join), Join: join, Learner: m.readReplica, FeatureLevel: new(m.level),
+		BootstrapExpect: len(join), Join: join, Learner: m.readReplica, FeatureLevel: new(m.level()),
 		Now:      func() time.Time { return time.Now().Add(time.Duration(m.clockError.Load())) },
 		RootUser: rootUser, RootPassword: rootPassword, RootPasswordHash: passwordHash,
 		Version: "test",

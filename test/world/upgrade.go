@@ -7,8 +7,14 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
-// formerLevel is the feature level of a cluster that is upgraded in its run.
-const formerLevel = kv.Level8
+// level returns the newest feature level that the member's program knows. If this version adds no level, an upgrade is
+// only a restart.
+func (m *member) level() uint64 {
+	if m.isOld {
+		return kv.PreviousFeatureLevel
+	}
+	return kv.NewestFeatureLevel
+}
 
 // upgradeSteps restart one node after the other as a program that knows the newest feature level.
 // The cluster must rise to it after the last one, and not before.
@@ -34,7 +40,7 @@ func (w *world) leadOldNodes() {
 		w.fail("progress", "%s cannot lead %s after its upgrade", m.name, recoveryTime)
 	}
 	time.Sleep(levelTime)
-	if level := w.operator.status(m).FeatureLevel; level > formerLevel {
+	if level := w.operator.status(m).FeatureLevel; level > kv.PreviousFeatureLevel {
 		w.fail("feature level", "only %s is upgraded, and its cluster has level %d", m.name, level)
 	}
 }
@@ -44,17 +50,17 @@ const levelTime = 6 * time.Second
 
 // upgrade reports whether a node needs no upgrade any more. It waits for the end of the node's fault.
 func (w *world) upgrade(m *member) bool {
-	if m.level == kv.NewestFeatureLevel || !slices.Contains(w.members, m) {
+	if !m.isOld || !slices.Contains(w.members, m) {
 		return true
 	}
 	if m.mend != nil {
 		return false
 	}
-	if status := w.operator.status(m); status.FeatureLevel > m.level && !m.leaving.Load() {
-		w.fail("feature level", "%s knows level %d, and its cluster has %d", m.name, m.level, status.FeatureLevel)
+	if status := w.operator.status(m); status.FeatureLevel > m.level() && !m.leaving.Load() {
+		w.fail("feature level", "%s knows level %d, and its cluster has %d", m.name, m.level(), status.FeatureLevel)
 	}
 	m.stop()
-	m.level = kv.NewestFeatureLevel
+	m.isOld = false
 	m.start()
 	return true
 }

@@ -11,8 +11,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
-
-	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
 
 // world is one simulated cluster with its users.
@@ -166,12 +164,8 @@ func (w *world) form() {
 
 // newMachine returns the machine with a number, from 0. It has an empty disk.
 func (w *world) newMachine(i int) *member {
-	level := uint64(kv.NewestFeatureLevel)
-	if w.plan.upgrade {
-		level = formerLevel
-	}
 	address := netip.AddrFrom4([4]byte{127, 0, 0, byte(i + 1)})
-	return &member{world: w, name: fmt.Sprint("n", i+1), address: address, folder: w.emptyFolder(), level: level}
+	return &member{world: w, name: fmt.Sprint("n", i+1), address: address, folder: w.emptyFolder(), isOld: w.plan.upgrade}
 }
 
 // within asks until the answer is yes, and returns whether that came in time.

@@ -31,6 +31,7 @@ var suites = map[string]*suite{
 		folder: "fsm", flags: []string{"-test.v", "-test.run", "^(TestReplayOfReleases|TestReadsDecideNothing)$"}, report: ` (?:%s): entry .*`,
 		unchanged: `outcomes at the newest level: \w+`,
 	},
+	"node":    {folder: "node", flags: []string{"-test.run", "^TestHeldFeatureLevel$"}, report: `--- FAIL: (?:%s).*`},
 	"raftlog": {folder: "cluster/raftlog", flags: []string{"-test.failfast", "-journal-seeds", "6"}, report: `--- FAIL: (?:%s).*`},
 	"system":  {folder: "test/system", flags: []string{"-test.run", "^TestHistory"}, report: `Messages:\s+(?:%s).*`},
 }

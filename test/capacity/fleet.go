@@ -125,8 +125,7 @@ func (p *process) end(signal os.Signal) error {
 	if gone != nil {
 		return fmt.Errorf("%s has ended by itself: %w", p.Name, gone)
 	}
-	// The release 2344e2c may fail to stop in order.
-	if err != nil && signal != syscall.SIGKILL && p.Program == p.fleet.Binary {
+	if err != nil && signal != syscall.SIGKILL {
 		return fmt.Errorf("%s: %w; its log is %s", p.Name, err, p.Log())
 	}
 	return nil

@@ -34,7 +34,7 @@ type soakCmd struct {
 	Files    int           `default:"500000" help:"Files in the catalogue, at two RSEs each."`
 	Pace     time.Duration `default:"1s" help:"Time in which the oldest 1000 files make way for new ones, and a user registers 50 single files."`
 	Every    time.Duration `default:"30s" help:"Time from one fault to the next."`
-	Upgrade  string        `help:"Commit of a release that the cluster begins with." placeholder:"COMMIT"`
+	Upgrade  bool          `help:"Begin with the previous release, and upgrade it."`
 	Spare    bool          `default:"true" negatable:"" help:"Never end the first node, so that a leak shows in its memory."`
 }
 
@@ -98,12 +98,12 @@ func (r *soakRun) resume() error {
 	return nil
 }
 
-// start starts the cluster, with the program of a release if it is new and is to be upgraded.
+// start starts the cluster, with the program of the previous release if it is new and is to be upgraded.
 func (r *soakRun) start(ctx context.Context) (err error) {
 	c := r.cmd.common
 	c.Serve = slices.Concat(soakServe, c.Serve)
-	if r.cmd.Upgrade != "" && r.report.Next == 0 {
-		if _, c.release, err = compat.Release(ctx, r.cmd.Upgrade); err != nil {
+	if r.cmd.Upgrade && r.report.Next == 0 {
+		if _, c.release, err = compat.Release(ctx, compat.Previous); err != nil {
 			return err
 		}
 	}

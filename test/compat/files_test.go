@@ -1,48 +1,63 @@
 package compat
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 )
 
-// The files that 0.3.0 has catalogued, copied and trashed are usable today. The recorded folders lie at another path now,
-// so the test first changes the prefixes of their RSEs.
-func TestUsesFilesOfRelease(t *testing.T) {
-	if testing.Short() {
-		t.Skip("real processes are left out with -short")
-	}
-	t.Parallel()
+// The commands go on with what a release's commands have left: the saved login, the list of named folders, the files
+// that were catalogued and copied, and the trash.
+func TestUsesLoginsAndFilesOfReleases(t *testing.T) {
+	needProcesses(t)
+	eachRelease(t, release.hasCommands, func(t *testing.T, r release) {
+		dir, written := r.unpack(t, storedArchive)
+		o := open(t, filepath.Join(dir, killedFolder), 1, written)
+		p := o.newPlayer(t, filepath.Join(dir, homeFolder))
+
+		// The node has another address now, and the files have another path.
+		known := readFacts(t, dir)
+		moved := strings.NewReplacer(known.URL, o.URLs[0], known.Home, p.home)
+		rewrite(t, filepath.Join(p.home, "config", "dapple", "config.yaml"), moved)
+		require.NoError(t, p.succeed(t.Context(), `$ unset DAPPLE_URL && dapple whoami | grep root && dapple account list | grep late`))
+		if !r.hasFiles() {
+			return
+		}
+
+		rewrite(t, filepath.Join(p.home, "config", "dapple", "folders"), moved)
+		require.NoError(t, p.succeed(t.Context(),
+			movePrefix("LAB", "lab"), movePrefix("STORE", "store"),
+			`$ dapple trash restore lab:old1 lab:old2 && dapple mover --once --rses STORE --named-folders`,
+			`$ seq 300 | cmp - store/lab/old1 && seq 400 | cmp - store/lab/old2`,
+			`$ dapple did meta lab:old1 | grep 'quality.*good'`,
+			`$ dapple verify lab:all | grep 'read 4 copies of 2 files'`,
+			`$ dapple add lab lab:all | grep 'added 0 files.* 2 unchanged'`,
+		))
+	})
+}
+
+// newPlayer returns a player with today's command, in the home folder of a recording.
+func (o *opened) newPlayer(t *testing.T, home string) *player {
+	t.Helper()
 	program, err := today()
 	require.NoError(t, err)
-	dir := t.TempDir()
-	_, err = unpack(filepath.Join("testdata", fourth, "three.tar.gz"), dir)
+	p, err := newPlayer(t.Context(), o.URLs[0], program, home)
 	require.NoError(t, err)
-	require.FileExists(t, filepath.Join(dir, "n1", "raft.journal"), "the nodes were killed with a journal in use")
-	c, err := Start(t.Context(), program, dir, 3)
-	require.NoError(t, err)
-	c.nodes.CloseAfter(t)
-	p, err := newPlayer(t.Context(), c.URLs[0], program, t.TempDir())
-	require.NoError(t, err)
-	p.node.token = p.tokens["root"]
-	p.node.awaitUpgrade(t)
-	require.NoError(t, os.Remove(p.variables["dir"]))
-	require.NoError(t, os.Rename(filepath.Join(dir, filesFolder), p.variables["dir"]))
+	return p
+}
 
-	for _, step := range []string{
-		`PUT /rses/LAB/protocols/file/localhost/0 {"prefix": "${dir}/lab"}`,
-		`PUT /rses/STORE/protocols/file/localhost/0 {"prefix": "${dir}/store"}`,
-		`$ DAPPLE_PASSWORD=$password dapple login --user ddmlab`,
-		`$ dapple trash restore lab:old1 lab:old2 && dapple mover --once --rses STORE --folder store`,
-		`$ seq 300 | cmp - store/lab/old1 && seq 400 | cmp - store/lab/old2`,
-		`$ dapple did meta lab:old1 | grep 'quality.*good'`,
-		`$ dapple verify lab:all | grep 'read 4 copies of 2 files'`,
-		`$ dapple add lab lab:all | grep 'added 0 files.* 2 unchanged'`,
-	} {
-		o, err := p.play(t.Context(), step)
-		require.NoError(t, err, step)
-		require.Contains(t, []int{0, 200}, o.Status, "%s\n%s\n%s", step, text(o.Values), o.stderr)
-	}
+// movePrefix returns the step that tells the catalogue in which of the player's folders the files of an RSE lie now.
+func movePrefix(rse, folder string) string {
+	return fmt.Sprintf(`PUT /rses/%s/protocols/file/localhost/0 {"prefix": "${dir}/%s"}`, rse, folder)
+}
+
+func rewrite(t *testing.T, name string, replacer *strings.Replacer) {
+	t.Helper()
+	content, err := os.ReadFile(name)
+	require.NoError(t, err)
+	require.NoError(t, os.WriteFile(name, []byte(replacer.Replace(string(content))), 0o600))
 }

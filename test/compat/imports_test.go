@@ -26,7 +26,7 @@ type importCase struct {
 	before string
 	// inFolder is set if the RSE is that folder. Otherwise, the import creates a deterministic one.
 	inFolder bool
-	// differs is the reason why today's result differs from that of the newest release, or "".
+	// differs is the reason why today's result differs from that of the previous release, or "".
 	differs string
 }
 
@@ -126,7 +126,7 @@ var dumpedTime = regexp.MustCompile(`"created_at": ?"[^"]*"`)
 // the lines of a dump that have its files.
 func importAll(t *testing.T, program string, cases []importCase) (results []string) {
 	t.Helper()
-	p, stop, err := startPlayer(t.Context(), program, program, t.TempDir())
+	p, stop, err := startPlayer(t.Context(), program, t.TempDir())
 	require.NoError(t, err)
 	defer stop()
 	run := func(command string) (int, string) {
@@ -169,13 +169,13 @@ func importAll(t *testing.T, program string, cases []importCase) (results []stri
 	return results
 }
 
-// Each list gives the exit code and the catalogue that it gave in the newest release, unless a reason says why not.
-func TestImportsAsTheNewestRelease(t *testing.T) {
+// Each list gives the exit code and the catalogue that it gave in the previous release, unless a reason says why not.
+func TestImportsAsThePreviousRelease(t *testing.T) {
 	if !testrun.Long() {
 		t.Skip("it builds a release, and needs DAPPLE_LONG")
 	}
 	t.Parallel()
-	release := ProgramOf(t, newest)
+	release := PreviousProgram(t)
 	program, err := today()
 	require.NoError(t, err)
 	cases := slices.Concat(importCases, randomImports(40))

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"syscall"
 
 	"github.com/dapple-catalogue/dapple/test/kit/testnode"
 )
@@ -42,6 +43,14 @@ func startWith(ctx context.Context, program string, variables []string, dir stri
 		return nil, errors.Join(err, nodes.Close())
 	}
 	return &Cluster{Dir: dir, URLs: nodes.URLs(), nodes: nodes}, nil
+}
+
+// stop stops all nodes in order. They keep their addresses for the next start.
+func (c *Cluster) stop() (err error) {
+	for _, m := range c.nodes.Members {
+		err = errors.Join(err, m.Stop(syscall.SIGTERM))
+	}
+	return err
 }
 
 // Kill ends all nodes as kill -9 does, all at once, and waits until they are gone.

@@ -3,13 +3,11 @@ package compat
 import (
 	"bytes"
 	"context"
-	"embed"
 	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -18,42 +16,10 @@ import (
 	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
 
-//go:embed testdata/*/offers.txt
-var recorded embed.FS
-
-// Releases returns the commits that count as released: those with a folder in testdata.
-func Releases() (commits []string) {
-	folders, err := recorded.ReadDir("testdata")
-	if err != nil {
-		panic(err) // it is embedded
-	}
-	for _, folder := range folders {
-		commits = append(commits, folder.Name())
-	}
-	return commits
-}
-
-// SkipVariable names the environment variable with the commits whose programs the tests do not build, separated by commas.
-// Each build takes about a minute of processor time. The tests of what a release has recorded run all the same.
-const SkipVariable = "DAPPLE_SKIP_RELEASES"
-
-// IsSkipped reports whether the tests do without the program of a release: if SkipVariable lists its commit, or if
-// the git history is missing, as in a source archive. At full size, a missing history fails the tests instead.
-func IsSkipped(commit string) bool { return skipReason(commit) != "" }
-
-func skipReason(commit string) string {
-	if slices.Contains(strings.Split(os.Getenv(SkipVariable), ","), commit) {
-		return SkipVariable + " lists this release"
-	}
-	if testrun.Long() {
-		return ""
-	}
-
-	if err := checkCommit(context.Background(), commit); err != nil {
-		return err.Error()
-	}
-
-	return ""
+// CanBuildPrevious reports whether the tests use the program of the previous release. They do without it if the git
+// history is missing, as in a source archive. At full size, a missing history fails the tests instead.
+func CanBuildPrevious() bool {
+	return testrun.Long() || checkCommit(context.Background(), Previous) == nil
 }
 
 // checkCommit returns an error if git does not have a commit.
@@ -65,14 +31,14 @@ func checkCommit(ctx context.Context, commit string) error {
 	return nil
 }
 
-// ProgramOf returns the program of a release for a test. It skips the test if IsSkipped reports the release.
-func ProgramOf(t *testing.T, commit string) string {
+// PreviousProgram returns the program of the previous release. It skips the test unless CanBuildPrevious.
+func PreviousProgram(t *testing.T) string {
 	t.Helper()
-	if reason := skipReason(commit); reason != "" {
-		t.Skip(reason)
+	if !CanBuildPrevious() {
+		t.Skip(checkCommit(t.Context(), Previous))
 	}
 
-	_, program, err := Release(t.Context(), commit)
+	_, program, err := Release(t.Context(), Previous)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -132,9 +98,6 @@ func lockFolder(dir string) (*os.File, error) {
 
 const releaseProgram = "dapple-release"
 
-// withoutInlining makes a release compile a third faster, and run a little slower. No test measures a release that is built here.
-const withoutInlining = "-gcflags=github.com/dapple-catalogue/dapple/...=-l -dwarf=false"
-
 // build unpacks a commit into a folder, and builds its program there.
 func build(ctx context.Context, commit, dir string) error {
 	if err := checkCommit(ctx, commit); err != nil {
@@ -146,7 +109,7 @@ func build(ctx context.Context, commit, dir string) error {
 		return err
 	}
 
-	cmd := exec.CommandContext(ctx, "go", "build", "-trimpath", "-buildvcs=false", withoutInlining, "-ldflags=-s -w", "-o", releaseProgram, "./cmd/dapple")
+	cmd := exec.CommandContext(ctx, "go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", releaseProgram, "./cmd/dapple")
 	cmd.Dir = dir
 	_, err := output(cmd)
 	return err

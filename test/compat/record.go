@@ -24,42 +24,65 @@ var clusters = []struct {
 	nodes int
 }{{"one", 1}, {"three", 3}}
 
-// Record makes the folder of a release: its lists, data folders with the answers that it gives, and its behaviour.
+// Record makes the folder of a release: its stored data with the answers that it gives, what it offers, and its behaviour.
 func Record(ctx context.Context, commit, folder string) error {
-	source, program, err := Release(ctx, commit)
+	r, err := findRelease(commit)
 	if err != nil {
 		return err
 	}
-	work, err := os.MkdirTemp("", "dapple-record-")
-	if err != nil {
-		return err
-	}
-	defer func() { _ = os.RemoveAll(work) }()
 	if err = os.MkdirAll(folder, 0o755); err != nil {
 		return err
 	}
+
 	for _, cluster := range clusters {
-		name, nodes := cluster.name, cluster.nodes
-		dir := filepath.Join(work, name)
-		if err = os.Mkdir(dir, 0o700); err != nil {
+		output := filepath.Join(folder, cluster.name)
+		err = recordArchive(output+".tar.gz", func(dir string) error { return recordCluster(ctx, r, dir, cluster.nodes, output) })
+		if err != nil {
 			return err
 		}
-		if err = recordCluster(ctx, source, program, dir, nodes, filepath.Join(folder, name)); err != nil {
-			return fmt.Errorf("%s of %s: %w", name, commit, err)
-		}
+	}
+	if err = RecordStored(ctx, commit, folder); err != nil {
+		return err
 	}
 	return RecordBehaviour(ctx, commit, folder)
 }
 
-// recordCluster fills a cluster, writes its answers to output.json, kills it and packs its folders
-// into output.tar.gz. Beside them it writes what the program offers.
-func recordCluster(ctx context.Context, source, program, dir string, nodes int, output string) error {
+// recordArchive lets record fill a temporary folder, and packs it without the output of the nodes.
+func recordArchive(archive string, record func(dir string) error) error {
+	temporary, err := os.MkdirTemp("", "dapple-record-")
+	if err != nil {
+		return err
+	}
+	defer func() { _ = os.RemoveAll(temporary) }()
+	dir, err := filepath.EvalSymlinks(temporary)
+	if err != nil {
+		return err
+	}
+	if err = record(dir); err != nil {
+		return fmt.Errorf("%s: %w", archive, err)
+	}
+
+	logs, err := filepath.Glob(filepath.Join(dir, "*.log"))
+	for _, log := range logs {
+		err = errors.Join(err, os.Remove(log))
+	}
+	return errors.Join(err, cutReserves(dir), pack(dir, archive))
+}
+
+// recordCluster fills a cluster in dir, writes its answers to output.json, and kills it. Beside the answers, it writes
+// what the program offers.
+func recordCluster(ctx context.Context, r release, dir string, nodes int, output string) error {
+	source, program, err := Release(ctx, r.commit)
+	if err != nil {
+		return err
+	}
 	c, err := Start(ctx, program, dir, nodes)
 	if err != nil {
 		return err
 	}
 	defer c.Kill()
-	said, err := c.fill(ctx, program)
+
+	said, err := c.fill(ctx, r, program)
 	if err != nil {
 		return err
 	}
@@ -67,97 +90,69 @@ func recordCluster(ctx context.Context, source, program, dir string, nodes int, 
 	if err != nil {
 		return err
 	}
-	c.Kill()
-	logs, err := filepath.Glob(filepath.Join(dir, "*.log"))
-	if err != nil {
-		return err
-	}
-	for _, log := range logs {
-		if err := os.Remove(log); err != nil {
-			return err
-		}
-	}
-	if err = cutReserves(dir); err != nil {
-		return err
-	}
-	var lines strings.Builder
-	for _, a := range said {
-		lines.WriteString(text(a) + "\n")
-	}
 	return errors.Join(
-		os.WriteFile(output+".json", []byte(lines.String()), 0o644), pack(dir, output+".tar.gz"),
+		writeAnswers(output+".json", said),
 		os.WriteFile(filepath.Join(filepath.Dir(output), "offers.txt"), []byte(strings.Join(offers, "\n")+"\n"), 0o644),
 	)
 }
 
-// fill makes records of every kind in a new cluster, and returns what it answers to all questions.
-func (c *Cluster) fill(ctx context.Context, program string) ([]Answer, error) {
-	root := newClient(c.URLs[0])
+// fill makes records of every kind that a release has in a new cluster, and returns what it answers to all questions.
+func (c *Cluster) fill(ctx context.Context, r release, program string) ([]Answer, error) {
+	root, err := c.logInAsRoot(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if err = c.playCommands(ctx, program, r.commandStory()); err != nil {
+		return nil, err
+	}
+	if err = root.tell(ctx, r.story(), c.URLs); err != nil {
+		return nil, err
+	}
+
+	logins, err := root.logins(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return root.askAll(ctx, slices.Concat(logins, eachOf(r.questions())))
+}
+
+// logInAsRoot returns a client of the first node.
+func (c *Cluster) logInAsRoot(ctx context.Context) (root client, err error) {
+	root = newClient(c.URLs[0])
 	// Releases up to 0.4.0 need a cookie to show a write at the next node. New has no error to return.
 	root.http.Jar, _ = cookiejar.New(nil)
-	var err error
-	if root.token, err = root.logIn(ctx, asRoot); err != nil {
-		return nil, err
-	}
-	steps, asked, err := root.known(ctx)
-	if err != nil {
-		return nil, err
-	}
-	hasTrash, err := root.serves(ctx, "/trash")
-	if err != nil {
-		return nil, err
-	}
-	if hasTrash {
-		if err = c.playFilesStory(ctx, program); err != nil {
-			return nil, err
-		}
-		asked = slices.Concat(asked, filesQuestions)
-	}
-	for i, s := range steps {
-		root.url = c.URLs[i%len(c.URLs)]
-		a := Answer{Method: s.method, Path: s.path, Body: s.body}
+	root.token, err = root.logIn(ctx, asRoot)
+	return root, err
+}
+
+// tell sends the steps of a story to one node after the other.
+func (c client) tell(ctx context.Context, story []step, urls []string) error {
+	for i, s := range story {
+		c.url = urls[i%len(urls)]
+		request := Answer{Method: s.method, Path: s.path, Body: s.body}
 		if s.key != "" {
-			a.Headers = map[string]string{"Idempotency-Key": s.key}
+			request.Headers = map[string]string{"Idempotency-Key": s.key}
 		}
-		if a, _, err = root.ask(ctx, a); err != nil {
-			return nil, err
+
+		a, _, err := c.ask(ctx, request)
+		if err != nil {
+			return err
 		}
-		if a.Status >= 300 {
-			return nil, fmt.Errorf("%s %s %s: %d %s", a.Method, a.Path, a.Body, a.Status, text(a.Values))
-		}
-	}
-	root.url = c.URLs[0]
-	answers, err := root.logins(ctx)
-	if err != nil {
-		return nil, err
-	}
-	for _, q := range asked {
-		answers = append(answers, q.each()...)
-	}
-	for i, q := range answers {
-		if answers[i], _, err = root.ask(ctx, q); err != nil {
-			return nil, err
+		if a.Status >= http.StatusMultipleChoices {
+			return fmt.Errorf("%s %s %s: %d %s", a.Method, a.Path, a.Body, a.Status, text(a.Values))
 		}
 	}
-	return answers, nil
+	return nil
 }
 
-// known returns the steps and questions that a release understands.
-func (c client) known(ctx context.Context) ([]step, []question, error) {
-	hasRules, err := c.serves(ctx, "/rules")
-	if err != nil {
-		return nil, nil, err
+func (c client) askAll(ctx context.Context, questions []Answer) (said []Answer, err error) {
+	said = make([]Answer, len(questions))
+	for i, q := range questions {
+		if said[i], _, err = c.ask(ctx, q); err != nil {
+			return nil, err
+		}
 	}
-	if !hasRules {
-		return append(slices.Clone(firstStory), lifetimePast), firstQuestions, nil
-	}
-	return slices.Concat(firstStory, rulesStory), slices.Concat(firstQuestions, rulesQuestions), nil
-}
-
-// serves reports whether the node has a GET route for a path.
-func (c client) serves(ctx context.Context, path string) (bool, error) {
-	a, _, err := c.ask(ctx, Answer{Method: http.MethodGet, Path: path})
-	return a.Status != http.StatusNotFound, err
+	return said, nil
 }
 
 // logins returns what shows that logins, tokens and revocations are kept.
@@ -184,18 +179,25 @@ func (c client) logins(ctx context.Context) ([]Answer, error) {
 	return all, nil
 }
 
-// each returns a question for each of its names.
-func (q question) each() []Answer {
-	names := q.names
-	if names == nil {
-		names = []string{""}
-	}
-	all := make([]Answer, len(names))
-	for i, name := range names {
-		all[i] = Answer{Method: q.method, Path: strings.ReplaceAll(q.path, "{}", name), Body: strings.ReplaceAll(q.body, "{}", name)}
+// eachOf returns a request for each name of each question.
+func eachOf(questions []question) (all []Answer) {
+	for _, q := range questions {
+		names := q.names
+		if names == nil {
+			names = []string{""}
+		}
+		for _, name := range names {
+			all = append(all, Answer{Method: q.method, Path: strings.ReplaceAll(q.path, "{}", name), Body: strings.ReplaceAll(q.body, "{}", name)})
+		}
 	}
 	return all
 }
 
-// answers reads what recordCluster has written.
-func answers(name string) ([]Answer, error) { return readAll[Answer](name) }
+// writeAnswers writes one answer per line.
+func writeAnswers(name string, said []Answer) error {
+	var lines strings.Builder
+	for _, a := range said {
+		lines.WriteString(text(a) + "\n")
+	}
+	return os.WriteFile(name, []byte(lines.String()), 0o644)
+}

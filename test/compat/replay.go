@@ -51,7 +51,7 @@ func recordScript(ctx context.Context, program, name string, routes *regexp.Rege
 		return "", err
 	}
 	defer func() { _ = os.RemoveAll(dir) }()
-	p, stop, err := startPlayer(ctx, program, program, dir)
+	p, stop, err := startPlayer(ctx, program, dir)
 	if err != nil {
 		return "", err
 	}
@@ -88,21 +88,18 @@ func routesOf(offers string) *regexp.Regexp {
 	return regexp.MustCompile(`^(?:` + strings.Join(all, "|") + `)/?$`)
 }
 
-// startPlayer starts a new node with one program, and returns a player whose commands use another.
-func startPlayer(ctx context.Context, node, command, dir string) (p *player, stop func(), err error) {
-	c, err := Start(ctx, node, dir, 1)
+// startPlayer starts a new node with a program, and returns a player whose commands use that program too.
+func startPlayer(ctx context.Context, program, dir string) (p *player, stop func(), err error) {
+	c, err := Start(ctx, program, dir, 1)
 	if err != nil {
 		return nil, nil, err
 	}
-	if p, err = newPlayer(ctx, c.URLs[0], command, dir); err != nil {
+	if p, err = newPlayer(ctx, c.URLs[0], program, dir); err != nil {
 		c.Kill()
 		return nil, nil, err
 	}
 	return p, c.Kill, nil
 }
-
-// outcomes reads a recording.
-func outcomes(name string) ([]Outcome, error) { return readAll[Outcome](name) }
 
 // differences says how an outcome differs from that of a release, one line for each place. A new field is no difference.
 func (o Outcome) differences(now Outcome) []string {

@@ -12,6 +12,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -91,7 +92,7 @@ type player struct {
 	varied    int
 }
 
-// newPlayer prepares an empty folder for the commands and their saved logins.
+// newPlayer prepares a folder for the commands and their saved logins.
 func newPlayer(ctx context.Context, url, program, home string) (*player, error) {
 	home, err := filepath.EvalSymlinks(home)
 	if err != nil {
@@ -105,9 +106,28 @@ func newPlayer(ctx context.Context, url, program, home string) (*player, error) 
 		return nil, err
 	}
 	return p, errors.Join(
-		os.Mkdir(p.variables["dir"], 0o700), os.Symlink(program, filepath.Join(home, "dapple")),
+		os.MkdirAll(p.variables["dir"], 0o700), os.Symlink(program, filepath.Join(home, "dapple")),
 		os.WriteFile(p.variables["workbook"], workbook, 0o600),
 	)
+}
+
+// leave removes what newPlayer has put into the home folder for the commands.
+func (p *player) leave() error {
+	return errors.Join(os.Remove(filepath.Join(p.home, "dapple")), os.Remove(p.variables["workbook"]))
+}
+
+// succeed plays steps, and returns an error for the first one that fails.
+func (p *player) succeed(ctx context.Context, steps ...string) error {
+	for _, step := range steps {
+		o, err := p.play(ctx, step)
+		if err != nil {
+			return fmt.Errorf("%s: %w", step, err)
+		}
+		if !slices.Contains([]int{0, http.StatusOK, http.StatusCreated}, o.Status) {
+			return fmt.Errorf("%s: status %d: %s %s", step, o.Status, text(o.Values), o.stderr)
+		}
+	}
+	return nil
 }
 
 // play plays a step once.

@@ -1,5 +1,27 @@
 package compat
 
+import "slices"
+
+// story returns the steps that the release understands.
+func (r release) story() []step {
+	if !r.hasRules() {
+		return append(slices.Clone(firstStory), lifetimePast)
+	}
+	return slices.Concat(firstStory, rulesStory)
+}
+
+// questions returns the questions that the release understands.
+func (r release) questions() []question {
+	asked := slices.Clone(firstQuestions)
+	if r.hasRules() {
+		asked = append(asked, rulesQuestions...)
+	}
+	if r.hasFiles() {
+		asked = append(asked, filesQuestions...)
+	}
+	return asked
+}
+
 // step is a request that fills the catalogue. Each must succeed.
 type step struct {
 	method, path, body string
@@ -120,6 +142,17 @@ var rulesStory = []step{
 	{"POST", "/dids/data/expired", `{"type": "DATASET", "dids": [{"scope": "data", "name": "f2"}], "lifetime": -5}`, ""},
 }
 
+// laterStory follows a flush. It adds records, and changes and deletes some that are in the table files.
+var laterStory = []step{
+	{"POST", "/accounts/late", `{"type": "USER", "email": "late@example.org"}`, ""},
+	{"POST", "/replicas", `{"rse": "DISK", "files": [{"scope": "data", "name": "late", "bytes": 77, "adler32": "0cc737eb"}]}`, ""},
+	{"POST", "/dids/data/empty/dids", `{"dids": [{"scope": "data", "name": "late"}]}`, ""},
+	{"POST", "/dids/data/set/meta/campaign", `{"value": "mc27"}`, ""},
+	{"PUT", "/replicas", `{"rse": "SECOND", "files": [{"scope": "data", "name": "s.copying", "state": "A"}]}`, ""},
+	{"DELETE", "/replicas", `{"rse": "SECOND", "files": [{"scope": "data", "name": "s.unavailable"}]}`, ""},
+	{"DELETE", "/rses/DISK/attr/tier", "", ""},
+}
+
 // question is a request that is asked of a release, and of all programs after it.
 // {} stands for each of the names.
 type question struct {
@@ -176,6 +209,11 @@ var rulesQuestions = []question{
 	{"GET", "/locks/{}?did_type=dataset", "", rses},
 	{"GET", "/subscriptions", "", nil},
 	{"GET", "/requests/list?src_rse=DISK&dst_rse=SECOND&request_states=Q,W,S,P", "", nil},
+}
+
+var laterQuestions = []question{
+	{"GET", "/accounts/late", "", nil},
+	{"GET", "/replicas/data/late", "", nil},
 }
 
 var (

@@ -19,31 +19,19 @@ var datedLines = regexp.MustCompile(`(?m)^(9  history 0 \d+|11  log time 0 0)\n`
 
 // The folders were left by kill -9, so their latest writes are only in the log.
 func TestUpgradeListsWhatStartsToAct(t *testing.T) {
-	if testing.Short() {
-		t.Skip("real processes are left out with -short")
-	}
-	t.Parallel()
+	needProcesses(t)
 	program, err := today()
 	require.NoError(t, err)
-	for release, want := range map[string]string{
+	startsToAct := map[string]string{
 		"2344e2c":  "8  lifetime 0 1\n9 DISK MinFreeSpace=1000 0 0\n",
 		"f97131b":  "9 DISK MinFreeSpace=1000 0 0\n",
 		"cda8fd51": "10 DISK MinFreeSpace=1000 0 0\n",
-		"d985b5e1": "",
-		"4fd6846e": "",
-		"8e82ae73": "",
-		"d5a42ebd": "",
-		"3c958973": "",
-		"e597a4f4": "",
-		"79abfedb": "",
-		"caf9cbd2": "",
-		"7697adcb": "",
-	} {
+	}
+	for _, r := range releases {
+		release, want := r.commit, startsToAct[r.commit]
 		t.Run(release, func(t *testing.T) {
 			t.Parallel()
-			dir := t.TempDir()
-			_, err := unpack(filepath.Join("testdata", release, "one.tar.gz"), dir)
-			require.NoError(t, err)
+			dir, written := r.unpack(t, "one.tar.gz")
 			folder := filepath.Join(dir, "n1")
 			check := func() (string, error) {
 				return output(exec.Command(program, "cluster", "check-upgrade", folder, "-o", "{{.level}} {{.rse}} {{.setting}} {{.files}} {{.records}}"))
@@ -57,9 +45,7 @@ func TestUpgradeListsWhatStartsToAct(t *testing.T) {
 				return
 			}
 
-			c, err := Start(t.Context(), program, dir, 1)
-			require.NoError(t, err)
-			c.nodes.CloseAfter(t)
+			open(t, dir, 1, written)
 			_, err = check()
 			require.ErrorContains(t, err, "in use")
 			var ahead string
@@ -72,6 +58,28 @@ func TestUpgradeListsWhatStartsToAct(t *testing.T) {
 			require.Regexp(t, `starts to act.*DISK.*MinFreeSpace=1000`, ahead)
 		})
 	}
+}
+
+// A cluster of 0.5.0 upgrades by the manual's steps for a cluster that is older than the previous release: all nodes
+// stop, check-upgrade reads a folder, and all nodes start with the new program.
+func TestUpgradeWithAStopOfAllNodes(t *testing.T) {
+	needProcesses(t)
+	r, err := findRelease("8e82ae73")
+	require.NoError(t, err)
+	dir, written := r.unpack(t, "three.tar.gz")
+
+	for _, node := range []string{"n1", "n2", "n3"} {
+		runToday(t, "cluster", "check-upgrade", filepath.Join(dir, node))
+	}
+	c := open(t, dir, 3, written)
+	c.requireAnswers(t, r, readAnswers(t, filepath.Join("testdata", r.commit, "three.json")))
+
+	require.NoError(t, c.root.tell(t.Context(), laterStory, c.URLs))
+	for _, url := range c.URLs {
+		c.root.url = url
+		require.Contains(t, text(c.get(t, "/replicas/data/late").Values), `"bytes":77`)
+	}
+	c.requireEqualDigests(t)
 }
 
 // contents returns the files below a folder by their paths.

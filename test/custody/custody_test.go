@@ -16,6 +16,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/dapple-catalogue/dapple/test/compat"
 	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
 
@@ -74,8 +75,8 @@ func playSeeds(t *testing.T, start *template, runs int, script func(*run)) map[s
 			if *shrinkFlag {
 				r = shrink(t, start, script, r)
 			}
-			t.Errorf("seed %d FAILED %s: %s\nagain: %s -run %s -args -runs 1 -seed %d -shrink\n%s\nthe node's log:\n%s",
-				seed, r.failure.check, r.failure.text, testCommand(), t.Name(), seed, strings.Join(r.history, "\n"), &r.server.log)
+			t.Errorf("seed %d FAILED %s: %s\nagain: go test ./test/custody -run %s -args -runs 1 -seed %d -shrink\n%s\nthe node's log:\n%s",
+				seed, r.failure.check, r.failure.text, t.Name(), seed, strings.Join(r.history, "\n"), &r.server.log)
 		case runs == 1:
 			t.Log("\n" + strings.Join(r.history, "\n"))
 		}
@@ -105,8 +106,8 @@ func play(t *testing.T, start *template, script func(*run), seed uint64, omit ma
 	if !testing.Short() {
 		programs = newBridge(t, start.program)
 		defer programs.close()
-		if seed%oldMoverSeeds == 0 {
-			programs.addReleases(t)
+		if seed%oldMoverSeeds == 0 && compat.CanBuildPrevious() {
+			programs.previous = compat.PreviousProgram(t)
 		}
 	}
 	synctest.Test(t, func(t *testing.T) {

@@ -1,7 +1,7 @@
 // Package custody tests that movers destroy no file by mistake. Each seed is one run with a real node, real movers and real
 // folders. Two owners, a stranger and root act at random. Servers fail, movers die or see only their own site, and root restores
 // older backups. Disks are unmounted, lost, swapped, mounted twice or return errors. The catalogue learns of that only from
-// movers and commands, most of which run as real processes (commands_test.go). Every fifth seed has the movers of 0.2.0 to 0.11.0, and
+// movers and commands, most of which run as real processes (commands_test.go). Every fifth seed has a mover of the previous release, and
 // every seventh one has exFAT disks, which ignore case. Mounts need root; without it, the runs leave them out.
 //
 // In every third seed, some RSEs have keep_last_copies=true. TestLastCopies has such RSEs in every seed, and plays scenes
@@ -9,12 +9,12 @@
 // old catalogues. At these RSEs, a second oracle (guarantee_test.go) uses only the disks and the test's record of its own acts.
 // Each history has a last phase (last_phase_test.go): all lifetimes pass, all storage evicts what it may, and all trash falls due.
 //
-// TestPutReplace runs dapple put --replace, and movers work between its requests. With -runs or DAPPLE_LONG, a mover of 0.11.0 takes part.
+// TestPutReplace runs dapple put --replace, and movers work between its requests. With -runs or DAPPLE_LONG, a mover of the previous release takes part.
 //
 // In TestUpkeep, two teams replace and delete files. Every seed runs check with the quarantine, restores by name, a rollback and
 // free (upkeep_test.go). It also has a rollback beside a mover and a killed one (rollback_test.go), and a put of files that a mover
 // is deleting (put_beside_mover_test.go). After restores and rollbacks, all rules of the file end (protection_test.go).
-// With -runs or DAPPLE_LONG, a mover of 0.11.0 takes part in every third seed.
+// With -runs or DAPPLE_LONG, a mover of the previous release takes part in every third seed.
 //
 // TestTeams has two confined teams, and an admin who puts the files of each into the collections of the other (teams_test.go).
 //

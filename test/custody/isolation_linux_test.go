@@ -21,15 +21,11 @@ func TestMain(m *testing.M) {
 	}
 	flag.Parse()
 	lastSeed := *seedFlag + uint64(countRuns()) - 1
-	if !testing.Short() && lastSeed-lastSeed%oldMoverSeeds >= *seedFlag { // a build may download modules, and the namespaces have no network
-		for _, commit := range releases {
-			if compat.IsSkipped(commit) {
-				continue
-			}
-			if _, _, err := compat.Release(context.Background(), commit); err != nil {
-				fmt.Println(err)
-				os.Exit(1)
-			}
+	hasOldMover := !testing.Short() && lastSeed-lastSeed%oldMoverSeeds >= *seedFlag
+	if hasOldMover && compat.CanBuildPrevious() { // a build may download modules, and the namespaces have no network
+		if _, _, err := compat.Release(context.Background(), compat.Previous); err != nil {
+			fmt.Println(err)
+			os.Exit(1)
 		}
 	}
 	switch err := testservers.Isolate(); {

@@ -131,7 +131,7 @@ func (s *scene) expire(unwanted outcome) {
 }
 
 func (s *scene) runSomeMovers() {
-	if len(s.bridge.programs) > 0 {
+	if s.bridge.previous != "" {
 		s.runOldMover()
 	}
 	switch s.rand.IntN(4) {

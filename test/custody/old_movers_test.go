@@ -7,39 +7,22 @@ import (
 	"maps"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"os/exec"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/dapple-catalogue/dapple/test/compat"
 	"github.com/dapple-catalogue/dapple/test/kit/environ"
 )
 
-// releases has the commits of the releases whose movers take part, by version.
-var releases = map[string]string{
-	"0.2.0": "cda8fd51", "0.3.0": "d985b5e1", "0.4.0": "4fd6846e", "0.5.0": "8e82ae73", "0.6.0": "d5a42ebd", "0.7.0": "3c958973",
-	"0.8.0": "e597a4f4", "0.9.0": "79abfedb", "0.10.0": "caf9cbd2", "0.11.0": "7697adcb",
-}
-
-// testCommand returns the command that runs these tests with the same releases, which a seed needs to repeat its steps.
-func testCommand() string {
-	if skipped := os.Getenv(compat.SkipVariable); skipped != "" {
-		return compat.SkipVariable + "=" + skipped + " go test ./test/custody"
-	}
-	return "go test ./test/custody"
-}
-
-// bridge runs today's commands and the movers of earlier releases, and hands their requests to a run. It lives outside of the simulated
+// bridge runs today's commands and the mover of the previous release, and hands their requests to a run. It lives outside of the simulated
 // time, which stands still while a run waits for the bridge.
 type bridge struct {
 	server   *httptest.Server
 	home     string
-	program  string            // today's
-	programs map[string]string // by version
+	program  string // today's
+	previous string // that of the previous release, or ""
 	starts   chan *exec.Cmd
 	ends     chan string // the output of the program
 	calls    chan call
@@ -58,7 +41,7 @@ type call struct {
 
 func newBridge(t *testing.T, program string) *bridge {
 	t.Helper()
-	b := &bridge{home: t.TempDir(), program: program, programs: map[string]string{}, starts: make(chan *exec.Cmd), ends: make(chan string), calls: make(chan call)}
+	b := &bridge{home: t.TempDir(), program: program, starts: make(chan *exec.Cmd), ends: make(chan string), calls: make(chan call)}
 	b.closed = make(chan struct{})
 	b.server = httptest.NewServer(b)
 	go func() {
@@ -68,15 +51,6 @@ func newBridge(t *testing.T, program string) *bridge {
 		}
 	}()
 	return b
-}
-
-func (b *bridge) addReleases(t *testing.T) {
-	t.Helper()
-	for version, commit := range releases {
-		if !compat.IsSkipped(commit) {
-			b.programs[version] = compat.ProgramOf(t, commit)
-		}
-	}
 }
 
 func (b *bridge) close() {
@@ -105,12 +79,10 @@ func (b *bridge) ServeHTTP(w http.ResponseWriter, request *http.Request) {
 	_, _ = w.Write(c.answer.Body.Bytes()) // the mover may have ended
 }
 
-// runOldMover runs the real mover of an earlier release to its end. Today's movers wait meanwhile, in the middle of their jobs.
+// runOldMover runs the real mover of the previous release to its end. Today's movers wait meanwhile, in the middle of their jobs.
 // Only the old mover's own deletions are exempt from the ledger's checks: it may take nothing from the trash without a reason.
 // Nothing is exempt from the guarantee.
 func (r *run) runOldMover() {
-	versions := []string{"0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "0.10.0", "0.11.0", "0.11.0"}
-	version := pick(r, slices.DeleteFunc(versions, func(v string) bool { return r.bridge.programs[v] == "" })...)
 	args := []string{"mover", "--once", "--parallel", "1", "--no-third-party", "--delete-quarantined", "1s", "--url", r.bridge.server.URL, "--user", root}
 	args = append(args, pick(r, nil, []string{"--greedy"}, []string{"--greedy", "--no-copy"}, []string{"--no-delete"})...)
 	args = append(args, "--folder", pick(r, r.base, r.base, r.onDisk(pick(r, r.disks...).name)))
@@ -122,17 +94,17 @@ func (r *run) runOldMover() {
 		r.endAlibis()
 	}
 	before := r.takeStock()
-	r.note("a mover of %s starts: %s", version, strings.Join(args[11:], " "))
+	r.note("a mover of the previous release starts: %s", strings.Join(args[11:], " "))
 	r.moversMayRead()
 	r.overlook(r.homes...)
-	output := r.serveProgram(exec.Command(r.bridge.programs[version], args...))
+	output := r.serveProgram(exec.Command(r.bridge.previous, args...))
 	r.note("it ends: %.2000s", output)
 	var copied, deleted int
 	if _, err := fmt.Sscanf(oldSummary.FindString(output), "%d copied, %d deleted", &copied, &deleted); err != nil {
-		r.fail("harness", "the mover of %s has not worked: %s", version, output)
+		r.fail("harness", "the mover of the previous release has not worked: %s", output)
 	}
-	r.count("mover of "+version+": copied", copied)
-	r.count("mover of "+version+": deleted", deleted)
+	r.count("mover of the previous release: copied", copied)
+	r.count("mover of the previous release: deleted", deleted)
 
 	for _, d := range r.disks {
 		clear(d.guarded)
@@ -140,14 +112,14 @@ func (r *run) runOldMover() {
 	for _, f := range r.files {
 		clear(f.edits) // an old mover may declare an edited replica bad, which is an order to replace it
 	}
-	r.acceptOldDeletions(before, version != "0.2.0")
+	r.acceptOldDeletions(before)
 	r.checkCustody()
 }
 
 var oldSummary = regexp.MustCompile(`\d+ copied, \d+ deleted`)
 
 // acceptOldDeletions records what an old mover has done outside of the trash, and leaves its purges to the checks.
-func (r *run) acceptOldDeletions(before stock, knowsTrash bool) {
+func (r *run) acceptOldDeletions(before stock) {
 	found := r.readDisks()
 	r.noteChanges(found)
 	r.noteEntries(found)
@@ -155,9 +127,7 @@ func (r *run) acceptOldDeletions(before stock, knowsTrash bool) {
 	purged := map[string]string{}
 	for place, data := range r.onDisks {
 		if strings.Contains(place, trashFolder) && found[place] != data && !r.isMoved(place, found) {
-			if purged[place] = data; !knowsTrash {
-				r.fail("removal", "a mover of 0.2.0 has taken %s from the trash", place)
-			}
+			purged[place] = data
 		}
 	}
 	r.onDisks = found

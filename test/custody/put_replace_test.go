@@ -34,13 +34,11 @@ func TestPutReplace(t *testing.T) {
 	require.GreaterOrEqual(t, total["oracle: purged, trash_days"], runs)
 }
 
-const lastRelease = "0.11.0"
-
 // programOfLastRelease returns "" in a plain go test, which must not need the repository's history.
 func programOfLastRelease(t *testing.T) string {
 	t.Helper()
-	if (testrun.Long() || *runsFlag > 0) && !compat.IsSkipped(releases[lastRelease]) {
-		return compat.ProgramOf(t, releases[lastRelease])
+	if (testrun.Long() || *runsFlag > 0) && compat.CanBuildPrevious() {
+		return compat.PreviousProgram(t)
 	}
 	return ""
 }
@@ -102,7 +100,7 @@ func (w *rewriter) runMoverOfRelease() {
 	w.observe()
 	w.scan()
 	before := len(w.storedVersions())
-	w.runReleasedMover(lastRelease, w.released, func(c call) {
+	w.runReleasedMover(w.released, func(c call) {
 		for _, match := range sinceAsText.FindAllSubmatch(c.answer.Body.Bytes(), -1) {
 			copy(match[1], time.Unix(-1, 0).UTC().Format(time.RFC1123))
 		}
@@ -110,8 +108,8 @@ func (w *rewriter) runMoverOfRelease() {
 			copy(match[1], fmt.Sprintf("%*d", len(match[1]), 0))
 		}
 	})
-	w.count("mover of "+lastRelease+": runs", 1)
-	w.count("mover of "+lastRelease+": versions purged", before-len(w.storedVersions()))
+	w.count("mover of the previous release: runs", 1)
+	w.count("mover of the previous release: versions purged", before-len(w.storedVersions()))
 }
 
 // put gives an output some content.

@@ -58,8 +58,8 @@ func TestReplacements(t *testing.T) {
 		r := playPipeline(t, start, seed)
 		replaced += r.counts["replaced"]
 		if r.failure != nil {
-			t.Errorf("seed %d FAILED %s: %s\nagain: %s -run TestReplacements -args -runs 1 -seed %d\n%s\nthe node's log:\n%s",
-				seed, r.failure.check, r.failure.text, testCommand(), seed, strings.Join(r.history, "\n"), &r.server.log)
+			t.Errorf("seed %d FAILED %s: %s\nagain: go test ./test/custody -run TestReplacements -args -runs 1 -seed %d\n%s\nthe node's log:\n%s",
+				seed, r.failure.check, r.failure.text, seed, strings.Join(r.history, "\n"), &r.server.log)
 		} else if runs == 1 {
 			t.Log("\n" + strings.Join(r.history, "\n"))
 		}
@@ -72,8 +72,8 @@ func playPipeline(t *testing.T, start *template, seed uint64) (r *run) {
 	dir := memoryFolder(t)
 	defer os.RemoveAll(dir)
 	var programs *bridge
-	if !testing.Short() && seed%oldMoverSeeds == 0 && !compat.IsSkipped(releases["0.5.0"]) {
-		programs = newBridge(t, compat.ProgramOf(t, releases["0.5.0"]))
+	if !testing.Short() && seed%oldMoverSeeds == 0 && compat.CanBuildPrevious() {
+		programs = newBridge(t, compat.PreviousProgram(t))
 		defer programs.close()
 	}
 	synctest.Test(t, func(t *testing.T) {
@@ -133,7 +133,7 @@ func (p *pipeline) act(o *output) {
 	case n < 17:
 		p.toggleRule(o)
 	case n < 18 && p.bridge != nil:
-		p.runReleasedMover("0.5.0", p.bridge.program, func(call) {})
+		p.runReleasedMover(p.bridge.program, func(call) {})
 	default:
 		p.offerOldContent(o)
 	}
@@ -147,15 +147,15 @@ func (p *pipeline) duties() mover.Config {
 	return cfg
 }
 
-func (p *pipeline) runReleasedMover(version, program string, meanwhile func(call)) {
-	p.note("a mover of %s starts", version)
+func (p *pipeline) runReleasedMover(program string, meanwhile func(call)) {
+	p.note("a mover of the previous release starts")
 	p.observe()
 	output := p.serveProgramWith(exec.Command(program,
 		"mover", "--once", "--parallel", "1", "--no-third-party", "--greedy", "--delete-quarantined", "1s",
 		"--url", p.bridge.server.URL, "--user", root, "--folder", p.base), meanwhile)
 	p.note("it ends: %.2000s", output)
 	if !oldSummary.MatchString(output) {
-		p.fail("harness", "the mover of %s has not worked: %s", version, output)
+		p.fail("harness", "the mover of the previous release has not worked: %s", output)
 	}
 	p.scan()
 }

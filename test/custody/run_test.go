@@ -136,7 +136,7 @@ func (r *run) chooseActions() (mix []action) {
 			mix = append(mix, a)
 		}
 	}
-	if r.bridge != nil && len(r.bridge.programs) > 0 {
+	if r.bridge != nil && r.bridge.previous != "" {
 		mix = append(mix, action{15, (*run).runOldMover})
 	}
 	return append(mix, moverActions...)

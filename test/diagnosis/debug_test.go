@@ -24,7 +24,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/test/compat"
 	"github.com/dapple-catalogue/dapple/test/kit/testnode"
 )
 
@@ -117,24 +116,6 @@ func TestArchiveWithoutALeader(t *testing.T) {
 	require.NoError(t, err)
 	require.Contains(t, string(lines), `"action":"DebugArchive","outcome":"ok","account":"root"`)
 	require.Regexp(t, `^requests of the last minute on 2 of 4 members\nmissed n3: .*\nmissed n4: `, s.mustDapple(1, "cluster", "top"))
-}
-
-func TestMemberOfAnEarlierReleaseIsMissed(t *testing.T) {
-	s := newSite(t, 2)
-	s.Members[0].Program = compat.ProgramOf(t, "caf9cbd2")
-	s.start()
-	both := strings.Join(s.URLs(), ",")
-
-	for _, line := range []string{"cluster top", "cluster debug debug.tar.gz"} {
-		code, output := s.dapple(s.Members[0].URL(), strings.Fields(line)...)
-		require.NotZero(t, code)
-		require.Contains(t, output, "does not support")
-
-		code, output = s.dapple(both, strings.Fields(line)...)
-		require.Zero(t, code, output)
-		require.Contains(t, output, "missed n1: it runs an earlier version")
-	}
-	requireMembers(t, s.unpack("debug.tar.gz"), "n2")
 }
 
 // planted makes secrets, and remembers their purposes.

@@ -32,7 +32,7 @@ func TestInstallation(t *testing.T) {
 	first.run("test -s " + dataFolder + "/raft.db")
 }
 
-// One host has its data on a volume, one has none, and one has the drop-in that an operator of 0.11.0 needed for another folder.
+// One host has its data on a volume, one has none, and one has a drop-in for another folder.
 func TestUpgrade(t *testing.T) {
 	s := newSite(t)
 	s.install(s.earlier)

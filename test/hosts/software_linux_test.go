@@ -12,11 +12,13 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/test/compat"
 )
 
 const (
-	// earlierRelease is the commit of 0.11.0, from which the tests upgrade.
-	earlierRelease = "7697adcb"
+	// earlierRelease is the commit from which the tests upgrade.
+	earlierRelease = compat.Previous
 
 	// systemPackages are what a host has beyond Debian's minimal system.
 	systemPackages = "systemd,systemd-sysv,dbus,sudo,logrotate"

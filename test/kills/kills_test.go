@@ -42,15 +42,13 @@ func killAtEachWrite(t *testing.T, table []row, in setting) {
 	for _, r := range table {
 		t.Run(r.name, func(t *testing.T) {
 			t.Parallel()
-			if in.level != 0 {
-				r.isProtected = false // earlier levels lack the file's mark
-			} else if !r.deletesReplica {
+			if !r.deletesReplica {
 				t.Run("before", func(t *testing.T) { r.checkScene(newSite(t, in)) })
 			}
 
 			var writes []string
 			t.Run("complete", func(t *testing.T) { writes = r.runToEnd(newSite(t, in)) })
-			if r.onlyCompletes || (r.isExtra && !*allFlag) {
+			if r.isExtra && !*allFlag {
 				return
 			}
 
@@ -134,7 +132,7 @@ func (r *row) recover(s *site) {
 // runUpTo runs the row's command, and stops it at a write, unless that is "".
 func (r *row) runUpTo(s *site, write string) (*watch, result) {
 	w := &watch{stopAt: write, started: make(chan *os.Process, 1), counts: map[string]int{}}
-	return w, r.run(s, cmp.Or(s.release, *programFlag), r.command, w)
+	return w, r.run(s, *programFlag, r.command, w)
 }
 
 // run runs a command, beside a mover if it needs one. On a server, only a rollback restores files by itself.

@@ -17,8 +17,7 @@ type row struct {
 	// needsMover is set if the command waits for a mover.
 	needsMover bool
 	// isExtra is set if the command is killed only with -all, because another row has nearly the same steps.
-	// With onlyCompletes, it is never killed.
-	isExtra, onlyCompletes bool
+	isExtra bool
 
 	// survivors are the contents of which an RSE must keep one after a kill. If protectedFrom names a write, that holds
 	// only once the catalogue has received it.

@@ -37,8 +37,6 @@ const (
 type setting struct {
 	// onNginx puts the RSEs on nginx, except for a catalogued folder.
 	onNginx bool
-	// release, if set, is the program that runs the command under test and the movers. The node and the manual's command are today's.
-	release string
 	// level, if set, is the feature level of the cluster.
 	level uint64
 }
@@ -187,12 +185,6 @@ func (s *site) must(words string) {
 // runMover lets a mover do all that is due, with greedy deletion. Its jobs may fail, because the oracle judges the outcome.
 func (s *site) runMover() {
 	s.t.Helper()
-	if s.release != "" {
-		r := s.run(s.release, "mover --once --greedy --folder "+s.path("rses"), nil)
-		require.Regexp(s.t, `\d+ copied, \d+ deleted`, r.output)
-		return
-	}
-
 	m, err := mover.New(mover.Config{
 		Client: s.api, Copy: true, Delete: true, Greedy: true, Once: true, Parallel: 2, Folders: []string{s.path("rses")},
 		Logger: slog.New(slog.NewTextHandler(s.t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn})),

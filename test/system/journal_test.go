@@ -7,8 +7,6 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-
-	"github.com/dapple-catalogue/dapple/test/compat"
 )
 
 // A killed node has its latest writes only in the journal. Nothing starts on that folder without them.
@@ -31,19 +29,6 @@ func TestJournalOfAKilledNode(t *testing.T) {
 	}
 
 	require.NotContains(t, mustRun(t, "cluster", "verify", killed), "1970-")
-	t.Run("releases", func(t *testing.T) {
-		onlyLong(t) // it builds the releases
-		for _, release := range compat.Releases() {
-			if compat.IsSkipped(release) {
-				continue
-			}
-			earlier := *node
-			earlier.program = compat.ProgramOf(t, release)
-			reset()
-			earlier.start()
-			require.NotZero(t, earlier.waitExit(), release)
-		}
-	})
 	flip := func(b []byte) []byte { b[100] ^= 1; return b }
 	node.requireDamage(t, killed, damage{"raft.journal", flip, exitLogDamaged, "raft.journal"}, "dapple cluster recover --data-dir "+node.dir)
 

@@ -8,10 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/test/compat"
 	"github.com/dapple-catalogue/dapple/test/kit/testcluster"
 	"github.com/dapple-catalogue/dapple/test/kit/testproxy"
-	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
 
 var (
@@ -22,56 +20,36 @@ var (
 // killsPerCluster bounds the length of one history, because the check's memory grows with its square.
 const killsPerCluster = 10
 
-// The history of plain clients is linearizable while one leader after the other is killed, also beside nodes of
-// release 0.7.0, which hold no early election.
+// The history of plain clients is linearizable while one leader after the other is killed.
 func TestHistoryAcrossLeaderKills(t *testing.T) {
 	t.Parallel()
-	kinds := []struct{ nodes, earlier int }{{3, 0}, {3, 1}, {5, 0}, {3, 0}, {5, 2}}
+	sizes := []int{3, 3, 5, 3, 5}
 	each := min(killsPerCluster, (*historyKills+2)/3)
 	for i := 0; i*each < *historyKills; i++ {
-		kind := kinds[i%len(kinds)]
-		t.Run(fmt.Sprintf("%d nodes, %d of 0.7.0", kind.nodes, kind.earlier), func(t *testing.T) {
-			c := newCluster(t, kind.nodes)
-			for _, p := range c.nodes[:kind.earlier] {
-				p.extra = []string{"--min-free-disk", "0"}
-				p.runReleaseIfBuilt("3c958973")
-			}
-			c.failLeaders(min(each, *historyKills-i*each), killUntilRepair)
+		nodes := sizes[i%len(sizes)]
+		t.Run(fmt.Sprintf("%d nodes", nodes), func(t *testing.T) {
+			newCluster(t, nodes).failLeaders(min(each, *historyKills-i*each), killUntilRepair)
 		})
 	}
 }
 
-// The same holds if no refused connection reveals the fault, also beside nodes of release 0.8.0, which then wait for
-// Raft's timer. A leader that is only cut off keeps serving clients while its successor is elected.
+// The same holds if no refused connection reveals the fault. A leader that is only cut off keeps serving clients while
+// its successor is elected.
 func TestHistoryAcrossSilentLeaders(t *testing.T) {
 	t.Parallel()
 	faults := []struct {
 		name    string
 		prepare func(t *testing.T, nodes int) (*cluster, leaderFault)
 	}{{"behind a proxy", killsBehindProxies}, {"dead host", deadHosts}, {"cut off", cutOffHosts}}
-	kinds := []struct{ nodes, earlier int }{{3, 0}, {3, 1}, {5, 0}, {5, 2}}
+	sizes := []int{3, 3, 5, 5}
 	each := min(killsPerCluster, (*silentLeaders+2)/3)
 	for i := 0; i*each < *silentLeaders; i++ {
-		fault, kind := faults[i%len(faults)], kinds[i%len(kinds)]
-		t.Run(fmt.Sprintf("%s, %d nodes, %d of 0.8.0", fault.name, kind.nodes, kind.earlier), func(t *testing.T) {
-			c, fail := fault.prepare(t, kind.nodes)
-			for _, p := range c.nodes[:kind.earlier] {
-				p.runReleaseIfBuilt("e597a4f4")
-			}
+		fault, nodes := faults[i%len(faults)], sizes[i%len(sizes)]
+		t.Run(fmt.Sprintf("%s, %d nodes", fault.name, nodes), func(t *testing.T) {
+			c, fail := fault.prepare(t, nodes)
 			c.failLeaders(min(each, *silentLeaders-i*each), fail)
 		})
 	}
-}
-
-// runReleaseIfBuilt lets a node run a release if this run of the tests builds that release. Otherwise the node keeps
-// today's program, so that the test's faults happen all the same.
-func (p *process) runReleaseIfBuilt(commit string) {
-	if !testrun.Long() || compat.IsSkipped(commit) {
-		p.t.Logf("%s runs today's program instead of %s", p.name, commit)
-		return
-	}
-
-	p.program = compat.ProgramOf(p.t, commit)
 }
 
 // leaderFault makes a leader fail until repair is called.

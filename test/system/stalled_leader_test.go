@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/node"
+	"github.com/dapple-catalogue/dapple/test/compat"
 	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
 
@@ -77,18 +78,21 @@ func TestRequestsAtAStalledLeader(t *testing.T) {
 	}, patience, 20*time.Millisecond, "reads do not resume")
 }
 
-// The history of plain clients is linearizable while the disks of leaders stall, mixed with kills and partitions, also
-// beside nodes of release 0.9.0.
+// The history of plain clients is linearizable while the disks of leaders stall, mixed with kills and partitions. With
+// DAPPLE_LONG, some nodes run the previous release.
 func TestHistoryAcrossStalls(t *testing.T) {
 	t.Parallel()
 	kinds := []struct{ nodes, earlier int }{{3, 0}, {5, 1}, {3, 0}, {3, 1}, {5, 0}}
 	for i := 0; i*stallScenes < *historyStalls; i++ {
 		kind := kinds[i%len(kinds)]
-		t.Run(fmt.Sprintf("%d nodes, %d of 0.9.0", kind.nodes, kind.earlier), func(t *testing.T) {
+		if !testrun.Long() {
+			kind.earlier = 0
+		}
+		t.Run(fmt.Sprintf("%d nodes, %d of the previous release", kind.nodes, kind.earlier), func(t *testing.T) {
 			s := &stallingCluster{freeze: map[*process]func(){}, thaw: map[*process]func(){}}
 			s.cluster, s.cutOff = cutOffHosts(t, kind.nodes)
 			for _, p := range s.nodes[:kind.earlier] {
-				p.runReleaseIfBuilt("79abfedb")
+				p.program = compat.PreviousProgram(t)
 			}
 			for _, p := range s.nodes {
 				s.freeze[p], s.thaw[p] = p.freezable()

@@ -21,7 +21,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/internal/timing"
-	"github.com/dapple-catalogue/dapple/test/compat"
 	"github.com/dapple-catalogue/dapple/test/kit/environ"
 	"github.com/dapple-catalogue/dapple/test/kit/testcert"
 )
@@ -372,32 +371,4 @@ func TestHealthyClusterNeedsNoAttention(t *testing.T) {
 	for _, p := range c.nodes {
 		require.NotRegexp(t, `slow_disk|failing_requests|certificate_ends|alarm:`, p.logText(), p.name)
 	}
-}
-
-// A leader of 0.10.0 does not pass on the measurements of the other members.
-func TestStatusBesideAnEarlierRelease(t *testing.T) {
-	onlyLong(t) // it builds the release
-	t.Parallel()
-	c := newCluster(t, 3, "--heartbeat-timeout", "2s") // a busy machine must not cause an election
-	old := c.nodes[0]
-	old.program = compat.ProgramOf(t, "caf9cbd2")
-	o := startHealthy(c, c.nodes[2])
-
-	for _, leader := range []*process{old, c.nodes[1], c.nodes[2]} {
-		c.lead(login(t, leader), leader)
-		require.EventuallyWithT(t, func(t *assert.CollectT) {
-			members := o.members()
-			for _, key := range []string{"uptime_seconds", "disk_free_bytes", "log_sync_seconds"} {
-				assert.NotContains(t, members["n1"], key)
-				assert.Contains(t, members["n2"], key)
-				assert.Contains(t, members["n3"], key)
-			}
-			assert.Equal(t, true, members[leader.name]["leader"])
-		}, patience, time.Second)
-		o.awaitAllClear()
-	}
-
-	newOperator(t, old).must("cluster", "status", "--check")
-	o.program = old.program
-	o.must("cluster", "status")
 }

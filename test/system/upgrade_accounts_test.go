@@ -29,71 +29,39 @@ type mixedCluster struct {
 // At each step of a rolling upgrade, ordinary accounts exceed their share of work, the movers of both versions delete
 // files, and the nodes have equal digests. In the end, no write is lost, and all deleted files come back.
 func TestRollingUpgradeWithOrdinaryAccounts(t *testing.T) {
-	onlyLong(t) // it builds the releases
+	onlyLong(t) // it builds the release
 	t.Parallel()
-	for release, level := range map[string]int{
-		"d985b5e1": kv.Level10, "4fd6846e": kv.Level11, "8e82ae73": kv.Level12, "d5a42ebd": kv.Level13, "3c958973": kv.Level14, "e597a4f4": kv.Level15,
-		"79abfedb": kv.Level16,
-		"caf9cbd2": kv.Level17,
-		"7697adcb": kv.Level18,
-	} {
-		t.Run(release, func(t *testing.T) {
-			c := newMixedCluster(t, release)
-			first, second, third := c.nodes[0], c.nodes[1], c.nodes[2]
-			c.check("the release")
-			c.replace(second, "")
-			c.check("the new version has replayed the log of the release")
-			c.sendSnapshot(first, second)
-			c.check("the release has sent a snapshot")
-			c.sendSnapshot(second, third)
-			c.check("the new version has sent a snapshot")
-			c.replace(second, c.earlier)
-			c.check("the leader was rolled back")
-			for _, p := range c.nodes {
-				c.awaitLevel(level)
-				p.terminate()
-				c.deleter.deleteWith(c.earlier)
-				c.replace(p, "")
-				c.check(p.name + " was upgraded")
-			}
-			c.awaitLevel(kv.NewestFeatureLevel)
-			c.check("the level has risen")
-			require.FileExists(t, filepath.Join(c.deleter.disks, "MAIN", ".dapple-trash", "marker"))
-			c.deleter.restoreAll(c.today)
-			c.requireEqualDigests(c.root)
-			for user := range c.users {
-				require.Len(t, c.root.existing(t, "user."+user, c.names), len(c.names))
-			}
-		})
+	c := newMixedCluster(t)
+	first, second, third := c.nodes[0], c.nodes[1], c.nodes[2]
+	c.check("the release")
+	c.replace(second, "")
+	c.check("the new version has replayed the log of the release")
+	c.sendSnapshot(first, second)
+	c.check("the release has sent a snapshot")
+	c.sendSnapshot(second, third)
+	c.check("the new version has sent a snapshot")
+	c.replace(second, c.earlier)
+	c.check("the leader was rolled back")
+	for _, p := range c.nodes {
+		c.awaitLevel(kv.PreviousFeatureLevel)
+		p.terminate()
+		c.deleter.deleteWith(c.earlier)
+		c.replace(p, "")
+		c.check(p.name + " was upgraded")
 	}
-}
-
-// At level 10, release 0.4.0 has stored other debts than 0.3.0 and this version. Its folders open whole all the same.
-func TestUpgradeFromHeldLevel10(t *testing.T) {
-	onlyLong(t) // it builds the releases
-	t.Parallel()
-	holding := compat.ProgramOf(t, "4fd6846e")
-	c := newMixedCluster(t, "d985b5e1")
-	restart := func(program string, flags ...string) {
-		for _, p := range c.nodes {
-			p.terminate()
-			p.extra = flags
-			c.replace(p, program)
-		}
-	}
-	restart(holding, "--hold-feature-level")
-	c.check("0.4.0 holds the level")
-	c.awaitLevel(kv.Level10)
-	restart("")
 	c.awaitLevel(kv.NewestFeatureLevel)
+	c.check("the level is the newest")
+	require.FileExists(t, filepath.Join(c.deleter.disks, "MAIN", ".dapple-trash", "marker"))
 	c.deleter.restoreAll(c.today)
 	c.requireEqualDigests(c.root)
-	require.Len(t, c.root.existing(t, "user.ann", c.names), len(c.names))
+	for user := range c.users {
+		require.Len(t, c.root.existing(t, "user."+user, c.names), len(c.names))
+	}
 }
 
-func newMixedCluster(t *testing.T, release string) *mixedCluster {
+func newMixedCluster(t *testing.T) *mixedCluster {
 	t.Helper()
-	c := &mixedCluster{earlier: compat.ProgramOf(t, release), users: map[string]*api.Client{}}
+	c := &mixedCluster{earlier: compat.PreviousProgram(t), users: map[string]*api.Client{}}
 	c.cluster = newCluster(t, 3, "--log-bytes", "1", "--snapshot-interval", "500ms")
 	var err error
 	c.today, err = buildBinary()

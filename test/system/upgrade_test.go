@@ -151,20 +151,13 @@ func (r *registrar) end() {
 	r.writers.Wait()
 }
 
-// One node after the other goes over from each release to the new program while others write: no write
-// fails, and none is lost. From 0.2.0 on, two nodes first go over and back. The feature level rises
-// at the end, and the release then refuses the folder.
+// One node after the other goes over from the previous release to the new program while others write: no write fails,
+// and none is lost. Two nodes first go over and back. If the new program has a higher feature level, the level rises
+// at the end, and the release then refuses the folder. Otherwise, the whole cluster goes back once more.
 func TestRollingUpgrade(t *testing.T) {
-	onlyLong(t) // it builds the releases
+	onlyLong(t) // it builds the release
 	t.Parallel()
-	for _, release := range compat.Releases() {
-		t.Run(release, func(t *testing.T) {
-			testRollingUpgrade(t, compat.ProgramOf(t, release))
-		})
-	}
-}
-
-func testRollingUpgrade(t *testing.T, earlier string) {
+	earlier := compat.PreviousProgram(t)
 	c := newCluster(t, 3)
 	for _, p := range c.nodes {
 		p.program = earlier
@@ -184,30 +177,35 @@ func testRollingUpgrade(t *testing.T, earlier string) {
 			c.waitReady(p)
 		}
 	}
-	before, err := root.status(t.Context())
-	require.NoError(t, err)
-	if before.Level >= kv.Level9 {
-		roll("", c.nodes[:2])
-		c.requireEqualDigests(root)
-		roll(earlier, c.nodes[:2])
-	}
+
+	roll("", c.nodes[:2])
+	c.requireEqualDigests(root)
+	roll(earlier, c.nodes[:2])
 	roll("", c.nodes)
 	require.Eventually(t, func() bool {
 		s, err := root.status(t.Context())
 		return err == nil && s.Level == kv.NewestFeatureLevel
 	}, patience, 100*time.Millisecond)
+
+	hasRisen := kv.NewestFeatureLevel > kv.PreviousFeatureLevel
+	if !hasRisen {
+		roll(earlier, c.nodes)
+	}
 	files.awaitMore(100)
 	files.end()
 	files.requireAll()
 	c.requireEqualDigests(root)
+	if hasRisen {
+		c.nodes[0].requireFolderRefusedBy(earlier)
+	}
+}
 
-	back := c.nodes[0]
-	back.terminate()
-	back.program = earlier
-	require.NoError(t, os.Remove(back.dir+".log"))
-	back.start()
-	require.NotZero(t, back.waitExit())
-	log, err := os.ReadFile(back.dir + ".log")
-	require.NoError(t, err)
-	require.Regexp(t, "newer schema version|a version that this program does not know", string(log))
+// requireFolderRefusedBy stops the node, and checks that an earlier program does not start on its folder.
+func (p *process) requireFolderRefusedBy(program string) {
+	p.terminate()
+	p.program = program
+	require.NoError(p.t, os.Remove(p.dir+".log"))
+	p.start()
+	require.NotZero(p.t, p.waitExit())
+	require.Regexp(p.t, "newer schema version|a version that this program does not know", p.logText())
 }

@@ -35,7 +35,7 @@ var foreignFlags = []string{
 }
 
 // testVariables are read by tests alone.
-var testVariables = []string{"DAPPLE_SERVERS", "DAPPLE_HOSTS", "DAPPLE_MUTATIONS", "DAPPLE_ROUNDS", "DAPPLE_CONFORMANCE_URLS", "DAPPLE_LONG", "DAPPLE_SKIP_RELEASES"}
+var testVariables = []string{"DAPPLE_SERVERS", "DAPPLE_HOSTS", "DAPPLE_MUTATIONS", "DAPPLE_ROUNDS", "DAPPLE_CONFORMANCE_URLS", "DAPPLE_LONG"}
 
 // documentation returns the manual, the README and the pages about tests and measurements, by their paths from the root.
 func documentation(t *testing.T) map[string]string {

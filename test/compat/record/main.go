@@ -14,12 +14,18 @@ import (
 )
 
 func main() {
-	only := flag.Bool("behaviour", false, "record only the outcomes of the scripts, and keep the other files")
+	behaviour := flag.Bool("behaviour", false, "record only the outcomes of the scripts, and keep the other files")
+	stored := flag.Bool("stored", false, "record only the flushed folders, backups, dumps and files, and keep the other files")
 	flag.Parse()
+
 	record := compat.Record
-	if *only {
+	switch {
+	case *behaviour:
 		record = compat.RecordBehaviour
+	case *stored:
+		record = compat.RecordStored
 	}
+
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
 	for _, commit := range flag.Args() {

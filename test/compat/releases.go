@@ -1,0 +1,57 @@
+package compat
+
+import (
+	"fmt"
+	"slices"
+)
+
+// Previous is the commit of the previous release. It is the only release whose program the tests build, and the only
+// one from which a cluster upgrades node by node.
+const Previous = "a02e988d"
+
+// release is a commit that counts as released. Its records are in testdata, in the folder with the name of the commit.
+type release struct {
+	commit string
+	level  int
+}
+
+// releases lists all releases, the oldest first.
+var releases = []release{
+	{"2344e2c", 0},
+	{"f97131b", 8},
+	{"cda8fd51", 9},
+	{"d985b5e1", 10},
+	{"4fd6846e", 11},
+	{"8e82ae73", 12},
+	{"d5a42ebd", 13},
+	{"3c958973", 14},
+	{"e597a4f4", 15},
+	{"79abfedb", 16},
+	{"caf9cbd2", 17},
+	{"7697adcb", 18},
+	{"a02e988d", 19},
+}
+
+func findRelease(commit string) (release, error) {
+	i := slices.IndexFunc(releases, func(r release) bool { return r.commit == commit })
+	if i < 0 {
+		return release{}, fmt.Errorf("%s is not a release: add it to test/compat/releases.go", commit)
+	}
+
+	return releases[i], nil
+}
+
+// hasRules reports whether the release has rules, limits and subscriptions.
+func (r release) hasRules() bool { return r.level >= 8 }
+
+// hasBackups reports whether the release makes backups, and archives its log.
+func (r release) hasBackups() bool { return r.level >= 8 }
+
+// hasCommands reports whether the release saves logins, and writes dumps.
+func (r release) hasCommands() bool { return r.level >= 8 }
+
+// hasFiles reports whether the release catalogues folders, lists them in the file folders, and has a trash.
+func (r release) hasFiles() bool { return r.level >= 10 }
+
+// dumpsMetadata reports whether the release has dapple dump --meta.
+func (r release) dumpsMetadata() bool { return r.level >= 11 }

@@ -231,13 +231,6 @@ func TestTombstonesAndQuarantine(t *testing.T) {
 	ts.Do("DELETE", "/replicas/quarantine", `{"rse": "NO", "replicas": [{"path": "/d2"}]}`).Want(t, 404, "RSENotFound")
 }
 
-// A reaper deletes the files that it lists, so the list waits until they can be released.
-func TestQuarantineWaitsForTheFeatureLevel(t *testing.T) {
-	ts := didServerAt(t, 0)
-	refused := ts.Do("GET", "/replicas/quarantine?rse=ONE", "").Want(t, 503, "ResourceTemporaryUnavailable")
-	require.Contains(t, refused.Body.String(), "feature level 8")
-}
-
 func TestDatasetReplicas(t *testing.T) {
 	ts := newReplicaServer(t)
 	ts.Do("POST", "/dids/s/ds", `{"type": "DATASET"}`).Want(t, 201, "")

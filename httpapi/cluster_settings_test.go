@@ -46,29 +46,17 @@ func TestSettingsWaitForTheFeatureLevel(t *testing.T) {
 	require.Contains(t, refused.Body.String(), "feature level 8")
 }
 
-// TestNamesByFeatureLevel registers files with names that are no generic ones. Below feature level
-// 1 the node refuses them, since apply would not; from level 1 on apply decides, by the schema of
-// the cluster.
-func TestNamesByFeatureLevel(t *testing.T) {
-	for features, taken := range map[uint32]int{0: 400, kv.NewestFeatureLevel: 201} {
-		ts := newTestServer(t)
-		g := &command.Genesis{
-			ClusterId: apitest.ClusterID[:], RootIdentity: "ddmlab", RootPassword: "$hash", KeyId: "k", KeySeed: make([]byte, 32),
-			Schema: kv.SchemaVersion, Features: features,
-		}
-		if features > 0 {
-			g.Settings = []*command.Setting{{Name: names.SettingSchema, Value: "lsst"}}
-		}
-		ts.Command(command.TypeGenesis, g)
-		ts.Do("POST", "/accounts/root/scopes/s", "").Want(t, 201, "")
-		ts.Do("POST", "/rses/ONE", "{}").Want(t, 201, "")
-		for name, status := range map[string]int{"a+b~c": taken, "plain": 201, "a b": 400, "": 400, `a\u0000`: 400} {
-			file := `{"scope": "s", "name": "` + name + `", "bytes": 1}`
-			class := map[int]string{400: "InvalidObject"}[status]
-			ts.Do("POST", "/replicas", `{"rse": "ONE", "files": [`+file+`]}`).Want(t, status, class)
-			if status == 400 && features == 0 {
-				ts.Do("POST", "/dids/attachments", `[{"scope": "s", "name": "set", "rse": "ONE", "dids": [`+file+`]}]`).Want(t, status, class)
-			}
-		}
+func TestSchemaOfTheClusterDecidesOnNames(t *testing.T) {
+	ts := newTestServer(t)
+	ts.Command(command.TypeGenesis, &command.Genesis{
+		ClusterId: apitest.ClusterID[:], RootIdentity: "ddmlab", RootPassword: "$hash", KeyId: "k", KeySeed: make([]byte, 32),
+		Schema: kv.SchemaVersion, Features: kv.NewestFeatureLevel, Settings: []*command.Setting{{Name: names.SettingSchema, Value: "lsst"}},
+	})
+	ts.Do("POST", "/accounts/root/scopes/s", "").Want(t, 201, "")
+	ts.Do("POST", "/rses/ONE", "{}").Want(t, 201, "")
+
+	for name, status := range map[string]int{"a+b~c": 201, "plain": 201, "a b": 400, "": 400, `a\u0000`: 400} {
+		class := map[int]string{400: "InvalidObject"}[status]
+		ts.Do("POST", "/replicas", `{"rse": "ONE", "files": [{"scope": "s", "name": "`+name+`", "bytes": 1}]}`).Want(t, status, class)
 	}
 }

@@ -10,7 +10,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/test/kit/apitest"
@@ -69,8 +68,7 @@ func teamRule(did, at string) string {
 	return teamDIDs(did, `, "account": null, "copies": 1, "rse_expression": "`+at+`"`)
 }
 
-func TestConfinedTypeNeedsItsLevelAndStays(t *testing.T) {
-	didServerAt(t, kv.Level14).Do("POST", "/accounts/team", confinedBody).Want(t, 503, "ResourceTemporaryUnavailable")
+func TestConfinedTypeStays(t *testing.T) {
 	ts := newTeamServer(t)
 	require.Equal(t, 400, ts.Do("PUT", "/accounts/team", `{"account_type": "USER"}`).Code)
 	require.Equal(t, 400, ts.Do("PUT", "/accounts/joe", `{"account_type": "CONFINED"}`).Code)

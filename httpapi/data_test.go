@@ -104,16 +104,6 @@ func TestImportOfOneLoginForTwoAccounts(t *testing.T) {
 	}
 }
 
-func TestImportDuringAnUpgrade(t *testing.T) {
-	ts := newTestServer(t)
-	kv.PutFeatureLevel(ts.Store.Tx, kv.Level8)
-	for _, path := range []string{"/import", "/import?dry_run=true"} {
-		got := ts.Do("POST", path, `{"rses": {"A": {}}}`)
-		require.Equal(t, 503, got.Code, path)
-		require.Contains(t, got.Raw("ExceptionMessage"), "the cluster is being upgraded")
-	}
-}
-
 // exported returns a document without ids and times.
 func exported(t *testing.T, document string) any {
 	t.Helper()

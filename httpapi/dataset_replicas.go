@@ -5,8 +5,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/gin-gonic/gin"
-
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/query"
@@ -22,29 +20,7 @@ func datasetReplicaRoutes() []edge.Route {
 		edge.Post("/replicas/datasets_bulk", listReplicasOfDatasets).Reading().Long(),
 		edge.Get("/replicas/rse/:rse", listDatasetsAtRSE).Long(),
 		edge.Get("/replicas/:scope/*name/datasets", listDatasetReplicas).Long(),
-	}
-}
-
-// withDIDFallback returns a handler for paths of the form <DID>/<suffix>, which are ambiguous because a DID's name
-// may contain slashes. It normally calls route. If the DID does not exist, but a DID named "<name>/<suffix>" does,
-// it calls whole for that DID. This keeps URLs working from the first release, which lacked the suffix route.
-func withDIDFallback(route, whole func(*edge.Request)) func(*edge.Request) {
-	return func(req *edge.Request) {
-		scope, name := req.DID()
-		_, ending, _ := strings.Cut(req.Route.Path, "*name")
-		v, ok := req.View()
-		if !ok {
-			return
-		}
-		_, absent := did.Get(v, scope, name)
-		_, err := did.Get(v, scope, name+ending)
-		v.Close()
-		if absent != nil && err == nil {
-			req.Params = gin.Params{{Key: "scope", Value: scope}, {Key: "name", Value: name + ending}}
-			whole(req)
-			return
-		}
-		route(req)
+		edge.Get("/replicas/:scope/*name/datasets_vp", listDatasetReplicas).Long(),
 	}
 }
 

@@ -51,14 +51,13 @@ func TestDatasetReplicasOfTheFirstFiles(t *testing.T) {
 	ts.Do("GET", "/replicas/s/ds/datasets?first_files=x", "").Want(t, 400, "ValueError")
 }
 
-// A file whose name ends like a route that came later is still found at its old address.
+// The route wins over a name that ends like it, unless the name's slash is encoded.
 func TestFileNameThatEndsLikeARoute(t *testing.T) {
 	ts := newReplicaServer(t)
 	ts.Do("POST", "/replicas", `{"rse": "ONE", "files": [{"scope": "s", "name": "x/datasets_vp", "bytes": 9}]}`).Want(t, 201, "")
-	found := ts.Do("GET", "/replicas/s/x/datasets_vp", "").Want(t, 200, "").Lines(t)
+	require.Empty(t, ts.Do("GET", "/replicas/s/x/datasets_vp", "").Want(t, 200, "").Lines(t))
+
+	found := ts.Do("GET", "/replicas/s/x%2Fdatasets_vp", "").Want(t, 200, "").Lines(t)
 	require.Len(t, found, 1)
 	require.Equal(t, "x/datasets_vp", found[0].(map[string]any)["name"])
-	ts.Do("POST", "/dids/s/x", `{"type": "DATASET", "dids": [{"scope": "s", "name": "a"}]}`).Want(t, 201, "")
-	found = ts.Do("GET", "/replicas/s/x/datasets_vp", "").Want(t, 200, "").Lines(t)
-	require.Contains(t, found[0], "available_length", "the route comes first")
 }

@@ -44,7 +44,7 @@ func expiresAtOnce(meta map[string]string) bool {
 // expireNow removes DIDs whose new lifetime is already over, and waits until they are gone from lists. A failure is
 // only logged, because the new lifetime is already stored and the leader will finish the expiry soon.
 func expireNow(req *edge.Request, dids []*command.DIDName) {
-	if len(dids) == 0 || req.Supported(command.TypeExpireDIDs) != nil {
+	if len(dids) == 0 {
 		return
 	}
 	if err := finishWork(req, dids); err != nil {

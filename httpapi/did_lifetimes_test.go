@@ -158,12 +158,3 @@ func TestInterruptedResurrectionIsResumed(t *testing.T) {
 	ts.Do("POST", "/dids/resurrect", `[{"scope":"s","name":"ds"}]`).Want(t, 201, "")
 	require.Len(t, ts.Do("GET", "/dids/s/ds/dids", "").Want(t, 200, "").Lines(t), 2*workStep)
 }
-
-// Members of an earlier version would stop at the commands: below the feature level a lifetime is
-// kept and shown, as it always was.
-func TestLifetimesWaitForTheFeatureLevel(t *testing.T) {
-	ts := didServerAt(t, 0)
-	ts.Do("POST", "/dids/s/ds", `{"type":"DATASET","lifetime":-1}`).Want(t, 201, "")
-	ts.Do("GET", "/dids/s/ds", "").Want(t, 200, "")
-	ts.Do("POST", "/dids/resurrect", `[{"scope":"s","name":"ds"}]`).Want(t, 503, "ResourceTemporaryUnavailable")
-}

@@ -130,7 +130,7 @@ paths:
       tags: [dids]
       summary: Delete a metadata key of a DID.
       description: >-
-        From feature level 14, the key `checksum.sha256` drops the SHA-256 of a file.
+        The key `checksum.sha256` drops the SHA-256 of a file.
         That needs an administrator, and a file with another checksum.
       parameters:
         - {$ref: '#/components/parameters/IdempotencyKey'}

@@ -227,7 +227,7 @@ components:
     SHA256:
       type: string
       pattern: '^[a-fA-F0-9]{64}$'
-      description: A checksum that Rucio lacks. It may be the file's only one, and needs feature level 13. It is not the metadata key `sha256`.
+      description: A checksum that Rucio lacks. It may be the file's only one. It is not the metadata key `sha256`.
       example: e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855
     StateName:
       type: string

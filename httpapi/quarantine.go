@@ -91,12 +91,6 @@ func listQuarantined(req *edge.Request) {
 		req.Fail(err)
 		return
 	}
-	// Refuse to list files until the cluster's feature level supports releasing them from quarantine. Otherwise a
-	// reaper would delete the listed files, and then be unable to remove them from the list.
-	if err := req.Supported(command.TypeReleaseQuarantined); err != nil {
-		req.Fail(err)
-		return
-	}
 	req.ReadLines(func(v state.View, line func(value any) error) error {
 		at, err := rse.Get(v, req.Query("rse"))
 		if err != nil {

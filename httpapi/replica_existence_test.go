@@ -135,7 +135,7 @@ func BenchmarkExists(b *testing.B) {
 		if err != nil {
 			b.Fatal(err)
 		}
-		dids, err := rucio.ReadDIDs(fields, 1000, true)
+		dids, err := (&rucio.Fields{Object: fields}).DIDs(1000, true)
 		if err != nil || len(dids) != 1000 {
 			b.Fatal(len(dids), err)
 		}

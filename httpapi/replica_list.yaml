@@ -210,7 +210,7 @@ components:
               description: The application whose original each RSE has. Originals with a tombstone or without data are left out.
             outlives_rules:
               type: boolean
-              description: Present if movers keep the file's last good copy, even without a rule or an original. Since feature level 19.
+              description: Present if movers keep the file's last good copy, even without a rule or an original.
         updated_at:
           type: object
           additionalProperties: {type: string, description: 'A time such as `Sat, 01 Jan 2026 10:00:00 UTC`.'}

@@ -20,8 +20,12 @@ func FuzzReplicaLists(f *testing.F) {
 		list := rucio.Fields{Object: fields}
 		new(replicaListing).readBody(&list, 100, func(string) bool { return false })
 		for _, err := range []error{
-			list.Err, third(rucio.ReadStateChanges(fields["files"], 100)), third(rucio.ReadDeletions(fields["files"], 100)),
-			second(rucio.ReadLooseDIDs(fields, 100)), third(decodeTargets(&rucio.Fields{Object: fields}, 100, "replicas", "pfns")), second(readQuarantine(&rucio.Fields{Object: fields}, 100)),
+			list.Err,
+			third(new(rucio.ReplicaWrite).StateChanges(fields, 100)),
+			third(new(rucio.ReplicaWrite).Deletion(fields, 100)),
+			second((&rucio.Fields{Object: fields}).LooseDIDs(nil, 100)),
+			third(decodeTargets(&rucio.Fields{Object: fields}, 100, "replicas", "pfns")),
+			second(readQuarantine(&rucio.Fields{Object: fields}, 100)),
 		} {
 			if err != nil && edge.CodeOf(err) == command.CodeInternal {
 				t.Fatalf("an error without code: %v", err)

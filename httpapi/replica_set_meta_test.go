@@ -7,8 +7,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/catalogue/kv"
-	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/test/kit/apitest"
 )
 
@@ -98,13 +96,4 @@ func TestRefusedSetMetaChangesNothing(t *testing.T) {
 	const most = `"set_meta": {"events": 9000000000000000000}`
 	require.Equal(t, 400, s.register("app", "", s.replacement("2", most), outputItem("deleted", "1", most)).Code)
 	require.Equal(t, before, s.describe())
-}
-
-func TestSetMetaNeedsLevel16(t *testing.T) {
-	ts := newURLServer(t, true)
-	const body = `{"rse": "STORE", "files": [{"scope": "s", "name": "out", "bytes": 1, "set_meta": {"run": 1}}]}`
-	ts.CommandAs("", command.TypeRaiseFeatures, &command.RaiseFeatures{Level: kv.Level15})
-	require.Contains(t, ts.Do("POST", "/replicas", body).Body.String(), "level 16")
-	ts.CommandAs("", command.TypeRaiseFeatures, &command.RaiseFeatures{Level: kv.Level16})
-	ts.Do("POST", "/replicas", body).Want(t, 201, "")
 }

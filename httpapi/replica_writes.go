@@ -4,11 +4,9 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
-	"strings"
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/catalogue/rseattr"
@@ -32,12 +30,6 @@ type replicaWrite struct {
 
 // propose builds a command from the body with read, and proposes it. If that fails, it responds and returns false.
 func (w *replicaWrite) propose(read rucio.CommandReader) bool {
-	level, err := w.req.FeatureLevel()
-	if err != nil {
-		w.req.Fail(err)
-		return false
-	}
-	w.body.Compares = level >= kv.Level14
 	result, ok := w.req.ProposeBody(read)
 	if !ok {
 		return false
@@ -68,9 +60,7 @@ func addReplicas(req *edge.Request) {
 		if add, err = w.body.Registration(body, limit); err != nil {
 			return 0, nil, err
 		}
-		if add.ReportVersions = w.versions; !w.body.Compares {
-			err = w.guessKept(add)
-		}
+		add.ReportVersions = w.versions
 		if !w.report {
 			return command.TypeAddReplicas, add, err
 		}
@@ -87,57 +77,6 @@ func addReplicas(req *edge.Request) {
 		writeReport(req, add, add.Files, &w.outcome, http.StatusCreated)
 	default:
 		req.WriteCreated()
-	}
-}
-
-// guessKept finds the keys of a registration that will have no effect. Below feature level 14, the
-// command does not tell, so the node looks at its own state, which may be stale.
-func (w *replicaWrite) guessKept(add *command.AddReplicas) error {
-	_, err := edge.ReadLocal(w.req, func(v kv.View) (any, error) {
-		element, err := rse.GetShared(v, add.Rse)
-		files := did.NewReader(v)
-		for i := 0; err == nil && i < len(add.Files); i++ {
-			f := add.Files[i]
-			if f.Tombstone == 0 && f.State == 0 && f.Pfn == "" && len(f.Meta) == 0 && f.IfVersion == 0 {
-				continue
-			}
-			var d *did.DID
-			var known bool
-			if d, known, err = files.Load(f.Scope, f.Name); known {
-				w.guessKeptOf(i, f, d, element.ID)
-			} else if f.IfVersion != 0 {
-				w.req.IgnoreKeys("if_version")
-			}
-		}
-		return nil, err
-	})
-	if command.CodeOf(err) != command.CodeInternal {
-		return nil // the command refuses an unknown RSE
-	}
-	return err
-}
-
-func (w *replicaWrite) guessKeptOf(item int, f *command.NewFile, d *did.DID, element uint32) {
-	if len(f.Meta) > 0 {
-		w.req.IgnoreKeys("meta")
-	}
-	i, there := d.Replica(element)
-	if !there && f.IfVersion != 0 {
-		w.req.IgnoreKeys("if_version")
-	}
-	if !there || f.Replace {
-		return
-	}
-	r := &d.Replicas[i]
-	if f.Tombstone != 0 && f.Tombstone != r.Tombstone {
-		w.req.IgnoreKeys("tombstone")
-		w.outcome.TombstoneKept = append(w.outcome.TombstoneKept, uint32(item))
-	}
-	if f.State != 0 && command.ReplicaState(f.State) != r.State {
-		w.req.IgnoreKeys("state")
-	}
-	if f.Pfn != "" && !strings.HasSuffix(f.Pfn, r.Path) {
-		w.req.IgnoreKeys("pfn")
 	}
 }
 

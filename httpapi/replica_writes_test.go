@@ -27,11 +27,11 @@ const (
 
 // newWriteServer has the application app at MAIN, where clients choose the paths, and at the deterministic RSEs ONE and
 // TWO. The application has registered app:f at MAIN.
-func newWriteServer(t *testing.T, level uint32) *testServer {
+func newWriteServer(t *testing.T) *testServer {
 	t.Helper()
 	ts := newTestServer(t)
 	ts.Command(command.TypeGenesis, &command.Genesis{
-		Schema: kv.SchemaVersion, Features: level,
+		Schema: kv.SchemaVersion, Features: kv.NewestFeatureLevel,
 		ClusterId: apitest.ClusterID[:], RootIdentity: "ddmlab", RootPassword: apitest.HashOfSecret(), KeyId: "k", KeySeed: make([]byte, 32),
 	})
 	t.Cleanup(func() { require.NoError(t, invariants.Check(ts.Store.Tx)) })
@@ -109,39 +109,35 @@ func TestNoKeyOfAnItemIsDroppedInSilence(t *testing.T) {
 		{"PUT", "f", `"state": "U"`, "path state", always + "tombstone"},
 		{"DELETE", "f", "", "", always + "bytes md5 pfn"},
 	}
-	for _, level := range []uint32{kv.Level13, kv.NewestFeatureLevel} {
-		for _, r := range requests {
-			t.Run(fmt.Sprint(r.method, " of ", r.name, " at level ", level), func(t *testing.T) {
-				t.Parallel()
-				plain := newWriteServer(t, level)
-				before := plain.described(r.name)
-				got := plain.write(r.method, "", "MAIN", r.name, r.keys)
-				require.Less(t, got.Code, 300, got.Body.String())
-				require.Empty(t, ignoredIn(got))
-				without := plain.described(r.name)
-				for key, value := range values {
-					ts := newWriteServer(t, level)
-					got := ts.write(r.method, "", "MAIN", r.name, r.keys, `"`+key+`": `+value)
-					after := ts.described(r.name)
-					refused, effective := got.Code >= 400, got.Code < 300 && after != without
-					if refused {
-						require.Less(t, got.Code, 500, key)
-						require.Equal(t, before, after, key)
-					} else {
-						require.Equal(t, effective, !slices.Contains(ignoredIn(got), key), "%s takes effect or is named", key)
-					}
-					if level == kv.NewestFeatureLevel {
-						require.Equal(t, slices.Contains(strings.Fields(r.refused), key), refused, "%s: %s", key, got.Body)
-						require.Equal(t, slices.Contains(strings.Fields(r.effective), key), effective, key)
-					}
+	for _, r := range requests {
+		t.Run(fmt.Sprint(r.method, " of ", r.name), func(t *testing.T) {
+			t.Parallel()
+			plain := newWriteServer(t)
+			before := plain.described(r.name)
+			got := plain.write(r.method, "", "MAIN", r.name, r.keys)
+			require.Less(t, got.Code, 300, got.Body.String())
+			require.Empty(t, ignoredIn(got))
+			without := plain.described(r.name)
+			for key, value := range values {
+				ts := newWriteServer(t)
+				got := ts.write(r.method, "", "MAIN", r.name, r.keys, `"`+key+`": `+value)
+				after := ts.described(r.name)
+				refused, effective := got.Code >= 400, got.Code < 300 && after != without
+				if refused {
+					require.Less(t, got.Code, 500, key)
+					require.Equal(t, before, after, key)
+				} else {
+					require.Equal(t, effective, !slices.Contains(ignoredIn(got), key), "%s takes effect or is named", key)
 				}
-			})
-		}
+				require.Equal(t, slices.Contains(strings.Fields(r.refused), key), refused, "%s: %s", key, got.Body)
+				require.Equal(t, slices.Contains(strings.Fields(r.effective), key), effective, key)
+			}
+		})
 	}
 }
 
 func TestKeysBesideTheItemsAreNamed(t *testing.T) {
-	ts := newWriteServer(t, kv.NewestFeatureLevel)
+	ts := newWriteServer(t)
 	body := func(key string) string {
 		return `{"rse": "MAIN", "files": [{"scope": "app", "name": "f", "state": "A"}], ` + key + `}`
 	}
@@ -151,7 +147,7 @@ func TestKeysBesideTheItemsAreNamed(t *testing.T) {
 }
 
 func TestTrueFactsAreAccepted(t *testing.T) {
-	ts := newWriteServer(t, kv.NewestFeatureLevel)
+	ts := newWriteServer(t)
 	ts.copyTo("ONE")
 	for element, urls := range ts.Do("GET", "/replicas/app/f?schemes=davs,https", "").Lines(t)[0].(map[string]any)["rses"].(map[string]any) {
 		require.Len(t, urls, 2)
@@ -171,7 +167,7 @@ func TestTrueFactsAreAccepted(t *testing.T) {
 }
 
 func TestAnUploadCannotEndWithAnotherSize(t *testing.T) {
-	ts := newWriteServer(t, kv.NewestFeatureLevel)
+	ts := newWriteServer(t)
 	ts.write("POST", "", "ONE", "g", `"bytes": 0, "state": "C"`).Want(t, 201, "")
 	content := `"bytes": 7, "md5": "` + otherMD5 + `"`
 	require.Contains(t, ts.write("PUT", "", "ONE", "g", `"state": "A"`, content).Body.String(), "replace")
@@ -180,7 +176,7 @@ func TestAnUploadCannotEndWithAnotherSize(t *testing.T) {
 }
 
 func TestDeletionKeepsCopies(t *testing.T) {
-	ts := newWriteServer(t, kv.NewestFeatureLevel)
+	ts := newWriteServer(t)
 	ts.copyTo("ONE")
 	ts.copyTo("TWO")
 	for _, value := range []string{"", "-1", "one", "1001"} {
@@ -206,7 +202,7 @@ func TestDeletionKeepsCopies(t *testing.T) {
 }
 
 func TestAnArchiveIsACopyUnlessItIsDeletedToo(t *testing.T) {
-	ts := newWriteServer(t, kv.NewestFeatureLevel)
+	ts := newWriteServer(t)
 	ts.write("POST", "", "ONE", "member", `"bytes": 1`).Want(t, 201, "")
 	ts.write("POST", "", "ONE", "all.zip", `"bytes": 2`).Want(t, 201, "")
 	ts.Do("POST", "/dids/app/all.zip/dids", `{"dids": [{"scope": "app", "name": "member", "bytes": 1}]}`).Want(t, 201, "")
@@ -217,25 +213,8 @@ func TestAnArchiveIsACopyUnlessItIsDeletedToo(t *testing.T) {
 	ts.write("DELETE", "?keep_copies=3", "ONE", "member").Want(t, 200, "")
 }
 
-func TestNewConditionsWaitForTheirLevel(t *testing.T) {
-	ts := newWriteServer(t, kv.Level13)
-	before := ts.described("f")
-	for _, got := range []apitest.Answer{
-		ts.write("DELETE", "?keep_copies=1", "MAIN", "f"),
-		ts.write("DELETE", "?keep_copies=1&on_error=report", "MAIN", "f", `"if_version": 1`),
-		ts.write("PUT", "?versions=true", "MAIN", "f", `"state": "U"`),
-		ts.write("POST", "?versions=true", "ONE", "f", `"bytes": 5`),
-	} {
-		require.Equal(t, 503, got.Code)
-		require.Contains(t, got.Body.String(), "needs feature level 14")
-	}
-	require.Equal(t, before, ts.described("f"))
-	revived := ts.write("POST", "", "ONE", "gone", `"bytes": 1, "replace": true, "if_version": 7`).Want(t, 201, "")
-	require.Equal(t, []string{"if_version"}, ignoredIn(revived))
-}
-
 func TestWritesReturnVersions(t *testing.T) {
-	ts := newWriteServer(t, kv.NewestFeatureLevel)
+	ts := newWriteServer(t)
 	returned := func(a apitest.Answer) string {
 		t.Helper()
 		var items []struct{ Version uint64 }
@@ -257,16 +236,14 @@ func TestWritesReturnVersions(t *testing.T) {
 }
 
 func TestRegistrationTellsOfAKeptTombstone(t *testing.T) {
-	for _, level := range []uint32{kv.Level13, kv.NewestFeatureLevel} {
-		ts := newWriteServer(t, level)
-		require.NotContains(t, ts.write("POST", "?on_error=report", "MAIN", "f", storedFile).Want(t, 201, "").Body.String(), "_kept")
-		later := ts.write("POST", "?on_error=report", "MAIN", "f", storedFile, `"tombstone": "2099-01-01T00:00:00"`).Want(t, 201, "")
-		require.Contains(t, later.Body.String(), `"tombstone_kept": true`)
-	}
+	ts := newWriteServer(t)
+	require.NotContains(t, ts.write("POST", "?on_error=report", "MAIN", "f", storedFile).Want(t, 201, "").Body.String(), "_kept")
+	later := ts.write("POST", "?on_error=report", "MAIN", "f", storedFile, `"tombstone": "2099-01-01T00:00:00"`).Want(t, 201, "")
+	require.Contains(t, later.Body.String(), `"tombstone_kept": true`)
 }
 
 func TestApplicationChangesItsTombstones(t *testing.T) {
-	ts := newWriteServer(t, kv.NewestFeatureLevel)
+	ts := newWriteServer(t)
 	set := func(issuer, element, name, tombstone string) apitest.Answer {
 		scope, name, _ := strings.Cut(name, ":")
 		return ts.Do("PUT", "/replicas/tombstone", fmt.Sprintf(`{"replicas": [{"scope": %q, "name": %q, "rse": %q, "tombstone": %s}]}`,
@@ -295,7 +272,4 @@ func TestApplicationChangesItsTombstones(t *testing.T) {
 	ts.Do("POST", "/rules", `{"dids": [{"scope": "app", "name": "f"}], "copies": 1, "rse_expression": "MAIN", "account": "app"}`, apitest.As("app")).Want(t, 201, "")
 	set("app", "MAIN", "app:f", later).Want(t, 409, "ReplicaIsLocked")
 	ts.write("PUT", "", "MAIN", "f", `"state": "A", "tombstone": `+later).Want(t, 409, "UnsupportedOperation")
-
-	ts = newWriteServer(t, kv.Level13)
-	set("app", "MAIN", "app:f", later).Want(t, 401, "AccessDenied")
 }

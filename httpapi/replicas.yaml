@@ -33,7 +33,7 @@ paths:
         - name: versions
           in: query
           schema: {type: boolean}
-          description: If true, the response lists each item with the version that its replica has after the write. It needs feature level 14.
+          description: If true, the response lists each item with the version that its replica has after the write.
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/NewReplicas'}}}
@@ -64,14 +64,14 @@ paths:
       tags: [replicas]
       summary: Change the states of replicas.
       description: |-
-        From feature level 14, a change to `AVAILABLE` gets 409 if its size, checksum or PFN contradicts the catalogue. A change to another
+        A change to `AVAILABLE` gets 409 if its size, checksum or PFN contradicts the catalogue. A change to another
         state ignores these. The header `X-Dapple-Ignored-Parameters` names each key that had no effect in at least one item.
       parameters:
         - {$ref: '#/components/parameters/IdempotencyKey'}
         - name: versions
           in: query
           schema: {type: boolean}
-          description: If true, the response lists each item with the version that its replica has after the write. It needs feature level 14.
+          description: If true, the response lists each item with the version that its replica has after the write.
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/ReplicaStateChanges'}}}
@@ -96,19 +96,19 @@ paths:
       tags: [replicas]
       summary: Delete replicas from the catalogue.
       description: |-
-        From feature level 14, an item gets 409 if its size, checksum or PFN contradicts the catalogue.
+        An item gets 409 if its size, checksum or PFN contradicts the catalogue.
         The header `X-Dapple-Ignored-Parameters` names each key that had no effect in at least one item.
       parameters:
         - {$ref: '#/components/parameters/IdempotencyKey'}
         - name: keep_copies
           in: query
           schema: {type: integer, minimum: 0, maximum: 1000}
-          description: An item gets 412 unless this many RSEs will still have a good copy of its file. It needs feature level 14. From level 15, replicas with the same URL count once, and not at all if the deleted replica has that URL.
+          description: An item gets 412 unless this many RSEs will still have a good copy of its file. Replicas with the same URL count once, and not at all if the deleted replica has that URL.
         - name: on_error
           in: query
           schema: {type: string}
           description: With `fail`, either all replicas are deleted or none. With `report`, refused files are skipped, and the response has a status for
-            each file. Below feature level 13, a refused file still fails the request.
+            each file.
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/ReplicaNames'}}}
@@ -159,7 +159,7 @@ paths:
       tags: [replicas]
       summary: Set or remove the tombstone of unlocked replicas, which is the earliest time at which they may be deleted.
       description: |-
-        Administrators can send it from feature level 10. From feature level 14, an application can change the tombstones of its scopes'
+        Administrators can send it. An application can change the tombstones of its scopes'
         replicas. It can postpone or remove a tombstone only if it has registered the replica.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
@@ -266,7 +266,7 @@ components:
         type: {$ref: '#/components/schemas/TypeHint'}
         adler32: {type: [string, 'null'], pattern: '^[a-fA-F0-9]{8}$', example: 0cc737eb}
         md5: {type: [string, 'null'], pattern: '^[a-fA-F0-9]{32}$', example: d41d8cd98f00b204e9800998ecf8427e}
-        sha256: {type: [string, 'null'], pattern: '^[a-fA-F0-9]{64}$', description: 'It needs feature level 13, and is not the metadata key `sha256`.'}
+        sha256: {type: [string, 'null'], pattern: '^[a-fA-F0-9]{64}$', description: 'It is not the metadata key `sha256`.'}
         pfn: {type: [string, 'null'], description: 'Needed at an RSE that is not deterministic. It is literal text, but a signature is removed.'}
         meta:
           type: [object, 'null']
@@ -280,7 +280,7 @@ components:
         replace:
           type: [boolean, 'null']
           description: The RSE now holds new content under this name. The file gets the size and the checksums of the item, and its other replicas become
-            trash entries. If the file has this content already, the replica only gets a new version. It needs feature level 13.
+            trash entries. If the file has this content already, the replica only gets a new version.
         if_version:
           type: integer
           minimum: 1
@@ -290,7 +290,7 @@ components:
           type: [object, 'null']
           description: Instead of `meta`, metadata to set in the same write, also on a known file. Other keys stay. It has the permissions, limits and
             events of any change of metadata. If the file keeps its content, the item needs its MD5 or SHA-256, or its Adler-32 if it has no other
-            checksum, and an existing replica needs no `pfn`. It needs feature level 16.
+            checksum, and an existing replica needs no `pfn`.
       dependentRequired: {if_version: [replace]}
       additionalProperties: false
     NewReplicas:
@@ -311,10 +311,10 @@ components:
         version: {type: integer, description: 'With `versions`, the version of the replica after the write. A refused item has none.'}
         tombstone_kept: {type: boolean, description: 'Present if the replica already existed, and kept a tombstone other than the requested one. The default is none.'}
         path_kept: {type: boolean, description: 'Present if the replica already existed, and kept its path instead of taking the PFN''s path.'}
-        state_kept: {type: boolean, description: 'Present from feature level 13 if the replica already existed, and kept a state other than the requested one. The default is `AVAILABLE`.'}
-        meta_kept: {type: boolean, description: 'Present from feature level 13 if the file already existed, and lacks a value of `meta`. Only `set_meta` changes its metadata.'}
+        state_kept: {type: boolean, description: 'Present if the replica already existed, and kept a state other than the requested one. The default is `AVAILABLE`.'}
+        meta_kept: {type: boolean, description: 'Present if the file already existed, and lacks a value of `meta`. Only `set_meta` changes its metadata.'}
         ExceptionClass: {type: string}
-        ExceptionMessage: {type: string, description: 'After 100 refusals, or below feature level 12, it is cut to 120 bytes.'}
+        ExceptionMessage: {type: string, description: 'After 100 refusals, it is cut to 120 bytes.'}
       additionalProperties: false
     ReplicaStateChanges:
       type: object

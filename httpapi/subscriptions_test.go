@@ -4,6 +4,12 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/dapple-catalogue/dapple/catalogue/changes"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/test/kit/apitest"
 )
 
 func TestStatesOfTheRulesOfSubscriptions(t *testing.T) {
@@ -148,6 +154,27 @@ func TestOnlyANegativeLifetimeEndsASubscription(t *testing.T) {
 		require.Equal(t, state, shown["state"])
 		require.Equal(t, state == "INACTIVE", shown["expired_at"] != nil)
 	}
+}
+
+func TestLifetimeZeroChangesNothingForAnyClient(t *testing.T) {
+	ts, _ := ruleServer(t)
+	subscribe(t, ts, "kept", `"lifetime": 100000`, 201, "") // the clock of the test is in 1970
+	before := shownSubscription(t, ts, "kept")
+
+	// The store of these tests does not unwrap a command that has an idempotency key.
+	var once command.Once
+	ts.Store.Fakes = apitest.Fakes{command.TypeOnce: func(_ changes.Tx, _ kv.Stamp, payload []byte) ([]byte, error) {
+		return nil, proto.Unmarshal(payload, &once)
+	}}
+	ts.Do("PUT", "/subscriptions/root/kept", `{"options": {"lifetime": 0}}`,
+		apitest.Header("User-Agent", "Go-http-client/1.1"), apitest.Header("Idempotency-Key", "k1")).Want(t, 201, "")
+	var update command.UpdateSubscription
+	require.NoError(t, proto.Unmarshal(once.Payload, &update))
+	ts.Command(command.TypeUpdateSubscription, &update)
+
+	after := shownSubscription(t, ts, "kept")
+	require.Equal(t, "UPDATED", after["state"], "as after a request without options")
+	require.Equal(t, before["lifetime"], after["lifetime"])
 }
 
 func TestSubscriptionSaysWhyItMakesNoRules(t *testing.T) {

@@ -148,7 +148,7 @@ components:
       type: object
       required: [type, email]
       properties:
-        type: {type: string, enum: [USER, GROUP, SERVICE, READER, CONFINED], description: 'A READER can read and dump the catalogue and change nothing. It needs feature level 13. A CONFINED account writes only its own scopes, and also reads each scope for which it has the attribute `read.SCOPE=true`. Other scopes and the routes for administration give it 401. It needs feature level 15, and its type never changes.'}
+        type: {type: string, enum: [USER, GROUP, SERVICE, READER, CONFINED], description: 'A READER can read and dump the catalogue and change nothing. A CONFINED account writes only its own scopes, and also reads each scope for which it has the attribute `read.SCOPE=true`. Other scopes and the routes for administration give it 401. Its type never changes.'}
         email: {type: [string, 'null']}
     AccountChange:
       type: object

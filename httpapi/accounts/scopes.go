@@ -4,7 +4,6 @@ import (
 	"net/http"
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
-	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
@@ -67,20 +66,8 @@ func listAccountScopes(req *edge.Request) {
 
 func addScope(req *edge.Request) { proposeScope(req, false) }
 
-// addPathScope adds a scope whose DID names are file paths. It is a separate route and not a parameter of
-// addScope, because a node of an earlier release would ignore the parameter and add an ordinary scope.
-func addPathScope(req *edge.Request) {
-	level, err := req.FeatureLevel()
-	if err == nil && level < kv.Level10 {
-		err = command.Errorf(command.CodeNotReady, "the cluster is being upgraded: a scope with paths as names needs feature level %d, "+
-			"and it has %d until every member runs a version that knows it", kv.Level10, level)
-	}
-	if err != nil {
-		req.Fail(err)
-		return
-	}
-	proposeScope(req, true)
-}
+// addPathScope adds a scope whose DID names are file paths.
+func addPathScope(req *edge.Request) { proposeScope(req, true) }
 
 func proposeScope(req *edge.Request, pathNames bool) {
 	add := &command.AddScope{Name: req.Param("scope"), Account: req.Param("account"), PathNames: pathNames}

@@ -119,9 +119,6 @@ func (q queriedPFN) pathLosesQuery(v kv.View) (bool, error) {
 	if strings.HasPrefix(q.pfn, "file:") {
 		return false, nil
 	}
-	if level15, err := kv.Reached(v, kv.Level15); !level15 {
-		return false, err
-	}
 	return q.losesSignedQuery(v)
 }
 

@@ -19,11 +19,6 @@ type Client struct {
 	Address netip.Addr
 }
 
-// ReadClient is ReadLocation without a record of the unused keys.
-func ReadClient(fields rucio.Object) (Client, error) {
-	return ReadLocation(&rucio.Fields{Object: fields})
-}
-
 // ReadLocation reads the site and the coordinates in client_location. It ignores the addresses and
 // host names there.
 func ReadLocation(body *rucio.Fields) (l Client, err error) {

@@ -1,7 +1,6 @@
 package movers
 
 import (
-	"cmp"
 	"math"
 	"net/http"
 
@@ -14,7 +13,6 @@ import (
 // reportChanged handles POST /replicas/changed. The response says whether the replica was marked as changed, which
 // happens if its file was modified after it was registered or copied.
 func reportChanged(req *edge.Request) {
-	needed := command.FieldFeatures("dapple.command.DeclareDamaged.modified")
 	body := req.Fields()
 	c := &command.DeclareDamaged{
 		Rse: body.RequiredString("rse"), Scope: body.RequiredString("scope"), Name: body.RequiredString("name"),
@@ -26,11 +24,7 @@ func reportChanged(req *edge.Request) {
 	if c.Modified == 0 || c.Clock == 0 {
 		body.Check(command.Errorf(command.CodeInvalidObject, "modified_us and clock_us are required, and must be above 0"))
 	}
-	if level, err := req.FeatureLevel(); err != nil || level < needed {
-		req.Fail(cmp.Or[error](err, command.Errorf(command.CodeNotReady,
-			"the cluster is being upgraded: reports of changed files need feature level %d, and it has %d", needed, level)))
-		return
-	}
+
 	result, ok := req.Propose(command.TypeDeclareDamaged, c)
 	if !ok {
 		return

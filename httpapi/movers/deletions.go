@@ -2,7 +2,6 @@ package movers
 
 import (
 	"github.com/dapple-catalogue/dapple/catalogue/job"
-	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/catalogue/storedpath"
 	"github.com/dapple-catalogue/dapple/command"
@@ -30,7 +29,7 @@ type deletionResponse struct {
 	// another replica.
 	Others   []rsePFNs `json:"others"`
 	Unproven bool      `json:"unproven"`
-	// Trash says whether the RSE has a trash: "on", "off", or "unsupported" below feature level 10.
+	// Trash says whether the RSE has a trash: "on" or "off".
 	Trash string `json:"trash"`
 	// Purge is set if the mover may delete the file directly, without using the trash. Path is the file's
 	// path below the RSE's prefix.
@@ -95,10 +94,10 @@ type survivorResponse struct {
 	UnchangedSince int64 `json:"unchanged_since"`
 }
 
-func newDeletionResponse(d *job.GuardedDeletion, level uint64) deletionResponse {
+func newDeletionResponse(d *job.GuardedDeletion) deletionResponse {
 	a := deletionResponse{
 		jobResponse: newJobResponse(d.Job, d.File, d.PFNs), Lost: d.MayBeLastCopy(), Others: toRSEPFNs(d.Others), Unproven: d.Unproven,
-		Trash: trashMode(d.Element, level), UnchangedSince: job.UnchangedSince(d.Replica), SharedWith: d.SharedWith,
+		Trash: trashMode(d.Element), UnchangedSince: job.UnchangedSince(d.Replica), SharedWith: d.SharedWith,
 		Purge: d.Purge, Path: d.Path, Remaining: newRemainingResponse(d.Remaining),
 	}
 	if d.Remaining != nil && d.Remaining.KeepsLastCopies {
@@ -127,14 +126,10 @@ func leaseDeletions(req *edge.Request) {
 		c.Mover = &command.Mover{}
 	}
 	proposeLease(req, command.TypeLeaseDeletions, c, func(v state.View, jobs []*command.Job) (any, error) {
-		level, err := kv.FeatureLevel(v)
-		if err != nil {
-			return nil, err
-		}
 		deletions, err := job.GuardedDeletions(v, jobs, c.Mover)
 		all := make([]deletionResponse, len(deletions))
 		for i := range deletions {
-			all[i] = newDeletionResponse(&deletions[i], level)
+			all[i] = newDeletionResponse(&deletions[i])
 		}
 		if err != nil || len(all) == 0 {
 			return all, err

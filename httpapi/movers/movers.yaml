@@ -151,7 +151,7 @@ paths:
       tags: [movers]
       summary: Mark a replica as changed if its file was modified after it was registered or copied.
       description: Call this route before you declare a file damaged, and before you report the checksum of a file that had none. A changed replica stays
-        AVAILABLE, is listed as SUSPICIOUS, is not repaired, and does not count as a good copy. Below feature level 10, the response is 503.
+        AVAILABLE, is listed as SUSPICIOUS, is not repaired, and does not count as a good copy.
       parameters: [*key]
       requestBody:
         required: true
@@ -279,9 +279,9 @@ components:
             properties: {rse: {type: string}, pfns: {type: array, items: {type: string}}}
         unproven:
           type: boolean
-          description: The replica was UNAVAILABLE. Its copy may have failed because its address leads to the same stored file as another replica. From
-            feature level 10 on, a replica that was BAD has this flag too.
-        trash: {type: string, enum: ['on', 'off', unsupported], description: 'Whether the RSE has a trash. Below feature level 10, the value is `unsupported`.'}
+          description: The replica was UNAVAILABLE. Its copy may have failed because its address leads to the same stored file as another replica.
+            A replica that was BAD has this flag too.
+        trash: {type: string, enum: ['on', 'off'], description: 'Whether the RSE has a trash.'}
         purge: {type: boolean, description: 'If true, the mover may delete the file permanently. Otherwise the mover must move the file to the trash.'}
         path: {type: string, description: The file's path below the prefix of the RSE.}
         unchanged_since: &unchanged {type: integer, description: A time in microseconds since 1970. A file with a later modification time has been changed.}

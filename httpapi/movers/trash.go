@@ -161,9 +161,6 @@ func trashUsages(v kv.View, only string) ([]trashUsage, error) {
 		return nil, err
 	}
 	all := []trashUsage{}
-	if exists, err := kv.Reached(v, kv.Level10); err != nil || !exists {
-		return all, err
-	}
 	for element, err := range rse.AllShared(v) {
 		if err != nil {
 			return nil, err

@@ -41,7 +41,7 @@ paths:
       responses:
         '404': {$ref: '#/components/responses/NotFound'}
         '200':
-          description: The sizes, sorted by the name of the RSE. The list is empty below feature level 10.
+          description: The sizes, sorted by the name of the RSE.
           content: {application/json: {schema: &usages {type: array, items: {$ref: '#/components/schemas/TrashUsage'}}}}
         <<: *readRefusals
   /trash/restore:
@@ -116,7 +116,7 @@ paths:
                 type: object
                 required: [trash]
                 properties:
-                  trash: {type: string, enum: ['on', 'off', unsupported], description: 'Whether the RSE has a trash. Below feature level 10, the value is `unsupported`.'}
+                  trash: {type: string, enum: ['on', 'off'], description: 'Whether the RSE has a trash.'}
                   id: {type: integer, format: int64}
                   lease: {type: integer, format: int64}
                   path: {type: string, description: The file's path below the prefix of the RSE.}
@@ -266,7 +266,7 @@ components:
         earlier_content: {type: boolean, description: 'The file has got new content since. This content expires, even if it has no other copy.'}
         superseded_by: {type: string, enum: [content, file], description: 'Only in a list: the file later had other content, or another file had its name and is in the trash too. A restore by name skips the entry.'}
         held: {type: boolean, description: 'The file does not expire: a restore has found equal content at `path`, or `withdrawn` is set. An account can empty it from the trash.'}
-        withdrawn: {type: boolean, description: 'The copy went to the trash while its file was withdrawn. It is held until that file has content again. Since feature level 18.'}
+        withdrawn: {type: boolean, description: 'The copy went to the trash while its file was withdrawn. It is held until that file has content again.'}
         extra_seconds: {type: integer, description: 'Only in a lease: the time by which this entry''s lease is longer, so that the mover can read two copies.'}
         lease: {type: integer, format: int64, description: Only in a lease.}
         pfns: {type: array, items: {type: string}, description: 'Only in a lease: the URLs of `path`, in the order of `trash_pfns`.'}

@@ -28,40 +28,32 @@ func trashJobRoutes() []edge.Route {
 	}
 }
 
-// trashMode returns the trash mode of an RSE for movers: "on", "off", or "unsupported" below feature level 10.
-func trashMode(element *rse.RSE, level uint64) string {
-	switch {
-	case level < kv.Level10:
-		return "unsupported"
-	case element.TrashDays() == 0:
+// trashMode returns the trash mode of an RSE for movers: "on" or "off".
+func trashMode(element *rse.RSE) string {
+	if element.TrashDays() == 0 {
 		return "off"
 	}
 	return "on"
 }
 
 // proposeTrash proposes a command that leases entries of the trash to a mover, and responds with the JSON value
-// that the callback show builds from those entries. The trash exists only since feature level 10. Below that level,
-// it proposes nothing and calls show without entries, so that movers keep working during an upgrade.
-func proposeTrash(req *edge.Request, body *rucio.Fields, t command.Type, c proto.Message, show func(state.View, *command.TrashJobs) (any, error)) {
-	level, err := req.FeatureLevel()
-	if err != nil {
-		req.Fail(err)
+// that the callback show builds from those entries.
+func proposeTrash(req *edge.Request, t command.Type, c proto.Message, show func(state.View, *command.TrashJobs) (any, error)) {
+	result, ok := req.Propose(t, c)
+	if !ok {
 		return
 	}
+
 	leased := &command.TrashJobs{}
-	if err = body.Err; level >= kv.Level10 {
-		result, ok := req.Propose(t, c)
-		if !ok {
-			return
-		}
-		if err = proto.Unmarshal(result.Payload, leased); err == nil {
-			err = req.WaitApplied(result.Index)
-		}
+	err := proto.Unmarshal(result.Payload, leased)
+	if err == nil {
+		err = req.WaitApplied(result.Index)
 	}
 	if err != nil {
 		req.Fail(err)
 		return
 	}
+
 	v, ok := req.View()
 	if !ok {
 		return
@@ -143,7 +135,7 @@ func addTrash(req *edge.Request) {
 			return
 		}
 	}
-	proposeTrash(req, body, command.TypeAddTrash, c, func(v state.View, leased *command.TrashJobs) (any, error) {
+	proposeTrash(req, command.TypeAddTrash, c, func(v state.View, leased *command.TrashJobs) (any, error) {
 		if len(leased.Ids) == 0 {
 			return withoutTrash(v, c)
 		}
@@ -163,9 +155,8 @@ func addTrash(req *edge.Request) {
 		if a.Remaining = newRemainingResponse(terms); e.Keep == 0 && c.Path != "" && terms == nil {
 			a.Trash = "off"
 		}
-		level11, err := kv.Reached(v, kv.Level11)
-		a.MayStay = level11 && e.IsReplica()
-		return a, err
+		a.MayStay = e.IsReplica()
+		return a, nil
 	})
 }
 
@@ -174,10 +165,9 @@ func withoutTrash(v kv.View, c *command.AddTrash) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	level, err := kv.FeatureLevel(v)
-	a := addedAnswer{Trash: trashMode(element, level)}
-	if err != nil || a.Trash == "on" {
-		return nil, cmp.Or(err, errTrashChanged)
+	a := addedAnswer{Trash: trashMode(element)}
+	if a.Trash == "on" {
+		return nil, errTrashChanged
 	}
 	if !c.Repair {
 		return a, nil
@@ -227,7 +217,7 @@ func leaseTrash(req *edge.Request) {
 	if c.Purge = c.Purge && !paused; c.Purge && !addRetries(req, c) {
 		return
 	}
-	proposeTrash(req, body, command.TypeLeaseTrash, c, func(v state.View, leased *command.TrashJobs) (any, error) {
+	proposeTrash(req, command.TypeLeaseTrash, c, func(v state.View, leased *command.TrashJobs) (any, error) {
 		jobs, err := job.TrashJobs(v, leased, c.Mover)
 		if err != nil {
 			return nil, err

@@ -94,11 +94,6 @@ func (r *importReader) readRSE(name string, object rucio.Object) (err error) {
 	if imported.Attributes, err = importedAttributes(item); err != nil {
 		return err
 	}
-	if value, found := imported.Attributes[rse.AttributeKeepLastCopies]; found {
-		if err := checkAttributeSupported(r.req, rse.AttributeKeepLastCopies, value); err != nil {
-			return err
-		}
-	}
 	if imported.Limits, err = importedLimits(item); err != nil {
 		return err
 	}

@@ -7,7 +7,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
@@ -65,24 +64,7 @@ func setRSEAttribute(req *edge.Request) {
 	value, err := attributeText(raw)
 	body.Check(err)
 	set := &command.SetRSEAttribute{Rse: req.Param("rse"), Key: req.Param("key"), Value: value}
-	if err := checkAttributeSupported(req, set.Key, value); err != nil {
-		req.Fail(err)
-		return
-	}
 	req.ProposeCreated(command.TypeSetRSEAttribute, set)
-}
-
-// checkAttributeSupported refuses keep_last_copies below feature level 14, where apply would store it without effect.
-func checkAttributeSupported(req *edge.Request, key, value string) error {
-	if key != rse.AttributeKeepLastCopies || strings.EqualFold(value, "false") {
-		return nil
-	}
-	level, err := req.FeatureLevel()
-	if err == nil && level < kv.Level14 {
-		return command.Errorf(command.CodeNotReady, "the cluster is being upgraded: %s needs feature level %d, and it has %d until every member "+
-			"runs a version that knows it", key, kv.Level14, level)
-	}
-	return err
 }
 
 // attributeText reads the value of an attribute, a text, number or boolean, as a text.

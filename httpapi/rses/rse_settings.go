@@ -8,7 +8,6 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 )
 
@@ -137,19 +136,6 @@ func setCoordinate(body *rucio.Fields, key string, field **float64, unset *bool)
 	value, err := rucio.DecodeField[float64](bytes.Trim(raw, `"`), key, "a number")
 	*field = &value
 	return err
-}
-
-// newPathAlgorithm reads the name of the algorithm that derives file paths from DIDs at a new RSE. Below feature
-// level 1, it returns nil.
-func newPathAlgorithm(req *edge.Request, body *rucio.Fields) (*string, error) {
-	name := body.RequiredString(rse.AttributePathAlgorithm)
-	if body.Err != nil {
-		return nil, body.Err
-	}
-	if level, err := req.FeatureLevel(); err != nil || level < 1 {
-		return nil, err
-	}
-	return &name, nil
 }
 
 // unquotedNumber removes the quotes from a JSON string of digits. It returns any other value unchanged.

@@ -154,7 +154,7 @@ func addRSE(req *edge.Request) {
 	settings, err := rseSettings(body)
 	body.Check(err)
 	if body.Err == nil && body.Has(rse.AttributePathAlgorithm) {
-		settings.Lfn2PfnAlgorithm, body.Err = newPathAlgorithm(req, body)
+		settings.Lfn2PfnAlgorithm = new(body.RequiredString(rse.AttributePathAlgorithm))
 	}
 	id := uuid.New()
 	req.ProposeCreated(command.TypeAddRSE, &command.AddRSE{Name: name, Uuid: id[:], Settings: settings})

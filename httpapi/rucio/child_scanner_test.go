@@ -146,7 +146,7 @@ func TestChildrenAsByEncodingJSON(t *testing.T) {
 			_, ok := scanChildren(nil, []byte(tt.raw), listLimit, strict)
 			require.Equal(t, plain, ok, "strict %v: %s", strict, tt.raw)
 		}
-		names, err := ReadDIDs(Object{"dids": []byte(tt.raw)}, listLimit, true)
+		names, err := (&Fields{Object: Object{"dids": []byte(tt.raw)}}).DIDs(listLimit, true)
 		wantNames, wantErr := decodeNames(nil, []byte(tt.raw), listLimit)
 		require.Equal(t, wantErr, err, tt.raw)
 		require.Equal(t, wantNames, names, tt.raw)
@@ -206,7 +206,7 @@ func TestAttachmentBodies(t *testing.T) {
 		`[` + ds + `,` + ds + `,{"scope":`: "cannot decode json parameter value",
 		`[{"scope":"s","name":"ds","dids":[{"scope":"s","name":"a"},{"scope":"s","name":"b"}]},` + ds + `]`: "'dids' has more than 0 items",
 	} {
-		attach, err := NewAttachments([]byte(raw), 2)
+		attach, err := ReadAttachments(nil, []byte(raw), 2)
 		if want == "" {
 			require.NoError(t, err, raw)
 			require.True(t, attach.Bulk)
@@ -293,7 +293,7 @@ func BenchmarkDecodeChildren(b *testing.B) {
 			b.Fatal(err)
 		}
 		left := 1000
-		if a, err := NewAttachment(fields, &left); err != nil || len(a.Children) != 1000 {
+		if a, err := (&Fields{Object: fields}).Attachment(&left); err != nil || len(a.Children) != 1000 {
 			b.Fatal(err)
 		}
 	}
@@ -331,7 +331,7 @@ func BenchmarkDecodeCollections(b *testing.B) {
 		if err != nil {
 			b.Fatal(err)
 		}
-		if add, err := NewCollections(items, 1000); err != nil || len(add.Dids) != 1000 {
+		if add, err := ReadCollections(new(KeyRecord).OpenAll(items), 1000); err != nil || len(add.Dids) != 1000 {
 			b.Fatal(err)
 		}
 	}

@@ -70,7 +70,7 @@ func FuzzAddReplicasBody(f *testing.F) {
 		if err != nil {
 			return
 		}
-		files, err := ReadNewFiles(fields["files"], 1000)
+		files, err := new(ReplicaWrite).readNewFiles(fields["files"], 1000)
 		if err != nil {
 			if code := command.CodeOf(err); code == command.CodeInternal {
 				t.Fatalf("an error without code: %v", err)
@@ -131,7 +131,7 @@ func BenchmarkDecodeNewFiles(b *testing.B) {
 		if err != nil {
 			b.Fatal(err)
 		}
-		if files, err := ReadNewFiles(fields["files"], 1000); err != nil || len(files) != 1000 {
+		if files, err := new(ReplicaWrite).readNewFiles(fields["files"], 1000); err != nil || len(files) != 1000 {
 			b.Fatal(len(files), err)
 		}
 	}
@@ -160,13 +160,13 @@ func TestTooManyItemsNameTheFieldAndTheFlag(t *testing.T) {
 	const item = `{"scope": "s", "name": "a", "bytes": 1, "state": "A"}`
 	list := json.RawMessage("[" + item + "," + item + "]")
 	body := Object{"rse": json.RawMessage(`"ONE"`), "files": list, "dids": list}
-	_, _, added := ReadAddReplicas(body, 1)
-	_, _, updated := ReadUpdateReplicaStates(body, 1)
-	_, _, deleted := ReadDeleteReplicas(body, 1)
+	_, added := new(ReplicaWrite).Registration(body, 1)
+	_, _, updated := new(ReplicaWrite).StateChanges(body, 1)
+	_, _, deleted := new(ReplicaWrite).Deletion(body, 1)
 	for _, err := range []error{added, updated, deleted} {
 		require.EqualError(t, err, "'files' has more than 1 items: send them in parts (--max-items)")
 	}
-	_, err := PathScopes(nil).ReadLooseDIDs(body, 1)
+	_, err := (&Fields{Object: body}).LooseDIDs(nil, 1)
 	require.EqualError(t, err, "'dids' has more than 1 items: send them in parts (--max-items)")
 }
 

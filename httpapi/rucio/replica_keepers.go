@@ -51,7 +51,7 @@ const (
 )
 
 // encodeKeepers appends the field keepers to the Protocol Buffers message of a file. It appends the field even if it
-// is empty, because clients recognize an earlier release by its absence.
+// is empty, so that clients can tell a file without keepers from a response without the field.
 func encodeKeepers(file []byte, k *query.Keepers) []byte {
 	var m, part []byte
 	for i := range k.Rules {

@@ -26,9 +26,6 @@ const factFields = fieldBytes | fieldAdler32 | fieldMD5 | fieldSHA256 | fieldPFN
 // its command does not use. The zero value is ready to use.
 type ReplicaWrite struct {
 	PathScopes PathScopes
-	// Compares is set if the cluster compares the size, the URL and the tombstone of an item with the catalogue, as it
-	// does since feature level 14. Otherwise they are left out of a change or a deletion.
-	Compares bool
 
 	unusedFields itemFields
 	keys         KeyRecord
@@ -149,14 +146,12 @@ func (w *ReplicaWrite) readStateChanges(raw json.RawMessage, limit int) ([]*comm
 		}
 		change := &command.ReplicaChange{
 			Scope: item.Scope, Name: item.Name, State: item.State, Path: item.path, Adler32: item.Adler32, Md5: item.Md5, Sha256: item.Sha256,
+			Tombstone: item.Tombstone,
 		}
 		// A tombstone is refused or has no effect, so it never counts as used.
 		used := fieldState | fieldPath
-		if w.Compares {
-			change.Tombstone = item.Tombstone
-		}
 		// A report of damage has the facts of the damaged file, so only a change to AVAILABLE compares them.
-		if w.Compares && command.ReplicaState(item.State) == command.StateAvailable {
+		if command.ReplicaState(item.State) == command.StateAvailable {
 			change.Bytes, change.Pfn = item.givenBytes(), item.Pfn
 			used |= factFields
 		}
@@ -195,14 +190,10 @@ func (w *ReplicaWrite) readDeletions(raw json.RawMessage, limit int) ([]*command
 	)
 	scanner := itemScanner{jsonScanner: jsonScanner{b: raw}, key: "files", what: "r_dids", loose: true, conditional: true, pathScopes: w.PathScopes}
 	err := scanner.scanList(limit, newItem, func(i int, item *fileItem) error {
-		name := &command.ReplicaName{Scope: item.Scope, Name: item.Name}
-		var used itemFields
-		if w.Compares {
-			name.Bytes, name.Adler32, name.Md5, name.Sha256, name.Pfn = item.givenBytes(), item.Adler32, item.Md5, item.Sha256, item.Pfn
-			used = factFields
-		}
-		w.use(item, used)
-		files = append(files, name)
+		w.use(item, factFields)
+		files = append(files, &command.ReplicaName{
+			Scope: item.Scope, Name: item.Name, Bytes: item.givenBytes(), Adler32: item.Adler32, Md5: item.Md5, Sha256: item.Sha256, Pfn: item.Pfn,
+		})
 		versions.add(i, item)
 		return nil
 	})
@@ -229,46 +220,4 @@ func (l *versionList) add(i int, item *fileItem) {
 		*l = append(*l, 0)
 	}
 	*l = append(*l, item.version)
-}
-
-// ReadAddReplicas is ReadRegistration as a CommandReader.
-func ReadAddReplicas(fields Object, limit int) (command.Type, proto.Message, error) {
-	add, err := ReadRegistration(fields, limit)
-	return command.TypeAddReplicas, add, err
-}
-
-// ReadRegistration calls Registration of a zero ReplicaWrite.
-func ReadRegistration(fields Object, limit int) (*command.AddReplicas, error) {
-	return new(ReplicaWrite).Registration(fields, limit)
-}
-
-// ReadUpdateReplicaStates calls StateChanges of a zero ReplicaWrite.
-func ReadUpdateReplicaStates(fields Object, limit int) (command.Type, proto.Message, error) {
-	return new(ReplicaWrite).StateChanges(fields, limit)
-}
-
-// ReadDeleteReplicas calls Deletion of a zero ReplicaWrite.
-func ReadDeleteReplicas(fields Object, limit int) (command.Type, proto.Message, error) {
-	return PathScopes(nil).ReadDeleteReplicas(fields, limit)
-}
-
-// ReadDeleteReplicas calls Deletion of a ReplicaWrite with these PathScopes.
-func (p PathScopes) ReadDeleteReplicas(fields Object, limit int) (command.Type, proto.Message, error) {
-	return (&ReplicaWrite{PathScopes: p}).Deletion(fields, limit)
-}
-
-// ReadNewFiles decodes the list of at most limit files in a request that registers replicas.
-func ReadNewFiles(raw json.RawMessage, limit int) ([]*command.NewFile, error) {
-	return new(ReplicaWrite).readNewFiles(raw, limit)
-}
-
-// ReadStateChanges reads the files of a request that changes replica states, and the if_version of each. The versions
-// are nil if no file has if_version.
-func ReadStateChanges(raw json.RawMessage, limit int) ([]*command.ReplicaChange, []uint64, error) {
-	return new(ReplicaWrite).readStateChanges(raw, limit)
-}
-
-// ReadDeletions is like ReadStateChanges, for a request that deletes replicas.
-func ReadDeletions(raw json.RawMessage, limit int) ([]*command.ReplicaName, []uint64, error) {
-	return new(ReplicaWrite).readDeletions(raw, limit)
 }

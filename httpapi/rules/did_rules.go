@@ -7,11 +7,6 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 )
 
-// ForDID is ReadForDID without a record of the unused keys.
-func ForDID(body rucio.Object, scope, name string, limit int) ([]*command.AddRules, error) {
-	return ReadForDID(&rucio.Fields{Object: body}, scope, name, limit)
-}
-
 // ReadForDID returns the commands that add the rules listed in the request body of a new DID. It allows at most limit rules.
 func ReadForDID(body *rucio.Fields, scope, name string, limit int) ([]*command.AddRules, error) {
 	if !body.Has("rules") {

@@ -5,7 +5,6 @@ import (
 	"maps"
 	"net/http"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
@@ -65,11 +64,6 @@ func updateSubscription(req *edge.Request) {
 	options, ok := decodeSubscription(req)
 	if !ok {
 		return
-	}
-	// The Go client of release 0.2.0 deactivates a subscription by sending the lifetime 0, so detect it by its
-	// headers. Later Go clients send a negative lifetime, and for Rucio's clients 0 means no change.
-	if string(options.Raw("lifetime")) == "0" && req.GetHeader("Idempotency-Key") != "" && strings.HasPrefix(req.GetHeader("User-Agent"), "Go-http-client/") {
-		options.Object["state"] = []byte(`"I"`)
 	}
 	dropUnchanged(options.Object)
 	read, err := newSubscription(req, options)

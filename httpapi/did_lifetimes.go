@@ -78,7 +78,7 @@ func expireCreated(req *edge.Request, made ...*command.NewCollection) {
 // Each command has its own write timeout, because a large dataset needs many commands.
 func finishWork(req *edge.Request, dids []*command.DIDName) error {
 	for {
-		result, err := req.ProposeForCluster(command.TypeExpireDIDs, &command.ExpireDIDs{Limit: workStep, Dids: dids})
+		result, err := req.ProposeAs("", command.TypeExpireDIDs, &command.ExpireDIDs{Limit: workStep, Dids: dids})
 		if err != nil {
 			return err
 		}

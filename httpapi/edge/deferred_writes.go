@@ -10,14 +10,10 @@ import (
 // returningWrites is the number of deferred writes of one account and route that a node proposes at a time.
 const returningWrites = 4
 
-// proposeUntilRun proposes a command, and proposes it again while apply defers it because its log entry is full.
+// resendDeferred sends a command again that apply has deferred because its log entry was full, until apply runs it.
 // Deferred writes return oldest first. Each account and route has its own queue, so that a mover's lease or another
 // account's write does not wait for the end of a flood.
-func (req *Request) proposeUntilRun(issuer string, t command.Type, payload []byte) (command.Result, error) {
-	result, err := req.proposeInTime(issuer, t, payload)
-	if result.Code != command.CodeQueueFull {
-		return result, err
-	}
+func (req *Request) resendDeferred(issuer string, t command.Type, payload []byte) (command.Result, error) {
 	n := req.Shared
 	if !n.waits.Take(issuer, 1) {
 		return command.Result{}, OverShare(limitWaits, 0,
@@ -29,14 +25,19 @@ func (req *Request) proposeUntilRun(issuer string, t command.Type, payload []byt
 		return command.Result{}, err
 	}
 	defer free()
-	for result.Code == command.CodeQueueFull {
+
+	for {
 		// The deferral costs the account nothing, but must not lift the limit on the work of its other writes.
 		if err := timing.Sleep(req.Context(), time.Until(n.nextWriteAt(issuer))); err != nil {
 			return command.Result{}, err
 		}
-		if result, err = req.proposeInTime(issuer, t, payload); err != nil {
+
+		result, err := req.sendToCluster(issuer, t, payload)
+		if err != nil {
 			return result, err
 		}
+		if result.Code != command.CodeQueueFull {
+			return result, nil
+		}
 	}
-	return result, nil
 }

@@ -132,3 +132,42 @@ func (q queriedPFN) losesSignedQuery(v kv.View) (bool, error) {
 	signed := q.pfn[len(unsigned):]
 	return selectsContent(queryOf(signed)) && !strings.HasSuffix(q.name, signed), nil
 }
+
+// visitNewFiles calls visit for each file that a command registers at an RSE, in the command's order.
+func visitNewFiles(message proto.Message, visit func(rse string, f *command.NewFile)) {
+	listed := func(rse string, files []*command.NewFile) {
+		for _, f := range files {
+			visit(rse, f)
+		}
+	}
+	attached := func(rse string, children []*command.Child) {
+		for _, child := range children {
+			if rse != "" {
+				visit(rse, child.File)
+			}
+		}
+	}
+
+	switch c := message.(type) {
+	case *command.AddReplicas:
+		listed(c.Rse, c.Files)
+	case *command.AddReplicasReporting:
+		listed(c.Rse, c.Files)
+	case *command.AddFilesWithParents:
+		for _, r := range c.Replicas {
+			listed(r.Rse, r.Files)
+		}
+	case *command.AddDIDs:
+		for _, d := range c.Dids {
+			attached(d.Rse, d.Children)
+		}
+	case *command.AddDIDsWithRules:
+		for _, d := range c.Dids.GetDids() {
+			attached(d.Rse, d.Children)
+		}
+	case *command.AttachDIDs:
+		for _, a := range c.Attachments {
+			attached(a.Rse, a.Children)
+		}
+	}
+}

@@ -7,11 +7,15 @@ import (
 
 	"github.com/dapple-catalogue/dapple/httpapi/accounts"
 	"github.com/dapple-catalogue/dapple/httpapi/auth"
+	"github.com/dapple-catalogue/dapple/httpapi/changes"
+	"github.com/dapple-catalogue/dapple/httpapi/dids"
 	"github.com/dapple-catalogue/dapple/httpapi/dumps"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/geo"
 	"github.com/dapple-catalogue/dapple/httpapi/movers"
+	"github.com/dapple-catalogue/dapple/httpapi/openapi"
 	"github.com/dapple-catalogue/dapple/httpapi/operate"
+	"github.com/dapple-catalogue/dapple/httpapi/replicas"
 	"github.com/dapple-catalogue/dapple/httpapi/reports"
 	"github.com/dapple-catalogue/dapple/httpapi/rses"
 	"github.com/dapple-catalogue/dapple/httpapi/rules"
@@ -28,7 +32,7 @@ type Config struct {
 	// Auth configures logins and tokens.
 	Auth auth.Config
 	// Changes bounds the requests that follow the change feed.
-	Changes ChangeLimits
+	Changes changes.Limits
 	// Traces configures the handling of the access traces that clients send.
 	Traces traces.Config
 	// Console enables the web console.
@@ -58,11 +62,10 @@ type api struct {
 	server      *server.Server
 	authService *auth.Service
 	landing     *landingPage
-	document    *apiDocument
 	operator    *operate.Operator
-	lists       *replicaLists
-	guids       guidLookups
-	changes     *feeds
+	places      *geo.Places // nil without a GeoIP database
+	guids       dids.GUIDScans
+	changes     *changes.Feeds
 	traces      *traces.Inbox
 	signer      signing.Signer
 }
@@ -72,12 +75,11 @@ func newAPI(cfg Config) (*api, error) {
 	if err != nil {
 		return nil, err
 	}
-	a := &api{
-		server: s, document: newAPIDocument(), lists: &replicaLists{signer: cfg.Signer}, guids: make(guidLookups, guidScans),
-		changes: newFeeds(cfg.Reader, cfg.Changes), signer: cfg.Signer,
+	a := &api{server: s, guids: dids.NewGUIDScans(), signer: cfg.Signer}
+	if a.changes, err = changes.NewFeeds(s.Shared, cfg.Changes); err != nil {
+		return nil, err
 	}
-	s.OnShutdown(a.changes.stop)
-	s.Metrics.AddLimits(limitFeeds, limitFeedShare)
+	s.OnShutdown(a.changes.Stop)
 	s.ExplainQuota = rules.ExplainQuota
 	if a.authService, err = auth.New(s.Shared, cfg.Auth); err != nil {
 		return nil, err
@@ -86,7 +88,7 @@ func newAPI(cfg Config) (*api, error) {
 		return nil, err
 	}
 	if cfg.GeoIPDatabase != "" {
-		if a.lists.places, err = geo.OpenPlaces(cfg.GeoIPDatabase); err != nil {
+		if a.places, err = geo.OpenPlaces(cfg.GeoIPDatabase); err != nil {
 			return nil, err
 		}
 	}
@@ -98,20 +100,15 @@ func newAPI(cfg Config) (*api, error) {
 	}
 	s.AfterLast(a.traces.Close)
 	catalogue := s.CatalogueRegistry()
-	return a, errors.Join(
-		catalogue.Register(&reports.Sizes{Reader: cfg.Reader}), catalogue.Register(reports.NewTransferMetrics(cfg.Reader)), s.Registry().Register(a.changes),
-	)
+	return a, errors.Join(catalogue.Register(&reports.Sizes{Reader: cfg.Reader}), catalogue.Register(reports.NewTransferMetrics(cfg.Reader)))
 }
 
 // routes returns the complete routing table, joined from the routes of each resource and package.
 func (a *api) routes() []edge.Route {
 	return withAPIKeys(withConfined(withUnserved(slices.Concat(
-		a.landing.routes(), a.document.routes(), a.operator.Routes(), auth.SigningKeyRoutes(), dumps.Routes(),
-		a.authService.Routes(), accounts.Routes(a.authService), rses.Routes(a.authService),
-		didRoutes(), sampleRoutes(), attachmentRoutes(), metadataRoutes(), lifetimeRoutes(), searchRoutes(), a.lists.fileListRoutes(), a.guids.routes(),
-		replicaRoutes(), existenceRoutes(), badReplicaRoutes(), badReplicaListRoutes(), quarantineRoutes(), datasetReplicaRoutes(),
-		a.lists.routes(), a.lists.redirectRoutes(),
-		rules.Routes(), movers.Routes(), reports.Routes(), a.signer.Routes(), a.traces.Routes(),
-		a.changes.routes(),
+		replicas.Routes(a.places, a.signer), dids.Routes(a.guids), rses.Routes(a.authService), rules.Routes(), a.changes.Routes(),
+		accounts.Routes(a.authService), a.authService.Routes(), auth.SigningKeyRoutes(),
+		movers.Routes(), reports.Routes(), dumps.Routes(), a.signer.Routes(), a.traces.Routes(),
+		a.operator.Routes(), a.landing.routes(), openapi.Routes(descriptions),
 	))))
 }

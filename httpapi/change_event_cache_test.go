@@ -8,6 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/dapple-catalogue/dapple/httpapi/changes"
 	"github.com/dapple-catalogue/dapple/test/kit/apitest"
 )
 
@@ -49,7 +50,7 @@ func manyNames(prefix string, count int) (names []string) {
 
 // Followers that share the window get the same bytes as a reader of the store, whatever their filter and format.
 func TestSharedFollowersGetWhatTheStoreHas(t *testing.T) {
-	ts, base, _ := newCrowdedServer(t, sharingReaders)
+	ts, base, _ := newCrowdedServer(t, changes.SharingReaders)
 	_, from := ts.present("")
 	accept := map[string]string{"": "*/*", "&kind=replica": typeEvents, "&scope=s&kind=did": "*/*", "&name=last": "*/*"}
 	feeds := map[string]*feed{}
@@ -58,7 +59,7 @@ func TestSharedFollowersGetWhatTheStoreHas(t *testing.T) {
 	}
 	ts.register("first")
 	ts.register(manyNames("several", 1000)...)
-	ts.register(manyNames("beyond", windowEvents/2+1)...)
+	ts.register(manyNames("beyond", changes.WindowEvents/2+1)...)
 	ts.register("last")
 	for query, format := range accept {
 		stored := follow(t, base, fmt.Sprintf("?follow=false&since=%d%s", from, query), apitest.Header("Accept", format))
@@ -68,7 +69,7 @@ func TestSharedFollowersGetWhatTheStoreHas(t *testing.T) {
 
 // A follower evaluates its expression again when the shared window has a change of an RSE.
 func TestSharedFollowerSeesChangesOfRSEs(t *testing.T) {
-	ts, base, _ := newCrowdedServer(t, sharingReaders)
+	ts, base, _ := newCrowdedServer(t, changes.SharingReaders)
 	f := follow(t, base, "?kind=replica&rse_expression=tier%3D1")
 	require.Equal(t, "heartbeat", f.next()["kind"])
 	ts.Do("POST", "/rses/ONE/attr/tier", `{"value": "1"}`).Want(t, 201, "")
@@ -78,7 +79,7 @@ func TestSharedFollowerSeesChangesOfRSEs(t *testing.T) {
 
 // The window does not hide a gap that trimming has made.
 func TestTrimOvertakesSharedFollowers(t *testing.T) {
-	ts, _, feeds := newCrowdedServer(t, sharingReaders)
+	ts, _, feeds := newCrowdedServer(t, changes.SharingReaders)
 	ts.Store.Mu.Lock()
 	ts.Store.Tx.Trim(ts.Store.Revision + 10)
 	ts.Store.Revision += 10
@@ -90,46 +91,12 @@ func TestTrimOvertakesSharedFollowers(t *testing.T) {
 	}
 }
 
-// The window is read once per index, stays within its bounds, and always has every event after its start.
-func TestWindowIsSharedAndBounded(t *testing.T) {
-	ts := newReplicaServer(t)
-	var shared sharedWindow
-	current := func() eventWindow {
-		w, err := shared.windowAt(ts.Store, ts.Store.AppliedIndex())
-		require.NoError(t, err)
-		require.LessOrEqual(t, w.bytes, windowBytes)
-		require.LessOrEqual(t, len(w.events), windowEvents)
-		require.Len(t, w.events, int(w.through-w.from))
-		return w
-	}
-	start := current()
-	ts.register("one")
-	require.Len(t, current().events, 2)
-	require.Same(t, current().events[0].Event, current().events[0].Event)
-	for _, prefix := range []string{"a", "b", "c"} {
-		ts.register(manyNames(prefix, windowEvents/4)...)
-		require.NotEmpty(t, current().events)
-	}
-	require.Greater(t, current().from, start.from)
-	ts.register(manyNames(strings.Repeat("long", 50), windowEvents/2)...)
-	require.Empty(t, current().events, "one step has more bytes than the window")
-	require.Zero(t, ts.Store.Open.Load())
-}
-
 func TestOnlyTheFirstFollowersGetCompression(t *testing.T) {
+	const compressedReaders = 64
 	_, base, _ := newCrowdedServer(t, compressedReaders-1)
 	gzip := apitest.Header("Accept-Encoding", "gzip")
 	require.Equal(t, "gzip", follow(t, base, "", gzip).response.Header.Get("Content-Encoding"))
 	late := follow(t, base, "", gzip)
 	require.Empty(t, late.response.Header.Get("Content-Encoding"))
 	require.Equal(t, "heartbeat", late.next()["kind"])
-}
-
-// Each event is compared with the filter, so the filter must not grow with the text of the request.
-func TestRepeatedKindsMakeTheSameFilter(t *testing.T) {
-	once, err := newChangeFilter("", "", "rule,did", "")
-	require.NoError(t, err)
-	repeated, err := newChangeFilter("", "", strings.Repeat("rule,did,", 100), "")
-	require.NoError(t, err)
-	require.Equal(t, once, repeated)
 }

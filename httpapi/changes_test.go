@@ -22,6 +22,8 @@ import (
 	"github.com/dapple-catalogue/dapple/test/kit/apitest"
 )
 
+const typeEvents, headerLastEvent = "text/event-stream", "Last-Event-ID"
+
 // feed is a request for changes that is being read.
 type feed struct {
 	t        *testing.T
@@ -107,7 +109,7 @@ func TestChangesOfThePresent(t *testing.T) {
 	require.Equal(t, []string{"did.added", "replica.added", "replica.changed", "replica.deleted", "did.deleted"}, kindsOf(events))
 	for i, e := range events {
 		require.EqualValues(t, from+uint64(i)+1, e["revision"])
-		at, err := time.Parse(feedTimeLayout, e["time"].(string))
+		at, err := time.Parse("2006-01-02T15:04:05.000000Z", e["time"].(string))
 		require.NoError(t, err)
 		require.EqualValues(t, 2026, at.Year())
 		delete(e, "revision")

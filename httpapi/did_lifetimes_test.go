@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/httpapi/dids"
 	"github.com/dapple-catalogue/dapple/test/kit/apitest"
 )
 
@@ -127,7 +128,7 @@ func (ts *testServer) largeDataset(name string, files int) {
 // A large dataset goes, and comes back, by several commands within one request.
 func TestLargeDatasetsEndWithinTheRequest(t *testing.T) {
 	ts := lifetimeServer(t)
-	const files = 2*workStep + 1
+	const files = 2*dids.WorkStep + 1
 	ts.largeDataset("ds", files)
 	ts.Do("POST", "/dids/s/ds/meta/lifetime", `{"value": -1}`).Want(t, 201, "")
 	ts.Do("GET", "/dids/s/ds", "").Want(t, 404, "DataIdentifierNotFound")
@@ -149,12 +150,12 @@ func TestLifetimesWhoseEndCannotBeProposed(t *testing.T) {
 // finishes it.
 func TestInterruptedResurrectionIsResumed(t *testing.T) {
 	ts := lifetimeServer(t)
-	ts.largeDataset("ds", 2*workStep)
+	ts.largeDataset("ds", 2*dids.WorkStep)
 	ts.Do("POST", "/dids/s/ds/meta/lifetime", `{"value": -1}`).Want(t, 201, "")
 	ts.Store.Lost = command.TypeExpireDIDs
 	ts.Do("POST", "/dids/resurrect", `[{"scope":"s","name":"ds"}]`).Want(t, 503, "ResourceTemporaryUnavailable")
 	ts.Do("GET", "/dids/s/ds", "").Want(t, 404, "DataIdentifierNotFound")
 	ts.Store.Lost = 0
 	ts.Do("POST", "/dids/resurrect", `[{"scope":"s","name":"ds"}]`).Want(t, 201, "")
-	require.Len(t, ts.Do("GET", "/dids/s/ds/dids", "").Want(t, 200, "").Lines(t), 2*workStep)
+	require.Len(t, ts.Do("GET", "/dids/s/ds/dids", "").Want(t, 200, "").Lines(t), 2*dids.WorkStep)
 }

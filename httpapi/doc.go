@@ -1,10 +1,9 @@
 // Package httpapi is the HTTP interface of a node: Rucio's REST API and the operator's endpoints.
 //
-// Each resource has a file with its routes and their handlers. This package serves DIDs, replicas and
-// the change feed. Other subjects have a subpackage: accounts (with identities and scopes), rses (with
-// protocols and distances), rules (with limits, requests and subscriptions), movers, reports, operate
-// (the cluster, its settings, backups and probes), dumps and traces. Their tests are in this package,
-// because they need the whole API.
+// This package only connects the parts. Each subject has a subpackage with its routes and their handlers: replicas
+// (the core), dids, rses (with protocols and distances), rules (with limits, requests and subscriptions), changes,
+// accounts (with identities and scopes), movers, reports, operate (the cluster, its settings, backups and probes),
+// dumps, traces and openapi. Most of their tests are in this package, because they need the whole API.
 //
 // Read api.go first: it creates the parts and joins their routes into one table. Among the supporting
 // packages, server routes a request to its handler, auth authenticates the caller, edge has the

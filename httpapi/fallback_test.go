@@ -89,7 +89,7 @@ func TestFollowingFeedEndsAtANodeThatCannotCatchUp(t *testing.T) {
 		failIn := func(d time.Duration, failing bool) { time.AfterFunc(d, func() { ts.KeepingUp.SetFailing(failing) }) }
 		failIn(time.Hour+time.Second, true)
 		require.Equal(t, time.Hour+time.Second, lasts(), "the feed of a healthy node continues")
-		require.Equal(t, shortestFeed, lasts(), "a reader that reconnects must not spin")
+		require.Equal(t, 5*time.Second, lasts(), "a reader that reconnects must not spin")
 		failIn(time.Second, false)
 		failIn(time.Minute, true)
 		require.Equal(t, time.Minute, lasts(), "a node that recovers in time keeps a new feed")

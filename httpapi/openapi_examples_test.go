@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
+	"github.com/dapple-catalogue/dapple/httpapi/openapi"
 	"github.com/dapple-catalogue/dapple/test/kit/apitest"
 	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
@@ -39,15 +40,13 @@ func operationsByID(t *testing.T) map[string]describedOperation {
 
 func TestOperationIDs(t *testing.T) {
 	all := operationsByID(t)
-	for line := range strings.Lines(operationIDs) {
+	ids, err := os.ReadFile("openapi/ids.txt")
+	require.NoError(t, err)
+	for line := range strings.Lines(string(ids)) {
 		o := all[strings.Fields(line)[2]]
 		require.NotNil(t, o.Operation, line)
 		require.Equal(t, line, o.method+" "+o.path+" "+o.OperationID+"\n")
 	}
-	require.Equal(t, "getRsesTrashSizeByRseAndKey", derivedID("get", "/rses/{rse}/trash-size/{key}"))
-	twice := object{"paths": object{"/a-b": object{"get": object{}}, "/c": object{"get": object{"operationId": "getAB"}}}}
-	require.ErrorContains(t, completeOperations(twice), "another operation has the id getAB")
-	require.ErrorContains(t, completeOperations(object{}), "no operation has the id")
 }
 
 // newExampleServer returns a server with the data that the demo has for the examples.
@@ -68,7 +67,7 @@ func newExampleServer(t *testing.T, configure ...func(*Config)) *testServer {
 var runsInDemo = regexp.MustCompile(`^/(replicas|dids|rules)\b`)
 
 // targetOf returns the path and query of an example. rule replaces the id of its rule.
-func targetOf(t *testing.T, o describedOperation, e *example, rule string) string {
+func targetOf(t *testing.T, o describedOperation, e *openapi.Example, rule string) string {
 	t.Helper()
 	path, query := o.path, url.Values{}
 	for name, value := range e.Parameters {
@@ -103,7 +102,7 @@ func steady(t *testing.T, value any) string {
 // TestEveryRouteIsDescribed validates both against their schemas.
 func TestExamples(t *testing.T) {
 	ts, operations := newExampleServer(t), operationsByID(t)
-	examples, err := readExamples()
+	examples, err := openapi.Examples()
 	require.NoError(t, err)
 	rule, shown := "", map[string]bool{}
 	for _, e := range examples {
@@ -144,7 +143,7 @@ func TestExamples(t *testing.T) {
 			assert.NotNil(t, o.RequestBody.Value.Content.Get(edge.TypeJSON).Example, "the body of %s has no example", id)
 		}
 		if runsInDemo.MatchString(o.path) && !slices.Contains(refused, id) {
-			assert.True(t, shown[id], "openapi_examples.yml lacks %s", id)
+			assert.True(t, shown[id], "openapi/examples.yml lacks %s", id)
 		}
 	}
 }
@@ -161,7 +160,7 @@ func exampleRequests(t *testing.T, configure ...func(*Config)) (all []exampleReq
 	ts, operations := newExampleServer(t, configure...), operationsByID(t)
 	rule := anyID.FindString(ts.Do("POST", "/rules", `{"dids": [{"scope": "example", "name": "run1.root"}], "copies": 2,
 		"rse_expression": "EXAMPLE_A|EXAMPLE_B", "account": "root"}`).Want(t, 201, "").Body.String())
-	examples, err := readExamples()
+	examples, err := openapi.Examples()
 	require.NoError(t, err)
 	start := ts.Store.Tx
 	for _, e := range examples {

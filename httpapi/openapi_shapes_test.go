@@ -67,6 +67,18 @@ func (p bodyPlace) item() bodyPlace {
 	return item
 }
 
+// object is a decoded JSON object.
+type object = map[string]any
+
+// objectAt returns the object under a path of keys, or nil.
+func objectAt(value any, keys ...string) object {
+	o, _ := value.(object)
+	for _, key := range keys {
+		o, _ = o[key].(object)
+	}
+	return o
+}
+
 func withKey(o object, key string, value any) object {
 	o = maps.Clone(o)
 	o[key] = value

@@ -47,7 +47,10 @@ func spellingsOf(text string) []string {
 
 // locationOf returns a URL without the differences that do not matter to a web server, other than escapes.
 func locationOf(text string) string {
-	scheme, rest, _ := strings.Cut(browserURL(text), "://")
+	scheme, rest, _ := strings.Cut(text, "://")
+	if scheme == "davs" || scheme == "s3" {
+		scheme = "https"
+	}
 	return scheme + "://" + path.Clean(strings.Replace(rest, ":443/", "/", 1))
 }
 

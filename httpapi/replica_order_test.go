@@ -13,7 +13,7 @@ func TestSortByPlace(t *testing.T) {
 	path := apitest.PlacesFile(t)
 	ts := newReplicaServer(t, func(c *Config) { c.GeoIPDatabase = path })
 	resolver := &apitest.Resolver{Hosts: map[string]string{"one.example": "1.1.1.1", "two.example": "1.1.2.1"}, Asked: map[string]int{}}
-	ts.api.lists.places.Resolve = resolver.Resolve
+	ts.api.places.Resolve = resolver.Resolve
 	european, american := []string{pfnA1, pfnA2}, []string{pfnA2, pfnA1}
 	for _, c := range []struct {
 		method, query, fields, address string

@@ -126,15 +126,15 @@ func TestBoundOfEightDigitsKeepsItsResult(t *testing.T) {
 	check := timeSearches(t, []string{"20260102", "20260104"})
 	check("t.lt", "20260103", "t000")
 	got := didServer(t).Do("GET", "/files/s?"+whereParameter(`{"t.lt": "20260103"}`), "")
-	require.Contains(t, got.Header().Get(headerWarning), "2026-01-03")
+	require.Contains(t, got.Header().Get("X-Dapple-Warning"), "2026-01-03")
 	const search = "/dids/s/dids/search?"
 	got = didServer(t).Do("GET", search+"filters="+url.QueryEscape(`[{'t.lt': '20260103'}]`), "")
-	require.Contains(t, got.Header().Get(headerWarning), "2026-01-03")
+	require.Contains(t, got.Header().Get("X-Dapple-Warning"), "2026-01-03")
 	for _, path := range []string{
 		"/files/s?" + whereParameter(`{"t.lt": 20260103}`), search + "filters=" + url.QueryEscape(`[{"t.lt": 20260103}]`),
 		search + "run_number.lt=20260103", search + "bytes.lt=20260103",
 	} {
-		require.Empty(t, didServer(t).Do("GET", path, "").Want(t, 200, "").Header().Get(headerWarning), path)
+		require.Empty(t, didServer(t).Do("GET", path, "").Want(t, 200, "").Header().Get("X-Dapple-Warning"), path)
 	}
 }
 
@@ -149,7 +149,7 @@ func TestBoundThatOnlyLooksLikeATimeGetsAWarning(t *testing.T) {
 			"/files/s?" + whereParameter(fmt.Sprintf(`{"a": 1, %q: %q}`, condition[0], condition[1])),
 			"/dids/s/dids/search?" + condition[0] + "=" + url.QueryEscape(condition[1]),
 		} {
-			warning := ts.Do("GET", path, "").Want(t, 200, "").Header().Get(headerWarning)
+			warning := ts.Do("GET", path, "").Want(t, 200, "").Header().Get("X-Dapple-Warning")
 			require.Equal(t, warns, warning != "", path)
 			require.Regexp(t, `^[ -~]*$`, warning)
 		}

@@ -104,7 +104,7 @@ func TestAWaitForDNSGivesTheTurnBack(t *testing.T) {
 		reader.freeze(t, func() {})
 
 		asked, respond := make(chan string, lists), make(chan struct{})
-		ts.api.lists.places.Resolve = func(_ context.Context, host string) ([]netip.Addr, error) {
+		ts.api.places.Resolve = func(_ context.Context, host string) ([]netip.Addr, error) {
 			asked <- host
 			<-respond
 			return nil, nil

@@ -43,7 +43,7 @@ func callsOf(t *testing.T, text []byte) (calls []call) {
 			}
 		}
 	}
-	examples, err := os.ReadFile("../../httpapi/openapi_examples.yml")
+	examples, err := os.ReadFile("../../httpapi/openapi/examples.yml")
 	require.NoError(t, err)
 	for _, found := range regexp.MustCompile(`operation: (\w+)`).FindAllStringSubmatch(string(examples), -1) {
 		if c, wanted := byID[found[1]]; wanted {

@@ -61,7 +61,7 @@ func apiExamples(t *testing.T, text []byte) (all []apiExample) {
 			}
 		}
 	}
-	order, err := os.ReadFile("../../httpapi/openapi_examples.yml")
+	order, err := os.ReadFile("../../httpapi/openapi/examples.yml")
 	require.NoError(t, err)
 	position := func(e apiExample) int { return bytes.Index(order, []byte("operation: "+e.id+"\n")) }
 	slices.SortFunc(all, func(a, b apiExample) int { return position(a) - position(b) })

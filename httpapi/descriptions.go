@@ -1,0 +1,16 @@
+package httpapi
+
+import (
+	"embed"
+
+	"github.com/dapple-catalogue/dapple/httpapi/openapi"
+)
+
+// descriptions holds the YAML fragments of the OpenAPI document. Each lies beside the handlers that it describes, so
+// a package with routes must be exactly one folder deep.
+//
+//go:embed *.yaml */*.yaml
+var descriptions embed.FS
+
+// OpenAPI returns the description of the whole API in JSON. An error indicates a bug in the embedded files.
+func OpenAPI() ([]byte, error) { return openapi.Build(descriptions) }

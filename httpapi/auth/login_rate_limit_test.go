@@ -76,7 +76,7 @@ func TestNewPasswordsDoNotStopLogins(t *testing.T) {
 	ts := newLoginServer(t, func(c *loginConfig) { c.Limits.Wait = time.Minute })
 	ts.Command(command.TypeAddAccount, &command.AddAccount{Name: "ann", Type: "USER"})
 	joe, root := ts.Token("joe"), ts.Token("root")
-	leave := takeAllTurns(t, ts.who.hashQueue)
+	leave := takeAllPermits(t, ts.who.hashQueue)
 	add := func(token string) int {
 		return ts.Do("PUT", "/identities/ann/userpass", "", apitest.Bearing(token), apitest.Header("X-Rucio-Username", "ann"),
 			apitest.Header("X-Rucio-Password", "a long enough one"), apitest.Header("X-Rucio-Email", "a@b.c")).Code
@@ -85,7 +85,7 @@ func TestNewPasswordsDoNotStopLogins(t *testing.T) {
 	require.Equal(t, map[int]int{401: 60}, atOnce(60, func(int) int { return add(joe) }), "permission comes first")
 	require.Equal(t, index, ts.Store.AppliedIndex(), "and writes nothing to the log")
 	ts.Limits().Wait = 50 * time.Millisecond
-	require.Equal(t, 503, add(root), "there is no turn")
+	require.Equal(t, 503, add(root), "there is no permit")
 	ts.Limits().Wait = time.Minute
 	require.Equal(t, 200, ts.login("1.1.1.1", "ddmlab", "secret"))
 	leave()
@@ -162,9 +162,9 @@ func TestWrongPasswordsAreSlowedDown(t *testing.T) {
 	require.NotContains(t, ts.Logs.String(), "wrong")
 }
 
-// takeAllTurns occupies a queue, and returns the function that frees one turn.
-func takeAllTurns(t *testing.T, queue *passwordQueue) (leave func()) {
-	for i := range cap(queue.turns) {
+// takeAllPermits occupies a queue, and returns the function that frees one permit.
+func takeAllPermits(t *testing.T, queue *passwordQueue) (leave func()) {
+	for i := range cap(queue.permits) {
 		var err error
 		leave, err = queue.acquireSlot(t.Context(), strconv.Itoa(i))
 		require.NoError(t, err)

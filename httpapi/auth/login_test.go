@@ -69,7 +69,7 @@ func TestLoginRefused(t *testing.T) {
 
 func TestLoginsAreBounded(t *testing.T) {
 	ts := newLoginServer(t, func(c *loginConfig) { c.Auth.Logins = 1; c.Limits.Wait = 30 * time.Millisecond })
-	leave := takeAllTurns(t, ts.who.loginQueue)
+	leave := takeAllPermits(t, ts.who.loginQueue)
 	// One may wait, and gives up.
 	login := apitest.Credentials("root", "ddmlab", "secret")
 	got := ts.Do("GET", "/auth/userpass", "", login).Want(t, 503, "ResourceTemporaryUnavailable")

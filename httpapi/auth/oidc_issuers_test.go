@@ -241,7 +241,7 @@ func TestKeysOfAnUnreachableIssuerExpire(t *testing.T) {
 	transport.now = trusted.now
 	l.whoami(token).Want(t, 200, "")
 	for _, known := range transport.responses {
-		known.turns = rate.NewLimiter(rate.Inf, 1)
+		known.fetches = rate.NewLimiter(rate.Inf, 1)
 	}
 	transport.base = roundTripper(func(*http.Request) (*http.Response, error) { return nil, errors.New("no route to host") })
 	for range 47 {

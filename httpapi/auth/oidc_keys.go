@@ -40,10 +40,10 @@ type issuerTransport struct {
 
 // cachedResponse holds the rate limiter and the last good response for one URL.
 type cachedResponse struct {
-	turns *rate.Limiter
-	last  *http.Response // the last good response, without its body; nil if there was none
-	body  []byte
-	at    time.Time
+	fetches *rate.Limiter
+	last    *http.Response // the last good response, without its body; nil if there was none
+	body    []byte
+	at      time.Time
 }
 
 func newIssuerTransport(refused func()) *issuerTransport {
@@ -52,7 +52,7 @@ func newIssuerTransport(refused func()) *issuerTransport {
 
 func (t *issuerTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	known := t.entryFor(r.URL.String())
-	if !known.turns.Allow() {
+	if !known.fetches.Allow() {
 		t.refused()
 		return t.replayCached(known)
 	}
@@ -105,7 +105,7 @@ func (t *issuerTransport) entryFor(url string) *cachedResponse {
 	defer t.mu.Unlock()
 	known := t.responses[url]
 	if known == nil {
-		known = &cachedResponse{turns: rate.NewLimiter(rate.Every(keyInterval), keyFetches)}
+		known = &cachedResponse{fetches: rate.NewLimiter(rate.Every(keyInterval), keyFetches)}
 		t.responses[url] = known
 	}
 	return known

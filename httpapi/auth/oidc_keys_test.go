@@ -108,13 +108,13 @@ func TestWithdrawnKeysLoseTheirTrust(t *testing.T) {
 		return nil, errors.New("no route to host")
 	})
 	whoami := func() apitest.Answer { return ts.Do("GET", "/accounts/whoami", "", apitest.Bearing(issue(nil, key))) }
-	forgetTurns := func() { // the limit on questions has a clock of its own
+	forgetFetches := func() { // the limit on questions has a clock of its own
 		for _, known := range transport.responses {
-			known.turns = rate.NewLimiter(rate.Inf, 1)
+			known.fetches = rate.NewLimiter(rate.Inf, 1)
 		}
 	}
 	whoami().Want(t, 200, "")
-	forgetTurns()
+	forgetFetches()
 	for _, state = range []string{"away", "repaired", "confused"} {
 		passed += 7 * time.Hour
 		whoami().Want(t, 200, "")

@@ -15,7 +15,7 @@ import (
 // waiting requests.
 type passwordQueue struct {
 	name       edge.Limit
-	turns      chan struct{}
+	permits    chan struct{}
 	waiting    atomic.Int64
 	maxWaiting int64 // maximum number of waiting requests
 	most       int   // maximum number of running and waiting requests of one client
@@ -29,12 +29,12 @@ const maxWaitingHashes = 8
 // newPasswordQueue returns a queue that runs one password check per two cores, and at most atOnce if that is
 // positive. places is the number of requests that may wait.
 func newPasswordQueue(name edge.Limit, places, atOnce int) *passwordQueue {
-	turns := max(1, runtime.GOMAXPROCS(0)/2)
+	permits := max(1, runtime.GOMAXPROCS(0)/2)
 	if atOnce > 0 {
-		turns = min(turns, atOnce)
+		permits = min(permits, atOnce)
 	}
-	most := max(1, (turns+places)/2)
-	return &passwordQueue{name: name, turns: make(chan struct{}, turns), maxWaiting: int64(places), most: most, clients: slots.New(most, 0)}
+	most := max(1, (permits+places)/2)
+	return &passwordQueue{name: name, permits: make(chan struct{}, permits), maxWaiting: int64(places), most: most, clients: slots.New(most, 0)}
 }
 
 // acquireSlot waits until a password check may run, and returns a function that releases its slot. It returns an
@@ -52,8 +52,8 @@ func (g *passwordQueue) acquireSlot(ctx context.Context, client string) (leave f
 	defer g.waiting.Add(-1)
 	if g.waiting.Add(1) <= g.maxWaiting {
 		select {
-		case g.turns <- struct{}{}:
-			return func() { <-g.turns; free() }, nil
+		case g.permits <- struct{}{}:
+			return func() { <-g.permits; free() }, nil
 		case <-ctx.Done():
 		}
 	}

@@ -45,7 +45,7 @@ type feedReader struct {
 // per account runs it at a time, so an account uses at most one processor. It closes its view of the store before
 // it returns.
 func (f *feedReader) readChunk(b []byte) (_ []byte, tail bool, err error) {
-	free, err := f.feeds.turns.Take(f.ctx, f.req.Issuer())
+	free, err := f.feeds.permits.Take(f.ctx, f.req.Issuer())
 	if err != nil {
 		return b, false, err
 	}

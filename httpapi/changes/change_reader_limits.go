@@ -37,14 +37,14 @@ type Limits struct {
 
 // Feeds tracks and limits the requests that read the change feed.
 type Feeds struct {
-	reader state.Reader
-	limits Limits
-	shares *edge.Shares    // counts and limits the readers of the change feed per account
-	turns  *slots.Slots    // limits how many readers may read from the store concurrently
-	ctx    context.Context // is canceled when the HTTP server shuts down
-	stop   context.CancelFunc
-	sent   prometheus.Counter
-	recent sharedWindow
+	reader  state.Reader
+	limits  Limits
+	shares  *edge.Shares    // counts and limits the readers of the change feed per account
+	permits *slots.Slots    // limits how many readers may read from the store concurrently
+	ctx     context.Context // is canceled when the HTTP server shuts down
+	stop    context.CancelFunc
+	sent    prometheus.Counter
+	recent  sharedWindow
 	// readers is len(open), readable without holding mu.
 	readers atomic.Int64
 
@@ -60,7 +60,7 @@ func NewFeeds(node *edge.Shared, limits Limits) (*Feeds, error) {
 	ctx, stop := context.WithCancel(context.Background())
 	f := &Feeds{
 		reader: node.Reader(), limits: limits, ctx: ctx, stop: stop, open: map[*feedReader]struct{}{},
-		shares: edge.NewShares(int64(limits.ReadersPerAccount)), turns: slots.New(1, max(2, runtime.GOMAXPROCS(0)-1)),
+		shares: edge.NewShares(int64(limits.ReadersPerAccount)), permits: slots.New(1, max(2, runtime.GOMAXPROCS(0)-1)),
 		sent: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "dapple_changes_events_sent_total", Help: "Events of the change feed sent to readers.",
 		}),

@@ -5,26 +5,26 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/slots"
 )
 
-// decodingUnit is the number of bytes for which a body takes one unit of decodingBudget.turns.
+// decodingUnit is the number of bytes for which a body takes one of decodingBudget.permits.
 const decodingUnit = 1 << 10
 
 // decodingBudget bounds the memory of decoded bodies. It is apart from the budget of the bytes received, because the
 // bodies that wait to be decoded could otherwise leave no room to decode any of them.
 type decodingBudget struct {
 	bodyBudget
-	// turns lets each account's reads, and its writes, use a quarter of the budget, or decode one body that needs more. units is its capacity.
-	turns *slots.Slots
-	units int
+	// permits lets each account's reads, and its writes, use a quarter of the budget, or decode one body that needs more. units is its capacity.
+	permits *slots.Slots
+	units   int
 }
 
 func newDecodingBudget(limit int64) *decodingBudget {
 	units := int(max(1, limit/4/decodingUnit))
-	return &decodingBudget{bodyBudget: bodyBudget{limit: limit}, turns: slots.New(units, 0), units: units}
+	return &decodingBudget{bodyBudget: bodyBudget{limit: limit}, permits: slots.New(units, 0), units: units}
 }
 
 // admitDecoding waits until a body that has been read may be decoded. It waits only for requests of its own account.
 //
-// The turn to decode comes before the turns of a write. A throttled write waits for all of those while it keeps its
+// The permit to decode comes before the permits of a write. A throttled write waits for all of those while it keeps its
 // decoded body, so the other order could deadlock.
 func (req *Request) admitDecoding(body []byte) error {
 	size := rucio.DecodedSize(body)
@@ -44,10 +44,10 @@ func (req *Request) admitDecoding(body []byte) error {
 	if err := req.reserveDecoding(size); err != nil || !limited {
 		return err
 	}
-	return req.awaitTurn(len(body))
+	return req.awaitWritePermits(len(body))
 }
 
-// reserveDecoding waits for the account's turn, and then reserves size bytes for the decoded body. It returns a
+// reserveDecoding waits for the account's permit, and then reserves size bytes for the decoded body. It returns a
 // LimitError if other accounts leave too little.
 func (req *Request) reserveDecoding(size int64) error {
 	n, account, budget := req.Shared, req.Issuer(), req.Shared.decoding
@@ -56,10 +56,10 @@ func (req *Request) reserveDecoding(size int64) error {
 			"too many requests of account %s wait at this node; try again later (the limit is %d, half of --max-connections)", account, n.waits.Most)
 	}
 	queue := account
-	if req.Route.Reads() { // a write keeps its turn while it is throttled, or waits for a leader
+	if req.Route.Reads() { // a write keeps its permit while it is throttled, or waits for a leader
 		queue += " reads"
 	}
-	freeTurn, err := budget.turns.TakeMany(req.Context(), queue, min(int(size/decodingUnit), budget.units))
+	freePermit, err := budget.permits.TakeMany(req.Context(), queue, min(int(size/decodingUnit), budget.units))
 	n.waits.Release(account, 1)
 	if err != nil {
 		return err
@@ -67,12 +67,12 @@ func (req *Request) reserveDecoding(size int64) error {
 	// The largest body must fit, and leave room for small ones of other accounts.
 	size = min(size, budget.limit/8*7)
 	if !budget.reserveBytes(size) {
-		freeTurn()
+		freePermit()
 		return OverLimit(limitBodies, 0, "too many request bodies are being decoded (limit %d bytes); try again later (--max-bodies-in-flight)", budget.limit)
 	}
 	req.body.freeDecoding = func() {
 		budget.releaseBytes(size)
-		freeTurn()
+		freePermit()
 	}
 	return nil
 }

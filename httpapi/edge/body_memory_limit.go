@@ -66,8 +66,8 @@ type heldBody struct {
 	freeDecoding func() // releases the request's part of Shared.decoding, or is nil
 	endWork      func() // tells the heap's gate that a large body is gone, or is nil
 
-	turns    int    // units held of the semaphore that limits the account's concurrent writes
-	freeTurn func() // releases this request's share of the account's limit on concurrent writes
+	permits    int    // number of the account's write permits that the request holds
+	freePermit func() // releases this request's share of the account's limit on concurrent writes
 	// deadline is the time at which a write that waits for its account's rate limit is refused. It is zero until
 	// the first wait.
 	deadline time.Time
@@ -210,5 +210,5 @@ func (req *Request) ReleaseBody() {
 	held.shared = 0
 	req.endLargeBody()
 	req.endDecoding()
-	req.endTurn()
+	req.releaseWritePermits()
 }

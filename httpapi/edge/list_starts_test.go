@@ -73,7 +73,7 @@ func TestListsThatTakeTheirSlotsEarlyDoNotBlockEachOther(t *testing.T) {
 			for range queryCheck {
 				_, _, _ = v.Get(nil) // the list gets the error too
 			}
-			time.Sleep(time.Millisecond) // the other lists queue for their turns
+			time.Sleep(time.Millisecond) // the other lists queue for their permits
 
 			st := req.StreamQuery(TypeLines, v, nil)
 			st.Finish(listOf(queryCheck)(v, st))

@@ -21,24 +21,24 @@ const (
 	// maxRetryAfter caps the Retry-After header of a read that is refused because too many long reads are running.
 	// The header is their average duration, but one of them may end sooner.
 	maxRetryAfter = 30 * time.Second
-	// pausedTurn is the time for which a long read sleeps before each CPU time slice if its account is being
+	// pauseBeforeSlice is the time for which a long read sleeps before each CPU time slice if its account is being
 	// throttled for writes that were slow to apply. The sleep leaves CPU time to the state machine.
-	pausedTurn = 2 * time.Millisecond
+	pauseBeforeSlice = 2 * time.Millisecond
 )
 
 // longReads limits the reads that scan or send much data, so that they cannot monopolise the node. It
 // is safe for concurrent use.
 //
-// A long read holds a slot until it ends, which bounds the total memory. It uses the CPU only during
-// its turn, which ends after queryCheck reads of the store, or when the response waits for the client.
+// A long read holds a slot until it ends, which bounds the total memory. It uses the CPU only while it
+// holds a permit, which ends after queryCheck reads of the store, or when the response waits for the client.
 // One account holds at most half of the slots. Its reads queue behind each other before they compete
-// with other accounts for a turn.
+// with other accounts for a permit.
 type longReads struct {
-	slots, accountTurns *slots.Slots
-	turns               *semaphore.Weighted
-	limits              *Limits
-	pace                *share.Pace
-	open                atomic.Int64 // number of long reads in progress
+	slots, accountPermits *slots.Slots
+	permits               *semaphore.Weighted
+	limits                *Limits
+	pace                  *share.Pace
+	open                  atomic.Int64 // number of long reads in progress
 
 	mu           sync.Mutex
 	meanDuration time.Duration // moving average of the duration of reads
@@ -47,14 +47,14 @@ type longReads struct {
 	lastRefusal map[string]time.Time
 }
 
-// turnsAtOnce returns how many long reads, such as large listings, may use the CPU at the same time. It leaves one
+// cpuPermits returns how many long reads, such as large listings, may use the CPU at the same time. It leaves one
 // processor for short requests, which would otherwise wait until the Go scheduler preempts a long read.
-func turnsAtOnce() int { return max(1, runtime.GOMAXPROCS(0)-1) }
+func cpuPermits() int { return max(1, runtime.GOMAXPROCS(0)-1) }
 
 func newLongReads(limits *Limits) *longReads {
 	return &longReads{
-		slots: slots.New(max(1, limits.LongReads/2), limits.LongReads), accountTurns: slots.New(turnsAtOnce(), 0),
-		turns: semaphore.NewWeighted(int64(turnsAtOnce())), limits: limits, lastRefusal: map[string]time.Time{},
+		slots: slots.New(max(1, limits.LongReads/2), limits.LongReads), accountPermits: slots.New(cpuPermits(), 0),
+		permits: semaphore.NewWeighted(int64(cpuPermits())), limits: limits, lastRefusal: map[string]time.Time{},
 	}
 }
 
@@ -72,7 +72,7 @@ func (l *longReads) beginRead(ctx context.Context, account string) (*longRead, e
 	}
 	l.open.Add(1)
 	r := &longRead{all: l, account: account, begun: time.Now(), freeSlot: free}
-	if r.awaitTurn(waiting) != nil {
+	if r.awaitPermit(waiting) != nil {
 		r.releaseSlot()
 		return nil, l.refuseRead(ctx, limitLongReads, "")
 	}
@@ -111,37 +111,37 @@ type longRead struct {
 	all     *longReads
 	account string
 	begun   time.Time
-	// freeSlot releases the read's place among the limited number of open long reads. freeTurn releases its permit
+	// freeSlot releases the read's place among the limited number of open long reads. freePermit releases its permit
 	// to use the CPU for one time slice, and is nil while the read holds no such permit.
-	freeSlot, freeTurn func()
+	freeSlot, freePermit func()
 
 	sent    int           // bytes sent since the last check of the client's speed
 	sending time.Duration // time spent sending since the last check of the client's speed
 }
 
-// awaitTurn yields the CPU to other long reads, and waits until this read may run again.
-func (r *longRead) awaitTurn(ctx context.Context) error {
-	r.endTurn()
-	free, err := r.all.accountTurns.Take(ctx, r.account)
+// awaitPermit yields the CPU to other long reads, and waits until this read may run again.
+func (r *longRead) awaitPermit(ctx context.Context) error {
+	r.releasePermit()
+	free, err := r.all.accountPermits.Take(ctx, r.account)
 	if err != nil {
 		return err
 	}
 	if time.Until(r.all.pace.PausedUntil(r.account)) > 0 {
-		time.Sleep(pausedTurn) // leave CPU time to the state machine
+		time.Sleep(pauseBeforeSlice) // leave CPU time to the state machine
 	}
-	if err := r.all.turns.Acquire(ctx, 1); err != nil {
+	if err := r.all.permits.Acquire(ctx, 1); err != nil {
 		free()
 		return err
 	}
-	r.freeTurn = free
+	r.freePermit = free
 	return nil
 }
 
-func (r *longRead) endTurn() {
-	if r.freeTurn != nil {
-		r.all.turns.Release(1)
-		r.freeTurn()
-		r.freeTurn = nil
+func (r *longRead) releasePermit() {
+	if r.freePermit != nil {
+		r.all.permits.Release(1)
+		r.freePermit()
+		r.freePermit = nil
 	}
 }
 
@@ -164,7 +164,7 @@ func (r *longRead) keepsUp(bytes int, took time.Duration) bool {
 // releaseSlot ends the long read, so that another one may start, and adds its duration to the moving average of
 // all long reads.
 func (r *longRead) releaseSlot() {
-	r.endTurn()
+	r.releasePermit()
 	r.all.open.Add(-1)
 	r.freeSlot()
 	r.all.mu.Lock()

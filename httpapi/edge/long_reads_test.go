@@ -107,39 +107,39 @@ func TestLargeAnswerIsLong(t *testing.T) {
 	s.Do("GET", "/large", "").Want(t, 503, "ResourceTemporaryUnavailable")
 }
 
-// Reads whose clients are slow leave their turns to others, and an account with many reads does not
-// keep the turns from others.
-func TestTurnsOfLongReads(t *testing.T) {
-	turns := turnsAtOnce()
-	l := newLongReads(&Limits{LongReads: 20 * turns, Refusal: time.Minute})
+// Reads whose clients are slow leave their permits to others, and an account with many reads does not
+// keep the permits from others.
+func TestPermitsOfLongReads(t *testing.T) {
+	permits := cpuPermits()
+	l := newLongReads(&Limits{LongReads: 20 * permits, Refusal: time.Minute})
 	begin := func(account string) *longRead {
 		r, err := l.beginRead(t.Context(), account)
 		require.NoError(t, err)
 		return r
 	}
 	var all []*longRead
-	for range turns {
+	for range permits {
 		all = append(all, begin("alice"))
 	}
 	l.limits.Refusal = 10 * time.Millisecond
 	_, err := l.beginRead(t.Context(), "bob")
-	require.ErrorAs(t, err, new(*LimitError), "all turns are taken")
+	require.ErrorAs(t, err, new(*LimitError), "all permits are taken")
 	soon, cancel := context.WithTimeout(t.Context(), 10*time.Millisecond)
 	defer cancel()
 
-	all[0].endTurn()
+	all[0].releasePermit()
 	l.limits.Refusal = time.Minute
 	all = append(all, begin("bob"))
-	require.ErrorIs(t, all[0].awaitTurn(soon), context.DeadlineExceeded, "it is bob's turn")
+	require.ErrorIs(t, all[0].awaitPermit(soon), context.DeadlineExceeded, "bob has the permit")
 	for _, r := range all {
 		r.releaseSlot()
 	}
 	require.Zero(t, l.open.Load())
-	for i := range 20 * turns {
+	for i := range 20 * permits {
 		_, err := l.slots.Take(t.Context(), []string{"alice", "bob"}[i%2])
 		require.NoError(t, err, "all places are free")
 	}
-	require.True(t, l.turns.TryAcquire(int64(turns)), "all turns are free")
+	require.True(t, l.permits.TryAcquire(int64(permits)), "all permits are free")
 }
 
 // A slow client's read is cut off only if another client needs its slot.

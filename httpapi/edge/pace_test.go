@@ -59,7 +59,7 @@ func TestLongReadsOfAPausedAccountSlowDown(t *testing.T) {
 		reads.pace = &share.Pace{}
 		reads.pace.Begin("eve", time.Now())
 		reads.pace.End(time.Second, 100_000)
-		for account, want := range map[string]time.Duration{"eve": pausedTurn, "ann": 0} {
+		for account, want := range map[string]time.Duration{"eve": pauseBeforeSlice, "ann": 0} {
 			began := time.Now()
 			read, err := reads.beginRead(t.Context(), account)
 			require.NoError(t, err)
@@ -83,7 +83,7 @@ func TestDebtInMemoryKeepsWritesOutOfTheLog(t *testing.T) {
 
 		charge(20_000)
 		ts.pace.NoteWrite("ann")
-		ts.holdTurn("ann")
+		ts.holdWritePermit("ann")
 		refused := ts.start("eve", 1, 0)(429)
 		require.Equal(t, "20", refused.Header().Get("Retry-After"))
 		require.Contains(t, refused.Body.String(), "cluster setting share/work")

@@ -127,7 +127,7 @@ func (req *Request) awaitPage(part pagePart) error {
 	}
 	defer req.Shared.waits.Release(req.Issuer(), 1)
 
-	req.EndViewTurn()
+	req.ReleaseViewPermit()
 	began := time.Now()
 	waiting, cancel := context.WithTimeout(req.Context(), pageWait)
 	defer cancel()
@@ -182,10 +182,10 @@ func (m *pageMemory) shrinkTo(bytes int64) {
 	}
 }
 
-// ReleasePage releases the memory of the request's page, and the turn and the compressor that a panic has left with it.
+// ReleasePage releases the memory of the request's page, and the permit and the compressor that a panic has left with it.
 // Call it once the handler has ended.
 func (req *Request) ReleasePage() {
-	req.EndViewTurn()
+	req.ReleaseViewPermit()
 	req.releaseEncoder()
 	if req.wanted != nil {
 		req.wanted.memory.shrinkTo(0)

@@ -65,14 +65,14 @@ type Shared struct {
 	deniedWrites          *deniedWrites
 
 	nextWrites         sync.Map     // maps a throttled account to the time.Time at which it may write again
-	writeTurns         *slots.Slots // per-account semaphore that limits concurrent large or throttled writes
+	writePermits       *slots.Slots // per-account semaphore that limits concurrent large or throttled writes
 	deferredWrites     *slots.Slots // queues the writes that a full log entry has deferred
 	pace               *share.Pace  // pauses accounts whose writes are slow to apply; nil if apply time is not measured
 	longReads          *longReads
 	pages              pageBudget
 	heap               *heapgate.Gate
 	slotWaits          slotWaits
-	viewTurns          *viewTurns
+	viewPermits        *viewPermits
 	compressors        *compressors
 	buffers            streamBuffers
 	trustedProxies     []netip.Prefix
@@ -100,7 +100,7 @@ func NewShared(cfg Config) (*Shared, error) {
 		clusterID: cfg.ClusterID, proposer: cfg.Proposer, reader: cfg.Reader, freshness: cfg.Freshness, limits: cfg.Limits,
 		log: cfg.Logger, registry: cfg.Registry, catalogue: cfg.CatalogueRegistry, trustedProxies: cfg.TrustedProxies, certificateProxies: cfg.CertificateProxies,
 		bodies: bodyBudget{limit: cfg.Limits.BodiesInFlight}, bodyShares: NewShares(max(cfg.Limits.BodiesInFlight/2, cfg.Limits.Body+1)),
-		waits: NewShares(int64(max(1, cfg.Limits.Connections/2))), anonymousWaits: NewShares(anonymousWaits), writeTurns: slots.New(heavyTurns, 0),
+		waits: NewShares(int64(max(1, cfg.Limits.Connections/2))), anonymousWaits: NewShares(anonymousWaits), writePermits: slots.New(writePermitsPerAccount, 0),
 	}
 	n.decoding = newDecodingBudget(cfg.Limits.BodiesInFlight)
 	n.pages = newPageBudget(cfg.Limits.BodiesInFlight)
@@ -108,7 +108,7 @@ func NewShared(cfg Config) (*Shared, error) {
 		n.heap = newHeapGate(&cfg)
 	}
 	room := n.heap.Room()
-	n.compressors, n.viewTurns, n.slotWaits = newCompressors(room), newViewTurns(room), newSlotWaits(room)
+	n.compressors, n.viewPermits, n.slotWaits = newCompressors(room), newViewPermits(room), newSlotWaits(room)
 	n.deferredWrites = slots.New(returningWrites, 0)
 	n.requestIDs, n.longReads = newRequestIDs(), newLongReads(&n.limits)
 	n.pace = cfg.Reader.Pace()

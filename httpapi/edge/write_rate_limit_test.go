@@ -133,9 +133,9 @@ func owing(wait time.Duration) command.Result {
 	return command.Result{Code: command.CodeOverloaded, Message: "too much work", Payload: binary.AppendVarint(nil, wait.Microseconds())}
 }
 
-// holdTurn makes a heavy write of an account last until the test ends.
-func (ts bubbleServer) holdTurn(account string) {
-	_, err := ts.writeTurns.Take(ts.t.Context(), account)
+// holdWritePermit makes a heavy write of an account last until the test ends.
+func (ts bubbleServer) holdWritePermit(account string) {
+	_, err := ts.writePermits.Take(ts.t.Context(), account)
 	require.NoError(ts.t, err)
 }
 
@@ -148,7 +148,7 @@ func TestWriteThatWouldWaitTooLongIsRefusedAtOnce(t *testing.T) {
 			waits = waits[1:]
 			return owing(wait)
 		})
-		ts.holdTurn("ann")
+		ts.holdWritePermit("ann")
 		for _, answer := range []func(int) *written{ts.start("eve", 0, 0), ts.start("eve", 0, 0)} {
 			got := answer(429)
 			require.Equal(t, 3*time.Second, got.took, "that is when the node learns of the longer wait")
@@ -212,7 +212,7 @@ func TestSlowedWritesGoOneAtATime(t *testing.T) {
 			paid = time.Now().Add(2 * time.Second)
 			return command.Result{}
 		})
-		ts.holdTurn("ann")
+		ts.holdWritePermit("ann")
 		var answers []func(int) *written
 		for range 5 {
 			answers = append(answers, ts.start("eve", 0, 0))
@@ -280,7 +280,7 @@ func TestHeavyWritesOfALoneAccountAreNotRefused(t *testing.T) {
 	})
 }
 
-func TestSlowReaderHoldsNoTurn(t *testing.T) {
+func TestSlowReaderHoldsNoPermit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ts := newBubbleServer(t, func(string) command.Result { return command.Result{} })
 		slow := ts.start("eve", 5<<20, time.Minute)

@@ -7,11 +7,11 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/geo"
 )
 
-// sortingContext returns the context for a request's geo.Sorter, with which the request gives its turn back before it
+// sortingContext returns the context for a request's geo.Sorter, with which the request gives its permit back before it
 // waits for DNS.
 func sortingContext(req *edge.Request, places *geo.Places) context.Context {
 	if places == nil { // nothing is resolved, so spare the lookups an allocation
 		return req.Context()
 	}
-	return geo.WithBeforeResolve(req.Context(), req.EndViewTurn)
+	return geo.WithBeforeResolve(req.Context(), req.ReleaseViewPermit)
 }

@@ -19,9 +19,9 @@ type account struct {
 	firstSteps int64
 	// hasRun and hasLost say whether a read has run, or has left, since the last measurement.
 	hasRun, hasLost bool
-	// turnTime is how long the account has had the turn since it went to the end of the queue, which sets hadTurn.
-	turnTime time.Duration
-	hadTurn  bool
+	// permitTime is how long the account has had the permit since it went to the end of the queue, which sets hadPermit.
+	permitTime time.Duration
+	hadPermit  bool
 }
 
 func (g *Gate) isHeavy(a *account) bool { return a.charge >= g.levels.heavy }
@@ -105,7 +105,7 @@ func (g *Gate) areReadsToBlame(charge func(*account) int64) bool {
 }
 
 // heaviest returns the account whose reads must end, and the bytes that they have taken in. Charges within an eighth of
-// the largest show that the heap has filled before turns could separate the accounts. That takes many reads at once,
+// the largest show that the heap has filled before the permit could separate the accounts. That takes many reads at once,
 // so their number decides among those accounts.
 func (g *Gate) heaviest(charge func(*account) int64) (heaviest *account, bytes int64) {
 	taken := map[*account]int64{}

@@ -54,7 +54,7 @@ func (g group) read(m *model) error {
 	return nil
 }
 
-// The heap fills before turns can separate the accounts, and while the other account's dump is reading.
+// The heap fills before the permit can separate the accounts, and while the other account's dump is reading.
 func TestBurstsEndNoReadOfAnotherAccount(t *testing.T) {
 	const burstAt = 30 * time.Second
 	for name, c := range map[string]struct {

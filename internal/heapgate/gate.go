@@ -5,7 +5,7 @@
 // the last collection. The fuller the heap, the fewer reads run:
 //
 //   - While the heap is tight, the accounts with a large charge take turns, and run one read at a time. A collection
-//     separates their turns, so that an account which keeps little falls behind one that hoards.
+//     runs before the permit passes on, so that an account which keeps little falls behind one that hoards.
 //   - While reads have filled it, all reads wait. If it stays full, the gate ends reads of the account with the largest
 //     charge, first those whose responses have not begun.
 package heapgate
@@ -57,7 +57,7 @@ type Gate struct {
 	// hasLost is set if a heavy account's read has left since then.
 	hasLost      bool
 	workedBefore int64 // the value of worked at that measurement, without the work that was in progress
-	turn         turn
+	permit       permit
 	isWatched    bool
 	isCopying    bool
 	fullSince    time.Time
@@ -178,8 +178,8 @@ func (g *Gate) remove(r *Read) {
 	if g.isHeavy(r.owner) {
 		g.hasLost, r.owner.hasLost = true, true
 	}
-	if r.owner.reads--; r.owner.reads == 0 && g.turn.of == r.owner {
-		g.turn = turn{}
+	if r.owner.reads--; r.owner.reads == 0 && g.permit.of == r.owner {
+		g.permit = permit{}
 	}
 	if g.reads = slices.DeleteFunc(g.reads, func(other *Read) bool { return other == r }); len(g.reads) == 0 {
 		clear(g.accounts)

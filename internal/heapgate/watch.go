@@ -48,7 +48,7 @@ func (g *Gate) inspect(isCopying bool) bool {
 	now := time.Now()
 	g.isCopying = isCopying
 	g.measure()
-	g.advanceTurn(now)
+	g.advancePermit(now)
 	isDeparting := false
 	for _, r := range g.reads {
 		r.hadCompany = r.hadCompany || isCopying

@@ -10,19 +10,19 @@ import (
 )
 
 const (
-	// roomPerTurn is the part of the heap's room for which an account has one turn.
-	roomPerTurn = 16 << 20
-	// busyAccounts is the number of accounts that can use all their turns at once.
+	// roomPerPermit is the part of the heap's room for which an account has one permit.
+	roomPerPermit = 16 << 20
+	// busyAccounts is the number of accounts that can use all their permits at once.
 	busyAccounts = 4
-	// roomPerBriefTurn is the part of the heap's room for which one brief read may skip the queue. Most of them are
+	// roomPerBriefPermit is the part of the heap's room for which one brief read may skip the queue. Most of them are
 	// lookups, for which the queue would cost time.
-	roomPerBriefTurn = 2 << 20
+	roomPerBriefPermit = 2 << 20
 )
 
-// viewTurns limits the requests that compute on a view, and have not waited for anything since they opened it. Such a
+// viewPermits limits the requests that compute on a view, and have not waited for anything since they opened it. Such a
 // request decodes its first records and builds its response before it meets the heap's gate. Without the limit, a crowd
-// would share the processors, and all would hold that memory at once. viewTurns is safe for concurrent use.
-type viewTurns struct {
+// would share the processors, and all would hold that memory at once. viewPermits is safe for concurrent use.
+type viewPermits struct {
 	queue *slots.Slots
 	// skipped counts the requests that have skipped the queue, up to maxSkipped. endSkip subtracts one.
 	skipped    atomic.Int64
@@ -30,20 +30,20 @@ type viewTurns struct {
 	endSkip    func()
 }
 
-func newViewTurns(room int64) *viewTurns {
-	perAccount := int(max(room/roomPerTurn, 2))
-	t := &viewTurns{queue: slots.New(perAccount, busyAccounts*perAccount), maxSkipped: room / roomPerBriefTurn}
+func newViewPermits(room int64) *viewPermits {
+	perAccount := int(max(room/roomPerPermit, 2))
+	t := &viewPermits{queue: slots.New(perAccount, busyAccounts*perAccount), maxSkipped: room / roomPerBriefPermit}
 	t.endSkip = func() { t.skipped.Add(-1) }
 	return t
 }
 
-// heldViews is a request's share of viewTurns.
+// heldViews is a request's share of viewPermits.
 type heldViews struct {
 	// open counts the request's open views.
 	open int
-	// freeTurn is nil unless the request has a turn.
-	freeTurn func()
-	// abandoned is the error with which a wait for a turn has ended. The request then proposes nothing, because its
+	// freePermit is nil unless the request has a permit.
+	freePermit func()
+	// abandoned is the error with which a wait for a permit has ended. The request then proposes nothing, because its
 	// handler may have taken the failed check for a "no".
 	abandoned error
 }
@@ -60,19 +60,19 @@ const (
 	unconfined
 )
 
-// openView waits for the request's turn, and opens the catalogue. It is the only way from a request to a view, and the
+// openView waits for the request's permit, and opens the catalogue. It is the only way from a request to a view, and the
 // caller must call closeView. A confined account's grants come from the same state as the data.
 func (req *Request) openView(use viewUse) (state.View, error) {
 	// A further view never waits: the request may hold a slot that the requests ahead of it need.
 	if req.views.open == 0 {
-		if err := req.awaitViewTurn(use); err != nil {
+		if err := req.awaitViewPermit(use); err != nil {
 			return nil, err
 		}
 	}
 
 	v, err := req.Shared.reader.View()
 	if err != nil {
-		req.EndViewTurn()
+		req.ReleaseViewPermit()
 		return nil, err
 	}
 	req.views.open++
@@ -88,12 +88,12 @@ func (req *Request) openView(use viewUse) (state.View, error) {
 	return &confinedView{confine.View{Store: v, Access: access}, v}, nil
 }
 
-// closeView closes a view from openView. The turn ends with the request's last view, so a handler that waits between two
+// closeView closes a view from openView. The permit ends with the request's last view, so a handler that waits between two
 // views never holds it.
 func (req *Request) closeView(v state.View) {
 	req.views.open--
 	if req.views.open == 0 {
-		req.EndViewTurn()
+		req.ReleaseViewPermit()
 	}
 	v.Close()
 }
@@ -108,50 +108,50 @@ func readView[T any](req *Request, use viewUse, read func(kv.View) (T, error)) (
 	return read(v)
 }
 
-// awaitViewTurn waits for the request's turn. It refuses none, because the requests ahead only compute: they call
-// EndViewTurn before any wait. It fails only if the client leaves during the wait.
-func (req *Request) awaitViewTurn(use viewUse) error {
-	if req.needsNoViewTurn() {
+// awaitViewPermit waits for the request's permit. It refuses none, because the requests ahead only compute: they call
+// ReleaseViewPermit before any wait. It fails only if the client leaves during the wait.
+func (req *Request) awaitViewPermit(use viewUse) error {
+	if req.needsNoViewPermit() {
 		return nil
 	}
 
-	turns, held := req.Shared.viewTurns, &req.views
-	if use&brief != 0 && countUpTo(&turns.skipped, turns.maxSkipped) {
-		held.freeTurn = turns.endSkip
+	permits, held := req.Shared.viewPermits, &req.views
+	if use&brief != 0 && countUpTo(&permits.skipped, permits.maxSkipped) {
+		held.freePermit = permits.endSkip
 		return nil
 	}
 
-	// Take would refuse a free turn to a client that has closed only its sending side, and still reads.
-	held.freeTurn = turns.queue.TryTake(req.Issuer())
-	if held.freeTurn != nil {
+	// Take would refuse a free permit to a client that has closed only its sending side, and still reads.
+	held.freePermit = permits.queue.TryTake(req.Issuer())
+	if held.freePermit != nil {
 		return nil
 	}
 
 	if use&brief == 0 { // a write that waits for its own account must not make the node seem overloaded
 		req.endPending()
 	}
-	free, err := turns.queue.Take(req.Context(), req.Issuer())
+	free, err := permits.queue.Take(req.Context(), req.Issuer())
 	if err != nil {
 		held.abandoned = req.Context().Err()
 		return held.abandoned
 	}
-	held.freeTurn = free
+	held.freePermit = free
 	return nil
 }
 
-// needsNoViewTurn reports whether the request is a probe, a login, or for diagnosis. These read a few records, and
+// needsNoViewPermit reports whether the request is a probe, a login, or for diagnosis. These read a few records, and
 // operators need them most during an overload.
-func (req *Request) needsNoViewTurn() bool {
+func (req *Request) needsNoViewPermit() bool {
 	r := req.Route
 	return r != nil && (r.Access == AccessPublic || r.Freshness == FreshNever || r.Freshness == FreshIfPossible)
 }
 
-// EndViewTurn gives the request's turn back, if it has one. Its views stay open. A handler must call it before it waits
-// for anything while a view is open, because other requests queue for that turn. The methods of Request call it
+// ReleaseViewPermit gives the request's permit back, if it has one. Its views stay open. A handler must call it before it waits
+// for anything while a view is open, because other requests queue for that permit. The methods of Request call it
 // themselves.
-func (req *Request) EndViewTurn() {
-	if free := req.views.freeTurn; free != nil {
-		req.views.freeTurn = nil
+func (req *Request) ReleaseViewPermit() {
+	if free := req.views.freePermit; free != nil {
+		req.views.freePermit = nil
 		free()
 	}
 }

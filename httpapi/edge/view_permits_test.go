@@ -28,15 +28,15 @@ import (
 	"github.com/dapple-catalogue/dapple/test/kit/apitest"
 )
 
-// viewsWithoutTurn has the files of the API that open a view without a request's turn, and how often.
-var viewsWithoutTurn = map[string]int{
-	"edge/view_turns.go": 1, // openView itself
+// viewsWithoutPermit has the files of the API that open a view without a request's permit, and how often.
+var viewsWithoutPermit = map[string]int{
+	"edge/view_permits.go": 1, // openView itself
 	// Authentication reads a few small records, mostly before the account is known.
 	"auth/api_key_login.go": 1, "auth/api_key_verify.go": 1, "auth/identity_password.go": 1, "auth/login.go": 1,
 	"auth/oidc_callback.go": 2, "auth/oidc_login.go": 1, "auth/oidc_token.go": 1, "auth/token_renew.go": 1,
 	"auth/token_revocation_check.go": 1, "auth/token_revoke.go": 1, "auth/token_verify.go": 2, "auth/x509_login.go": 1,
 	"server/api_key_in_path.go": 1,
-	// The change feed is bounded by --changes-readers, and has stricter turns of its own.
+	// The change feed is bounded by --changes-readers, and has fewer permits of its own.
 	"changes/changes.go": 2, "changes/change_events.go": 1, "changes/change_event_cache.go": 1,
 	// At most four scrapes run at once.
 	"changes/change_reader_limits.go": 1, "reports/replica_metrics.go": 1, "reports/transfer_metrics.go": 1,
@@ -69,7 +69,7 @@ func countViewOpeners(t *testing.T, path string) (count int) {
 	return count
 }
 
-func TestNoNewViewBypassesTheTurn(t *testing.T) {
+func TestNoNewViewBypassesThePermit(t *testing.T) {
 	found := map[string]int{}
 	require.NoError(t, filepath.WalkDir("..", func(path string, _ fs.DirEntry, err error) error {
 		if strings.HasSuffix(path, ".go") && !strings.HasSuffix(path, "_test.go") {
@@ -79,11 +79,11 @@ func TestNoNewViewBypassesTheTurn(t *testing.T) {
 	}))
 
 	maps.DeleteFunc(found, func(_ string, count int) bool { return count == 0 })
-	require.Equal(t, viewsWithoutTurn, found, "a handler must use req.View, ReadJSON or ReadLocal")
+	require.Equal(t, viewsWithoutPermit, found, "a handler must use req.View, ReadJSON or ReadLocal")
 }
 
-// newTurnServer returns a server at which an account has 8 turns.
-func newTurnServer(t *testing.T) *routeServer {
+// newPermitServer returns a server at which an account has 8 permits.
+func newPermitServer(t *testing.T) *routeServer {
 	t.Helper()
 	s := newRouteServer(t, nil, func(c *Config) {
 		c.Heap = heapgate.New(heapgate.Config{MemoryLimit: 256 << 20, StoreBytes: 64 << 20, Heap: emptyHeap{}})
@@ -93,7 +93,7 @@ func newTurnServer(t *testing.T) *routeServer {
 	return s
 }
 
-func TestEveryViewTakesATurn(t *testing.T) {
+func TestEveryViewTakesAPermit(t *testing.T) {
 	ways := map[string]func(req *Request, work func()){
 		"ReadLocal": func(req *Request, work func()) {
 			_, _ = ReadLocal(req, func(kv.View) (any, error) { work(); return nil, nil })
@@ -112,7 +112,7 @@ func TestEveryViewTakesATurn(t *testing.T) {
 	for _, name := range slices.Sorted(maps.Keys(ways)) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				s, end := newTurnServer(t), make(chan struct{})
+				s, end := newPermitServer(t), make(chan struct{})
 				var started atomic.Int64
 				slow := func(req *Request) {
 					ways[name](req, func() {
@@ -144,16 +144,16 @@ func TestEveryViewTakesATurn(t *testing.T) {
 
 				close(end)
 				crowd.Wait()
-				require.False(t, s.viewTurns.queue.HasOthers(""), "a turn was not given back")
-				require.Zero(t, s.viewTurns.skipped.Load())
+				require.False(t, s.viewPermits.queue.HasOthers(""), "a permit was not given back")
+				require.Zero(t, s.viewPermits.skipped.Load())
 			})
 		})
 	}
 }
 
-func TestAWaitForTheLogGivesTheTurnBack(t *testing.T) {
+func TestAWaitForTheLogReleasesThePermit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := newTurnServer(t)
+		s := newPermitServer(t)
 		var started atomic.Int64
 		s.route(Get("/x", func(req *Request) {
 			req.ReadJSON(func(state.View) (any, error) {
@@ -173,8 +173,8 @@ func TestAWaitForTheLogGivesTheTurnBack(t *testing.T) {
 	})
 }
 
-// holdAllTurns lets five accounts take every turn of the node, also those that skip the queue, until release is called.
-func holdAllTurns(t *testing.T, s *routeServer, routes ...Route) (release func()) {
+// holdAllPermits lets five accounts take every permit of the node, also those that skip the queue, until release is called.
+func holdAllPermits(t *testing.T, s *routeServer, routes ...Route) (release func()) {
 	t.Helper()
 	end := make(chan struct{})
 	hold := func(req *Request) {
@@ -184,13 +184,13 @@ func holdAllTurns(t *testing.T, s *routeServer, routes ...Route) (release func()
 
 	var crowd sync.WaitGroup
 	for _, account := range []string{"ann", "bob", "cyd", "dan", "eve"} {
-		for range 80 { // enough for its 8 turns, even if it is the one whose requests skip the queue
+		for range 80 { // enough for its 8 permits, even if it is the one whose requests skip the queue
 			crowd.Go(func() { assert.Equal(t, 200, s.Do("GET", "/hold", "", apitest.As(account)).Code) })
 		}
 	}
 	synctest.Wait()
-	require.Equal(t, s.viewTurns.maxSkipped, s.viewTurns.skipped.Load())
-	require.Nil(t, s.viewTurns.queue.TryTake("fay"), "a turn is still free")
+	require.Equal(t, s.viewPermits.maxSkipped, s.viewPermits.skipped.Load())
+	require.Nil(t, s.viewPermits.queue.TryTake("fay"), "a permit is still free")
 
 	return func() {
 		close(end)
@@ -200,9 +200,9 @@ func holdAllTurns(t *testing.T, s *routeServer, routes ...Route) (release func()
 
 func TestProbesAndDiagnosisNeverQueue(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := newTurnServer(t)
+		s := newPermitServer(t)
 		read := func(req *Request) { req.ReadJSON(func(state.View) (any, error) { return nil, nil }) }
-		defer holdAllTurns(t, s, Get("/probe", read).Public(), Get("/status", read).Fresh(FreshNever), Get("/login", read).Fresh(FreshIfPossible))()
+		defer holdAllPermits(t, s, Get("/probe", read).Public(), Get("/status", read).Fresh(FreshNever), Get("/login", read).Fresh(FreshIfPossible))()
 
 		for _, path := range []string{"/probe", "/status", "/login"} {
 			s.Do("GET", path, "", apitest.As("ann")).Want(t, 200, "")
@@ -213,7 +213,7 @@ func TestProbesAndDiagnosisNeverQueue(t *testing.T) {
 // HasPathNames and other checks have no error to return.
 func TestARequestThatMissedACheckProposesNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := newTurnServer(t)
+		s := newPermitServer(t)
 		s.level.Store(kv.NewestFeatureLevel) // its views have no level
 		s.Store.Fakes = apitest.Fakes{command.TypeAddScope: func(changes.Tx, kv.Stamp, []byte) ([]byte, error) { return nil, nil }}
 		var release func()
@@ -234,7 +234,7 @@ func TestARequestThatMissedACheckProposesNothing(t *testing.T) {
 			req.Request = connected
 			propose(req)
 		}
-		release = holdAllTurns(t, s, Post("/missed", missCheckAndPropose), Post("/write", propose))
+		release = holdAllPermits(t, s, Post("/missed", missCheckAndPropose), Post("/write", propose))
 
 		before := s.Store.AppliedIndex()
 		s.Do("POST", "/missed", "")

@@ -88,8 +88,8 @@ func TestADeclarationEndsWhenItsClientHasLeft(t *testing.T) {
 	}
 }
 
-func TestAWaitForDNSGivesTheTurnBack(t *testing.T) {
-	const lists = 100 // more than an account's turns, together with those that skip the queue
+func TestAWaitForDNSReleasesThePermit(t *testing.T) {
+	const lists = 100 // more than an account's permits, together with those that skip the queue
 	places := apitest.PlacesFile(t)
 
 	synctest.Test(t, func(t *testing.T) {

@@ -71,6 +71,7 @@ type api struct {
 }
 
 func newAPI(cfg Config) (*api, error) {
+	cfg.ExplainQuota = rules.ExplainQuota
 	s, err := server.New(cfg.Config)
 	if err != nil {
 		return nil, err
@@ -80,8 +81,7 @@ func newAPI(cfg Config) (*api, error) {
 		return nil, err
 	}
 	s.OnShutdown(a.changes.Stop)
-	s.ExplainQuota = rules.ExplainQuota
-	if a.authService, err = auth.New(s.Shared, cfg.Auth); err != nil {
+	if a.authService, err = auth.New(s.Shared, s.ClientAuthorities, cfg.Auth); err != nil {
 		return nil, err
 	}
 	if a.operator, err = operate.New(cfg.Operate, s.Shared, cfg.Node, cfg.Version); err != nil {

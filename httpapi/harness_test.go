@@ -75,6 +75,8 @@ func (fakeTokens) Authenticate(req *edge.Request) (*edge.Principal, error) {
 	return &edge.Principal{Account: account}, err
 }
 
+func (fakeTokens) KnownAccount(*edge.Request) string { return "" }
+
 func (fakeTokens) Prove(req *edge.Request) (string, error) { return apitest.AccountOf(req.Request) }
 
 // fakeCluster is a cluster of one node.

@@ -48,7 +48,7 @@ func newEmptyLoginServer(t *testing.T, configure ...func(*loginConfig)) *loginSe
 	ts.Server, err = server.New(cfg.Config)
 	require.NoError(t, err)
 	ts.Bind(ts.Server)
-	ts.who, err = New(ts.Shared, cfg.Auth)
+	ts.who, err = New(ts.Shared, ts.ClientAuthorities, cfg.Auth)
 	require.NoError(t, err)
 	whoami := func(req *edge.Request) { req.WriteJSON(200, map[string]string{"account": req.Issuer()}) }
 	routes := append(ts.who.Routes(),

@@ -1,6 +1,7 @@
 package auth
 
 import (
+	"crypto/x509"
 	"sync"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -20,6 +21,8 @@ type Service struct {
 	scopes     []string // scopes that OIDC tokens must have
 	clients    []*oidcClient
 	exchanges  *edge.Shares // limits, per client network, the logins that wait for an OIDC issuer's response
+	// clientAuthorities is a function, because the node reloads the authorities.
+	clientAuthorities func() *x509.CertPool
 	// passwordLength is the minimum number of characters in a new password.
 	passwordLength int
 	logins         *prometheus.CounterVec
@@ -31,11 +34,11 @@ type Service struct {
 }
 
 // New returns the authentication service of a node. It fails if an OIDC issuer lacks its URL or audience, or if the
-// node already has such a service.
-func New(node *edge.Shared, cfg Config) (*Service, error) {
+// node already has such a service. clientAuthorities returns the authorities that may sign client certificates, or nil.
+func New(node *edge.Shared, clientAuthorities func() *x509.CertPool, cfg Config) (*Service, error) {
 	settings.SetDefaults(&cfg.Limits)
 	s := &Service{
-		node: node, passwordLength: cfg.PasswordLength, scopes: cfg.OIDCScopes,
+		node: node, clientAuthorities: clientAuthorities, passwordLength: cfg.PasswordLength, scopes: cfg.OIDCScopes,
 		exchanges:  edge.NewShares(maxExchangesPerSource),
 		loginQueue: newPasswordQueue(limitLoginQueue, cfg.Logins, cfg.Hashes), hashQueue: newPasswordQueue(limitHashQueue, maxWaitingHashes, cfg.Hashes),
 		failedLogins:  edge.NewRefusalLog(node.Logger(), "a login has failed"),

@@ -87,7 +87,7 @@ func (s *Service) certificateNames(req *edge.Request) ([]string, error) {
 // verifyCertificate verifies a client's certificate chain, and returns the holder's certificate: the first
 // one that is not a grid proxy.
 func (s *Service) verifyCertificate(chain []*x509.Certificate, now time.Time) (*x509.Certificate, error) {
-	authorities := s.node.ClientAuthorities()
+	authorities := s.clientAuthorities()
 	if authorities == nil {
 		return nil, fmt.Errorf("this node trusts no authority of client certificates")
 	}

@@ -95,6 +95,8 @@ func (headerTokens) Authenticate(req *Request) (*Principal, error) {
 	return &Principal{Account: account}, err
 }
 
+func (headerTokens) KnownAccount(*Request) string { return "" }
+
 func (headerTokens) Prove(req *Request) (string, error) {
 	if req.GetHeader(rucio.HeaderToken) == "unknown" {
 		return "", nil

@@ -2,7 +2,6 @@ package edge
 
 import (
 	"context"
-	"crypto/x509"
 	"errors"
 	"log/slog"
 	"net/netip"
@@ -11,7 +10,6 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"google.golang.org/protobuf/proto"
 
 	"github.com/dapple-catalogue/dapple/catalogue/share"
 	"github.com/dapple-catalogue/dapple/command"
@@ -23,21 +21,17 @@ import (
 // Shared holds the state that all requests share: the local copy of the catalogue, the proposer of
 // commands, and the limits. It is safe for concurrent use.
 type Shared struct {
-	// Authenticator identifies the caller of a request. Set it before the first request.
+	// Authenticator identifies the caller of a request. Set it before the first request: it is built from this Shared,
+	// so NewShared cannot take it.
 	Authenticator Authenticator
-	// ClientAuthorities returns the authorities that may sign client certificates, or nil if there
-	// are none. Set it before the first request.
-	ClientAuthorities func() *x509.CertPool
-	// ExplainQuota returns details to append to the error for an exceeded quota, or "". The state machine cannot add
-	// them, because its messages are replicated state and must not change between releases. ExplainQuota may be nil. Set
-	// it before the first request.
-	ExplainQuota func(v state.View, issuer string, refused proto.Message, code command.Code) (string, error)
 	// CheckLevel is Config.CheckLevel, but never nil.
 	CheckLevel func() error
 	// Metrics counts all requests.
 	Metrics *Metrics
 	// KeepingUp says whether the node can catch up with the cluster.
 	KeepingUp KeepingUp
+
+	explainQuota QuotaExplainer
 
 	clusterID func() ([16]byte, bool)
 	proposer  state.Proposer
@@ -94,8 +88,8 @@ func NewShared(cfg Config) (*Shared, error) {
 	}
 	cfg.setDefaults()
 	n := &Shared{
-		ClientAuthorities: func() *x509.CertPool { return nil },
-		CheckLevel:        cfg.CheckLevel,
+		explainQuota: cfg.ExplainQuota,
+		CheckLevel:   cfg.CheckLevel,
 
 		clusterID: cfg.ClusterID, proposer: cfg.Proposer, reader: cfg.Reader, freshness: cfg.Freshness, limits: cfg.Limits,
 		log: cfg.Logger, registry: cfg.Registry, catalogue: cfg.CatalogueRegistry, trustedProxies: cfg.TrustedProxies, certificateProxies: cfg.CertificateProxies,

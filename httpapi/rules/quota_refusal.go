@@ -22,7 +22,7 @@ const (
 	raiseSpace = "dapple rse limit RSE shows the limit. An admin can raise it: dapple rse limit RSE " + rse.LimitTotal + "=BYTES"
 )
 
-// ExplainQuota implements edge.Shared.ExplainQuota: it returns details to append to a quota refusal of a command
+// ExplainQuota is an edge.QuotaExplainer: it returns details to append to a quota refusal of a command
 // that creates or changes rules. It names the quotas only if the issuer may read them.
 func ExplainQuota(v state.View, issuer string, refused proto.Message, code command.Code) (string, error) {
 	wanted, err := requestedRules(v, refused)

@@ -21,17 +21,12 @@ type timedRequest struct {
 // account returns the account for which the request counts, or "".
 func (r *timedRequest) account() string { return cmp.Or(r.Issuer(), r.refusedAccount) }
 
-// accountKnower is the optional interface of an authenticator that names a request's account without a wait.
-type accountKnower interface {
-	KnownAccount(req *edge.Request) string
-}
-
 // noteRefusedAccount lets a request that has failed to wait for the leader count for its token's account.
 func (s *Server) noteRefusedAccount(timed *timedRequest, refusal error) {
 	needsLogin := timed.Route != nil && timed.Route.Access != edge.AccessPublic
 	wasJudged := timed.Principal != nil || edge.CodeOf(refusal) == command.CodeCannotAuthenticate
-	if knower, ok := s.Authenticator.(accountKnower); ok && needsLogin && !wasJudged {
-		timed.refusedAccount = knower.KnownAccount(&timed.Request)
+	if needsLogin && !wasJudged {
+		timed.refusedAccount = s.Authenticator.KnownAccount(&timed.Request)
 	}
 }
 

@@ -94,7 +94,6 @@ func New(cfg edge.Config) (*Server, error) {
 	}
 	if s.certificates != nil {
 		s.http.TLSConfig = s.tlsConfig()
-		node.ClientAuthorities = s.clientAuthorities
 	}
 	return s, nil
 }

@@ -52,6 +52,8 @@ func (headerTokens) Authenticate(req *edge.Request) (*edge.Principal, error) {
 	return &edge.Principal{Account: account}, err
 }
 
+func (headerTokens) KnownAccount(*edge.Request) string { return "" }
+
 func (headerTokens) Prove(req *edge.Request) (string, error) {
 	if req.GetHeader(rucio.HeaderToken) == "unknown" {
 		return "", nil

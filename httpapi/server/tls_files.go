@@ -42,5 +42,10 @@ func (s *Server) tlsConfig() *tls.Config {
 	return &tls.Config{MinVersion: tls.VersionTLS12, NextProtos: protocols, GetConfigForClient: forClient}
 }
 
-// clientAuthorities returns the current CAs for client certificates.
-func (s *Server) clientAuthorities() *x509.CertPool { return s.certificates.Current().Authorities }
+// ClientAuthorities returns the authorities that may now sign client certificates, or nil if there are none.
+func (s *Server) ClientAuthorities() *x509.CertPool {
+	if s.certificates == nil {
+		return nil
+	}
+	return s.certificates.Current().Authorities
+}

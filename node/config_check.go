@@ -25,7 +25,6 @@ func (c Config) withDefaults() (Config, error) {
 	if (c.HTTPTLSCert == "") != (c.HTTPTLSKey == "") || c.HTTPClientCA != "" && c.HTTPTLSCert == "" {
 		return c, errors.New("HTTPS needs a certificate and a key, and client certificates need HTTPS")
 	}
-	c.applyFormerNames()
 	if err := c.checkNumbers(); err != nil {
 		return c, err
 	}

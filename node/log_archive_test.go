@@ -101,7 +101,7 @@ func archived(t *testing.T, place storage.Place) [2]uint64 {
 // restoreIndex restores a state and returns its digest.
 func restoreIndex(t *testing.T, place storage.Place, index uint64) (string, error) {
 	t.Helper()
-	r, err := RestoreTo(t.Context(), place, "", Point{Index: index}, filepath.Join(t.TempDir(), "new"), "n1", func(float64) {})
+	r, err := Restorer{}.RestoreTo(t.Context(), place, "", Point{Index: index}, filepath.Join(t.TempDir(), "new"), "n1", func(float64) {})
 	return r.Digest, err
 }
 
@@ -224,15 +224,15 @@ func TestGapInTheArchive(t *testing.T) {
 	require.Equal(t, want, got)
 	_, err = restoreIndex(t, place, 12)
 	require.ErrorContains(t, err, "the entries 11 to 15 are missing")
-	r, err := RestoreTo(t.Context(), place, "", Point{Time: time.Unix(9, 0)}, filepath.Join(t.TempDir(), "new"), "n1", func(float64) {})
+	r, err := Restorer{}.RestoreTo(t.Context(), place, "", Point{Time: time.Unix(9, 0)}, filepath.Join(t.TempDir(), "new"), "n1", func(float64) {})
 	require.NoError(t, err)
 	require.EqualValues(t, 9, r.Index)
 	require.False(t, r.Ended)
-	r, err = RestoreTo(t.Context(), place, "", Point{Time: time.Now()}, filepath.Join(t.TempDir(), "new"), "n1", func(float64) {})
+	r, err = Restorer{}.RestoreTo(t.Context(), place, "", Point{Time: time.Now()}, filepath.Join(t.TempDir(), "new"), "n1", func(float64) {})
 	require.NoError(t, err)
 	require.Equal(t, index, r.Index)
 	require.True(t, r.Ended, "what was written later is unknown")
-	_, err = RestoreTo(t.Context(), place, "", Point{Time: time.Unix(12, 0)}, filepath.Join(t.TempDir(), "new"), "n1", func(float64) {})
+	_, err = Restorer{}.RestoreTo(t.Context(), place, "", Point{Time: time.Unix(12, 0)}, filepath.Join(t.TempDir(), "new"), "n1", func(float64) {})
 	require.ErrorContains(t, err, "the entries 11 to 15 are missing")
 }
 

@@ -96,17 +96,17 @@ func TestRestore(t *testing.T) {
 
 	dir := filepath.Join(t.TempDir(), "new")
 	file[len(file)/2] ^= 1
-	_, err = node.Restore(t.Context(), bytes.NewReader(file), dir, "node1")
+	_, err = node.Restorer{}.Restore(t.Context(), bytes.NewReader(file), dir, "node1")
 	require.ErrorIs(t, err, backup.ErrDamaged)
 	entries, err := os.ReadDir(dir)
 	require.NoError(t, err)
 	require.Empty(t, entries)
 	file[len(file)/2] ^= 1
-	restored, err := node.Restore(t.Context(), bytes.NewReader(file), dir, "node1")
+	restored, err := node.Restorer{}.Restore(t.Context(), bytes.NewReader(file), dir, "node1")
 	require.NoError(t, err)
 	require.Equal(t, summary, restored.Backup)
 	require.NotEqual(t, summary.Header.Cluster, restored.Cluster)
-	_, err = node.Restore(t.Context(), bytes.NewReader(file), dir, "node1")
+	_, err = node.Restorer{}.Restore(t.Context(), bytes.NewReader(file), dir, "node1")
 	require.ErrorIs(t, err, node.ErrFolderNotEmpty)
 
 	fresh := testcluster.Start(t, 2, func(cfg *node.Config) {
@@ -169,28 +169,28 @@ func TestUnfinishedRestore(t *testing.T) {
 		NodeID: "node1", DataDir: dir, HTTPAddr: "127.0.0.1:0", ClusterAddr: "127.0.0.1:0", ClusterAdvertise: "127.0.0.1:1",
 	})
 	require.ErrorContains(t, err, "'dapple cluster restore' did not end here")
-	_, err = node.Restore(t.Context(), bytes.NewReader(nil), dir, "node1")
+	_, err = node.Restorer{}.Restore(t.Context(), bytes.NewReader(nil), dir, "node1")
 	require.ErrorIs(t, err, backup.ErrTruncated)
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "mine"), nil, 0o600))
 	one := testcluster.Start(t, 1)
 	c := &client{t: t, base: one.URLs()[0]}
 	c.login()
 	text := c.must(http.MethodGet, "/cluster/backup", nil)
-	_, err = node.Restore(t.Context(), bytes.NewReader([]byte(text)), dir, "node1")
+	_, err = node.Restorer{}.Restore(t.Context(), bytes.NewReader([]byte(text)), dir, "node1")
 	require.ErrorIs(t, err, node.ErrFolderNotEmpty)
 	require.FileExists(t, filepath.Join(dir, "mine"))
 	require.NoError(t, os.Remove(filepath.Join(dir, "mine")))
 	require.NoError(t, recovery.Begin(pinned.Unchecked(dir), "node1", "restore"))
 	running, err := fsm.Open(fsm.Config{Dir: filepath.Join(dir, "state")})
 	require.NoError(t, err)
-	_, err = node.Restore(t.Context(), bytes.NewReader([]byte(text)), dir, "node1")
+	_, err = node.Restorer{}.Restore(t.Context(), bytes.NewReader([]byte(text)), dir, "node1")
 	require.ErrorIs(t, err, halt.ErrInUse, "another restore is at work there")
 	require.FileExists(t, filepath.Join(dir, nodefile.IdentityName))
 	require.NoError(t, running.Close())
 	// A restore that was killed while it made the node file has left this.
 	require.NoError(t, os.WriteFile(filepath.Join(dir, nodefile.IdentityName+".new"), []byte("{"), 0o600))
-	_, err = node.Restore(t.Context(), bytes.NewReader([]byte(text)), dir, "node1")
+	_, err = node.Restorer{}.Restore(t.Context(), bytes.NewReader([]byte(text)), dir, "node1")
 	require.NoError(t, err)
-	_, err = node.Restore(t.Context(), bytes.NewReader([]byte(text)), t.TempDir(), "not/a/name")
+	_, err = node.Restorer{}.Restore(t.Context(), bytes.NewReader([]byte(text)), t.TempDir(), "not/a/name")
 	require.ErrorContains(t, err, "node id")
 }

@@ -49,11 +49,6 @@ var ErrNotArchived = errors.New("the archive does not have this state")
 // backup with that name, or the latest one before the point if name is empty, and applies the archived log to
 // it. If the point is a time after the archive's end, the result is the state at that end, because there may
 // have been no writes since. progress receives the fraction of the log that is applied.
-func RestoreTo(ctx context.Context, place storage.Place, name string, to Point, dataDir, nodeID string, progress func(part float64)) (r Restored, err error) {
-	return Restorer{}.RestoreTo(ctx, place, name, to, dataDir, nodeID, progress)
-}
-
-// RestoreTo is the function RestoreTo, with the check of the clock.
 func (o Restorer) RestoreTo(ctx context.Context, place storage.Place, name string, to Point, dataDir, nodeID string, progress func(part float64)) (r Restored, err error) {
 	names, err := place.List(ctx)
 	if err != nil {

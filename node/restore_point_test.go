@@ -70,7 +70,7 @@ func TestRestoreToAnyPoint(t *testing.T) {
 	parts := 0
 	restore := func(to node.Point) (string, node.Restored) {
 		dir := filepath.Join(t.TempDir(), "new")
-		r, err := node.RestoreTo(t.Context(), place, "", to, dir, "node1", func(float64) { parts++ })
+		r, err := node.Restorer{}.RestoreTo(t.Context(), place, "", to, dir, "node1", func(float64) { parts++ })
 		require.NoError(t, err)
 		return dir, r
 	}

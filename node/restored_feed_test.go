@@ -36,7 +36,7 @@ func TestEarlierPositionsOfTheFeedAreGone(t *testing.T) {
 	var dir string
 	restore := func() {
 		dir = filepath.Join(t.TempDir(), "new")
-		_, err := node.Restore(t.Context(), strings.NewReader(backup), dir, "node1")
+		_, err := node.Restorer{}.Restore(t.Context(), strings.NewReader(backup), dir, "node1")
 		require.NoError(t, err)
 	}
 	recoverFolder := func() {

@@ -86,7 +86,7 @@ func (r *run) loadBackup() {
 	ctx := r.t.Context()
 	r.must(r.server.stop())
 	r.must(os.RemoveAll(r.server.dir))
-	_, err := node.Restore(ctx, bytes.NewReader(r.backup.data), r.server.dir, "node1")
+	_, err := node.Restorer{}.Restore(ctx, bytes.NewReader(r.backup.data), r.server.dir, "node1")
 	r.must(err)
 	r.must(r.server.start())
 	r.tokens = map[string]string{}

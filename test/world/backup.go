@@ -52,7 +52,7 @@ func (a *archivist) catchUp() {
 // be what that feed gives. The restored folder must have the same catalogue, and an empty feed.
 func (a *archivist) restore(feed []event) error {
 	taken, dir := a.backups[a.rand.IntN(len(a.backups))], a.world.newDir()
-	restored, err := node.Restore(context.Background(), bytes.NewReader(taken.body), dir, "restored")
+	restored, err := node.Restorer{}.Restore(context.Background(), bytes.NewReader(taken.body), dir, "restored")
 	if err != nil {
 		return err
 	}

@@ -4,7 +4,6 @@ package program
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"strconv"
@@ -71,31 +70,19 @@ func formatCount(e *upgrade.Effect, n uint64, text string) string {
 	return text
 }
 
-// askNodes requests the upgrade plan from each node in turn, because only upgraded nodes have that API route.
+// askNodes requests the upgrade plan from the first node that responds.
 func (c *checkUpgradeCmd) askNodes(ctx context.Context, s *cli.Streams) (plan upgrade.Plan, err error) {
 	cfg, err := c.ClientConfig(s, c.Account)
 	if err != nil {
 		return plan, err
 	}
-	for _, node := range cfg.URLs {
-		one := cfg
-		one.URLs = []string{node}
-		if plan, err = askNode(ctx, one); err == nil {
-			return plan, nil
-		}
-	}
-	if errors.Is(err, client.ErrNotFound) {
-		return plan, errors.New("the node runs an older version: name an upgraded node with --url, or the data folder of a stopped node")
-	}
-	return plan, c.Explain(&cfg, err)
-}
-
-func askNode(ctx context.Context, cfg client.Config) (plan upgrade.Plan, err error) {
 	api, err := client.New(cfg)
 	if err != nil {
-		return plan, cli.WithCode(cli.ExitUsage, err)
+		return plan, c.Explain(&cfg, cli.WithCode(cli.ExitUsage, err))
 	}
 	defer api.Close()
-	err = cli.Fresh(api).Call(ctx, http.MethodGet, []string{"cluster", "upgrade"}, nil, &plan)
-	return plan, err
+	if err = cli.Fresh(api).Call(ctx, http.MethodGet, []string{"cluster", "upgrade"}, nil, &plan); err != nil {
+		return plan, c.Explain(&cfg, err)
+	}
+	return plan, nil
 }

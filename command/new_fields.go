@@ -2,122 +2,57 @@ package command
 
 import "google.golang.org/protobuf/reflect/protoreflect"
 
-// newFields maps each field that was added to a released command, or to a message inside it, to the feature level from
-// which every member knows it. An older member would stop at a payload with such a field, or ignore the field, so the
-// leader refuses the command below that level.
-var newFields = map[protoreflect.FullName]uint64{
-	"dapple.command.AttachDIDs.into_closed": 9,
-	"dapple.command.UpdateRule.created_at":  9,
-	"dapple.command.CarryOutRules.turn":     9,
-	"dapple.command.SetSetting.options":     9,
-	"dapple.command.SetRSEUsage.stored":     9,
-	"dapple.command.LeaseTransfers.mover":   9,
-	"dapple.command.LeaseDeletions.mover":   9,
+// fieldLevels maps fields of commands, or of messages inside them, to the feature level from which every member knows
+// them. No node serves the catalogue below the level of the previous release. So up to that level, only the fields that
+// logins and the routes under /cluster/ set would need a row.
+type fieldLevels map[protoreflect.FullName]uint64
 
-	"dapple.command.DeclareDamaged.modified": 10,
-	"dapple.command.DeclareDamaged.clock":    10,
-	"dapple.command.AddScope.path_names":     10,
-	"dapple.command.SetTombstones.times":     10,
+// newFields has the fields that were added to a released command. An older member would stop at a payload with such a
+// field, or ignore the field, so the leader refuses the command below the field's level.
+var newFields = fieldLevels{}
 
-	"dapple.command.AddRules.imported":   11,
-	"dapple.command.UpdateRule.locks":    11,
-	"dapple.command.ReportTrash.markers": 11,
-	"dapple.command.ReportTrash.unmoved": 11,
+// omittedFields has the optional new fields. An older member ignores such a field when it applies a command, but refuses
+// the command if it is the leader. So nodes omit the field below its level.
+var omittedFields = fieldLevels{}
 
-	"dapple.command.NewFile.sha256":        13,
-	"dapple.command.NewFile.replace":       13,
-	"dapple.command.NewFile.if_version":    13,
-	"dapple.command.ReplicaChange.sha256":  13,
-	"dapple.command.DeleteReplicas.report": 13,
-	"dapple.command.JobReport.sha256":      13,
-	"dapple.command.ReadFile.sha256":       13,
-	"dapple.command.Mover.sha256":          13,
-
-	"dapple.command.LeaseDeletions.keeps_last_copies": 14,
-	"dapple.command.LeaseTrash.keeps_last_copies":     14,
-	"dapple.command.LeaseTrash.retry":                 14,
-
-	"dapple.command.AddReplicas.report_versions":          14,
-	"dapple.command.AddReplicasReporting.report_versions": 14,
-	"dapple.command.UpdateReplicaStates.report_versions":  14,
-	"dapple.command.ReplicaChange.bytes":                  14,
-	"dapple.command.ReplicaChange.pfn":                    14,
-	"dapple.command.ReplicaChange.tombstone":              14,
-	"dapple.command.ReplicaName.bytes":                    14,
-	"dapple.command.ReplicaName.adler32":                  14,
-	"dapple.command.ReplicaName.md5":                      14,
-	"dapple.command.ReplicaName.sha256":                   14,
-	"dapple.command.ReplicaName.pfn":                      14,
-	"dapple.command.DeleteReplicas.keep_copies":           14,
-
-	"dapple.command.NewFile.set_meta": 16,
-}
-
-// FieldFeatures returns the feature level from which every member knows a field of a command, or 0 if the command
-// always had it.
+// FieldFeatures returns the feature level from which every member knows a field of a command, or 0 if every member that
+// serves the catalogue knows it.
 func FieldFeatures(field protoreflect.FullName) uint64 { return newFields[field] }
 
 // NeededLevel returns the highest feature level that a field of a command needs, at any depth.
-func NeededLevel(c protoreflect.Message) (level uint64) {
-	c.Range(func(field protoreflect.FieldDescriptor, value protoreflect.Value) bool {
-		level = max(level, newFields[field.FullName()])
-		switch {
-		case field.IsMap() || field.Kind() != protoreflect.MessageKind: // no command has a map whose values are messages
-		case field.IsList():
-			for i := range value.List().Len() {
-				level = max(level, NeededLevel(value.List().Get(i).Message()))
-			}
-		default:
-			level = max(level, NeededLevel(value.Message()))
-		}
-		return true
+func NeededLevel(c protoreflect.Message) uint64 { return newFields.highestIn(c) }
+
+// LeaveOutNewer clears the optional fields of a command that some members of a cluster at the given feature level may not know.
+func LeaveOutNewer(c protoreflect.Message, level uint64) { omittedFields.clearAbove(c, level) }
+
+func (levels fieldLevels) highestIn(c protoreflect.Message) (level uint64) {
+	visitFields(c, func(_ protoreflect.Message, field protoreflect.FieldDescriptor) {
+		level = max(level, levels[field.FullName()])
 	})
 	return level
 }
 
-// omittedFields maps optional new fields, including those of nested messages, to the feature level from which every
-// member knows them. An older member ignores such a field when it applies a command, but refuses the command if it is
-// the leader. So nodes omit the field below that level.
-var omittedFields = map[protoreflect.FullName]uint64{
-	"dapple.command.ReplicaChange.adler32": 9,
-	"dapple.command.ReplicaChange.md5":     9,
-	"dapple.command.JobReport.source":      9,
-	"dapple.command.JobReport.cause":       9,
-	"dapple.command.AddIdentity.proved":    10,
-	"dapple.command.JobReport.adler32":     10,
-	"dapple.command.JobReport.md5":         10,
-	// The field mover describes the mover that asks for jobs. If it is omitted, the leader assumes that the mover
-	// can do every job.
-	"dapple.command.LeaseTransfers.mover": 9,
-	"dapple.command.LeaseDeletions.mover": 9,
-	// Below feature level 13, no file has a SHA-256 that a mover could compare.
-	"dapple.command.JobReport.sha256": 13,
-	"dapple.command.ReadFile.sha256":  13,
-	"dapple.command.Mover.sha256":     13,
-	// Without a report, the deletion is all or none, as in the releases that ignored on_error.
-	"dapple.command.DeleteReplicas.report": 13,
-	// Below feature level 14, no RSE keeps last copies.
-	"dapple.command.LeaseDeletions.keeps_last_copies": 14,
-	"dapple.command.LeaseTrash.keeps_last_copies":     14,
-	"dapple.command.LeaseTrash.retry":                 14,
+func (levels fieldLevels) clearAbove(c protoreflect.Message, level uint64) {
+	visitFields(c, func(owner protoreflect.Message, field protoreflect.FieldDescriptor) {
+		if levels[field.FullName()] > level {
+			owner.Clear(field)
+		}
+	})
 }
 
-// LeaveOutNewer clears the optional fields of a command that some members of a cluster at the given feature level may not know.
-func LeaveOutNewer(c protoreflect.Message, level uint64) {
+// visitFields calls visit for each field that is set in c, at any depth. visit may clear the field.
+func visitFields(c protoreflect.Message, visit func(owner protoreflect.Message, field protoreflect.FieldDescriptor)) {
 	c.Range(func(field protoreflect.FieldDescriptor, value protoreflect.Value) bool {
 		switch {
-		case omittedFields[field.FullName()] > level:
-			c.Clear(field)
-		// There are no nested fields to clear in a scalar, nor in a map: no command has a map whose values are
-		// messages.
-		case field.IsMap() || field.Kind() != protoreflect.MessageKind:
+		case field.IsMap() || field.Kind() != protoreflect.MessageKind: // no command has a map whose values are messages
 		case field.IsList():
 			for i := range value.List().Len() {
-				LeaveOutNewer(value.List().Get(i).Message(), level)
+				visitFields(value.List().Get(i).Message(), visit)
 			}
 		default:
-			LeaveOutNewer(value.Message(), level)
+			visitFields(value.Message(), visit)
 		}
+		visit(c, field)
 		return true
 	})
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
@@ -46,6 +47,15 @@ func TestCheckBelowTheFeatureLevel(t *testing.T) {
 	require.NoError(t, m.Check(&carried))
 }
 
+// withFieldLevels makes the machine's check assume that the fields need these feature levels.
+func withFieldLevels(m *Machine, levels map[string]uint64) *Machine {
+	known := newShapes(func(field protoreflect.FullName) uint64 { return levels[strings.TrimPrefix(string(field), "dapple.command.")] })
+	for _, run := range m.handlers {
+		run.shape = known.shapeOf(run.newMessage().ProtoReflect().Descriptor())
+	}
+	return m
+}
+
 // TestCheckBelowTheLevelOfAField refuses a field at which members of an earlier release would stop.
 func TestCheckBelowTheLevelOfAField(t *testing.T) {
 	for kind, c := range map[command.Type]proto.Message{
@@ -53,7 +63,7 @@ func TestCheckBelowTheLevelOfAField(t *testing.T) {
 		command.TypeUpdateRule:    &command.UpdateRule{Id: make([]byte, 16), CreatedAt: new(int64)},
 		command.TypeCarryOutRules: &command.CarryOutRules{Limit: 1, Turn: 1},
 	} {
-		m := newMachine(t)
+		m := withFieldLevels(newMachine(t), map[string]uint64{"AttachDIDs.into_closed": 9, "UpdateRule.created_at": 9, "CarryOutRules.turn": 9})
 		m.level.Store(kv.Level8)
 		sent := command.Command{Type: kind, Issuer: "root", Payload: payload(t, c)}
 		require.Equal(t, command.CodeNotReady, command.CodeOf(m.Check(&sent)), kind)
@@ -67,7 +77,9 @@ func TestCheckBelowTheLevelOfAField(t *testing.T) {
 // TestCheckBelowTheLevelOfANestedField refuses a field that members of an earlier release would ignore.
 func TestCheckBelowTheLevelOfANestedField(t *testing.T) {
 	files := []*command.NewFile{{Name: "old"}, {Name: "new", Sha256: "5a"}}
-	m := mustOpen(t, testConfig(vfs.NewMem()))
+	m := withFieldLevels(mustOpen(t, testConfig(vfs.NewMem())), map[string]uint64{
+		"NewFile.sha256": 13, "NewFile.replace": 13, "DeleteReplicas.report": 13, "ReplicaChange.sha256": 13,
+	})
 	for kind, c := range map[command.Type]proto.Message{
 		command.TypeAddReplicas:          &command.AddReplicas{Files: files},
 		command.TypeAddReplicasReporting: &command.AddReplicasReporting{Files: []*command.NewFile{{Replace: true}}},

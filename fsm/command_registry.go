@@ -49,7 +49,7 @@ func buildRegistry(extra []commandHandler) map[command.Type]*commandHandler {
 			},
 		})
 	}
-	all, known := make(map[command.Type]*commandHandler, len(rows)), shapes{}
+	all, known := make(map[command.Type]*commandHandler, len(rows)), newShapes(command.FieldFeatures)
 	for i := range rows {
 		r := &rows[i]
 		message := r.newMessage().ProtoReflect().Descriptor()

@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -114,19 +115,23 @@ func sample(r *commandHandler) proto.Message {
 
 // addedLater are fields that were added after their message's line was pinned, besides those with a feature
 // level (command.FieldFeatures). Older entries lack them and must stay readable.
-var addedLater = map[protoreflect.FullName]bool{
-	"dapple.command.Genesis.schema": true, "dapple.command.Genesis.features": true, "dapple.command.Genesis.settings": true,
-	"dapple.command.AddIdentity.proved":            true,
-	"dapple.command.RSESettings.lfn2pfn_algorithm": true, "dapple.command.JobReport.source": true,
-	"dapple.command.ReplicaChange.adler32": true, "dapple.command.ReplicaChange.md5": true, "dapple.command.JobReport.cause": true,
-	"dapple.command.JobReport.adler32": true, "dapple.command.JobReport.md5": true,
-}
+var addedLater = strings.Fields(`
+	AddIdentity.proved AddReplicas.report_versions AddReplicasReporting.report_versions AddRules.imported AddScope.path_names
+	AttachDIDs.into_closed CarryOutRules.turn DeclareDamaged.clock DeclareDamaged.modified DeleteReplicas.keep_copies
+	DeleteReplicas.report Genesis.features Genesis.schema Genesis.settings JobReport.adler32 JobReport.cause JobReport.md5
+	JobReport.sha256 JobReport.source LeaseDeletions.keeps_last_copies LeaseDeletions.mover LeaseTransfers.mover
+	LeaseTrash.keeps_last_copies LeaseTrash.retry Mover.sha256 NewFile.if_version NewFile.replace NewFile.set_meta NewFile.sha256
+	RSESettings.lfn2pfn_algorithm ReadFile.sha256 ReplicaChange.adler32 ReplicaChange.bytes ReplicaChange.md5 ReplicaChange.pfn
+	ReplicaChange.sha256 ReplicaChange.tombstone ReplicaName.adler32 ReplicaName.bytes ReplicaName.md5 ReplicaName.pfn
+	ReplicaName.sha256 ReportTrash.markers ReportTrash.unmoved SetRSEUsage.stored SetSetting.options SetTombstones.times
+	UpdateReplicaStates.report_versions UpdateRule.created_at UpdateRule.locks`)
 
 func fill(m protoreflect.Message, depth int) {
 	fields := m.Descriptor().Fields()
 	for i := range fields.Len() {
 		f := fields.Get(i)
-		if f.Kind() == protoreflect.MessageKind && depth == 0 || addedLater[f.FullName()] || command.FieldFeatures(f.FullName()) > 0 {
+		isLater := slices.Contains(addedLater, strings.TrimPrefix(string(f.FullName()), "dapple.command."))
+		if f.Kind() == protoreflect.MessageKind && depth == 0 || isLater || command.FieldFeatures(f.FullName()) > 0 {
 			continue
 		}
 		switch {

@@ -5,8 +5,6 @@ import (
 
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/reflect/protoreflect"
-
-	"github.com/dapple-catalogue/dapple/command"
 )
 
 // maxShapeDepth is the maximum nesting depth of messages that isWellFormed examines.
@@ -37,14 +35,23 @@ const (
 	kindPacked // packed varints
 )
 
-type shapes map[protoreflect.FullName]*shape
+// shapes builds the shapes of messages, each once.
+type shapes struct {
+	built map[protoreflect.FullName]*shape
+	// levelOf returns the feature level that a field needs.
+	levelOf func(field protoreflect.FullName) uint64
+}
+
+func newShapes(levelOf func(field protoreflect.FullName) uint64) shapes {
+	return shapes{built: map[protoreflect.FullName]*shape{}, levelOf: levelOf}
+}
 
 func (all shapes) shapeOf(message protoreflect.MessageDescriptor) *shape {
-	if s := all[message.FullName()]; s != nil {
+	if s := all.built[message.FullName()]; s != nil {
 		return s
 	}
 	s := &shape{}
-	all[message.FullName()] = s
+	all.built[message.FullName()] = s
 	fields := message.Fields()
 	for i := range fields.Len() {
 		field := fields.Get(i)
@@ -52,7 +59,7 @@ func (all shapes) shapeOf(message protoreflect.MessageDescriptor) *shape {
 			s.fields = append(s.fields, make([]fieldShape, number+1-len(s.fields))...)
 		}
 		f := all.fieldShapeOf(field)
-		f.since = command.FieldFeatures(field.FullName())
+		f.since = all.levelOf(field.FullName())
 		s.fields[field.Number()], s.since = f, max(s.since, f.since)
 		if f.message != nil {
 			s.since = max(s.since, f.message.since)

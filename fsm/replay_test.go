@@ -7,10 +7,13 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/names"
@@ -147,15 +150,27 @@ func countReplacements(t *testing.T, log []loggedEntry) (n int) {
 	return n
 }
 
+// fieldsOfLevel14 are the fields that commands got at level 14.
+var fieldsOfLevel14 = strings.Fields(`
+	LeaseDeletions.keeps_last_copies LeaseTrash.keeps_last_copies LeaseTrash.retry AddReplicas.report_versions
+	AddReplicasReporting.report_versions UpdateReplicaStates.report_versions ReplicaChange.bytes ReplicaChange.pfn
+	ReplicaChange.tombstone ReplicaName.bytes ReplicaName.adler32 ReplicaName.md5 ReplicaName.sha256 ReplicaName.pfn
+	DeleteReplicas.keep_copies`)
+
 // checkLogUsesLevel14 checks that each command which got fields at level 14 succeeds with one of them.
 func checkLogUsesLevel14(t *testing.T, log []loggedEntry) {
 	t.Helper()
 	handlers, used := newApplyProbe(t).m.handlers, map[command.Type]bool{}
+	fields := newShapes(func(field protoreflect.FullName) uint64 {
+		if slices.Contains(fieldsOfLevel14, strings.TrimPrefix(string(field), "dapple.command.")) {
+			return kv.Level14
+		}
+		return 0
+	})
 	for _, e := range log {
 		c := onlyCommand(t, e.Data)
 		message := handlers[c.Type].newMessage()
-		require.NoError(t, unmarshalPayload(c.Payload, message))
-		if e.Outcome.Code == command.CodeOK && command.NeededLevel(message.ProtoReflect()) == kv.Level14 {
+		if e.Outcome.Code == command.CodeOK && fields.shapeOf(message.ProtoReflect().Descriptor()).neededLevel(c.Payload, 0) == kv.Level14 {
 			used[c.Type] = true
 		}
 	}

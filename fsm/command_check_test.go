@@ -49,7 +49,9 @@ func TestCheckBelowTheFeatureLevel(t *testing.T) {
 
 // withFieldLevels makes the machine's check assume that the fields need these feature levels.
 func withFieldLevels(m *Machine, levels map[string]uint64) *Machine {
-	known := newShapes(func(field protoreflect.FullName) uint64 { return levels[strings.TrimPrefix(string(field), "dapple.command.")] })
+	known := newShapes(func(field protoreflect.FullName) uint64 {
+		return levels[strings.TrimPrefix(string(field), "dapple.command.")]
+	})
 	for _, run := range m.handlers {
 		run.shape = known.shapeOf(run.newMessage().ProtoReflect().Descriptor())
 	}

@@ -14,15 +14,16 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/node"
 	"github.com/dapple-catalogue/dapple/test/kit/testcluster"
 	"github.com/dapple-catalogue/dapple/test/kit/testlog"
 	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
 
-// asOldRelease makes a node act as release 0.5.0, whose leader removes no expired DID during the test.
+// asOldRelease makes a node act as release 0.5.0.
 func asOldRelease(cfg *node.Config) {
-	cfg.Version, cfg.FeatureLevel, cfg.ServeOldLevels, cfg.ExpiryInterval = "0.5.0", new(uint64(kv.Level12)), true, time.Hour
+	cfg.Version, cfg.FeatureLevel, cfg.ServeOldLevels = "0.5.0", new(uint64(kv.Level12)), true
 }
 
 func asThisRelease(cfg *node.Config) {
@@ -73,7 +74,6 @@ func TestOldLevelServesOnlyOperators(t *testing.T) {
 	const hold = "the cluster has feature level 12, and this version serves the catalogue from level 19 on: member node1 holds the level"
 	one := testcluster.Start(t, 1, asOldRelease)
 	c := withScope(t, one.URLs()[0])
-	c.must(http.MethodPost, "/dids/data/expired", map[string]any{"type": "DATASET", "lifetime": -1})
 
 	var log testlog.Buffer
 	admin, backups := testcluster.FreeAddress(t), t.TempDir()
@@ -87,6 +87,13 @@ func TestOldLevelServesOnlyOperators(t *testing.T) {
 	require.ErrorContains(t, one.Node(0).Ready(t.Context()), hold)
 
 	c.login()
+	c.must(http.MethodPost, "/cluster/join-tokens", map[string]any{})
+	appliedIndex := func() string {
+		response, _ := c.do(http.MethodGet, "/cluster/status", nil, nil)
+		return response.Header.Get(edge.HeaderIndex)
+	}
+	before := appliedIndex()
+	require.NotEmpty(t, before)
 	forOperators := regexp.MustCompile(`^/(auth/.*|cluster/.*|accounts/whoami|ping|healthz|metrics|openapi.json|docs.*|)$`)
 	refused := 0
 	for _, route := range c.documentedRoutes() {
@@ -99,6 +106,7 @@ func TestOldLevelServesOnlyOperators(t *testing.T) {
 		refused++
 	}
 	require.Greater(t, refused, 100)
+	require.Equal(t, before, appliedIndex(), "a request or periodic work has written to the log")
 	_, page := c.do(http.MethodGet, "/ui/rses", nil, map[string]string{"Cookie": "dapple-console=" + c.token})
 	require.Contains(t, page, hold)
 
@@ -108,21 +116,17 @@ func TestOldLevelServesOnlyOperators(t *testing.T) {
 	} {
 		c.must(http.MethodGet, path, nil)
 	}
-	c.must(http.MethodPost, "/cluster/join-tokens", map[string]any{})
 	c.must(http.MethodPost, "/cluster/signing-keys", map[string]any{})
 	response, body := c.do(http.MethodPut, "/cluster/settings/pause-deletions", map[string]any{"value": "true"}, map[string]string{"Idempotency-Key": "pause"})
 	require.Equal(t, http.StatusOK, response.StatusCode, body)
 	c.must(http.MethodPost, "/auth/revoke", map[string]any{"token": c.token})
 
-	restartWith(one, 0, asOldRelease, func(cfg *node.Config) { cfg.Backups, cfg.Logger = node.BackupSchedule{}, nil })
+	one.StopNode(0)
 	require.Contains(t, log.String(), hold)
 	require.NotContains(t, log.String(), "it is tried again", "the leader has attempted periodic work")
 	made, err := os.ReadDir(backups)
 	require.NoError(t, err)
 	require.Empty(t, made)
-	one.WaitReady()
-	c.login()
-	require.True(t, c.hasDataset("expired"))
 }
 
 func TestOldLevelNamesTheClock(t *testing.T) {

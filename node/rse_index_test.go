@@ -28,7 +28,9 @@ func TestLeaderBuildsTheIndexesOfAnUpgrade(t *testing.T) {
 	require.Contains(t, dump, "ONE\ts\tf\t")
 	for _, interval := range []time.Duration{time.Hour, 20 * time.Millisecond} {
 		cluster.StopNode(0)
-		cluster.Configure(0, func(cfg *node.Config) { cfg.FeatureLevel, cfg.ServeOldLevels, cfg.ExpiryInterval = nil, false, interval })
+		cluster.Configure(0, func(cfg *node.Config) {
+			cfg.FeatureLevel, cfg.ServeOldLevels, cfg.ExpiryInterval = nil, false, interval
+		})
 		cluster.StartNode(0)
 		cluster.WaitReady()
 		c.base = cluster.URLs()[0]

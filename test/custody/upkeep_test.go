@@ -176,6 +176,7 @@ func (u *upkeep) put(f *result, data string) {
 	u.must(os.WriteFile(source, []byte(data), 0o644))
 	u.observe()
 	u.scan()
+	replicas := u.placesOf(f)
 	u.overwritten, u.unregistered = f.present.data, data
 	if said, ok := u.command(f.team, "put", source, f.team+":"+f.dataset(), "--name", resultName, "--replace", "--rse", u.out.name, "--meta", "write="+next.write); !ok {
 		u.fail("harness", "put --replace of %s fails: %s", f, said)
@@ -184,7 +185,8 @@ func (u *upkeep) put(f *result, data string) {
 		u.count("replaced", 1)
 		u.earlier[f.place] = began
 		for _, place := range u.copies(f.present.data) {
-			if u.outdated[place].IsZero() || u.diskOf(place) == u.backup.disk {
+			// A copy that has stayed outdated keeps its time, even if its content was written and replaced again.
+			if u.outdated[place].IsZero() || place == replicas[u.backup] {
 				u.outdated[place] = began
 			}
 		}

@@ -57,7 +57,7 @@ func (l *logs) openFiles(cfg Config, folder *pinned.Folder) (audit, access io.Wr
 }
 
 func (l *logs) openFile(name, path string, folder *pinned.Folder, logger *slog.Logger) (*logfile.File, error) {
-	file, err := logfile.OpenChecked(path, logCheck(folder, path), logger, nil)
+	file, err := logfile.Open(path, logCheck(folder, path), logger, nil)
 	if err != nil {
 		return nil, err
 	}

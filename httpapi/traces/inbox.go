@@ -65,7 +65,7 @@ type access struct{ scope, name, rse string }
 func New(cfg Config, proposer state.Proposer, log *slog.Logger, registry prometheus.Registerer) (*Inbox, error) {
 	in := &Inbox{proposer: proposer, log: log, interval: cmp.Or(cfg.Interval, 10*time.Second), metrics: newMetrics()}
 	if cfg.File != "" {
-		file, err := logfile.OpenChecked(cfg.File, cfg.BeforeWrite, log, func(lines int) { in.metrics.countDropped(dropLines, lines) })
+		file, err := logfile.Open(cfg.File, cfg.BeforeWrite, log, func(lines int) { in.metrics.countDropped(dropLines, lines) })
 		if err != nil {
 			return nil, err
 		}

@@ -38,23 +38,20 @@ type File struct {
 	dropping atomic.Bool // set once a warning has been logged that this file is dropping lines
 }
 
+// Checker says whether the folder of a log may still be written.
+type Checker interface{ Check() error }
+
 // Open opens a file to append to, and fails if it cannot be written. At 100 MiB the file is renamed
 // and compressed; the ten latest are kept. If path is a link, its target is rotated, and the link stays.
 //
 // A named pipe or a device is not rotated, and is opened with the first line, because that may block.
 // Nor is a link to the process's own output, such as /dev/stdout.
 //
+// If check is not nil, it is asked before each write. If it fails, so does the write.
+//
 // The logger is told when the file starts and stops dropping lines. If dropped is not nil, it is
 // called with each number of dropped lines.
-func Open(path string, logger *slog.Logger, dropped func(lines int)) (*File, error) {
-	return OpenChecked(path, nil, logger, dropped)
-}
-
-// Checker says whether the folder of a log may still be written.
-type Checker interface{ Check() error }
-
-// OpenChecked is like Open, but asks check, unless it is nil, before each write. If that fails, so does the write.
-func OpenChecked(path string, check Checker, logger *slog.Logger, dropped func(lines int)) (*File, error) {
+func Open(path string, check Checker, logger *slog.Logger, dropped func(lines int)) (*File, error) {
 	f := &File{out: &output{path: path, target: path, check: check}, logger: logger.With("file", path)}
 	if IsStream(path) {
 		f.out.WriteCloser = &stream{path: path}

@@ -28,7 +28,7 @@ func awaitContent(t *testing.T, path, want string) {
 
 func TestReopenAfterARename(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "audit.log")
-	f, err := Open(path, discard, nil)
+	f, err := Open(path, nil, discard, nil)
 	require.NoError(t, err)
 	f.Write([]byte("before\n"))
 	awaitContent(t, path, "before\n")
@@ -43,7 +43,7 @@ func TestReopenAfterARename(t *testing.T) {
 func TestOpenFailsForAFileThatCannotBeWritten(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "file")
 	require.NoError(t, os.WriteFile(file, nil, 0o600))
-	_, err := Open(filepath.Join(file, "audit.log"), discard, nil)
+	_, err := Open(filepath.Join(file, "audit.log"), nil, discard, nil)
 	require.ErrorContains(t, err, "audit.log")
 }
 
@@ -52,7 +52,7 @@ func TestPipeWithALateReader(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "pipe")
 	require.NoError(t, syscall.Mkfifo(path, 0o600))
 	var dropped atomic.Int64
-	f, err := Open(path, discard, func(lines int) { dropped.Add(int64(lines)) })
+	f, err := Open(path, nil, discard, func(lines int) { dropped.Add(int64(lines)) })
 	require.NoError(t, err)
 	_, err = f.Confirmed().Write([]byte("late\n"))
 	require.Error(t, err)
@@ -95,7 +95,7 @@ func TestLineAfterAFullDiskStandsAlone(t *testing.T) {
 	}
 	require.NoError(t, out.Close())
 
-	restarted, err := Open(path, discard, nil)
+	restarted, err := Open(path, nil, discard, nil)
 	require.NoError(t, err)
 	restarted.Write([]byte("line\n"))
 	require.NoError(t, restarted.Close())

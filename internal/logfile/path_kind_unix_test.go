@@ -37,7 +37,7 @@ func TestOnlyRegularFilesAreRenamed(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Chdir(t.TempDir()) // the path of a socket must be short
-			running, err := Open("log", slog.New(slog.DiscardHandler), nil)
+			running, err := Open("log", nil, slog.New(slog.DiscardHandler), nil)
 			require.NoError(t, err)
 			defer running.Close()
 			require.NoError(t, os.Remove("log"))
@@ -45,7 +45,7 @@ func TestOnlyRegularFilesAreRenamed(t *testing.T) {
 			before, err := os.Lstat("log")
 			require.NoError(t, err)
 
-			_, err = Open("log", slog.New(slog.DiscardHandler), nil)
+			_, err = Open("log", nil, slog.New(slog.DiscardHandler), nil)
 			require.ErrorContains(t, err, c.want)
 			ReopenAll()
 			_, err = running.Confirmed().Write([]byte("line\n"))
@@ -70,7 +70,7 @@ func TestLinkToOwnOutputIsNotRotated(t *testing.T) {
 
 	usual := os.Stdout
 	os.Stdout = out
-	log, err := Open(link, slog.New(slog.DiscardHandler), nil)
+	log, err := Open(link, nil, slog.New(slog.DiscardHandler), nil)
 	os.Stdout = usual
 	require.NoError(t, err)
 	_, err = log.Write([]byte("line\n"))
@@ -95,7 +95,7 @@ func TestTargetOfALinkIsRotated(t *testing.T) {
 	fill(t, first)
 	fill(t, second)
 	require.NoError(t, os.Symlink(first, link))
-	log, err := Open(link, slog.New(slog.DiscardHandler), nil)
+	log, err := Open(link, nil, slog.New(slog.DiscardHandler), nil)
 	require.NoError(t, err)
 	defer log.Close()
 
@@ -122,7 +122,7 @@ func TestTargetOfALinkIsRotated(t *testing.T) {
 func TestLinkThatChangesToOwnOutputIsNotRotated(t *testing.T) {
 	dir := t.TempDir()
 	link, output := filepath.Join(dir, "link"), filepath.Join(dir, "output")
-	log, err := Open(link, slog.New(slog.DiscardHandler), nil)
+	log, err := Open(link, nil, slog.New(slog.DiscardHandler), nil)
 	require.NoError(t, err)
 	defer log.Close()
 

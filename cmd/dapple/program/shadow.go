@@ -74,7 +74,7 @@ func (c *shadowCmd) Run(ctx context.Context, s *cli.Streams, v *serviceOutput) e
 	}
 	files := logqueue.Metrics{}
 	if c.Differences != "" {
-		file, openErr := logfile.Open(c.Differences, cfg.Logger, nil)
+		file, openErr := logfile.Open(c.Differences, nil, cfg.Logger, nil)
 		if openErr != nil {
 			return fmt.Errorf("--differences: %w", openErr)
 		}

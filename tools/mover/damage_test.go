@@ -35,7 +35,7 @@ func (s *site) states(file client.DIDName) map[string]string {
 func TestStoragesThatLie(t *testing.T) {
 	testrun.Slow(t)
 	t.Parallel()
-	var turn atomic.Int32
+	var reads atomic.Int32
 	reading := func(answer http.HandlerFunc) func(http.ResponseWriter, *http.Request) bool {
 		return func(w http.ResponseWriter, r *http.Request) bool {
 			wanted := r.Method == http.MethodGet && !strings.Contains(r.URL.Path, "dapple-check")
@@ -64,7 +64,7 @@ func TestStoragesThatLie(t *testing.T) {
 			send(w, "con")
 		}), false},
 		"never the same": {"content", reading(func(w http.ResponseWriter, _ *http.Request) {
-			send(w, fmt.Sprintf("%07d", turn.Add(1)))
+			send(w, fmt.Sprintf("%07d", reads.Add(1)))
 		}), false},
 	} {
 		t.Run(name, func(t *testing.T) {

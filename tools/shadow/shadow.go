@@ -17,7 +17,7 @@ type Shadow struct {
 	proxy    httputil.ReverseProxy
 	rucio    *server
 	dapple   *server
-	sessions *sessions
+	logins   *loginCache
 	ids      *ids
 	report   *Report
 
@@ -37,7 +37,7 @@ func New(cfg Config) (*Shadow, error) {
 	}
 	return &Shadow{
 		cfg: cfg, upstream: upstream, proxy: newProxy(upstream, cfg.Logger), rucio: newServer(upstream.String()), dapple: newServer(targets...),
-		sessions: newSessions(), ids: newIDs(), report: newReport(cfg.Logger, cfg.Differences),
+		logins: newLoginCache(), ids: newIDs(), report: newReport(cfg.Logger, cfg.Differences),
 		queue: make(chan *exchange, queueLength), again: make(chan *recheck, recheckLength), stop: make(chan struct{}),
 	}, nil
 }

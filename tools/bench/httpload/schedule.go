@@ -30,7 +30,7 @@ func newSchedule(now time.Time, l Load) *schedule {
 // time, so that a slow server cannot hide its backlog. It returns false when the run is over.
 func (s *schedule) awaitStart(ctx context.Context) (time.Time, bool) {
 	for {
-		at, ok := s.takeTurn(ctx)
+		at, ok := s.takeStart(ctx)
 		if !ok || s.lateness == 0 || time.Since(at) <= s.lateness {
 			return at, ok
 		}
@@ -40,8 +40,8 @@ func (s *schedule) awaitStart(ctx context.Context) (time.Time, bool) {
 	}
 }
 
-// takeTurn claims the next start time in the schedule and waits for it. It returns false when the run is over.
-func (s *schedule) takeTurn(ctx context.Context) (time.Time, bool) {
+// takeStart claims the next start time in the schedule and waits for it. It returns false when the run is over.
+func (s *schedule) takeStart(ctx context.Context) (time.Time, bool) {
 	k := s.taken.Add(1) - 1
 	now := time.Now()
 	at := now
@@ -61,16 +61,16 @@ func (s *schedule) countUnsent() int64 {
 	if s.rate == 0 {
 		return 0
 	}
-	return max(s.turnsBefore(s.end)-max(s.taken.Load(), s.turnsBefore(s.measured)), 0) + s.missed.Load()
+	return max(s.startsBefore(s.end)-max(s.taken.Load(), s.startsBefore(s.measured)), 0) + s.missed.Load()
 }
 
-// turnsBefore returns the number of requests that are scheduled to start before a time.
-func (s *schedule) turnsBefore(before time.Time) int64 {
-	turns := int64(math.Ceil(before.Sub(s.start).Seconds() * s.rate))
+// startsBefore returns the number of requests that are scheduled to start before a time.
+func (s *schedule) startsBefore(before time.Time) int64 {
+	starts := int64(math.Ceil(before.Sub(s.start).Seconds() * s.rate))
 	if s.limit > 0 {
-		turns = min(turns, s.limit)
+		starts = min(starts, s.limit)
 	}
-	return turns
+	return starts
 }
 
 // stageProgress returns the completed fraction of the current stage, and whether that stage is the warm-up.

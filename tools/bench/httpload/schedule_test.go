@@ -33,7 +33,7 @@ func TestFixedRate(t *testing.T) {
 	})
 }
 
-// A turn is skipped, not postponed, if no client is free in time.
+// A start is skipped, not postponed, if no client is free in time.
 func TestLateness(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()
@@ -51,7 +51,7 @@ func TestLateness(t *testing.T) {
 	})
 }
 
-// Turns that were missed or late in the warm-up do not count.
+// Starts that were missed or late in the warm-up do not count.
 func TestWarmupIsNotCounted(t *testing.T) {
 	for _, lateness := range []time.Duration{0, 500 * time.Millisecond} {
 		synctest.Test(t, func(t *testing.T) {
@@ -82,7 +82,7 @@ func TestClosedLoopAndLimit(t *testing.T) {
 	})
 }
 
-// A turn far away is not waited for when the context ends.
+// A start far away is not waited for when the context ends.
 func TestScheduleEndsWithContext(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSchedule(time.Now(), Load{Rate: 0.01, Duration: time.Hour})

@@ -1,9 +1,7 @@
 package attention
 
-// This file ranks states of replicas, rules and members by how urgently they need attention,
-// so that the command line and the web console give them the same colour.
-
-// Severity is the urgency with which a state needs attention.
+// Severity is the urgency with which a state of a replica, a rule or a member needs attention. It gives the state the
+// same colour on the command line and in the web console.
 type Severity string
 
 // The levels of urgency of a state. Each value is also the name of the colour in which the web console shows it.

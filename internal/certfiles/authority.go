@@ -20,9 +20,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/durable"
 )
 
-// This file makes a private certificate authority and the certificates of a cluster's nodes, for operators who have none.
-
-// The files of an authority. With KeyFile, anyone can issue certificates that all nodes accept.
+// The files of an authority. With AuthorityKeyFile, anyone can issue certificates that all nodes accept.
 const (
 	AuthorityCertFile = "ca.pem"
 	AuthorityKeyFile  = "ca-key.pem"
@@ -39,7 +37,8 @@ const (
 	clockSkew = 5 * time.Minute
 )
 
-// CreateAuthority makes an authority in a folder, which it creates if needed. It fails if the folder has one.
+// CreateAuthority makes a private certificate authority for a cluster's nodes, for operators who have none. It creates
+// the folder if needed, and fails if the folder has an authority.
 func CreateAuthority(dir string, lifetime time.Duration) error {
 	// Look for both files first. An operator may keep the key elsewhere, and a new one would not match the certificate.
 	for _, name := range [...]string{AuthorityCertFile, AuthorityKeyFile} {

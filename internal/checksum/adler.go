@@ -2,8 +2,6 @@ package checksum
 
 import "encoding/binary"
 
-// This file computes Adler-32 checksums faster than package hash/adler32.
-
 // adlerSum computes the same checksum as hash/adler32, several times as fast. It treats a 64-bit word as four
 // independent 16-bit counters, called lanes. One addition of words then updates four sums at once.
 type adlerSum struct {

@@ -13,9 +13,6 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// This file holds the settings of a cluster in memory, so that an import can run the server's own
-// checks of names, paths and metadata without writing anything.
-
 // records is an in-memory key-value store. Its Scan finds nothing, because the validation code that an import runs
 // against it reads only single keys.
 type records map[string][]byte
@@ -30,7 +27,8 @@ func (r records) Put(key, value []byte)                                         
 
 func (r records) Delete(key []byte) { delete(r, string(key)) }
 
-// clusterMirror is a catalogue that has only settings. It is not safe for concurrent use.
+// clusterMirror is a catalogue in memory that has only settings. With it, an import runs the server's own checks of
+// names, paths and metadata without writing anything. It is not safe for concurrent use.
 type clusterMirror struct{ records records }
 
 // newClusterMirror returns an in-memory stand-in for a cluster with the given settings. All other settings have their defaults.

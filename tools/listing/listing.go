@@ -36,8 +36,8 @@ type Entry struct {
 	PathIsChecksum bool
 }
 
-// HeadLength is the number of leading bytes from which the format of a listing is detected.
-const HeadLength = 64 << 10
+// headLength is the number of leading bytes from which the format of a listing is detected.
+const headLength = 64 << 10
 
 var (
 	beginXML  = regexp.MustCompile(`^\s*<(\?xml|dump[\s>])`)
@@ -85,8 +85,8 @@ func withName(name string, err error) error {
 
 // peekHead returns a reader of the whole listing, and its first bytes, which are valid until it is read.
 func peekHead(name string, from io.Reader) (text *bufio.Reader, head []byte, err error) {
-	text = bufio.NewReaderSize(from, HeadLength)
-	head, err = text.Peek(HeadLength)
+	text = bufio.NewReaderSize(from, headLength)
+	head, err = text.Peek(headLength)
 	if err != nil && err != io.EOF { //nolint:errorlint // a reader returns io.EOF itself
 		return nil, nil, fmt.Errorf("%s: %w", name, err)
 	}

@@ -24,7 +24,7 @@ type tableLine struct {
 // read visits the rows of a table. A later header replaces the first, as where two files were joined.
 func (t *table) read(name string, from io.Reader, to Visitor) error {
 	rows := bufio.NewScanner(from)
-	rows.Buffer(make([]byte, 2*HeadLength), maxEntry)
+	rows.Buffer(make([]byte, 2*headLength), maxEntry)
 	rows.Split(func(data []byte, ended bool) (int, []byte, error) { return t.scanRow(data, ended && rows.Err() == nil) })
 
 	number, headerLine := 1, t.line

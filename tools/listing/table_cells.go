@@ -103,11 +103,11 @@ func (t *table) scanRow(data []byte, ended bool) (length int, row []byte, err er
 		return len(data), data, nil
 	case !t.hasOpenCell(data[:line]):
 		return line, data[:line], nil
-	case len(data) < line+HeadLength && !ended:
+	case len(data) < line+headLength && !ended:
 		return 0, nil, nil
 	}
 
-	ahead := string(data[:min(len(data), line+HeadLength)])
+	ahead := string(data[:min(len(data), line+headLength)])
 	_, length = splitRow(ahead, t.separator)
 
 	files := 0

@@ -111,7 +111,7 @@ func TestBrokenTables(t *testing.T) {
 	}
 
 	broken := errors.New("connection reset")
-	long := strings.NewReader("path,size\n" + strings.Repeat("a,\"5\n", HeadLength/4))
+	long := strings.NewReader("path,size\n" + strings.Repeat("a,\"5\n", headLength/4))
 	err := ReadRows("in", io.MultiReader(long, iotest.ErrReader(broken)), Visitor{Row: func(Row) error { return nil }, Doubt: func(int, string) {}})
 	require.ErrorIs(t, err, broken)
 }

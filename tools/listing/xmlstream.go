@@ -10,15 +10,14 @@ import (
 	"golang.org/x/text/encoding/charmap"
 )
 
-// This file reads the tokens of an XML document of any size in bounded memory.
-
 // maxHeld bounds the bytes of the current token and of all open tags together, because encoding/xml keeps both in memory.
 const maxHeld = 1 << 20
 
 var errTooLarge = fmt.Errorf("the XML has a text or nested tags of more than %d bytes", maxHeld)
 
-// XMLReader is an xml.TokenReader that refuses a document which is not well-formed, or which needs too much memory.
-type XMLReader struct {
+// xmlReader is an xml.TokenReader that reads a document of any size in bounded memory. It refuses a document which is
+// not well-formed, or which needs too much memory.
+type xmlReader struct {
 	decoder *xml.Decoder
 	limited io.LimitedReader
 	// held has one element per nesting depth: the total bytes of the start tags that are open at that depth, which
@@ -26,16 +25,16 @@ type XMLReader struct {
 	held []int64
 }
 
-// NewXMLReader returns a Reader of a document.
-func NewXMLReader(from io.Reader) *XMLReader {
-	r := &XMLReader{limited: io.LimitedReader{R: from}, held: []int64{0}}
+// NewXMLReader returns a reader of a document.
+func NewXMLReader(from io.Reader) xml.TokenReader {
+	r := &xmlReader{limited: io.LimitedReader{R: from}, held: []int64{0}}
 	r.decoder = xml.NewDecoder(&r.limited)
 	r.decoder.CharsetReader = decodeCharset
 	return r
 }
 
 // Token returns the next token, which is valid until the next call. It returns io.EOF only if no element is open.
-func (r *XMLReader) Token() (xml.Token, error) {
+func (r *xmlReader) Token() (xml.Token, error) {
 	held, start := r.held[len(r.held)-1], r.decoder.InputOffset()
 	r.limited.N = maxHeld - held
 	token, err := r.decoder.Token()

@@ -7,17 +7,15 @@ import (
 	"strings"
 )
 
-// This file makes and recognizes the paths of `dapple put --replace`, such as run7/table.dapple-RANDOM.csv.
-// No file has had such a path before, so writing to it overwrites nothing.
-
 // maxStem and maxExtension keep a file name below the 255 bytes that disks allow.
 const maxStem, maxExtension = 200, 20
 
 // The greedy start selects the last part, because the name of an uploaded file may contain an earlier one.
 var lastPart = regexp.MustCompile(`(?s)^.*\.dapple-([a-z2-7]{16})(?:\.tar)?(?:\.[^./]*)?$`)
 
-// NewFreshPath returns a path beside plain, with the same extension. It is random: a path that depends on the content could be
-// that of an outdated copy, which a mover is purging.
+// NewFreshPath returns a path for `dapple put --replace` beside plain, with the same extension, such as
+// run7/table.dapple-RANDOM.csv. No file has had such a path before, so writing to it overwrites nothing. It is random:
+// a path that depends on the content could be that of an outdated copy, which a mover is purging.
 func NewFreshPath(plain string) string {
 	folder, base := path.Split(plain)
 	extension := path.Ext(base)

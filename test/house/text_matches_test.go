@@ -35,7 +35,6 @@ var textMatches = map[string]struct {
 	// Old nodes send only the text.
 	"client.needsUpgrade":           {1, "client.TestRefusalForTheLevelAsksForAnUpgrade"},
 	"cmd/dapple/operate.needsForce": {1, "cmd/dapple/program.TestClusterCommands"},
-	"tools/mover.isMissingRoute":    {1, "tools/mover.TestRouteOfALaterLevelCountsAsMissing"},
 	"transport.fromOtherServer":     {1, "transport.TestCallForAnotherServerIsNotSent"},
 	"cluster/watch.isRefusedBy":     {1, "cluster.TestRaftLevels"},
 

@@ -77,15 +77,14 @@ func (c *copier) recordDisplaced(ctx context.Context, job *copyJob, file storage
 		return none, errors.New("it is in the trash")
 	}
 	users, err := c.deleter.findPathUsers(ctx, job.RSE, pfn)
-	oldNode := errors.Is(err, errOldNode)
-	if err != nil && !oldNode {
+	if err != nil {
 		return none, err
 	}
 	if other, err := c.deleter.findOtherUser(ctx, users, job.Job); err != nil || other != nil {
 		return none, cmp.Or(err, fmt.Errorf("it is the file of %s", other))
 	}
-	if oldNode || !c.isUnmovedEntry(ctx, job, pfn, info) {
-		return c.recordReplaced(ctx, job, file, from, info, oldNode)
+	if !c.isUnmovedEntry(ctx, job, pfn, info) {
+		return c.recordReplaced(ctx, job, file, from, info)
 	}
 	entry, err := c.deleter.addTrash(ctx, trashRequest{Job: job.Job, Repair: true}, info)
 	if err == nil && entry.ID == 0 {
@@ -105,7 +104,7 @@ func (c *copier) isUnmovedEntry(ctx context.Context, job *copyJob, pfn string, i
 }
 
 // recordReplaced is recordDisplaced for a file that neither another replica nor a trash entry has.
-func (c *copier) recordReplaced(ctx context.Context, job *copyJob, file storage.Stored, from storage.Replica, info storage.Info, oldNode bool) (none trashEntry, _ error) {
+func (c *copier) recordReplaced(ctx context.Context, job *copyJob, file storage.Stored, from storage.Replica, info storage.Info) (none trashEntry, _ error) {
 	inPlace, err := c.checkInPlace(ctx, job, info)
 	if err != nil {
 		return none, err
@@ -114,15 +113,12 @@ func (c *copier) recordReplaced(ctx context.Context, job *copyJob, file storage.
 	if err := c.checkContents(ctx, job, file, from, isRepair); err != nil {
 		return none, err
 	}
-	entry, err := c.deleter.addTrash(ctx, trashRequest{Job: job.Job, Repair: true, oldNode: oldNode}, info)
+	entry, err := c.deleter.addTrash(ctx, trashRequest{Job: job.Job, Repair: true}, info)
 	switch {
 	case err != nil || entry.ID != 0:
 		return entry, err
 	case inPlace:
 		return none, errors.New("the folder was catalogued in place, and has no trash: move it away, or set trash_days")
-	// The cluster does not support the trash yet, so the existing file gets no trash entry and is deleted outright.
-	case entry.Trash != trashOff:
-		return none, nil
 	case isRepair && (!entry.DeclaredBad || modifiedSince(info, entry.UnchangedSince)):
 		if err := c.checkContained(ctx, file, from); err != nil {
 			return none, fmt.Errorf("the trash is off, and the file may be a person's work; move it away, or set trash_days: %w", err)

@@ -59,11 +59,10 @@ type deletionJob struct {
 	Others   []client.Source `json:"others"`
 	Unproven bool            `json:"unproven"`
 
-	// Trash says whether deleted files go to the trash: trashOn or trashOff. Nodes of release 0.2.0 send neither
-	// this field nor the following ones.
+	// Trash says whether deleted files go to the trash: trashOn or trashOff.
 	Trash string `json:"trash"`
 	// Purge says whether the file may be destroyed at once, without going to the trash. Path is the file's path
-	// below the prefix of the RSE. Nodes of release 0.3.0 send neither.
+	// below the prefix of the RSE.
 	Purge *bool  `json:"purge"`
 	Path  string `json:"path"`
 	// Survivor is another replica of the file, which the catalogue protects from deletion until this job is
@@ -87,16 +86,18 @@ var errUnderWay = errors.New("the storage may still carry out the request")
 func (j *deletionJob) key() string { return contentKey(&j.DeletionJob) }
 
 // isPurgeDue reports whether the file may be deleted permanently at once, instead of being moved to the trash.
-func (j *deletionJob) isPurgeDue() bool {
-	if j.Purge != nil {
-		return *j.Purge
-	}
-	return j.Trash != trashOn
-}
+func (j *deletionJob) isPurgeDue() bool { return j.Purge != nil && *j.Purge }
 
-// hasTrash reports whether the cluster that issued this job supports the trash for deleted files. A cluster that
-// does not yet support it leaves the field Trash empty.
-func (j *deletionJob) hasTrash() bool { return j.Trash == trashOn || j.Trash == trashOff }
+// checkFields returns an error unless the job says what must happen to the file.
+func (j *deletionJob) checkFields() error {
+	switch {
+	case !isTrashMode(j.Trash):
+		return missingFieldError("trash")
+	case j.Purge == nil:
+		return missingFieldError("purge")
+	}
+	return nil
+}
 
 func (del *deleter) leaseDeletions(ctx context.Context, limit int, except []string) (tasks []task, more bool, err error) {
 	usable, err := del.cfg.UsablePFNs(ctx)
@@ -165,6 +166,9 @@ func (del *deleter) deleteReplica(ctx context.Context, job *deletionJob, end tim
 			return errLeaseLost
 		}
 		return context.Cause(ctx)
+	}
+	if err := job.checkFields(); err != nil {
+		return err
 	}
 	if del.silentDeletions.isSilent(job.RSE) {
 		return errSilent

@@ -34,7 +34,8 @@ func newDeleter(t *testing.T) (m *Mover, folder string, catalogue *teststorage.S
 
 // lastCopyAt is the last copy of a file with the text "content".
 func lastCopyAt(pfn string) *deletionJob {
-	return &deletionJob{DeletionJob: client.DeletionJob{Job: client.Job{Name: pfn}, Bytes: 7, Adler32: "0bcb02fc", PFNs: []string{pfn}}, Lost: true}
+	file := client.DeletionJob{Job: client.Job{Name: pfn}, Bytes: 7, Adler32: "0bcb02fc", PFNs: []string{pfn}}
+	return &deletionJob{DeletionJob: file, Lost: true, Trash: trashOff, Purge: new(true)}
 }
 
 func soon() time.Time { return time.Now().Add(time.Hour) }

@@ -87,7 +87,7 @@ func (del *deleter) chooseFate(ctx context.Context, d *deletion) (fate, error) {
 		return spared, fmt.Errorf("not deleted, because it is not the file that the catalogue knows; declare the replica bad "+
 			"to give the file up, or delete the replica from the catalogue to keep the file: %w", differenceError{err})
 	}
-	if d.NeverArrivedSince != 0 && d.hasTrash() {
+	if d.NeverArrivedSince != 0 {
 		switch err := del.checkLeftover(ctx, d); {
 		case errors.Is(err, errOtherContent), errors.Is(err, storage.ErrDamaged):
 			del.warnSpared(d, fmt.Errorf("the replica has never arrived: %w", err))
@@ -96,12 +96,11 @@ func (del *deleter) chooseFate(ctx context.Context, d *deletion) (fate, error) {
 			return spared, fmt.Errorf("not deleted, because the replica has never arrived, and the file at its path may be another one: %w", err)
 		}
 	}
-	switch {
-	case !d.isPurgeDue():
+	if !d.isPurgeDue() {
 		return trashed, nil
-	case !d.hasTrash():
-		return purged, nil
-	case d.doubt == nil && d.NeverArrivedSince == 0:
+	}
+
+	if d.doubt == nil && d.NeverArrivedSince == 0 {
 		d.doubt = del.checkUnedited(ctx, d)
 	}
 	switch {
@@ -144,11 +143,6 @@ func (del *deleter) checkKnown(ctx context.Context, d *deletion) error {
 	err := checkDescription(d.info, &d.DeletionJob)
 	switch {
 	case err == nil, d.mayDiffer():
-		return nil
-	// The file may differ from the catalogue's record if the replica was declared bad. A cluster that is too old to
-	// have a trash does not say so in the deletion job, so ask the catalogue.
-	case !d.hasTrash() && del.isDeclaredBad(ctx, d.Job):
-		d.Unproven = true
 		return nil
 	// The size matches, so only the checksum that the storage reports differs from the catalogue's. Read the file to
 	// compute it, because the reported value may not be a real checksum, as with some ETags.

@@ -64,7 +64,7 @@ func TestPurgeGivesARegisteredFileBack(t *testing.T) {
 	require.Empty(t, s.trash())
 }
 
-// A proxy answers 404 for a moment, as a node without a trash would.
+// A proxy answers 404 for a moment.
 func TestOneMissingRouteDoesNotTurnTheTrashOff(t *testing.T) {
 	t.Parallel()
 	s := newGuardedSite(t, func(w http.ResponseWriter, r *http.Request) bool {

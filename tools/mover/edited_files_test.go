@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"hash/adler32"
 	"net/http"
-	"net/http/httptest"
-	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
@@ -17,8 +15,6 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/checksum"
-	"github.com/dapple-catalogue/dapple/test/kit/testcluster"
-	"github.com/dapple-catalogue/dapple/test/kit/testproxy"
 )
 
 // rot changes the content of a stored file, and keeps its modification time.
@@ -212,24 +208,16 @@ func TestReportedReplicaIsReadFirst(t *testing.T) {
 	}
 }
 
-// A catalogue of an older release cannot record a change, and the mover still leaves the file alone.
-func TestChangedFileAtAnOlderCatalogue(t *testing.T) {
+// The catalogue does not let this mover record a change, and the mover still leaves the file alone.
+func TestChangedFileWhoseReportIsDenied(t *testing.T) {
 	t.Parallel()
-	s := newSite(t)
-	node, err := url.Parse(s.urls[0])
-	require.NoError(t, err)
-	forward := testproxy.To(node)
-	old := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.URL.Path == "/replicas/changed" || strings.Contains(r.URL.Path, "/verif") {
-			http.NotFound(w, r)
-			return
+	s := newGuardedSite(t, func(w http.ResponseWriter, r *http.Request) bool {
+		isReport := r.URL.Path == "/replicas/changed" || strings.Contains(r.URL.Path, "/verif")
+		if isReport {
+			w.Header().Set("ExceptionClass", "AccessDenied")
 		}
-		forward.ServeHTTP(w, r)
-	}))
-	t.Cleanup(old.Close)
-	s.cfg.Client, err = client.New(client.Config{URLs: []string{old.URL}, User: testcluster.User, Password: testcluster.Password, Account: "root"})
-	require.NoError(t, err)
-	t.Cleanup(s.cfg.Client.Close)
+		return answerIf(isReport, w, http.StatusUnauthorized)
+	})
 	one, two := s.folder("ONE"), s.folder("TWO")
 	for _, name := range []string{"edited", "rotten", "good"} {
 		s.put("ONE", one, name, "content")

@@ -2,7 +2,6 @@ package mover
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"path"
 
@@ -16,10 +15,7 @@ func (w *worker) learnFences(ctx context.Context) error {
 	if len(w.cfg.Folders) == 0 {
 		return nil
 	}
-	all, err := w.cfg.Client.MarkedStorages(ctx)
-	if errors.Is(err, client.ErrDenied) && !errors.Is(err, client.ErrUnauthenticated) {
-		return nil // only releases without confined accounts ask for a permission
-	}
+	all, err := w.listMarkedStorages(ctx)
 	if err != nil {
 		return fmt.Errorf("list the folders of confined accounts: %w", err)
 	}

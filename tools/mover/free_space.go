@@ -36,8 +36,7 @@ func (del *deleter) reportDueSpaces(ctx context.Context) {
 		usable, err = del.cfg.UsablePFNs(ctx)
 	}
 	if err != nil {
-		// ErrNotFound needs no warning: either no RSE matches the mover's RSE expression, or the node is too old
-		// to have the endpoint that lists the storages to query.
+		// ErrNotFound needs no warning: no RSE matches the mover's RSE expression.
 		if ctx.Err() == nil && !errors.Is(err, client.ErrNotFound) {
 			del.cfg.Logger.Warn("the mover does not know whose free space to report; it asks again", "error", err)
 		}

@@ -166,7 +166,7 @@ func (q *queue) filterLeaseError(ctx context.Context, err error, excludesRSEs bo
 	// The lease request excluded some RSEs for now, and may have left none that this mover can use. The catalogue's
 	// refusal is then temporary, so the mover keeps running.
 	case excludesRSEs && (errors.Is(err, client.ErrNoRSE) || errors.Is(err, client.ErrDenied)):
-	case q.cfg.Once || isRefusal(err):
+	case q.cfg.Once || isFinalRefusal(err):
 		return err
 	default:
 		q.cfg.Logger.Warn(noJobs, "error", err)
@@ -236,12 +236,6 @@ func (q *queue) nextJobsAhead(ahead int, took time.Duration) int {
 // queue of copies, the only jobs whose leases are renewed, because a large batch would keep work from other movers.
 // The exception is a mover that copies only into its own folders (Config.OnlyToFolders).
 func (q *queue) hasQuickJobs() bool { return q.renew == nil || q.cfg.OnlyToFolders }
-
-// isRefusal reports whether the catalogue has responded with a status 4xx, so that a retry would not help.
-func isRefusal(err error) bool {
-	var answer *client.Error
-	return errors.As(err, &answer) && answer.Status >= 400 && answer.Status < 500
-}
 
 // holdTasks remembers leased jobs, so that their leases are renewed.
 func (q *queue) holdTasks(tasks []task) {
@@ -357,7 +351,7 @@ func (q *queue) sendReports(ctx context.Context, reports <-chan client.JobReport
 				break
 			}
 			q.cfg.Logger.Warn("reports do not reach the catalogue", "reports", len(batch), "error", err)
-			if last.Err() != nil || isRefusal(err) {
+			if last.Err() != nil || isFinalRefusal(err) {
 				break
 			}
 			sleep(last, time.Second)

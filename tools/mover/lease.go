@@ -51,7 +51,7 @@ func (w *worker) askForJobs(ctx context.Context, kind string, lease client.Lease
 	defer cancel()
 	same, path := w.cfg.Client.WithKey(uuid.NewString()), []string{kind, "lease"}
 	err := same.Call(ctx, http.MethodPost, path, lease, into)
-	for err != nil && !isRefusal(err) && !w.cfg.Once && repeating.Err() == nil {
+	for err != nil && !isFinalRefusal(err) && !w.cfg.Once && repeating.Err() == nil {
 		w.cfg.Logger.Warn(noJobs, "error", err)
 		if sleep(repeating, w.cfg.Idle) {
 			err = same.Call(repeating, http.MethodPost, path, lease, into)

@@ -12,7 +12,7 @@ const clockSlack = 5 * time.Second
 
 // modifiedSince reports whether a file may have been modified after the log time since, in microseconds. It allows
 // for a storage whose clock is behind. It returns true if since is over an hour in the future, and false if since
-// is 0, which means that the node has not sent a time.
+// is 0, which means that no modification counts.
 func modifiedSince(info storage.Info, since int64) bool {
 	if since == 0 || info.Modified.IsZero() {
 		return false

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net/http"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -75,10 +74,6 @@ type Config struct {
 	// Web configures HTTP access to storage. Its HTTP client should have no overall timeout: a large copy may take
 	// long, and Stall already ends one that makes no progress.
 	Web storage.WebAccess
-	// HTTP and Token, a bearer token for all storage, are kept for callers of release 0.1.0. Each applies only if
-	// Web lacks the corresponding field.
-	HTTP  *http.Client
-	Token string
 	// Logger receives failures as warnings, and finished jobs at level debug. The default is slog.Default().
 	Logger *slog.Logger
 }
@@ -124,7 +119,6 @@ func New(cfg Config) (*Mover, error) {
 	cfg.Idle = cmp.Or(cfg.Idle, 10*time.Second)
 	cfg.Stall = cmp.Or(cfg.Stall, DefaultStall)
 	cfg.Logger = cmp.Or(cfg.Logger, slog.Default())
-	cfg.Web = cfg.completeWebAccess()
 	replicas, err := storage.OpenReplicas(cfg.Folders, cfg.Web)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrConfig, err)
@@ -158,16 +152,20 @@ func (m *Mover) TrashProgress() TrashProgress {
 }
 
 // Run does the mover's jobs until the context ends or, with Config.Once, until none is left. It returns unfinished
-// jobs to the catalogue. It fails if the catalogue refuses to lease jobs. With Config.Once, it also fails if a
-// folder is missing, a storage seems unmounted, or the scrub may not store its progress.
+// jobs to the catalogue. It fails if the catalogue refuses to lease jobs. With Config.Once, it also fails if the
+// cluster is too old, a folder is missing, a storage seems unmounted, or the scrub may not store its progress.
 func (m *Mover) Run(ctx context.Context) error {
 	defer m.replicas.Close()
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	m.limitStopTime(ctx)
-	if err := m.markers.learnMarkers(ctx); err != nil {
+	if err := m.awaitCatalogue(ctx); err != nil {
 		return err
 	}
+	if ctx.Err() != nil {
+		return nil
+	}
+
 	if m.cfg.Delete && m.cfg.Once {
 		m.deleter.reportDueSpaces(ctx)
 	}

@@ -17,7 +17,7 @@ func (w *worker) repeatWork(ctx context.Context, interval func() time.Duration, 
 		switch err := work(ctx); {
 		case ctx.Err() != nil:
 			return nil
-		case w.cfg.Once || isRefusal(err):
+		case w.cfg.Once || isFinalRefusal(err):
 			return err
 		case err != nil:
 			w.cfg.Logger.Warn(failure+"; the mover tries again later", "error", err)

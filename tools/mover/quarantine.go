@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"path"
 	"slices"
 	"sync"
 	"time"
@@ -148,16 +147,16 @@ func (del *deleter) deleteDarkFile(ctx context.Context, dark *client.Quarantined
 	if err := del.markers.checkStorage(ctx, dark.RSE); err != nil {
 		return false, err
 	}
-	used, oldNode, err := del.isDarkFileUsed(ctx, dark, pfn)
+	used, err := del.isDarkFileUsed(ctx, dark, pfn)
 	if err != nil || used {
 		return false, err
 	}
-	deleted, err = del.trashDarkFile(ctx, dark, file, pfn, oldNode)
+	deleted, err = del.trashDarkFile(ctx, dark, file, pfn)
 	del.noteFileResult(ctx, &del.silentDeletions, &client.Job{Name: dark.Path, RSE: dark.RSE}, file, err)
 	return deleted && err == nil, err
 }
 
-func (del *deleter) trashDarkFile(ctx context.Context, dark *client.QuarantinedFile, file storage.Stored, pfn string, oldNode bool) (deleted bool, err error) {
+func (del *deleter) trashDarkFile(ctx context.Context, dark *client.QuarantinedFile, file storage.Stored, pfn string) (deleted bool, err error) {
 	info, err := del.describeOwnFile(ctx, file)
 	switch {
 	case errors.Is(err, storage.ErrMissing):
@@ -167,22 +166,19 @@ func (del *deleter) trashDarkFile(ctx context.Context, dark *client.QuarantinedF
 	case err != nil:
 		return false, err
 	}
-	// Do not delete a file that was modified after it was quarantined. If the quarantine time is known only in
-	// whole seconds (CreatedAt), add one second, because it was rounded down.
-	since, err := time.Parse(time.RFC1123, dark.CreatedAt)
-	if err != nil {
-		return false, err
+	if dark.CreatedMicros == 0 {
+		return false, missingFieldError("created_us")
 	}
-	if dark.Bytes > 0 && dark.Bytes != uint64(info.Size) || modifiedSince(info, cmp.Or(dark.CreatedMicros, since.Add(time.Second).UnixMicro())) {
+	hasOtherSize := dark.Bytes > 0 && dark.Bytes != uint64(info.Size)
+	if hasOtherSize || modifiedSince(info, dark.CreatedMicros) {
 		return false, errNotDark
 	}
-	entry, err := del.addTrash(ctx, trashRequest{Job: client.Job{RSE: dark.RSE}, Path: dark.Path, oldNode: oldNode}, info)
+	entry, err := del.addTrash(ctx, trashRequest{Job: client.Job{RSE: dark.RSE}, Path: dark.Path}, info)
 	if err != nil {
 		return false, err
 	}
-	// The cluster's feature level has no trash for deleted files yet, so delete the file permanently.
-	if entry.ID == 0 {
-		return true, del.purgeFile(ctx, &purgeCandidate{file: file, others: entry.Remaining})
+	if entry.ID == 0 { // a quarantined file gets an entry even if the trash is off
+		return false, missingFieldError("id")
 	}
 	moved, err := del.moveToTrash(ctx, entry, file, pfn, info)
 	if err != nil {
@@ -191,7 +187,7 @@ func (del *deleter) trashDarkFile(ctx context.Context, dark *client.QuarantinedF
 	// A client may have registered the file just before the move. In that case, move the file back.
 	ctx, cancel := extendContext(ctx, lastLease)
 	defer cancel()
-	used, _, err := del.isDarkFileUsed(ctx, dark, pfn)
+	used, err := del.isDarkFileUsed(ctx, dark, pfn)
 	stays, failed := false, error(nil)
 	switch {
 	case used || err != nil:
@@ -212,30 +208,14 @@ func (del *deleter) trashDarkFile(ctx context.Context, dark *client.QuarantinedF
 
 // isDarkFileUsed reports whether a quarantined file is a replica at any RSE, or belongs to the trash, inside or
 // outside its folder.
-func (del *deleter) isDarkFileUsed(ctx context.Context, dark *client.QuarantinedFile, pfn string) (used, oldNode bool, err error) {
+func (del *deleter) isDarkFileUsed(ctx context.Context, dark *client.QuarantinedFile, pfn string) (bool, error) {
 	if inTrash(pfn) {
-		return true, false, nil
+		return true, nil
 	}
-	use, err := del.findPathUse(ctx, pathQuery{RSE: dark.RSE, PFNs: []string{pfn}, InTrash: true})
-	if errors.Is(err, errOldNode) {
-		used, err = del.isRegistered(ctx, dark.PFNs)
-		return used, true, err
-	}
-	if err != nil {
-		return false, false, err
-	}
-	if len(use.Replicas) == 0 && use.InTrash == nil { // the node does not know the question
-		used, err = del.isListedInTrash(ctx, dark)
-		return used, false, err
-	}
-	return len(use.Replicas) > 0 || len(use.InTrash) > 0, false, nil
-}
 
-// isListedInTrash reports whether the list of its RSE's trash names a quarantined file.
-func (del *deleter) isListedInTrash(ctx context.Context, dark *client.QuarantinedFile) (listed bool, err error) {
-	err = EachInTrash(ctx, del.cfg.Client, client.TrashQuery{RSEExpression: dark.RSE}, func(inUse string) error {
-		listed = listed || path.Join("/", inUse) == path.Join("/", dark.Path)
-		return nil
-	})
-	return listed, err
+	use, err := del.findPathUse(ctx, pathQuery{RSE: dark.RSE, PFNs: []string{pfn}, InTrash: true})
+	if err != nil {
+		return false, err
+	}
+	return len(use.Replicas) > 0 || len(use.InTrash) > 0, nil
 }

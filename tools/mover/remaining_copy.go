@@ -21,10 +21,9 @@ import (
 // copy that remains. The look can only keep a file: it allows no purge that is not due, and clears no suspicion.
 
 // remaining lists the copies of a file that the catalogue counts as good, with the file's present name and checksums. A
-// job has none if an account has emptied the file from the trash, or if the node is of 0.4.0 or older. Nor has it any
-// if its file is not wanted, unless its RSE keeps last copies.
+// job has none if an account has emptied the file from the trash. Nor has it any if its file is not wanted, unless its
+// RSE keeps last copies.
 type remaining struct {
-	// Nodes before 0.7.0 send only the size.
 	client.DeletionJob
 	Copies []remainingCopy `json:"copies"`
 	// Replaced is set if the file has had other content, so that the size of a copy proves nothing.

@@ -79,7 +79,7 @@ func TestOnlyThePurgeDestroysFiles(t *testing.T) {
 
 		// These pass the catalogue's terms to checkPurge.
 		"mover.applyFate: purgeFile", "mover.displaceFile: purgeFile", "mover.purgeEntry: purgeFile",
-		"mover.trashDarkFile: purgeFile", "mover.trashDarkFile: purgeFile",
+		"mover.trashDarkFile: purgeFile",
 
 		// These move a file to the trash once it has an entry, or back to a free path.
 		"mover.applyFate: trashFile", "mover.displaceFile: trashFile", "mover.trashFile: moveToTrash", "mover.trashDarkFile: moveToTrash",

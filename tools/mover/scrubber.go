@@ -35,7 +35,6 @@ type scrubber struct {
 	denial atomic.Pointer[error]
 	// silentReads tracks the RSEs whose storage has not responded to a read of a file.
 	silentReads silences
-	level10     levelRoutes
 	// declared counts the replicas that the scrubber has declared damaged.
 	declared atomic.Int64
 }
@@ -294,7 +293,7 @@ func (scr *scrubber) scrubFile(ctx context.Context, f *storedFile, run *scrubRun
 	}
 	found := scr.examineFile(ctx, f, &run.verified)
 	var answer *client.Error
-	if ctx.Err() != nil || errors.As(found, &answer) && !isRefusal(answer) && !errors.Is(answer, client.ErrBlocked) {
+	if ctx.Err() != nil || errors.As(found, &answer) && !isFinalRefusal(answer) && !errors.Is(answer, client.ErrBlocked) {
 		return cmp.Or(found, ctx.Err())
 	}
 	if found != nil && !errors.Is(found, errDeclared) {

@@ -133,7 +133,7 @@ func TestFileStaysIfAProbeFails(t *testing.T) {
 		return server.URL + "/d/f"
 	}
 	for _, failing := range [][2]string{{http.MethodHead, ""}, {http.MethodPut, ""}, {"", http.MethodHead}} {
-		job := &deletionJob{Unproven: true, Others: []client.Source{{RSE: "TWIN", PFNs: []string{address(failing[1])}}}}
+		job := &deletionJob{Trash: trashOff, Purge: new(true), Unproven: true, Others: []client.Source{{RSE: "TWIN", PFNs: []string{address(failing[1])}}}}
 		job.PFNs = []string{address(failing[0])}
 		require.ErrorContains(t, m.deleter.deleteReplica(t.Context(), job, soon()), "503", failing)
 		require.FileExists(t, file)
@@ -150,7 +150,7 @@ func TestSilentOtherStorageIsLeftAlone(t *testing.T) {
 	}})
 	file := filepath.Join(folder, "d", "f")
 	require.NoError(t, os.WriteFile(file, nil, 0o600))
-	job := &deletionJob{Unproven: true, Others: []client.Source{{RSE: "SLOW", PFNs: []string{other.URL + "/d/f"}}}}
+	job := &deletionJob{Trash: trashOff, Purge: new(true), Unproven: true, Others: []client.Source{{RSE: "SLOW", PFNs: []string{other.URL + "/d/f"}}}}
 	job.PFNs = []string{"file://localhost" + file}
 	stored, pfn, err := m.findFile(job.PFNs)
 	require.NoError(t, err)

@@ -103,28 +103,23 @@ func (sv *surveyor) watchMarkers(ctx context.Context) {
 	}
 }
 
-// learnMarkers checks the marker files of the storages for the first time, and retries until the catalogue
-// responds. The mover takes no job before that.
-func (sv *surveyor) learnMarkers(ctx context.Context) error {
-	for {
-		err := sv.surveyStorages(ctx)
-		// Do not retry if the node refuses to list the storages. Either its release has no marker files, or it
-		// will also refuse the mover's first request for jobs, which reports the error.
-		if err == nil || ctx.Err() != nil || isRefusal(err) {
-			return nil
-		}
-		if sv.cfg.Once {
-			return err
-		}
-		sv.cfg.Logger.Warn(noJobs, "error", err)
-		sleep(ctx, sv.cfg.Idle)
+// listMarkedStorages returns the storages of all RSEs. It fails if the server lacks that route, because the mover would
+// otherwise work without markers and fences.
+func (w *worker) listMarkedStorages(ctx context.Context) ([]client.MarkedStorage, error) {
+	all, err := w.cfg.Client.MarkedStorages(ctx)
+	if err != nil {
+		return nil, err
 	}
+	if all == nil { // a catalogue without RSEs sends an empty list
+		return nil, fmt.Errorf("the server does not list the storages: %w", client.ErrNeedsUpgrade)
+	}
+	return all, nil
 }
 
 // loadStorages asks the catalogue for the RSEs' storage roots and marker file ids. It caches and returns, by RSE,
 // those that the mover can reach.
 func (sv *surveyor) loadStorages(ctx context.Context) (map[string]*knownStorage, error) {
-	all, err := sv.cfg.Client.MarkedStorages(ctx)
+	all, err := sv.listMarkedStorages(ctx)
 	if err != nil {
 		return nil, err
 	}

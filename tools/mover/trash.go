@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"strings"
 	"time"
 
@@ -13,12 +14,13 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/storage"
 )
 
-// The trash states that a node reports for an RSE. Any other text means that the cluster has no trash yet:
-// the mover then deletes and overwrites at once, as releases before the trash do.
+// The trash modes that a node reports for an RSE.
 const (
 	trashOn  = "on"
 	trashOff = "off"
 )
+
+func isTrashMode(mode string) bool { return mode == trashOn || mode == trashOff }
 
 // trashRequest asks the catalogue to record a file that is about to be moved to the trash. It identifies the file
 // by the mover's job for it or, if the file is quarantined, by its path.
@@ -26,9 +28,6 @@ type trashRequest struct {
 	client.Job
 	Repair bool   `json:"repair,omitempty"`
 	Path   string `json:"path,omitempty"`
-	// oldNode is set if the node lacked the API route that looks up the replicas at a path, which suggests a
-	// release without a trash.
-	oldNode bool
 
 	Bytes     int64                  `json:"bytes"`
 	MoverTime int64                  `json:"mover_time"`
@@ -55,6 +54,17 @@ type trashEntry struct {
 	reason string
 }
 
+// checkFields returns an error unless the catalogue has made an entry, or says that the trash is off.
+func (e *trashEntry) checkFields() error {
+	switch {
+	case !isTrashMode(e.Trash):
+		return missingFieldError("trash")
+	case e.Trash == trashOn && e.ID == 0:
+		return missingFieldError("id")
+	}
+	return nil
+}
+
 // newReport returns the report that tells the catalogue whether the file of this trash entry is in the trash folder.
 func (e *trashEntry) newReport(there bool) trashReport {
 	return trashReport{ID: e.ID, Lease: e.Lease, Outcome: client.JobDone, Reason: e.reason, Missing: !there}
@@ -73,14 +83,12 @@ type trashReport struct {
 }
 
 // addTrash asks the catalogue for a trash entry before a file is moved to the trash, so that a crash leaves no
-// unknown file. It returns an empty entry if the node runs a release without a trash. It assumes such a release
-// only if this request gets a 404 and an earlier lookup did too (r.oldNode), because a single 404 may come from a
-// proxy.
+// unknown file. The entry has no ID only if the trash is off.
 func (del *deleter) addTrash(ctx context.Context, r trashRequest, info storage.Info) (entry trashEntry, err error) {
 	r.Bytes, r.MoverTime, r.Seconds, r.Mover = info.Size, time.Now().UnixMicro(), int(del.fixedLease().Seconds()), del.describeAbilities(ctx)
-	err = callTrashRoute(ctx, del.cfg.Client.WithKey(uuid.NewString()), "trash/add", r, &entry)
-	if r.oldNode && errors.Is(err, errOldNode) {
-		return trashEntry{}, nil
+	err = del.cfg.Client.WithKey(uuid.NewString()).Call(ctx, http.MethodPost, []string{"trash", "add"}, r, &entry)
+	if err == nil {
+		err = entry.checkFields()
 	}
 	// Do not wrap the catalogue's error, so that callers do not mistake it for a fault of the storage.
 	if err != nil {
@@ -196,5 +204,5 @@ func (del *deleter) reportTrash(ctx context.Context, reports []trashReport) erro
 	if len(reports) == 0 {
 		return nil
 	}
-	return callTrashRoute(ctx, del.cfg.Client, "trash/report", map[string]any{"reports": reports}, nil)
+	return del.cfg.Client.Call(ctx, http.MethodPost, []string{"trash", "report"}, map[string]any{"reports": reports}, nil)
 }

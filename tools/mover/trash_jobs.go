@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"sync"
 	"time"
@@ -80,10 +81,10 @@ func (w *trashWork) leaseJobs(ctx context.Context, limit int, except []string) (
 	if w.only != "" {
 		body.RSEExpression = "(" + cmp.Or(body.RSEExpression, "*") + ")&" + w.only
 	}
-	err := callTrashRoute(ctx, w.cfg.Client.WithKey(uuid.NewString()), "trash/lease", body, &leased)
+	err := w.cfg.Client.WithKey(uuid.NewString()).Call(ctx, http.MethodPost, []string{"trash", "lease"}, body, &leased)
 	// If the catalogue refuses to lease trash jobs, keep the mover running. If the cause also affects copies or
-	// deletions, the queues for those jobs stop the mover.
-	if isRefusal(err) {
+	// deletions, the queues for those jobs stop the mover. A server that lacks the route is an error.
+	if isFinalRefusal(err) && !errors.Is(err, client.ErrNotFound) {
 		w.cfg.Logger.Debug("no jobs of the trash", "error", err)
 		return nil, false, nil
 	}

@@ -129,29 +129,6 @@ func TestCrashBeforeTheReportLosesNothing(t *testing.T) {
 	require.Equal(t, map[string]string{"ONE": "AVAILABLE"}, s.states(file))
 }
 
-// A node of an earlier release lacks the routes of the trash.
-func TestQuarantineAndRepairAtAnOldNode(t *testing.T) {
-	t.Parallel()
-	s := newGuardedSite(t, func(w http.ResponseWriter, r *http.Request) bool {
-		unknown := strings.HasPrefix(r.URL.Path, "/trash") || r.URL.Path == "/deletions/paths"
-		if unknown {
-			http.NotFound(w, r)
-		}
-		return unknown
-	})
-	one, two := s.folder("ONE"), s.folder("TWO")
-	overwrite(t, filepath.Join(one, "data", "dark"), "dark", -time.Hour)
-	overwrite(t, filepath.Join(two, "data", "f"), "con", -time.Hour)
-	s.put("ONE", one, "/store/a", "content")
-	require.NoError(t, s.Quarantine(t.Context(), "ONE", []string{"data/dark", "data/store/a"}))
-	s.want(s.put("ONE", one, "f", "content"), "TWO")
-	s.cfg.Quarantined = time.Nanosecond
-	require.Zero(t, s.run().Failed)
-	require.NoFileExists(t, filepath.Join(one, "data", "dark"))
-	requireText(t, "content", one, "data", "store", "a")
-	requireText(t, "content", two, "data", "f")
-}
-
 // A storage that reports too little space raises the alarm, and keeps a file that is younger than a day.
 func TestFullStorageRaisesTheTrashAlarm(t *testing.T) {
 	t.Parallel()

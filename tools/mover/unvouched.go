@@ -90,11 +90,8 @@ func (r *claimReader) pauseClaim(c client.UnvouchedReplica) {
 
 // listClaimPage returns a page of the unvouched replicas at an RSE, or at all RSEs if rse is "".
 func (r *claimReader) listClaimPage(ctx context.Context, rse, after string, size int) (claims []client.UnvouchedReplica, next string, err error) {
-	err = r.level10.sendIfSupported(func() (err error) {
-		claims, next, err = r.cfg.Client.UnvouchedReplicaPage(ctx, rse, after, size)
-		return err
-	})
-	return claims, next, err
+	claims, next, err = r.cfg.Client.UnvouchedReplicaPage(ctx, rse, after, size)
+	return claims, next, wrapDenial(err)
 }
 
 // readRound verifies the next page of unverified replicas at each RSE, except RSEs that are in a backoff. more is
@@ -253,37 +250,30 @@ func (scr *scrubber) readClaim(ctx context.Context, f *storedFile, reports *clai
 // findClaimedRSEs returns the RSEs at which an untrusted account has registered a replica of the file that no
 // mover has read.
 func (scr *scrubber) findClaimedRSEs(ctx context.Context, file client.DIDName) (map[string]bool, error) {
-	claimed := map[string]bool{}
-	err := scr.level10.sendIfSupported(func() error {
-		rows, err := client.Collect(scr.cfg.Client.Verification(ctx, client.VerificationQuery{Scope: file.Scope, Name: file.Name}))
-		for _, row := range rows {
-			claimed[row.RSE] = row.Unvouched > 0
-		}
-		return err
-	})
-	// If the catalogue does not record which replicas movers have verified, it treats all replicas as trusted. The
-	// empty result is then correct.
-	if errors.Is(err, errNotRecorded) {
-		err = nil
+	rows, err := client.Collect(scr.cfg.Client.Verification(ctx, client.VerificationQuery{Scope: file.Scope, Name: file.Name}))
+	if err != nil && !errors.Is(err, client.ErrDenied) {
+		return nil, err
 	}
-	return claimed, err
+
+	claimed := map[string]bool{}
+	for _, row := range rows {
+		claimed[row.RSE] = row.Unvouched > 0
+	}
+	return claimed, nil
 }
 
 // listClaims returns up to rememberedClaims replicas at an RSE that an untrusted account has registered and no
 // mover has read.
 func (scr *scrubber) listClaims(ctx context.Context, rse string) (map[client.DIDName]bool, error) {
 	claims := map[client.DIDName]bool{}
-	err := scr.level10.sendIfSupported(func() error {
-		for c, err := range scr.cfg.Client.UnvouchedReplicas(ctx, rse) {
-			if err != nil || len(claims) == rememberedClaims {
-				return err
-			}
-			claims[client.DIDName{Scope: c.Scope, Name: c.Name}] = true
+	for c, err := range scr.cfg.Client.UnvouchedReplicas(ctx, rse) {
+		if errors.Is(err, client.ErrDenied) || len(claims) == rememberedClaims {
+			break
 		}
-		return nil
-	})
-	if errors.Is(err, errNotRecorded) {
-		err = nil
+		if err != nil {
+			return nil, err
+		}
+		claims[client.DIDName{Scope: c.Scope, Name: c.Name}] = true
 	}
-	return claims, err
+	return claims, nil
 }

@@ -52,13 +52,9 @@ func (scr *scrubber) reportVerified(ctx context.Context, b *verifiedBatch) (veri
 	}
 	ctx, cancel := extendContext(ctx, reportTimeout)
 	defer cancel()
-	var others []client.NotVerified
-	err = scr.level10.sendIfSupported(func() (err error) {
-		others, err = scr.cfg.Client.ReportVerified(ctx, b.rse, files)
-		return err
-	})
+	others, err := scr.cfg.Client.ReportVerified(ctx, b.rse, files)
 	if err != nil {
-		return 0, err
+		return 0, wrapDenial(err)
 	}
 	for _, one := range others {
 		delete(b.first, client.DIDName{Scope: one.Scope, Name: one.Name})

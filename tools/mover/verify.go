@@ -14,6 +14,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/apicheck"
 	"github.com/dapple-catalogue/dapple/internal/checksum"
 	"github.com/dapple-catalogue/dapple/internal/storage"
 	"github.com/dapple-catalogue/dapple/tools/marker"
@@ -53,11 +54,15 @@ type Verification struct {
 // replica bad. It returns how many copies the catalogue has recorded as verified. Call it instead of Run.
 func (m *Mover) Verify(ctx context.Context, v Verification) (recorded int64, err error) {
 	defer m.replicas.Close()
+	if err := apicheck.RequireLevel(ctx, m.cfg.Client); err != nil {
+		return 0, err
+	}
+
 	usable, err := m.cfg.UsablePFNs(ctx)
 	if err != nil {
 		return 0, err
 	}
-	if _, err := m.markers.loadStorages(ctx); err != nil && !isRefusal(err) {
+	if _, err := m.markers.loadStorages(ctx); err != nil {
 		return 0, err
 	}
 	group, ctx := errgroup.WithContext(ctx)

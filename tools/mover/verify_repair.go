@@ -36,9 +36,7 @@ func (scr *scrubber) listOpenReports(ctx context.Context) (open []client.Declara
 		slices.Reverse(reports)
 		open = append(open, slices.CompactFunc(reports, func(a, b client.Declaration) bool { return a.RSE == b.RSE && a.Scope == b.Scope && a.Name == b.Name })...)
 	}
-	// The query asks only for open damage reports, and the node marks each of those with a verdict, such as
-	// "changed". A node of an older release ignores that filter, so drop the reports without a verdict here.
-	return slices.DeleteFunc(open, func(d client.Declaration) bool { return d.Verdict == "" }), err
+	return open, err
 }
 
 // isSuspicion reports whether a declaration is only a suspicion, such as a failed download, and not the result of

@@ -204,9 +204,9 @@ func (w *web) explainResponse(request *http.Request, response *http.Response) st
 	return ""
 }
 
-// sameServer reports whether a response comes from the server that was asked. A redirect from http to https on one
+// isAskedServer reports whether a response comes from the server that was asked. A redirect from http to https on one
 // host counts as the same server.
-func sameServer(asked, from *url.URL) bool {
+func isAskedServer(asked, from *url.URL) bool {
 	return asked.Host == from.Host || asked.Scheme == "http" && from.Scheme == "https" && asked.Hostname() == from.Hostname()
 }
 
@@ -222,4 +222,6 @@ func checkPath(asked *url.URL, response *http.Response) error {
 	return nil
 }
 
-func sameResource(asked, from *url.URL) bool { return sameServer(asked, from) && samePath(asked, from) }
+func sameResource(asked, from *url.URL) bool {
+	return isAskedServer(asked, from) && samePath(asked, from)
+}

@@ -66,7 +66,7 @@ func (w *web) findServer(ctx context.Context, u *url.URL) (server string, err er
 func isMissingBehind(err error) bool {
 	var answer *statusError
 	return errors.As(err, &answer) && (answer.code == http.StatusNotFound || answer.code == http.StatusGone) &&
-		!sameServer(answer.asked, answer.from) && samePath(answer.asked, answer.from)
+		!isAskedServer(answer.asked, answer.from) && samePath(answer.asked, answer.from)
 }
 
 // isMissing reports whether the server that was asked has responded that it lacks the file, without a redirect.
@@ -114,7 +114,7 @@ func (w *web) sendPropfind(ctx context.Context, u *url.URL, depth, question stri
 	if err == nil {
 		err = checkPath(address, response)
 	}
-	if last := response.Request.URL; err == nil && depth != "0" && !sameServer(address, last) {
+	if last := response.Request.URL; err == nil && depth != "0" && !isAskedServer(address, last) {
 		err = fmt.Errorf("redirected to %s, which may list only its own files: give a listing of the files of all its servers with --storage-dump, together with --storage", last.Host)
 	}
 	if err != nil {

@@ -56,7 +56,7 @@ func IsRedirected(ctx context.Context, file Replica) bool {
 		return true
 	}
 	_ = response.Body.Close()
-	return !sameServer(webAddress(r.url), response.Request.URL)
+	return !isAskedServer(webAddress(r.url), response.Request.URL)
 }
 
 // checkWhole returns an error if the response to a GET may not contain the complete requested file, for example

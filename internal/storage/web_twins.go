@@ -28,7 +28,7 @@ func OnlyLike(ctx context.Context, described Info) context.Context {
 // name. It returns an error if that file differs from the one that the caller expects to delete (see OnlyLike).
 func (w *web) checkTwin(next, first *http.Request) error {
 	want, asked := first.Context().Value(expectedKey{}).(Info)
-	if !asked || first.Method != http.MethodDelete || sameServer(first.URL, next.URL) {
+	if !asked || first.Method != http.MethodDelete || isAskedServer(first.URL, next.URL) {
 		return nil
 	}
 	ctx := context.WithValue(first.Context(), pinnedKey{}, true)

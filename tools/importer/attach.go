@@ -79,7 +79,7 @@ func (r *importRun) addDataset(ctx context.Context, d client.DIDName, refused *r
 		r.datasets.Add(d, struct{}{})
 	case errors.Is(err, client.ErrConflict):
 		r.datasets.Add(d, struct{}{})
-	case isRefusal(err):
+	case isItemRefused(err):
 		refused.mu.Lock()
 		defer refused.mu.Unlock()
 		refused.by[d] = err
@@ -113,7 +113,7 @@ func (r *importRun) attachFiles(ctx context.Context, pairs []membership) error {
 	case err == nil:
 		r.tally.attached.Add(int64(len(pairs)))
 		return nil
-	case !isRefusal(err):
+	case !isItemRefused(err):
 		return fmt.Errorf("attach files to %s:%s: %w", pairs[0].dataset.Scope, pairs[0].dataset.Name, err)
 	case len(pairs) > 1 && (!oneDataset || ofFile):
 		half := len(pairs) / 2
@@ -151,7 +151,7 @@ func (r *importRun) refuseUnattached(ctx context.Context, pairs []membership, wh
 	for file, err := range r.nextClient().ListReplicas(ctx, query) {
 		// The server refuses to list the replicas if none of the files exists any more. Treat all the files as not
 		// in the dataset.
-		if isRefusal(err) {
+		if isItemRefused(err) {
 			break
 		}
 		if err != nil {

@@ -3,7 +3,6 @@ package importer
 import (
 	"bufio"
 	"bytes"
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -178,14 +177,6 @@ func arePaths(head []byte) bool {
 		}
 	}
 	return true
-}
-
-// HasHeader reports whether text begins with a table header that the importer recognizes. meta names the columns to
-// import as metadata.
-func HasHeader(text io.Reader, meta []string) bool {
-	head, _ := io.ReadAll(io.LimitReader(text, headLength)) // the text before an error may have the header
-	o := parseOptions{meta: meta}
-	return cmp.Or(o.searchHeader(head), o.tableAt(head)).withSpareTitle().known >= minKnownColumns
 }
 
 // detectObjects returns the reader for a list that begins with a JSON array or a multi-line JSON

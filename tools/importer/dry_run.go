@@ -36,7 +36,7 @@ func Preview(ctx context.Context, cfg Config, visit func(File), sources ...Sourc
 	if err != nil {
 		return Summary{}, err
 	}
-	r.canSetDates, r.storesSHA256 = true, true
+	r.canSetDates = true
 	return r.runRehearsal(ctx)
 }
 

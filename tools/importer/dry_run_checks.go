@@ -82,7 +82,7 @@ func (h *rehearsal) checkPermission(ctx context.Context, action string, objects 
 		return err
 	}
 	answer, err := h.run.nextClient().May(ctx, h.run.cfg.Account, action, objects...)
-	if err != nil && !isRefusal(err) {
+	if err != nil && !isItemRefused(err) {
 		return fmt.Errorf("ask for the permission %s: %w", question, err)
 	}
 	if h.denied[question] = nil; err == nil && !answer.Allowed {
@@ -106,7 +106,7 @@ func (h *rehearsal) addRSE(ctx context.Context, rse string) error {
 // handleCheckResult takes the error from checking an item, and returns true if it is nil. If the error is a refusal,
 // it reports the item as refused. It returns any other error, which ends the run.
 func (h *rehearsal) handleCheckResult(i *item, where string, err error) (bool, error) {
-	if isRefusal(err) {
+	if isItemRefused(err) {
 		h.run.refuseItem(i, where, err)
 		return false, nil
 	}
@@ -181,7 +181,7 @@ func (h *rehearsal) lookUpItems(ctx context.Context, items []*item) error {
 func (h *rehearsal) lookUpPaths(ctx context.Context, rse string, pfns []string) error {
 	for owners, err := range h.run.nextClient().DIDsOfPFNsAt(ctx, rse, pfns) {
 		// If the server refuses the lookup, assume that none of the paths belongs to a registered file.
-		if isRefusal(err) {
+		if isItemRefused(err) {
 			return nil
 		}
 		if err != nil {

@@ -85,7 +85,7 @@ func (r *importRun) lookUpContent(ctx context.Context, dids []client.DIDName) (m
 	// A list of replicas costs a fifth of the metadata, but needs valid names, and would read a whole collection.
 	known := map[client.DIDName]knownDID{}
 	err := r.lookUpReplicas(ctx, dids, known)
-	if isRefusal(err) {
+	if isItemRefused(err) {
 		if known, err = r.lookUpDIDs(ctx, dids); err != nil {
 			return nil, err
 		}

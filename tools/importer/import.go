@@ -16,6 +16,7 @@ import (
 	"golang.org/x/sync/semaphore"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/apicheck"
 )
 
 const (
@@ -35,8 +36,6 @@ const (
 	windowsInFlight  = 2
 	knownDatasets    = 100_000
 	progressInterval = 200 * time.Millisecond
-	// datesLevel is the feature level from which admins can set the creation times of files.
-	datesLevel = 9
 )
 
 // importRun holds the state of one import or dry run.
@@ -49,8 +48,6 @@ type importRun struct {
 	destinations *destinations
 	// canSetDates is set if the cluster lets this account set the creation times of files.
 	canSetDates bool
-	// storesSHA256 is set if the feature level of the cluster allows a SHA-256.
-	storesSHA256 bool
 	// spotChecked counts the bytes of local files that were read within the limit of spotCheckBytes.
 	spotChecked atomic.Int64
 	// datasets caches the datasets that are known to exist.
@@ -126,18 +123,20 @@ func (r *importRun) connect(ctx context.Context, attempts int) (err error) {
 	return err
 }
 
-// readCluster fetches the cluster's scopes and RSEs, and checks whether creation times and SHA-256
-// checksums can be imported.
+// readCluster checks the cluster's feature level, fetches its scopes and RSEs, and finds out whether creation times can
+// be imported.
 func (r *importRun) readCluster(ctx context.Context) (err error) {
+	if err := apicheck.RequireLevel(ctx, r.clients[0]); err != nil {
+		return err
+	}
 	if r.destinations, err = readDestinations(ctx, r.clients[0], r.cfg); err != nil {
 		return err
 	}
+
 	// Only admins may read the cluster status, so a successful read also shows that the account is an admin.
-	status, err := r.clients[0].ClusterStatus(ctx)
-	r.canSetDates = err == nil && status.FeatureLevel >= datesLevel
-	level, _, err := r.clients[0].FeatureLevel(ctx)
-	r.storesSHA256 = level >= client.SHA256Level
-	return err
+	_, err = r.clients[0].ClusterStatus(ctx)
+	r.canSetDates = err == nil
+	return nil
 }
 
 func (r *importRun) close() {
@@ -255,7 +254,7 @@ func (r *importRun) readSource(ctx context.Context, n int, visit func(i *item, l
 		i.source, i.itemPosition = n, e.itemPosition
 		// If the item's path is refused, or a scope or RSE that it needs cannot be created, report the item and
 		// continue with the next one.
-		if err := r.prepareItem(ctx, i); isRefusal(err) {
+		if err := r.prepareItem(ctx, i); isItemRefused(err) {
 			r.tally.countRefusal(Refusal{Source: name, Line: e.number, Object: e.object, Item: i.formatDID(), Err: err})
 			return nil
 		} else if err != nil {

@@ -38,7 +38,10 @@ func (r *importRun) prepareItem(ctx context.Context, i *item) error {
 	}
 	r.unsignMetadata(i, signedurl.StripInText)
 	r.decodeURLs(i)
-	if err := cmp.Or(r.checkValues(i), r.checkSHA256(i), r.checkPathsAreFiles(i)); err != nil {
+	if i.badSHA256 {
+		r.warnOfLine(i.source, i.itemPosition, "values of sha256 are not imported, because they are not 64 hexadecimal digits")
+	}
+	if err := cmp.Or(r.checkValues(i), r.checkPathsAreFiles(i)); err != nil {
 		return itemError{err}
 	}
 	r.warnOfAdler32(i)
@@ -82,7 +85,7 @@ func (r *importRun) checkValues(i *item) error {
 		return i.badDate
 	case !r.canSetDates && (i.file.Meta != nil || i.badDate != nil):
 		i.file.Meta = nil
-		r.addWarning(i, "creation times are not imported: only admins can set them, in a cluster of feature level 9 or higher", "")
+		r.addWarning(i, "creation times are not imported: only admins can set them", "")
 	}
 	if len(i.meta) == 0 {
 		return nil

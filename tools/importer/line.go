@@ -108,9 +108,8 @@ type item struct {
 	// of a storage's files. unusable is set if that listing gives only a rounded size, or only a checksum that the
 	// catalogue does not keep.
 	dumped, stored, unusable bool
-	// needsSHA256 is set if the item must be refused rather than imported without its SHA-256. badSHA256 is set if
-	// its value for sha256 is no checksum.
-	needsSHA256, badSHA256 bool
+	// badSHA256 is set if the item's value for sha256 is no checksum.
+	badSHA256 bool
 	// calledSHA256 is set if the list names the algorithm of the SHA-256, and sha256IsMeta if --meta stores the value.
 	calledSHA256, sha256IsMeta bool
 	// fileHasChecksum is set if the item's checksums were left out, and its file has another.
@@ -208,7 +207,6 @@ func (o parseOptions) parseObject(text []byte) (*item, error) {
 		return i, nil
 	}
 	isMeta := o.metaKey("sha256", false) != ""
-	i.needsSHA256 = i.needsSHA256 || !isMeta
 	return i, i.setSHA256(fmt.Sprint(l.SHA256), isMeta)
 }
 
@@ -264,7 +262,7 @@ func (o parseOptions) buildItem(l *line) (*item, error) {
 		return nil, errors.New("scope and name are required: name the scope in the list, or with --scope")
 	}
 	i := &item{file: client.NewFile{Scope: l.Scope, Name: l.Name, Adler32: listing.FullAdler32(l.Adler32), MD5: l.MD5, SHA256: l.sha256}, meta: l.meta, dumped: l.dumped}
-	i.needsSHA256, i.calledSHA256 = l.sha256 != "", l.calledSHA256
+	i.calledSHA256 = l.calledSHA256
 	if err := i.setSize(l, len(o.meta)+len(l.meta) > 0); err != nil {
 		return nil, err
 	}

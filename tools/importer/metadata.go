@@ -174,7 +174,7 @@ func (r *importRun) setFileMetadata(ctx context.Context, some []fileMetadata) er
 	switch err := r.nextClient().SetMetadataOfMany(ctx, dids); {
 	case err == nil:
 		r.tally.described.Add(int64(len(some)))
-	case !isRefusal(err):
+	case !isItemRefused(err):
 		return fmt.Errorf("set metadata: %w", err)
 	case len(some) == 1:
 		r.refuseItem(some[0].item, metadataLabel, err)
@@ -205,7 +205,7 @@ func (i *item) addDatasetMeta(d *lineDataset) error {
 // setDatasetMetadata sets the metadata that an item gives its datasets.
 func (r *importRun) setDatasetMetadata(ctx context.Context, i *item) error {
 	err := r.nextClient().SetMetadataOfMany(ctx, i.datasetMeta)
-	if err != nil && isRefusal(err) {
+	if err != nil && isItemRefused(err) {
 		r.refuseItem(i, metadataLabel, err)
 		return nil
 	}

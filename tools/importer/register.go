@@ -10,6 +10,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/apicheck"
 )
 
 // batch holds the replicas that one request registers at an RSE.
@@ -76,7 +77,7 @@ func (r *importRun) registerBatch(ctx context.Context, b batch, registered *acce
 			return nil
 		}
 		return r.registerBatch(ctx, undated, registered)
-	case !isRefusal(err):
+	case !isItemRefused(err):
 		return fmt.Errorf("register files at %s: %w", b.rse, err)
 	case errors.Is(err, client.ErrInvalid) && len(b.items) > 1:
 		half := len(b.items) / 2
@@ -142,19 +143,8 @@ func (r *importRun) refuseItem(i *item, where string, err error) {
 	r.tally.countRefusal(Refusal{Source: r.sources[i.source].Name, Line: i.number, Object: i.object, Item: strings.TrimSuffix(i.formatDID()+" "+where, " "), Err: err})
 }
 
-// isRefusal reports whether an error concerns the items of a request or their RSE. A retry would
+// isItemRefused reports whether an error concerns the items of a request or their RSE. A retry would
 // not help, but the import can continue with other items.
-func isRefusal(err error) bool {
-	var answer *client.Error
-	switch {
-	case errors.As(err, new(itemError)):
-		return true
-	case !errors.As(err, &answer) || errors.Is(err, client.ErrUnauthenticated):
-		return false
-	case errors.Is(err, client.ErrBlocked):
-		return true
-	case answer.Status == http.StatusInternalServerError: // Rucio's response to unsupported operations under /replicas
-		return answer.Class == "UnsupportedOperation"
-	}
-	return answer.Status >= 400 && answer.Status < 500
+func isItemRefused(err error) bool {
+	return errors.As(err, new(itemError)) || apicheck.IsRefusal(err, apicheck.AlsoBlocked, apicheck.AlsoUnsupported)
 }

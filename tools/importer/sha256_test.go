@@ -10,7 +10,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/node"
 	"github.com/dapple-catalogue/dapple/test/kit/testcluster"
 )
 
@@ -89,17 +88,4 @@ func TestSHA256SurvivesADumpAndIsCompared(t *testing.T) {
 	summary, err := Rehearse(t.Context(), Config{Targets: to.urls, User: testcluster.User, Password: testcluster.Password}, func(File) {}, Source{Reader: strings.NewReader(other)})
 	require.NoError(t, err)
 	require.EqualValues(t, 1, summary.Refused)
-}
-
-func TestSHA256AtAHeldLevel12(t *testing.T) {
-	t.Parallel()
-	s := newSite(t, func(cfg *node.Config) { cfg.FeatureLevel = new(uint64(12)) })
-	var warnings []string
-	summary, refused, err := s.run(t, "did,size,rse,sha256,checksum\ndata:a,5,ONE,"+helloSHA256+",\ndata:b,5,ONE,,"+helloSHA256+"\n",
-		func(cfg *Config) { cfg.Warning = func(text string) { warnings = append(warnings, text) } })
-	require.NoError(t, err)
-	require.EqualValues(t, 1, summary.WithoutChecksum)
-	require.Empty(t, s.sha256Of(t, "a"))
-	require.Regexp(t, `^in:3: .*feature level 13`, strings.Join(refused, "\n"))
-	require.Regexp(t, `feature level 13 \(1 items, first in:2\)`, strings.Join(warnings, "\n"))
 }

@@ -29,14 +29,9 @@ func (sheetContent) Read([]byte) (int, error) {
 	return 0, errors.New("a sheet is not text: pass its Source to the import unchanged")
 }
 
-// OpenSheets returns an import source for each visible sheet of an .xlsx workbook that has a table, and calls warn
-// for each other sheet. Only this package can read these sources, and their Version field is empty. meta names the
-// columns to store as metadata (Config.Meta). Close the workbook and the file after the import.
-func OpenSheets(ctx context.Context, name string, file *io.SectionReader, meta []string, warn func(string)) ([]Source, io.Closer, error) {
-	return Config{Meta: meta, Warning: warn}.OpenSheets(ctx, name, file)
-}
-
-// OpenSheets is like the function [OpenSheets], but finds the headers with c.Meta and c.Columns. It calls c.Warning.
+// OpenSheets returns an import source for each visible sheet of an .xlsx workbook that has a table, and calls c.Warning
+// for each other sheet. It finds the headers with c.Meta and c.Columns. Only this package can read these sources, and
+// their Version field is empty. Close the workbook and the file after the import.
 func (c Config) OpenSheets(ctx context.Context, name string, file *io.SectionReader) ([]Source, io.Closer, error) {
 	renamings, err := c.parseRenamings()
 	if err != nil {

@@ -18,7 +18,7 @@ func previewBook(t *testing.T, book xlsx.Book) (files []File, said string) {
 	say := func(text string) { said += text + "\n" }
 	cfg, file := Config{Scope: "s", RSE: "R", Meta: []string{"*"}, Refused: func(r Refusal) { say(r.String()) }, Warning: say}, bytes.NewReader(book.Bytes(t))
 	require.True(t, IsWorkbook(file))
-	sources, opened, err := OpenSheets(t.Context(), "in", io.NewSectionReader(file, 0, file.Size()), cfg.Meta, say)
+	sources, opened, err := cfg.OpenSheets(t.Context(), "in", io.NewSectionReader(file, 0, file.Size()))
 	if err == nil {
 		defer opened.Close()
 		_, err = Preview(t.Context(), cfg, func(f File) { files = append(files, f) }, sources...)
@@ -93,10 +93,4 @@ func TestSheetsThatAreNotImportedAreNamed(t *testing.T) {
 	require.Contains(t, said, "no sheet has a table")
 	_, said = previewBook(t, xlsx.Book{})
 	require.Contains(t, said, "not a readable .xlsx workbook")
-}
-
-func TestHasHeader(t *testing.T) {
-	t.Parallel()
-	require.True(t, HasHeader(strings.NewReader("Run 1\n\nname,temp\n"), []string{"temp"}))
-	require.False(t, HasHeader(strings.NewReader("Run 1\n\nname,temp\n"), nil))
 }

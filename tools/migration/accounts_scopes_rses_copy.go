@@ -100,7 +100,7 @@ func (r *referenceCopier) compareOwner(ctx context.Context, kind referenceKind, 
 	case r.owners.status[owner] == accountSuspended && isUnknown(err):
 		r.noteInexact(kindAccount, owner, "suspended, so the source does not tell each "+kind.kind+" of it")
 		return nil
-	case kind.optional && isRefusal(err):
+	case kind.optional && isItemRefused(err):
 		r.noteUnreadable(fmt.Sprintf("%ss: %v", kind.kind, err))
 		return nil
 	case err != nil:
@@ -153,7 +153,7 @@ func (r *referenceCopier) listTarget(ctx context.Context, kind referenceKind, ow
 			return nil, errHidden
 		}
 	}
-	if owner != "" && isUnknown(err) || kind.optional && isRefusal(err) {
+	if owner != "" && isUnknown(err) || kind.optional && isItemRefused(err) {
 		return nil, nil
 	}
 	return here, err
@@ -237,7 +237,7 @@ func (r *run) sendChanges(ctx context.Context, kind, name string, changes ...req
 			continue
 		}
 		err := r.target.Call(ctx, change.method, change.path, change.body, nil)
-		if isRefusal(err) {
+		if isItemRefused(err) {
 			r.reportRefusal(kind, name, err)
 			return true, nil
 		}

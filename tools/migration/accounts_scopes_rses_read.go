@@ -52,7 +52,7 @@ func readOwners(ctx context.Context, source *client.Client) (o owners, err error
 	}
 	err = source.Call(ctx, http.MethodGet, []string{"export"}, nil, &export)
 	// A refusal is not an error: the source may lack the export route, and the distances then stay nil.
-	if err != nil && !isRefusal(err) {
+	if err != nil && !isItemRefused(err) {
 		return o, err
 	}
 	if err == nil && export.Distances == nil {

@@ -270,7 +270,7 @@ func (r *collectionCopier) setOpen(ctx context.Context, all []*contentDiff, open
 		}
 		g.Go(func() error {
 			err := r.target.SetOpen(changing, c.did, open)
-			if err != nil && isRefusal(err) {
+			if err != nil && isItemRefused(err) {
 				r.reportRefusal(kindCollection, c.did.Scope+":"+c.did.Name, err)
 				return nil
 			}

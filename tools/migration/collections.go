@@ -95,10 +95,10 @@ func (r *collectionCopier) addCollections(ctx context.Context, missing []client.
 	return sendBisecting(missing, func(some []client.NewDID) error {
 		add := func() error { return r.target.AddDIDs(ctx, some) }
 		err := add()
-		if len(some) == 1 && isRefusal(err) && r.owners.status[some[0].Account] == accountSuspended {
+		if len(some) == 1 && isItemRefused(err) && r.owners.status[some[0].Account] == accountSuspended {
 			err = r.whileActive(ctx, some[0].Account, add)
 		}
-		if len(some) == 1 && isRefusal(err) {
+		if len(some) == 1 && isItemRefused(err) {
 			// The target has refused the collection, perhaps because its owner's account no longer exists. Retry
 			// without an owner.
 			some[0].Account = ""

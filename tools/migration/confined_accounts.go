@@ -14,9 +14,9 @@ func (r *run) checkConfinement(ctx context.Context) error {
 		if a.Type != client.AccountConfined || !r.copies {
 			continue
 		}
-		if !r.system.confines {
+		if r.system.rucio {
 			return fmt.Errorf("%w: the account %s is confined, and the target would show it every scope: "+
-				"migrate to a Dapple with feature level %d, or first give its scopes to another account and delete it", ErrConfig, a.Account, client.ConfinedLevel)
+				"migrate to a Dapple, or first give its scopes to another account and delete it", ErrConfig, a.Account)
 		}
 		switch there, err := r.target.GetAccount(ctx, a.Account); {
 		case errors.Is(err, client.ErrNotFound):

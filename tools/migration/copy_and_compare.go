@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -13,6 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/apicheck"
 )
 
 // run is one comparison of source and target, which also changes the target if copies is set. It has the
@@ -101,7 +101,7 @@ func (r *run) compareAll(ctx context.Context) error {
 			r.outages, outages, err = readOutages(ctx, r.source)
 			return sourceError(err)
 		},
-		r.readSourceDeclarations, r.startGuard, each(r.checkSourceHasDetails), each(r.findUnmetRules),
+		r.readSourceDeclarations, r.startGuard, each(r.findUnmetRules),
 		each(files.compareFiles), each(collections.compareCollections), each(collections.compareContents), collections.closeContainers,
 		each(rules.findEndedRules), references(subscriptionKinds), declarations.compareDeclarations,
 	}
@@ -243,15 +243,10 @@ func targetError(err error) error {
 	return fmt.Errorf("target: %w", err)
 }
 
-// isRefusal reports whether a server rejected the items of a request, so that a retry would not help, but other
-// requests may succeed. Rucio responds with status 500 to many unexpected values.
-func isRefusal(err error) bool {
-	var answer *client.Error
-	if !errors.As(err, &answer) || errors.Is(err, client.ErrUnauthenticated) {
-		return false
-	}
-	return answer.Status >= 400 && answer.Status < 500 || errors.Is(err, client.ErrBlocked) ||
-		answer.Class == "UnsupportedOperation" || answer.Status == http.StatusInternalServerError && answer.Node == ""
+// isItemRefused reports whether a server rejected the items of a request, so that a retry would not help, but other
+// requests may succeed.
+func isItemRefused(err error) bool {
+	return apicheck.IsRefusal(err, apicheck.AlsoBlocked, apicheck.AlsoUnsupported, apicheck.AlsoRucioFailure)
 }
 
 // isUnknown reports whether a read failed because the server lacks an item, or considers its name invalid.
@@ -274,7 +269,7 @@ func sendBisecting[T any](items []T, change func([]T) error, refuse func(T, erro
 	}
 	err := change(items)
 	switch {
-	case err == nil || !isRefusal(err):
+	case err == nil || !isItemRefused(err):
 		return err
 	case len(items) == 1:
 		refuse(items[0], err)

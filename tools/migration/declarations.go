@@ -213,7 +213,7 @@ func (r *declarationCopier) suspectAtRucio(ctx context.Context, rse, reason stri
 	for _, file := range files {
 		not, err := r.target.DeclareSuspicious(ctx, []string{r.owners.storages[rse].pfn(here[file.Name][rse].path)}, reason)
 		switch item := (replicaID{file, rse}).String() + " as " + stateSuspicious; {
-		case isRefusal(err):
+		case isItemRefused(err):
 			r.reportRefusedAdd(kindDeclaration, item, err)
 		case err != nil:
 			return err

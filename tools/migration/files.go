@@ -79,7 +79,7 @@ func (r *run) findGone(ctx context.Context, scope, kind string, there *nameList,
 	}
 	for here, err := range r.target.SearchDIDs(ctx, client.DIDSearch{Scope: scope, Type: kind}) {
 		if err != nil {
-			if isRefusal(err) { // the target lacks the scope, for example because nothing has been migrated yet
+			if isItemRefused(err) { // the target lacks the scope, for example because nothing has been migrated yet
 				return nil
 			}
 			return targetError(err)

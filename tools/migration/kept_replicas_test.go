@@ -113,19 +113,12 @@ func TestChangedReplicaIsNoGoodCopy(t *testing.T) {
 	s.requirePins(nil, "edited (DISK)", "edited (TAPE)")
 }
 
-func TestWarningOfASourceWithoutDetails(t *testing.T) {
+// A load balancer may send a request to an old node, which ignores the parameter details.
+func TestSourceWithoutDetailsEndsTheMigration(t *testing.T) {
 	testrun.Slow(t)
-	var lists atomic.Int64
-	s := newSwitched(t, func(s switched) {
-		s.ruled(s.tables, "paused", "DISK", s.store(s.tables, "DISK", 10, "first"))
-		changeRule(t, s.tables, "paused", "DISK", object{"state": "suspended"})
-	})
-	require.NotContains(t, s.preview().Reaper.Warning(), "upgrade")
+	s := newSwitched(t, func(s switched) { s.ruled(s.tables, "kept", "DISK", s.store(s.tables, "DISK", 10, "first")) })
 
 	old := s.from(func(r *http.Request) (*http.Response, error) {
-		if strings.HasSuffix(r.URL.Path, "/paused/files") {
-			lists.Add(1)
-		}
 		if r.URL.Path == "/replicas/exists" {
 			body, err := io.ReadAll(r.Body)
 			if err != nil {
@@ -136,8 +129,8 @@ func TestWarningOfASourceWithoutDetails(t *testing.T) {
 		}
 		return http.DefaultTransport.RoundTrip(r)
 	})
-	require.Regexp(t, "last copies.*upgrade the source", old.preview().Reaper.Warning())
-	require.Zero(t, lists.Load())
+	_, _, err := old.goBack(100)
+	require.ErrorIs(t, err, client.ErrNeedsUpgrade)
 }
 
 // The files are borrowed, and a rule waits for them.

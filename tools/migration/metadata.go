@@ -286,7 +286,7 @@ func (r *run) changeMetadata(ctx context.Context, changes []*metadataChange, ref
 	for _, c := range changes {
 		for _, key := range c.drop {
 			err := r.target.DeleteMetadata(ctx, client.DIDName{Scope: c.Scope, Name: c.Name}, key)
-			if err != nil && !isRefusal(err) {
+			if err != nil && !isItemRefused(err) {
 				return err
 			}
 			if err != nil {

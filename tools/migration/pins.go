@@ -101,7 +101,7 @@ func (g *reaperGuard) addRequestedPins(ctx context.Context) error {
 	}
 	for at, d := range g.pinRequests.snapshot() {
 		err := g.pinReplica(ctx, at, d)
-		if isRefusal(err) || errors.Is(err, errPinWaits) {
+		if isItemRefused(err) || errors.Is(err, errPinWaits) {
 			g.reportRefusal(kindReplica, at.String(), fmt.Errorf("no lasting rule locks it, so Rucio's reaper may delete a file that the source uses: %w", err))
 		} else if err != nil {
 			return err

@@ -44,7 +44,7 @@ func readZeroPriority(ctx context.Context, source *client.Client) (zeroPriority,
 		return 0, fmt.Errorf("what priority 0 of a protocol means depends on Rucio's version, which is %q", version)
 	}
 	switch {
-	case number == 0: // version 0.x is an old Dapple that has no settings route
+	case number == 0: // version 0.x is Dapple, not Rucio, so the check of its feature level must follow
 		return zeroAsInDapple, nil
 	case number >= firstWithZero:
 		return zeroFirst, nil

@@ -22,7 +22,7 @@ func (r *declarationCopier) compareQuarantine(ctx context.Context) error {
 	}
 	for _, rse := range r.owners.rses {
 		there, err := readQuarantine(ctx, r.source, rse)
-		if isRefusal(err) {
+		if isItemRefused(err) {
 			r.noteUnreadable(fmt.Sprintf("quarantined files: %v", err))
 			return nil
 		}
@@ -59,7 +59,7 @@ func (r *declarationCopier) compareQuarantined(ctx context.Context, rse string, 
 		return nil
 	}
 	here, err := readQuarantine(ctx, r.target, rse)
-	if err != nil && !isRefusal(err) {
+	if err != nil && !isItemRefused(err) {
 		return err
 	}
 	known := map[string]bool{}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -30,24 +29,16 @@ type Reaping struct {
 	// rule in Rucio that has yet to lock them.
 	Unruled  int64 `json:"kept_without_rule"`
 	Unlocked int64 `json:"not_locked_yet"`
-	// Unprotected is set if the source catalogue runs a release too old to report which replicas it keeps. The
-	// migration then adds no rule in Rucio to protect the last copy of a file from deletion.
-	Unprotected bool `json:"last_copies_unprotected,omitempty"`
 }
 
-// Warning returns one line of text for each kind of replica that a migration into Rucio cannot protect from Rucio's
-// deletion daemon, or "" if there are none.
+// Warning describes the replicas that a migration into Rucio cannot protect from Rucio's deletion daemon. It returns ""
+// if there are none.
 func (r Reaping) Warning() string {
-	var lines []string
-	if r.Unprotected {
-		lines = append(lines, "last copies are not protected from Rucio's reaper, because the source does not tell which replicas it keeps; "+
-			"upgrade the source first")
+	if r.Unruled+r.Unlocked == 0 {
+		return ""
 	}
-	if r.Unruled+r.Unlocked > 0 {
-		lines = append(lines, fmt.Sprintf("Rucio may have old tombstones for up to %d replicas that the source keeps without a rule, and %d that its rules "+
-			"have yet to lock; before you start its reaper, list them with --verify from its database", r.Unruled, r.Unlocked))
-	}
-	return strings.Join(lines, "\n")
+	return fmt.Sprintf("Rucio may have old tombstones for up to %d replicas that the source keeps without a rule, and %d that its rules "+
+		"have yet to lock; before you start its reaper, list them with --verify from its database", r.Unruled, r.Unlocked)
 }
 
 // String returns a line of text that says how many files Rucio will delete because of the migration.

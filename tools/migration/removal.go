@@ -152,7 +152,7 @@ func (r *run) removeOne(ctx context.Context, one removal) error {
 	if errors.Is(err, client.ErrNotFound) {
 		return nil // the item is already gone from the target, as a result of another removal
 	}
-	if isRefusal(err) || errors.Is(err, errHeldBack) {
+	if isItemRefused(err) || errors.Is(err, errHeldBack) {
 		r.reportRefusal(one.kind, one.item, err)
 		return nil
 	}

@@ -2,6 +2,7 @@ package migration
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -86,9 +87,7 @@ func (r *run) fetchReplicas(ctx context.Context, api *client.Client, files []cli
 		}
 	}
 	if !rucio {
-		if all, err := readDetails(ctx, api, files); all != nil || err != nil {
-			return all, err
-		}
+		return readDetails(ctx, api, files)
 	}
 	all := replicasByFile{}
 	for _, domain := range []string{"", "lan"} { // some RSEs, such as tapes, have PFNs only for the LAN
@@ -123,8 +122,7 @@ func (all replicasByFile) addFromListing(ctx context.Context, api *client.Client
 	return rest, nil
 }
 
-// readDetails reads replicas with their locks and tombstones from a Dapple cluster or from Rucio's SQL database. It
-// returns nil if the cluster's release is too old to report these details.
+// readDetails reads replicas with their locks and tombstones from a Dapple cluster or from Rucio's SQL database.
 func readDetails(ctx context.Context, api *client.Client, files []client.DIDName) (replicasByFile, error) {
 	type line struct {
 		Name, Type string
@@ -141,8 +139,8 @@ func readDetails(ctx context.Context, api *client.Client, files []client.DIDName
 			return nil, err
 		case file.Type != typeFile:
 			continue
-		case file.Replicas == nil:
-			return nil, nil
+		case file.Replicas == nil: // a file without replicas has an empty list
+			return nil, fmt.Errorf("the server does not tell which replicas it keeps: %w", client.ErrNeedsUpgrade)
 		}
 		all[file.Name] = map[string]replica{}
 		for _, d := range file.Replicas {

@@ -150,7 +150,7 @@ func (r *fileCopier) queueReplica(b *fileBatch, at replicaID, meta fields, want 
 
 func (r *fileCopier) newFile(file client.DIDName, meta fields) client.NewFile {
 	n := client.NewFile{Scope: file.Scope, Name: file.Name, Bytes: meta.size(), Adler32: meta.adler32(), MD5: meta.text("md5"), Meta: r.historyOfNewDID(meta)}
-	if r.system.sha256 {
+	if !r.system.rucio {
 		n.SHA256 = meta.text(keySHA256)
 	}
 	return n
@@ -225,7 +225,7 @@ func (r *fileCopier) removeReplicas(kind string, file client.DIDName, gone map[s
 		for _, rse := range rses {
 			switch err := r.removeReplica(ctx, file, rse); {
 			case err == nil || errors.Is(err, client.ErrNotFound):
-			case isRefusal(err) || errors.Is(err, errHeldBack):
+			case isItemRefused(err) || errors.Is(err, errHeldBack):
 				refusal = err
 			default:
 				return err

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/tools/endpoint"
 )
 
 // storage is an RSE with the folders that its protocols reach.
@@ -87,33 +88,34 @@ func (s storage) pfn(path string) string {
 
 // overlaps reports whether two RSEs can have the same stored file.
 func (s storage) overlaps(other storage) bool {
-	return s.anyPair(other, func(a, b folder) bool {
+	return s.anyPair(other, endpoint.Maybe, func(a, b folder) bool {
 		_, below := a.relativePath(b.fullPath("x"))
 		_, above := b.relativePath(a.fullPath("x"))
 		return below || above
 	})
 }
 
-// sameFile reports whether path at this RSE and otherPath at another RSE are the same stored file.
-func (s storage) sameFile(path string, other storage, otherPath string) bool {
-	return s.anyPair(other, func(a, b folder) bool { return a.fullPath(path) == b.fullPath(otherPath) })
+// mayShareFile reports whether path at this RSE and otherPath at another RSE may be the same stored file.
+func (s storage) mayShareFile(path string, other storage, otherPath string) bool {
+	return s.anyPair(other, endpoint.Maybe, func(a, b folder) bool { return a.fullPath(path) == b.fullPath(otherPath) })
+}
+
+// hasSameFolder reports whether two RSEs certainly keep their files in one folder.
+func (s storage) hasSameFolder(other storage) bool {
+	return s.anyPair(other, endpoint.Yes, func(a, b folder) bool { return a.fullPath("") == b.fullPath("") })
 }
 
 // anyPair reports whether a predicate holds for any pair of a folder of s and a folder of other on the same server.
-func (s storage) anyPair(other storage, is func(a, b folder) bool) bool {
+// least is the weakest answer that counts as the same server.
+func (s storage) anyPair(other storage, least endpoint.Answer, is func(a, b folder) bool) bool {
 	for _, a := range s.folders {
-		if slices.ContainsFunc(other.folders, func(b folder) bool { return a.sameServer(b) && is(a, b) }) {
-			return true
+		for _, b := range other.folders {
+			if endpoint.SameServer(&a.Protocol, &b.Protocol) >= least && is(a, b) {
+				return true
+			}
 		}
 	}
 	return false
-}
-
-// sameServer reports whether two folders may be on the same storage server. A host may serve its files by
-// several schemes, each on its own port.
-func (f folder) sameServer(other folder) bool {
-	return strings.EqualFold(cmp.Or(f.Hostname, "localhost"), cmp.Or(other.Hostname, "localhost")) &&
-		(f.Scheme != other.Scheme || f.Scheme == "file" || f.Port == other.Port || f.Port == 0 || other.Port == 0)
 }
 
 // fullPath returns a file's path on the server, including the folder's prefix.

@@ -51,7 +51,7 @@ func (r *referenceCopier) renameRSEs(ctx context.Context) error {
 // location as rse, and whose names are not in other.
 func rsesAtSameStorage(rse storage, side, other storages) (names []string) {
 	for name, s := range side {
-		if _, both := other[name]; !both && s.Deterministic == rse.Deterministic && s.sameFile("x", rse, "x") {
+		if _, both := other[name]; !both && s.Deterministic == rse.Deterministic && s.hasSameFolder(rse) {
 			names = append(names, name)
 		}
 	}

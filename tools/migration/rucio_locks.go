@@ -185,7 +185,7 @@ func (p rulePair) takesNoLocks() bool {
 // migration run that a transfer remains to be cancelled.
 func (r *run) stopTransfers(ctx context.Context, file client.DIDName) (bool, error) {
 	err := r.cancelTransfers(ctx, file)
-	if isRefusal(err) {
+	if isItemRefused(err) {
 		r.reportRefusal(kindFile, nameOf(file), fmt.Errorf("a transfer of Rucio may overwrite it: %w", err))
 		return false, nil
 	}

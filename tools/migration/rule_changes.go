@@ -77,7 +77,7 @@ func (r *ruleCopier) compareRule(ctx context.Context, p rulePair) (again bool, e
 	if !r.copies || len(fixed) == 0 || r.system.rucio {
 		return false, nil
 	}
-	if err = r.endRule(ctx, &p.is.Rule); isRefusal(err) {
+	if err = r.endRule(ctx, &p.is.Rule); isItemRefused(err) {
 		r.reportRefusal(kindRule, name, err)
 		return false, nil
 	}
@@ -129,7 +129,7 @@ func (r *ruleCopier) waitsOnlyForRepairs(ctx context.Context, is *rule) (repairs
 		return false, nil
 	}
 	for lock, err := range r.target.LocksOf(ctx, is.ID) {
-		if isRefusal(err) {
+		if isItemRefused(err) {
 			return false, nil
 		}
 		if err != nil {
@@ -262,7 +262,7 @@ func (r *ruleCopier) updateRule(ctx context.Context, p rulePair, changes []ruleC
 		switch err := r.setOptions(ctx, p.is.ID, c.set); {
 		case errors.Is(err, client.ErrNotFound): // the rule has expired at the target in the meantime
 			return nil
-		case isRefusal(err):
+		case isItemRefused(err):
 			if r.reportRefusal(kindRule, p.want.key().String(), err); c.needed {
 				return nil
 			}

@@ -194,7 +194,7 @@ func (r *ruleCopier) setLocks(ctx context.Context, p rulePair, c *lockChanges) e
 	if state == ruleInject {
 		state = ruleReplicating
 	}
-	if err := send(nil, state); isRefusal(err) {
+	if err := send(nil, state); isItemRefused(err) {
 		r.reportRefusal(kindRule, p.want.key().String(), err)
 	} else if err != nil {
 		return err

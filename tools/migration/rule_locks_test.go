@@ -7,10 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/node"
-	"github.com/dapple-catalogue/dapple/test/kit/testcluster"
 	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
 
@@ -99,14 +96,4 @@ func TestExemptionOfAnEarlierCopyEnds(t *testing.T) {
 	changeRule(t, p.target, "set", "DISK", object{"approve": true})
 	p.copied(t)
 	require.Equal(t, false, rulesByRSE(t, p.target, "set")["DISK"]["ignore_account_limit"])
-}
-
-func TestTargetThatCannotTakeLocksIsRefused(t *testing.T) {
-	t.Parallel()
-	urls := testcluster.Start(t, 1, func(cfg *node.Config) { cfg.FeatureLevel = new(uint64(kv.Level10)) }).URLs()
-	old, err := client.New(client.Config{URLs: urls, User: testcluster.User, Password: testcluster.Password, Account: "root"})
-	require.NoError(t, err)
-	t.Cleanup(old.Close)
-	_, err = Copy(t.Context(), Config{Source: old, Target: old})
-	require.ErrorContains(t, err, "upgrade its nodes")
 }

@@ -303,13 +303,13 @@ func (r *ruleCopier) addRules(ctx context.Context, options ruleOptions, dids []c
 			return r.target.Call(ctx, http.MethodPost, []string{"rules"}, body, nil)
 		}
 		err := add(options)
-		if !r.system.rucio || !hasClass(err, "InsufficientAccountLimit") && (len(some) > 1 || !isRefusal(err)) {
+		if !r.system.rucio || !hasClass(err, "InsufficientAccountLimit") && (len(some) > 1 || !isItemRefused(err)) {
 			return err
 		}
 		for _, way := range []struct{ waits, ignores bool }{{true, false}, {false, true}, {true, true}} {
 			other := options
 			other.waits, other.ignoresAvailability = options.waits || way.waits, options.ignoresAvailability || way.ignores
-			if failure := add(other); !isRefusal(failure) {
+			if failure := add(other); !isItemRefused(failure) {
 				return failure
 			}
 		}

@@ -8,16 +8,13 @@ import (
 	"slices"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/apicheck"
 )
 
 // targetInfo describes the kind of server that the target is.
 type targetInfo struct {
 	// rucio is set for a Rucio, which lacks some requests of a Dapple.
 	rucio bool
-	// sha256 is set if the target can store the SHA-256 of a file.
-	sha256 bool
-	// confines is set if the target can have confined accounts.
-	confines bool
 	// historyKeys are the built-in metadata keys, such as a DID's timestamps and access count, that the migration
 	// can copy because the target server lets a client set them.
 	historyKeys []string
@@ -26,39 +23,40 @@ type targetInfo struct {
 	zeroPriority zeroPriority
 }
 
-// locksLevel is the cluster feature level from which admins can import the replica locks of rules. A migration into
-// Dapple needs that.
-const locksLevel = 11
-
 func readSystem(ctx context.Context, target *client.Client) (targetInfo, error) {
-	status, err := target.ClusterStatus(ctx)
-	switch {
-	case errors.Is(err, client.ErrNotFound):
+	_, err := target.ClusterStatus(ctx)
+	if errors.Is(err, client.ErrNotFound) {
 		zero, err := readZeroPriority(ctx, target)
 		return targetInfo{rucio: true, historyKeys: []string{keyClosed, keyAccessed, keyAccesses}, zeroPriority: zero}, err
-	case err == nil && status.FeatureLevel < locksLevel:
-		err = fmt.Errorf("%w: the cluster has feature level %d, and cannot take the locks of rules: upgrade its nodes", ErrConfig, status.FeatureLevel)
 	}
-	return targetInfo{
-		sha256: status.FeatureLevel >= client.SHA256Level, confines: status.FeatureLevel >= client.ConfinedLevel,
-		historyKeys: []string{keyCreated, keyUpdated, keyClosed, keyAccessed, keyAccesses},
-	}, err
+	if err != nil {
+		return targetInfo{}, err
+	}
+
+	return targetInfo{historyKeys: []string{keyCreated, keyUpdated, keyClosed, keyAccessed, keyAccesses}}, requireLevel(ctx, target)
+}
+
+// requireLevel returns ErrConfig for a Dapple cluster that is too old for a migration.
+func requireLevel(ctx context.Context, cluster *client.Client) error {
+	err := apicheck.RequireLevel(ctx, cluster)
+	if errors.Is(err, client.ErrNeedsUpgrade) {
+		return fmt.Errorf("%w: %w", ErrConfig, err)
+	}
+	return err
 }
 
 // sourceInfo says whether the migration reads from Rucio rather than Dapple and, if so, whether it reads Rucio's
-// database rather than its API. sha256 is set if the source's files can have a SHA-256.
-type sourceInfo struct{ rucio, database, sha256 bool }
+// database rather than its API.
+type sourceInfo struct{ rucio, database bool }
 
 func (o sourceInfo) isRucioAPI() bool { return o.rucio && !o.database }
 
 func (r *run) readOrigin(ctx context.Context) error {
 	if r.origin.rucio = r.zeroPriority != zeroAsInDapple; !r.origin.rucio {
-		if err := r.source.RefuseConfined(ctx, "a migration"); err != nil {
+		if err := requireLevel(ctx, r.source); err != nil {
 			return err
 		}
-		level, _, err := r.source.FeatureLevel(ctx)
-		r.origin.sha256 = level >= client.SHA256Level
-		return err
+		return r.source.RefuseConfined(ctx, "a migration")
 	}
 	if !r.system.rucio {
 		r.report.Hints = []string{hintUnknownDIDs}

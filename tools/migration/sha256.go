@@ -17,7 +17,7 @@ const keySHA256 = client.SHA256Key
 // readsSHA256 reports whether the migration reads the SHA-256 of the files at a server, the source or the target. That
 // costs a request per batch, so it does not if the source can have none.
 func (r *run) readsSHA256(api *client.Client) bool {
-	return r.origin.sha256 && (api == r.source || r.system.sha256)
+	return !r.origin.rucio && (api == r.source || !r.system.rucio)
 }
 
 // readSHA256 adds the SHA-256 of some files to their metadata.
@@ -42,11 +42,11 @@ func (r *fileCopier) compareSHA256(b *fileBatch, file client.DIDName, from, to f
 	case want == "" && is != "":
 		r.noteInexact(kindFile, nameOf(file), "it keeps a SHA-256 that the source lacks")
 		return
-	case want == "", is != "", to == nil && r.system.sha256:
+	case want == "", is != "", to == nil && !r.system.rucio:
 		return
 	}
 	for _, rse := range slices.Sorted(maps.Keys(present)) {
-		if r.system.sha256 && present[rse].state == stateAvailable && replicas[rse].state == stateAvailable {
+		if !r.system.rucio && present[rse].state == stateAvailable && replicas[rse].state == stateAvailable {
 			r.reportDifference(Difference{Kind: kindFile, Item: nameOf(file), Change: Update, Detail: "sha256"})
 			r.queueReplica(b, replicaID{file, rse}, from, replicas[rse])
 			return

@@ -1,16 +1,12 @@
 package migration
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/node"
-	"github.com/dapple-catalogue/dapple/test/kit/testcluster"
 )
 
 func TestSHA256IsCopiedOrCounted(t *testing.T) {
@@ -44,13 +40,4 @@ func TestSHA256IsCopiedOrCounted(t *testing.T) {
 	p.copied(t)
 	require.Equal(t, other, copied("only"))
 
-	urls := testcluster.Start(t, 1, func(cfg *node.Config) { cfg.FeatureLevel = new(uint64(kv.Level12)) }).URLs()
-	old, err := client.New(client.Config{URLs: urls, User: testcluster.User, Password: testcluster.Password, Account: "root"})
-	require.NoError(t, err)
-	t.Cleanup(old.Close)
-	for range 2 {
-		report, err := Copy(ctx, pair{p.source, old}.config(t))
-		require.NoError(t, err)
-		require.Contains(t, fmt.Sprint(report.Changed), "its SHA-256 is left out 2")
-	}
 }

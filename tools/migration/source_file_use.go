@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/tools/endpoint"
 )
 
 // fileUse describes whether the migration's source catalogue still needs the physical file behind a replica in the
@@ -76,7 +77,7 @@ func (g *reaperGuard) findOwnUse(s *storedFile, replicas map[string]replica, sam
 		case one.isDoomed() || rse == s.rse && same:
 		case rse == s.rse && (at.Deterministic || one.path == "" || one.path == s.path):
 			s.use, s.user = useOther, "the source has a file with other content there; Rucio's API cannot change size and checksums, so correct them in its database"
-		case (s.path == "" || one.path == "") && at.overlaps(g.owners.storages[rse]), at.sameFile(s.path, g.owners.storages[rse], one.path):
+		case (s.path == "" || one.path == "") && at.overlaps(g.owners.storages[rse]), at.mayShareFile(s.path, g.owners.storages[rse], one.path):
 			s.use, s.user = useOther, "the source has it as "+replicaID{s.file, rse}.String()
 		}
 	}
@@ -126,7 +127,7 @@ func (g *reaperGuard) findOtherUses(ctx context.Context, batch []*storedFile) er
 
 // pfnsAt returns the PFNs under which the RSE other reaches the file at path in s, if the two RSEs share storage.
 func (s storage) pfnsAt(other storage, path string) (pfns []string) {
-	s.anyPair(other, func(a, b folder) bool {
+	s.anyPair(other, endpoint.Maybe, func(a, b folder) bool {
 		if rest, found := b.relativePath(a.fullPath(path)); found && path != "" && !slices.Contains(pfns, other.pfn(rest)) {
 			pfns = append(pfns, other.pfn(rest))
 		}

@@ -17,31 +17,12 @@ const whySource = "another rule needs it as a source, and its own rules expire f
 
 const whyLastGood = "the copy that stays without a rule is not good, so a pin keeps this one in Rucio when its rules expire"
 
-// checkSourceHasDetails finds out whether a migration back to Rucio can protect the last copies of files from
-// deletion. For that, the source cluster must report which replicas it keeps, so it asks about one file of the
-// scope. If the cluster is too old to answer, it sets Reaping.Unprotected, and last copies get no protective rule
-// in Rucio.
-func (r *run) checkSourceHasDetails(ctx context.Context, scope string) error {
-	if !r.isMigratingBack() || r.guard.reaping.Unprotected {
-		return nil
-	}
-	for file, err := range r.source.SearchDIDs(ctx, client.DIDSearch{Scope: scope, Type: "file"}) {
-		if err != nil {
-			return sourceError(err)
-		}
-		details, err := readDetails(ctx, r.source, didNames(scope, []string{file.Name}))
-		r.guard.reaping.Unprotected = details == nil
-		return sourceError(err)
-	}
-	return nil
-}
-
 // findUnmetRules records the files that still need another copy at the migration's source, so that Rucio does not
 // delete the replica to copy from. Usually a lock on the missing replica shows that need. But a stuck or suspended
 // rule may have created no lock, for example for lack of quota. So it compares each such rule's locks per file with
 // the number of copies that the rule asks for.
 func (r *run) findUnmetRules(ctx context.Context, scope string) error {
-	if !r.isMigratingBack() || r.guard.reaping.Unprotected {
+	if !r.isMigratingBack() {
 		return nil
 	}
 	rules, err := r.readRules(ctx, r.source, scope)

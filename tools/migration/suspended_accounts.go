@@ -52,7 +52,7 @@ func readAccounts(ctx context.Context, api *client.Client, further []string) (al
 		a, err := api.GetAccount(ctx, name)
 		if err == nil {
 			all = append(all, a)
-		} else if !isRefusal(err) {
+		} else if !isItemRefused(err) {
 			return nil, err
 		}
 	}
@@ -133,7 +133,7 @@ func (r *run) whileActive(ctx context.Context, account string, give func() error
 	r.activating.Lock()
 	defer r.activating.Unlock()
 	if err := r.activateAccount(ctx, account); err != nil {
-		if isRefusal(err) {
+		if isItemRefused(err) {
 			// The target server has refused to activate the account. Try to create the account's item anyway: the server
 			// refuses that too, so the failure is reported for that item.
 			return give()
@@ -144,7 +144,7 @@ func (r *run) whileActive(ctx context.Context, account string, give func() error
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), suspendTimeout)
 	defer cancel()
 	failure := r.setAccountStatus(ctx, account, accountSuspended)
-	if isRefusal(failure) {
+	if isItemRefused(failure) {
 		r.reportRefusal(kindAccount, account, failure)
 		return err
 	}
@@ -159,7 +159,7 @@ func (r *run) activateAccount(ctx context.Context, account string) error {
 	}
 	was, err := r.source.GetAccount(ctx, account)
 	switch {
-	case err != nil && !isRefusal(err):
+	case err != nil && !isItemRefused(err):
 		return fmt.Errorf("%w: %w", ErrSource, err)
 	case err != nil || was.Type == "":
 		was.Type = "USER"

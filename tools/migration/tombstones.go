@@ -50,9 +50,6 @@ func (r *tombstoneCopier) compareTombstoneBatch(ctx context.Context, files []cli
 	switch {
 	case err != nil:
 		return err
-	case there == nil && !r.origin.isRucioAPI():
-		r.noteUnreadable("tombstones of replicas: upgrade the source")
-		return nil
 	case r.system.rucio:
 		r.tombstonesToRucio(files, there)
 		return nil

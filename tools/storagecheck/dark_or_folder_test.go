@@ -52,37 +52,42 @@ func TestFilesOfOtherRSEsAreNotDark(t *testing.T) {
 	link := filepath.Join(t.TempDir(), "link")
 	require.NoError(t, os.Symlink(s.folder, link))
 	on := client.Priorities{Read: 1, Write: 1, Delete: 1}
-	for name, c := range map[string]struct{ scheme, prefix, file string }{
-		"INNER":     {"file", s.folder + "/inner", "/registered"},
-		"SAME":      {"file", s.folder + "/", "same"},
-		"LINKED":    {"file", link, "/linked"},
-		"OUTER":     {"file", filepath.Dir(s.folder), "/" + filepath.Base(s.folder) + "/outer"},
-		"ELSEWHERE": {"https", s.folder, "/dark"},
+	for name, c := range map[string]struct{ scheme, host, prefix, file string }{
+		"INNER":     {"file", "localhost", s.folder + "/inner", "/registered"},
+		"SAME":      {"file", "localhost", s.folder + "/", "same"},
+		"LINKED":    {"file", "localhost", link, "/linked"},
+		"OUTER":     {"file", "localhost", filepath.Dir(s.folder), "/" + filepath.Base(s.folder) + "/outer"},
+		"ELSEWHERE": {"https", "other.example", s.folder, "/dark"},
+		"SERVED":    {"https", "localhost", s.folder, "/served"},
 	} {
 		require.NoError(t, s.AddRSE(t.Context(), name, client.RSESettings{Deterministic: new(false)}))
 		require.NoError(t, s.AddProtocol(t.Context(), name, client.Protocol{
-			Scheme: c.scheme, Hostname: "localhost", Prefix: c.prefix, Impl: "rucio.rse.protocols.posix.Default", LAN: on, WAN: on,
+			Scheme: c.scheme, Hostname: c.host, Prefix: c.prefix, Impl: "rucio.rse.protocols.posix.Default", LAN: on, WAN: on,
 		}))
-		file := client.NewFile{Scope: "data", Name: name, Bytes: 1, PFN: c.scheme + "://localhost" + c.prefix + c.file}
+		file := client.NewFile{Scope: "data", Name: name, Bytes: 1, PFN: c.scheme + "://" + c.host + c.prefix + c.file}
 		require.NoError(t, s.AddReplicas(t.Context(), name, []client.NewFile{file}))
 	}
 	summary, _, dark := s.check(t, Config{Listing: listingOf(
-		s.register(t, "f")[0], "inner/registered", "inner/not-yet", "inner2", "same", "linked", "outer", "dark",
+		s.register(t, "f")[0], "inner/registered", "inner/not-yet", "inner2", "same", "linked", "outer", "served", "dark",
 	)})
 	require.Equal(t, []string{"dark", "inner2"}, dark)
-	require.EqualValues(t, 5, summary.Foreign)
+	require.EqualValues(t, 6, summary.Foreign)
 }
 
+// In doubt, the files of another RSE are not dark.
 func TestWhichProtocolsReachOneServer(t *testing.T) {
 	t.Parallel()
 	own := &client.Protocol{Scheme: "davs", Hostname: "se.example"}
 	for other, same := range map[client.Protocol]bool{
 		{Scheme: "https", Hostname: "SE.example", Port: 443}: true,
 		{Scheme: "root", Hostname: "se.example", Port: 1094}: true,
-		{Scheme: "https", Hostname: "se.example", Port: 444}: false,
+		{Scheme: "https", Hostname: "se.example", Port: 444}: true,
+		{Scheme: "davs", Hostname: "se.example", Port: 444}:  false,
 		{Scheme: "davs", Hostname: "other.example"}:          false,
 	} {
-		require.Equal(t, same, sameServer(own, &other), other)
+		var found overlaps
+		found.add("OTHER", own, &other)
+		require.Equal(t, same, len(found.outer) == 1, other)
 	}
 }
 

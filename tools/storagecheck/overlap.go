@@ -1,7 +1,6 @@
 package storagecheck
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/dump"
+	"github.com/dapple-catalogue/dapple/tools/endpoint"
 )
 
 // overlaps describes the other RSEs that keep files in the storage folder of the RSE being checked. The check must
@@ -62,7 +62,7 @@ func findOverlaps(ctx context.Context, c *client.Client, own *client.RSEDetails)
 // add records whether the storage folder of the RSE name contains that of the RSE being checked, or lies inside it.
 // own is a protocol of the checked RSE, and other is a protocol of the RSE name.
 func (o *overlaps) add(name string, own, other *client.Protocol) {
-	if !sameServer(own, other) {
+	if endpoint.SameServer(own, other) == endpoint.No {
 		return
 	}
 	ours, theirs := folderOf(own), folderOf(other)
@@ -73,30 +73,6 @@ func (o *overlaps) add(name string, own, other *client.Protocol) {
 	} else if below, found := strings.CutPrefix(theirs, ours); found && !slices.Contains(o.inner, below) {
 		o.inner = append(o.inner, below)
 	}
-}
-
-// sameServer reports whether two RSE protocols may reach the same files. On one host, different ports with the
-// same scheme count as separate servers. Different schemes, such as https and root, count as two ways to access
-// one storage.
-func sameServer(a, b *client.Protocol) bool {
-	if a.Scheme == "file" || b.Scheme == "file" {
-		return a.Scheme == b.Scheme
-	}
-	schemeA, portA := endpointOf(a)
-	schemeB, portB := endpointOf(b)
-	return strings.EqualFold(a.Hostname, b.Hostname) && (portA == portB || schemeA != schemeB)
-}
-
-// endpointOf returns the normalized scheme and port of a protocol: dav counts as http, and default
-// ports are filled in.
-func endpointOf(p *client.Protocol) (scheme string, port int) {
-	switch p.Scheme {
-	case "http", "dav":
-		return "http", cmp.Or(p.Port, 80)
-	case "https", "davs":
-		return "https", cmp.Or(p.Port, 443)
-	}
-	return p.Scheme, p.Port
 }
 
 // folderOf returns the prefix of a protocol with a slash at both ends. It resolves symbolic links

@@ -12,7 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// The node lists its reports without verdicts, as 0.3.0 does, and refuses new ones.
+// The node lists one report, and refuses new ones.
 func TestReportsAreNotRepeatedAndMayFail(t *testing.T) {
 	t.Parallel()
 	var reports atomic.Int64

@@ -1,8 +1,6 @@
 package program
 
 import (
-	"bytes"
-	"io"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -126,32 +124,7 @@ func TestFailedLookupOfTheTrashDeletesNothing(t *testing.T) {
 		return code != 0 || strings.Contains(said, "moved there")
 	}, time.Minute, 200*time.Millisecond)
 	require.Equal(t, before, l.disk("out"))
-	require.Contains(t, said, "a trash entry has this file")
-}
-
-// A node of 0.9.0 does not say whether a trash entry names a path, and that is no proof that none does.
-func TestQuarantineListsTheTrashAtAnEarlierNode(t *testing.T) {
-	l := newWithVersions(t)
-	l.putVersion("lab:all", "old", "1")
-	l.putVersion("lab:all", "new", "2")
-	before := l.disk("out")
-	l.quarantine("OUT", l.pathWith("out", "old"))
-	var askedToTrash atomic.Bool
-	l.throughProxy(func(r *http.Request) {
-		switch r.URL.Path {
-		case "/deletions/paths":
-			body, _ := io.ReadAll(r.Body)
-			r.Body = io.NopCloser(bytes.NewReader(bytes.ReplaceAll(body, []byte(`"in_trash":true`), []byte(`"in_trash":null`))))
-		case "/trash/add":
-			askedToTrash.Store(true)
-		}
-	})
-	require.Eventually(t, func() bool {
-		l.run("mover --once --delete-quarantined 1s --folder out")
-		return askedToTrash.Load() || !strings.Contains(l.prints("rse quarantined OUT"), "dapple-")
-	}, time.Minute, 200*time.Millisecond)
-	require.False(t, askedToTrash.Load(), "such a node would let the mover trash the file")
-	require.Equal(t, before, l.disk("out"))
+	require.Contains(t, said, "quarantined file is not deleted")
 }
 
 func TestReaderSeesOnlyTheEntriesThatACheckNeeds(t *testing.T) {

@@ -18,9 +18,12 @@ type accountList struct {
 	list[accountUse]
 }
 
+// listedAccount is embedded under this name, so that templates reach its field Account.
+type listedAccount = client.ListedAccount
+
 // accountUse is an account with the files that its rules lock, and the bytes that count against its quotas.
 type accountUse struct {
-	account
+	listedAccount
 	Files, Bytes int64
 	// Tightest is the account's fullest quota, or nil if it has none. At is the RSE of that quota.
 	Tightest *share
@@ -28,10 +31,13 @@ type accountUse struct {
 }
 
 // addUsage adds the account's usage at one RSE.
-func (u *accountUse) addUsage(rse string, files, bytes int64, limit *client.ByteLimit) {
-	u.Files, u.Bytes = u.Files+files, u.Bytes+bytes
-	if quota := shareOf(bytes, limit); quota != nil && (u.Tightest == nil || quota.usedPercent() > u.Tightest.usedPercent()) {
-		u.Tightest, u.At = quota, rse
+func (u *accountUse) addUsage(at client.ReportedUsage) {
+	bytes := int64(at.Bytes + at.Unlocked)
+	u.Files, u.Bytes = u.Files+int64(at.Files), u.Bytes+bytes
+
+	quota := shareOf(bytes, (*client.ByteLimit)(at.Limit))
+	if quota != nil && (u.Tightest == nil || quota.usedPercent() > u.Tightest.usedPercent()) {
+		u.Tightest, u.At = quota, at.RSE
 	}
 }
 
@@ -49,16 +55,16 @@ func showAccounts(p *page) error {
 		return err
 	}
 	page := accountList{ByName: partial || p.Query("sort") == "name" || p.Query("after") != ""}
-	var all list[account]
+	var all list[listedAccount]
 	if page.ByName {
-		all, err = getList[account](p, "/accounts", nil)
+		all, err = getList[listedAccount](p, "/accounts", nil)
 	} else {
-		all.Items, all.Next, err = readList[account](p, "/accounts", url.Values{"page_size": {strconv.Itoa(rankedAccounts)}})
+		all.Items, all.Next, err = readList[listedAccount](p.shown(), "/accounts", url.Values{"page_size": {strconv.Itoa(rankedAccounts)}})
 	}
 	page.Next = all.Next
 	for _, a := range all.Items {
 		use := used[a.Account]
-		use.account = a
+		use.listedAccount = a
 		page.Items = append(page.Items, use)
 		delete(used, a.Account)
 	}
@@ -81,16 +87,10 @@ func showAccounts(p *page) error {
 
 // readAccountUse reads the usage of all accounts into used.
 func readAccountUse(p *page, used map[string]accountUse) error {
-	type line struct {
-		Account, RSE string
-		Files, Bytes int64
-		Unlocked     int64             `json:"bytes_unlocked"`
-		Limit        *client.ByteLimit `json:"bytes_limit"`
-	}
-	return eachLine(p, "/reports/usage", url.Values{}, func(u line) {
+	return eachLine(p, "/reports/usage", url.Values{}, func(u client.ReportedUsage) {
 		use := used[u.Account]
 		use.Account = u.Account
-		use.addUsage(u.RSE, u.Files, u.Bytes+u.Unlocked, u.Limit)
+		use.addUsage(u)
 		used[u.Account] = use
 	})
 }

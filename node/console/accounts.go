@@ -11,23 +11,10 @@ import (
 )
 
 // account is an owner of rules and scopes.
-type account struct {
-	Account string
-	Type    string `json:"account_type"`
-	// Kind is the same value as Type. The API calls it "type" in the list of accounts, and "account_type" elsewhere.
-	Kind      string `json:"type"`
-	Email     string
-	Status    string
-	CreatedAt string `json:"created_at"`
-}
+type account client.Account
 
 // IsConfined reports whether the account reads only its own and granted scopes.
 func (a account) IsConfined() bool { return a.Type == client.AccountConfined }
-
-type accountAttribute struct {
-	Key   string
-	Value any
-}
 
 // accountPage holds the data of the page about one account.
 type accountPage struct {
@@ -103,14 +90,16 @@ func (p *page) accountSpaces(name string) (spaces []accountSpace, err error) {
 	return spaces, err
 }
 
-func showAccount(p *page) (err error) {
+func showAccount(p *page) error {
 	name := p.r.PathValue("account")
 	p.Title, p.Section, p.Command = name, "accounts", dappleCommand("account", "show", name)
 	p.Also = []string{dappleCommand("rule", "list", "--owner", name)}
-	var page accountPage
-	if page.account, err = getJSON[account](p, apiPath("accounts", name)); err != nil {
+	found, err := p.api().GetAccount(p.ctx(), name)
+	if err != nil {
 		return err
 	}
+
+	page := accountPage{account: account(found)}
 	page.Usage, err = p.accountSpaces(name)
 	// After a 403 or 404, still show the account's page, but without its storage usage. The user may lack
 	// permission to see the usage, or the account may be suspended.
@@ -124,11 +113,11 @@ func showAccount(p *page) (err error) {
 	for _, u := range page.Usage {
 		page.Bytes, page.Files, page.Unlocked = page.Bytes+u.Bytes, page.Files+u.Files, page.Unlocked+u.Unlocked
 	}
-	if page.Scopes, err = getJSON[[]string](p, apiPath("accounts", name, "scopes")); err != nil && statusOf(err) != http.StatusNotFound {
+	if page.Scopes, err = getJSON[[]string](p.shown(), apiPath("accounts", name, "scopes"), nil); err != nil && statusOf(err) != http.StatusNotFound {
 		return err
 	}
 	if page.IsConfined() && page.Status == "ACTIVE" {
-		if page.Grants, err = p.readGrants(name); err != nil {
+		if page.Grants, err = p.api().GrantedScopes(p.ctx(), name); err != nil {
 			return err
 		}
 	}

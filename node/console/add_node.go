@@ -2,8 +2,6 @@ package console
 
 import (
 	"crypto/rand"
-	"crypto/sha256"
-	"encoding/hex"
 	"net/http"
 	"strings"
 
@@ -51,26 +49,20 @@ func addNode(p *page) error {
 	}
 	addresses, https := status.WhereToJoin()
 	if len(addresses) == 0 {
-		return &apiError{Status: http.StatusServiceUnavailable, Message: "the cluster does not know the address of a member yet; try again"}
+		return refuse(http.StatusServiceUnavailable, "the cluster does not know the address of a member yet; try again")
 	}
 	token := rand.Text()
-	digest := sha256.Sum256([]byte(token))
-	request := form.JoinRequest(hex.EncodeToString(digest[:]))
-	got, err := p.callAndRecord(request.Method, request.Path, request.Body)
+	flags, err := p.api().LetNodeIn(p.ctx(), token, form.JoinLifetime)
 	if err != nil {
 		return err
 	}
-	var needs struct{ Flags []string }
-	if err := decodeResponse(got, &needs); err != nil {
-		return err
-	}
 	if https {
-		needs.Flags = append(needs.Flags, "--http-tls-cert=NAME.pem", "--http-tls-key=NAME-key.pem")
+		flags = append(flags, "--http-tls-cert=NAME.pem", "--http-tls-key=NAME-key.pem")
 	}
 	words := []string{"serve", "--node-id", "NAME", "--data-dir", "DATA_DIR", "--join", strings.Join(addresses, ",")}
-	serve := dappleCommand(append(words, needs.Flags...)...)
+	serve := dappleCommand(append(words, flags...)...)
 	return p.renderPage("join", joinPage{
 		Export: "export DAPPLE_JOIN_TOKEN=" + token, Serve: serve,
-		Certificate: strings.Contains(serve, "NAME.pem"), Shortened: shortenedFlags(needs.Flags),
+		Certificate: strings.Contains(serve, "NAME.pem"), Shortened: shortenedFlags(flags),
 	})
 }

@@ -21,38 +21,34 @@ func (p *page) readAPIKeys(name string) (keys []apiKey, shown bool, err error) {
 	if !p.Admin && name != p.Account {
 		return nil, false, nil
 	}
-	keys, err = getJSON[[]apiKey](p, apiPath("accounts", name, "api-keys"))
+	all, err := p.api().APIKeys(p.ctx(), name)
 	if statusOf(err) == http.StatusForbidden {
 		return nil, false, nil
 	}
 	if err != nil {
 		return nil, false, err
 	}
-	for i := range keys {
-		ends, err := time.Parse(time.RFC1123, keys[i].Expires)
+	for _, key := range all {
+		ends, err := time.Parse(time.RFC1123, key.Expires)
 		if err != nil {
 			return nil, false, err
 		}
 		left := time.Until(ends)
-		keys[i].Expired, keys[i].EndsSoon = left <= 0, left <= keyWarning
+		keys = append(keys, apiKey{APIKey: key, Expired: left <= 0, EndsSoon: left <= keyWarning})
 	}
 	return keys, true, nil
 }
 
 // addAPIKey makes a key, and responds with the only page that ever shows it.
 func (a *actionPage) addAPIKey(p *page) error {
-	var got *apiResponse
+	var made struct{ Name, Key string }
 	request, err := a.Check(a.Values)
 	if err == nil {
-		got, err = p.callAndRecord(request.Method, request.Path, request.Body)
+		err = p.submit(request, &made)
 	}
 	a.recordRequest(p) // replaces the recorded call, which has the password
 	if err != nil {
 		return a.renderForm(p, err)
-	}
-	var made struct{ Name, Key string }
-	if err := decodeResponse(got, &made); err != nil {
-		return err
 	}
 	return p.renderPage("api_key", made)
 }

@@ -8,14 +8,14 @@ import (
 // backupPath is the API path that returns a backup.
 const backupPath = "/cluster/backup"
 
-// sendBackup streams a backup from the API to the browser.
+// sendBackup streams a backup from the API to the browser. It bypasses apiTransport, which holds a response in memory.
 func sendBackup(p *page) error {
 	// Refuse non-admins here with an error page. The API would refuse them too, but the browser would show its raw
 	// response.
 	if !p.Admin {
-		return &apiError{Status: http.StatusForbidden, Message: "only root and admins may have a backup"}
+		return refuse(http.StatusForbidden, "only root and admins may have a backup")
 	}
-	r, err := p.newAPIRequest(p.r.Context(), call{Method: http.MethodGet, Path: backupPath}, nil)
+	r, err := p.newAPIRequest(p.ctx(), call{Method: http.MethodGet, Path: backupPath})
 	if err != nil {
 		return err
 	}

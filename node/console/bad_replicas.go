@@ -7,18 +7,15 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 // badReplica is a replica that was declared bad or suspicious.
 type badReplica struct {
-	Scope, Name, RSE, State string
-	CreatedAt               string `json:"created_at"`
-	UpdatedAt               string `json:"updated_at"`
-	// Account is the account that declared the replica bad or suspicious. ExpiresAt is the time at which that
-	// declaration expires, or nil if it never does.
-	Account   string
-	Reason    *string
+	client.Declaration
+	UpdatedAt string `json:"updated_at"`
+	// ExpiresAt is the time at which the declaration expires, or nil if it never does.
 	ExpiresAt *string `json:"expires_at"`
 	// Unreadable is set if no replica of the file can be read now.
 	Unreadable bool `json:"-"`
@@ -45,10 +42,10 @@ type badGroup struct {
 
 // Unreadable counts the listed files that cannot be read anywhere.
 func (l badList) Unreadable() int {
-	files := map[didName]bool{}
+	files := map[client.DIDName]bool{}
 	for _, r := range l.Items {
 		if r.Unreadable {
-			files[didName{r.Scope, r.Name}] = true
+			files[client.DIDName{Scope: r.Scope, Name: r.Name}] = true
 		}
 	}
 	return len(files)
@@ -56,10 +53,10 @@ func (l badList) Unreadable() int {
 
 // markUnreadable finds the bad replicas whose files cannot be read anywhere, and puts them first.
 func (l *badList) markUnreadable(p *page) error {
-	var files []didName
+	var files []client.DIDName
 	for _, r := range l.Items {
 		if r.State == "BAD" {
-			files = append(files, didName{r.Scope, r.Name})
+			files = append(files, client.DIDName{Scope: r.Scope, Name: r.Name})
 		}
 	}
 	if len(files) == 0 {
@@ -72,7 +69,7 @@ func (l *badList) markUnreadable(p *page) error {
 	for i := range l.Items {
 		r := &l.Items[i]
 		r.Unreadable = r.State == "BAD" && !slices.ContainsFunc(readable, func(f listedReplicas) bool {
-			return f.didName == didName{r.Scope, r.Name} && len(f.States) > 0
+			return f.DIDName == client.DIDName{Scope: r.Scope, Name: r.Name} && len(f.States) > 0
 		})
 	}
 	slices.SortStableFunc(l.Items, func(a, b badReplica) int {

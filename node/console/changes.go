@@ -3,18 +3,18 @@ package console
 import (
 	"bytes"
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/dapple-catalogue/dapple/client"
 )
 
-// heartbeat is the kind of event that only reports the current revision of the feed.
-const heartbeat = "heartbeat"
-
-// change is an event of the change feed.
+// change is an event of the change feed. It is smaller than client.Change, and keeps only the start of a value.
 type change struct {
 	Revision      uint64
 	Time, Kind    string
@@ -34,7 +34,10 @@ type shortValue string
 func (s *shortValue) UnmarshalJSON(encoded []byte) error {
 	const shownCharacters = 1000
 	var value any
-	err := decodeResponse(&apiResponse{body: *bytes.NewBuffer(encoded)}, &value)
+	decoder := json.NewDecoder(bytes.NewReader(encoded))
+	decoder.UseNumber() // a float64 would lose digits of users' values
+	err := decoder.Decode(&value)
+
 	text := formatAny(value)
 	if *s = shortValue(fmt.Sprintf("%.*s", shownCharacters, text)); len(*s) < len(text) {
 		*s += "…"
@@ -185,16 +188,15 @@ func showNextChanges(p *page) error {
 // readChanges reads the events that query selects. If there are too many, it returns the latest ones.
 func (p *page) readChanges(query url.Values) (part changePage, err error) {
 	query.Set("follow", "false")
-	got, err := p.getTail("/changes?"+query.Encode(), shownChanges+2)
+	events, _, err := readList[change](&apiTransport{page: p, tail: shownChanges + 2}, "/changes", query)
 	if err != nil {
 		return part, err
 	}
-	events, err := decodeLines[change](got)
 	since, _ := strconv.ParseUint(query.Get("since"), 10, 64)
 	part.Since = since
 	for _, e := range events {
 		part.Since = max(part.Since, e.Revision)
-		if e.Kind != heartbeat {
+		if e.Kind != client.KindHeartbeat {
 			part.Events = append(part.Events, e)
 		}
 	}
@@ -207,5 +209,5 @@ func (p *page) readChanges(query url.Values) (part changePage, err error) {
 		}
 	}
 	slices.Reverse(part.Events)
-	return part, err
+	return part, nil
 }

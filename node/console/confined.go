@@ -22,16 +22,13 @@ var confinedPages = []string{
 func (p *page) admitConfined() error {
 	_, pattern, _ := strings.Cut(p.r.Pattern, Root)
 	if !slices.Contains(confinedPages, strings.Replace(pattern, "{action}", p.r.PathValue("action"), 1)) {
-		return &apiError{Status: http.StatusForbidden, Message: p.Account + " is confined to some scopes, and cannot open this page"}
+		return refuse(http.StatusForbidden, "%s is confined to some scopes, and cannot open this page", p.Account)
 	}
-	got, err := p.callAPI(call{Method: http.MethodGet, Path: apiPath("accounts", p.Account, "scopes")}, nil)
-	if err == nil {
-		err = decodeResponse(got, &p.ownScopes)
-	}
+	scopes, err := getJSON[[]string](p.quiet(), apiPath("accounts", p.Account, "scopes"), nil)
 	if err != nil && statusOf(err) != http.StatusNotFound { // the API's response for an account without scopes
 		return err
 	}
-	p.Reader = len(p.ownScopes) == 0
+	p.ownScopes, p.Reader = scopes, len(scopes) == 0
 	return nil
 }
 
@@ -47,27 +44,16 @@ func (p *page) Writes(scope string) bool {
 	return !p.Reader && (!p.Confined || slices.Contains(p.ownScopes, scope))
 }
 
-// readGrants returns the scopes that a confined account may read besides its own.
-func (p *page) readGrants(name string) (scopes []string, err error) {
-	attributes, err := getJSON[[]accountAttribute](p, apiPath("accounts", name, "attr"))
-	for _, a := range attributes {
-		if scope, found := strings.CutPrefix(a.Key, form.GrantAttribute); found && a.Value == true {
-			scopes = append(scopes, scope)
-		}
-	}
-	return scopes, err
-}
-
 // checkGrant refuses a grant that would have no effect now.
 func checkGrant(p *page, values url.Values) error {
-	found, err := getJSON[account](p, apiPath("accounts", values.Get("account")))
+	found, err := p.api().GetAccount(p.ctx(), values.Get("account"))
 	if err != nil {
 		return err
 	}
-	if !found.IsConfined() {
+	if !account(found).IsConfined() {
 		return &form.Problem{Field: "account", Text: fmt.Sprintf("%s reads every scope, and only a new account can be confined.", found.Account)}
 	}
-	scopes, err := getJSON[[]string](p, "/scopes")
+	scopes, err := p.api().Scopes(p.ctx())
 	if err != nil {
 		return err
 	}

@@ -2,7 +2,6 @@ package console
 
 import (
 	"cmp"
-	"net/http"
 	"net/url"
 	"slices"
 
@@ -45,28 +44,22 @@ func showLocations(p *page) error {
 	return p.renderUnless(err, "locations.part", l)
 }
 
-// didName names a DID in requests.
-type didName struct {
-	Scope string `json:"scope"`
-	Name  string `json:"name"`
-}
-
 // locationCount adds up the copies of the datasets below a container.
 type locationCount struct {
 	*containerLocations
 	p    *page
-	seen map[didName]bool
+	seen map[client.DIDName]bool
 	// containers queues the containers whose children are still to be listed, and datasets those whose replicas are
 	// still to be read.
-	containers []didName
+	containers []client.DIDName
 	datasets   []didLine
 	rses       map[string]*containerReplica
 }
 
 // countDatasets walks the container and counts its datasets by RSE. After an error it keeps the partial counts.
 func (l *containerLocations) countDatasets(p *page) (err error) {
-	top := didName{l.Scope, l.Name}
-	c := &locationCount{containerLocations: l, p: p, seen: map[didName]bool{top: true}, containers: []didName{top}, rses: map[string]*containerReplica{}}
+	top := client.DIDName{Scope: l.Scope, Name: l.Name}
+	c := &locationCount{containerLocations: l, p: p, seen: map[client.DIDName]bool{top: true}, containers: []client.DIDName{top}, rses: map[string]*containerReplica{}}
 	for err == nil && len(c.containers) > 0 {
 		next := c.containers[len(c.containers)-1]
 		c.containers = c.containers[:len(c.containers)-1]
@@ -82,21 +75,17 @@ func (l *containerLocations) countDatasets(p *page) (err error) {
 }
 
 // listChildren passes each child of a container to addChild.
-func (c *locationCount) listChildren(container didName) error {
+func (c *locationCount) listChildren(container client.DIDName) error {
 	for after := ""; ; {
 		query := url.Values{"page_size": {"1000"}}
 		if after != "" {
 			query.Set("after", after)
 		}
-		got, err := c.p.callAPI(call{Method: http.MethodGet, Path: apiPath("dids", container.Scope, container.Name, "dids") + "?" + query.Encode()}, nil)
+		children, next, err := readList[didLine](c.p.quiet(), apiPath("dids", container.Scope, container.Name, "dids"), query)
 		if err != nil {
 			return err
 		}
-		after = got.header.Get(headerNext)
-		children, err := decodeLines[didLine](got)
-		if err != nil {
-			return err
-		}
+		after = next
 		for _, child := range children {
 			if err := c.addChild(child); err != nil {
 				return err
@@ -111,7 +100,7 @@ func (c *locationCount) listChildren(container didName) error {
 // addChild queues a child container or dataset, unless it was seen before. When a full batch of datasets is
 // queued, it reads their replicas and adds them to the totals.
 func (c *locationCount) addChild(child didLine) error {
-	name := didName{child.Scope, child.Name}
+	name := client.DIDName{Scope: child.Scope, Name: child.Name}
 	if c.seen[name] {
 		return nil
 	}
@@ -131,24 +120,20 @@ func (c *locationCount) addCopies() error {
 	if len(c.datasets) == 0 {
 		return nil
 	}
-	type copied struct {
-		didName
-		datasetReplica
-	}
-	names, at := make([]didName, len(c.datasets)), map[didName]*didLine{}
+	names, at := make([]client.DIDName, len(c.datasets)), map[client.DIDName]*didLine{}
 	for i := range c.datasets {
-		names[i] = didName{c.datasets[i].Scope, c.datasets[i].Name}
+		names[i] = client.DIDName{Scope: c.datasets[i].Scope, Name: c.datasets[i].Name}
 		at[names[i]] = &c.datasets[i]
 	}
-	copies, err := postAll[copied](c.p, "/replicas/datasets_bulk", map[string]any{"dids": names})
+	copies, err := client.Collect(c.p.quietAPI().DatasetReplicas(c.p.ctx(), names))
 	if err != nil {
 		return err
 	}
-	for i := range copies {
-		if dataset := at[copies[i].didName]; dataset != nil {
-			dataset.Length, dataset.Bytes = &copies[i].Length, &copies[i].Whole
+	for _, r := range copies {
+		if dataset := at[client.DIDName{Scope: r.Scope, Name: r.Name}]; dataset != nil {
+			dataset.Length, dataset.Bytes = new(int64(r.Files)), new(int64(r.Bytes))
 		}
-		c.addCopy(&copies[i].datasetReplica)
+		c.addCopy(r)
 	}
 	c.p.addTotals(c.datasets) // sizes come with a dataset's replicas, so look them up for datasets that have none
 	for _, d := range c.datasets {
@@ -162,14 +147,14 @@ func (c *locationCount) addCopies() error {
 }
 
 // addCopy adds a dataset replica to the totals of its RSE.
-func (c *locationCount) addCopy(r *datasetReplica) {
+func (c *locationCount) addCopy(r client.DatasetReplica) {
 	at := c.rses[r.RSE]
 	if at == nil {
 		at = &containerReplica{RSE: r.RSE}
 		c.rses[r.RSE] = at
 	}
-	at.Files, at.Bytes = at.Files+r.Files, at.Bytes+r.Bytes
-	if r.Files == r.Length {
+	at.Files, at.Bytes = at.Files+int64(r.AvailableFiles), at.Bytes+int64(r.AvailableBytes)
+	if r.AvailableFiles == r.Files {
 		at.Complete++
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/node/console/form"
 )
 
@@ -19,26 +20,8 @@ type copyPage struct {
 	// State is DONE or FAILED, "" for both.
 	State string
 	// Links are the pairs of RSEs with the most bytes copied in the last 24 hours.
-	Links    []copyLink
-	Attempts []copyAttempt
-}
-
-// copyLink sums up the successful and failed copies between two RSEs in the last 24 hours.
-type copyLink struct {
-	Source, Destination *string
-	Files, Bytes        int64
-	Failures            map[string]int64
-}
-
-// copyAttempt is a finished attempt, successful or failed, to copy a file between RSEs.
-type copyAttempt struct {
-	Scope, Name, State string
-	From               *string `json:"source_rse"`
-	To                 string  `json:"dest_rse"`
-	Error              *string `json:"err_msg"`
-	RuleID             *string `json:"rule_id"`
-	Bytes              int64
-	EndedAt            string `json:"updated_at"`
+	Links    []client.ReportedLink
+	Attempts []client.PastCopy
 }
 
 const (
@@ -77,7 +60,7 @@ func (c *copyPage) readLatest(p *page) (err error) {
 	query := url.Values{
 		"src_rse": {cmp.Or(c.From, "*")}, "dst_rse": {cmp.Or(c.To, "*")}, "request_states": {states}, "latest": {"true"}, "limit": {fmt.Sprint(shownAttempts)},
 	}
-	if c.Attempts, err = getAll[copyAttempt](p, "/requests/history/list", query); err != nil || c.From+c.To+c.State != "" {
+	if c.Attempts, err = getAll[client.PastCopy](p, "/requests/history/list", query); err != nil || c.From+c.To+c.State != "" {
 		return err
 	}
 	return c.readLinks(p)
@@ -87,12 +70,12 @@ func (c *copyPage) readLatest(p *page) (err error) {
 func (c *copyPage) readLinks(p *page) error {
 	query := url.Values{"page_size": {"10000"}}
 	for range 10 {
-		links, next, err := readList[copyLink](p, "/reports/links", query)
+		links, next, err := readList[client.ReportedLink](p.shown(), "/reports/links", query)
 		if err != nil {
 			return err
 		}
 		c.Links = append(c.Links, links...)
-		slices.SortStableFunc(c.Links, func(a, b copyLink) int { return cmp.Compare(b.Bytes, a.Bytes) })
+		slices.SortStableFunc(c.Links, func(a, b client.ReportedLink) int { return cmp.Compare(b.Bytes, a.Bytes) })
 		c.Links = c.Links[:min(len(c.Links), shownCopyLinks)]
 		if next == "" {
 			break
@@ -107,14 +90,14 @@ func (c *copyPage) readFile(p *page) error {
 	p.Command = dappleCommand("replica", "history", c.File)
 	name, whole := form.DID(c.File)
 	if !whole {
-		return &apiError{Status: http.StatusBadRequest, Message: "Write it as SCOPE:NAME."}
+		return refuse(http.StatusBadRequest, "Write it as SCOPE:NAME.")
 	}
 	file, err := p.listReplicas(map[string]any{"dids": []any{name}, "all_states": true, "ignore_availability": true, "resolve_archives": false}, true)
 	if err != nil {
 		return err
 	}
 	for _, rse := range slices.Sorted(maps.Keys(file.States)) {
-		last, err := getJSON[copyAttempt](p, apiPath("requests", "history", name["scope"], name["name"], rse))
+		last, err := p.api().LastCopy(p.ctx(), client.DIDName{Scope: name["scope"], Name: name["name"]}, rse)
 		if statusOf(err) == http.StatusNotFound {
 			p.Calls = p.Calls[:len(p.Calls)-1]
 			continue
@@ -137,7 +120,7 @@ func copiesPath(pairs ...string) string {
 }
 
 // formatCauses formats the number of failed copies for each cause.
-func formatCauses(failures map[string]int64) string {
+func formatCauses(failures map[string]uint64) string {
 	var parts []string
 	for _, cause := range slices.Sorted(maps.Keys(failures)) {
 		parts = append(parts, formatCount(failures[cause])+" "+strings.ReplaceAll(cause, "_", " "))

@@ -43,9 +43,9 @@ func showDIDs(p *page) (err error) {
 		InFolder: p.r.URL.Query().Has("prefix"), Prefix: p.Query("prefix"),
 	}
 	if len(found.Prefix) > maxName {
-		return &apiError{Status: http.StatusBadRequest, Message: "the folder's name is longer than a name may be"}
+		return refuse(http.StatusBadRequest, "the folder's name is longer than a name may be")
 	}
-	if found.Scopes, err = getJSON[[]string](p, "/scopes"); err != nil {
+	if found.Scopes, err = p.api().Scopes(p.ctx()); err != nil {
 		return err
 	}
 	// Users paste SCOPE:NAME. In a folder, a colon may also be a part of a file's name.

@@ -2,11 +2,11 @@ package console
 
 import (
 	"cmp"
-	"encoding/json"
-	"net/http"
 	"net/url"
 	"slices"
 	"strings"
+
+	"github.com/dapple-catalogue/dapple/client"
 )
 
 // datasetLock says that a rule keeps a dataset at an RSE.
@@ -45,11 +45,11 @@ func (p *page) addPlaces(lines []didLine) error {
 	if err := p.addFilePlaces(lines); err != nil {
 		return err
 	}
-	at := map[didName]*didLine{}
+	at := map[client.DIDName]*didLine{}
 	var datasets []any
 	for i := range lines {
 		if d := &lines[i]; d.Is() == "dataset" {
-			at[didName{d.Scope, d.Name}] = d
+			at[client.DIDName{Scope: d.Scope, Name: d.Name}] = d
 			datasets = append(datasets, map[string]string{"scope": d.Scope, "name": d.Name, "type": "dataset"})
 		}
 	}
@@ -58,7 +58,7 @@ func (p *page) addPlaces(lines []didLine) error {
 	}
 	locks, err := postAll[datasetLock](p, "/locks/bulk_locks_for_dids", map[string]any{"dids": datasets})
 	for _, l := range locks {
-		if d := at[didName{l.Scope, l.Name}]; d != nil && !slices.Contains(d.Places, l.RSE) {
+		if d := at[client.DIDName{Scope: l.Scope, Name: l.Name}]; d != nil && !slices.Contains(d.Places, l.RSE) {
 			d.Places = append(d.Places, l.RSE)
 		}
 	}
@@ -67,19 +67,19 @@ func (p *page) addPlaces(lines []didLine) error {
 
 // addFilePlaces does the work of addPlaces for files.
 func (p *page) addFilePlaces(lines []didLine) error {
-	at := map[didName]*didLine{}
-	var files []didName
+	at := map[client.DIDName]*didLine{}
+	var files []client.DIDName
 	for i := range lines {
 		if d := &lines[i]; d.Is() == "file" {
-			at[didName{d.Scope, d.Name}] = d
-			files = append(files, didName{d.Scope, d.Name})
+			at[client.DIDName{Scope: d.Scope, Name: d.Name}] = d
+			files = append(files, client.DIDName{Scope: d.Scope, Name: d.Name})
 		}
 	}
 	if len(files) == 0 {
 		return nil
 	}
 	found, err := postAll[struct {
-		didName
+		client.DIDName
 		Replicas []struct {
 			RSE    string
 			Locked bool
@@ -87,7 +87,7 @@ func (p *page) addFilePlaces(lines []didLine) error {
 	}](p, "/replicas/exists", map[string]any{"dids": files, "details": true})
 	for _, f := range found {
 		for _, r := range f.Replicas {
-			if d := at[f.didName]; d != nil && r.Locked {
+			if d := at[f.DIDName]; d != nil && r.Locked {
 				d.Places = append(d.Places, r.RSE)
 			}
 		}
@@ -100,10 +100,10 @@ func (p *page) addStates(lines []didLine) error {
 	if len(lines) == 0 {
 		return nil
 	}
-	at := map[didName]*didLine{}
-	files := make([]didName, len(lines))
+	at := map[client.DIDName]*didLine{}
+	files := make([]client.DIDName, len(lines))
 	for i := range lines {
-		files[i] = didName{lines[i].Scope, lines[i].Name}
+		files[i] = client.DIDName{Scope: lines[i].Scope, Name: lines[i].Name}
 		at[files[i]] = &lines[i]
 	}
 	found, err := p.replicasOf(map[string]any{
@@ -111,7 +111,7 @@ func (p *page) addStates(lines []didLine) error {
 	})
 	p.markNotCopied(found...)
 	for _, f := range found {
-		if line := at[f.didName]; line != nil {
+		if line := at[f.DIDName]; line != nil {
 			line.States = countStates(f.States)
 		}
 	}
@@ -133,17 +133,4 @@ func countStates(states map[string]string) (counts []stateCount) {
 		return cmp.Or(cmp.Compare(urgency(a), urgency(b)), strings.Compare(a.State, b.State))
 	})
 	return counts
-}
-
-// postAll sends a query as the JSON body of a POST, and decodes the resulting list.
-func postAll[T any](p *page, path string, query any) ([]T, error) {
-	body, err := json.Marshal(query)
-	if err != nil {
-		return nil, err
-	}
-	got, err := p.callAPI(call{Method: http.MethodPost, Path: path, Body: string(body)}, nil)
-	if err != nil {
-		return nil, err
-	}
-	return decodeLines[T](got)
 }

@@ -3,7 +3,6 @@ package console
 import (
 	"cmp"
 	"maps"
-	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
@@ -43,16 +42,7 @@ func (d didLine) Is() string { return strings.ToLower(cmp.Or(d.Type, d.Kind)) }
 
 // didPage holds the data of the page about one file, dataset or container.
 type didPage struct {
-	Scope, Name string
-	Type        string
-	Account     string
-	Bytes       *int64
-	Length      *int64
-	Adler32     *string
-	MD5         *string
-	SHA256      string
-	Open        bool
-	ExpiredAt   *string `json:"expired_at"`
+	client.DID
 
 	// Meta has the built-in metadata, and Custom the user's own.
 	Meta, Custom []metaValue
@@ -135,14 +125,15 @@ func (p *page) addTotals(lines []didLine) {
 		if d.Is() == "file" || d.Bytes != nil {
 			continue
 		}
-		path := apiPath("dids", d.Scope, d.Name)
+
+		get := p.quietAPI().GetDID
 		if d.Is() == "dataset" {
-			path += "?dynamic_depth=FILE"
+			get = p.quietAPI().CountDID
 		}
-		if got, err := p.callAPI(call{Method: http.MethodGet, Path: path}, nil); err == nil {
-			var total struct{ Bytes, Length *int64 }
-			if decodeResponse(got, &total) == nil {
-				d.Bytes, d.Length = total.Bytes, total.Length
+		if total, err := get(p.ctx(), client.DIDName{Scope: d.Scope, Name: d.Name}); err == nil {
+			d.Length = total.Length
+			if total.Bytes != nil {
+				d.Bytes = new(int64(*total.Bytes))
 			}
 		}
 	}
@@ -154,7 +145,7 @@ type datasetReplica struct {
 	Files      int64   `json:"available_length"`
 	Bytes      int64   `json:"available_bytes"`
 	Length     int64   // number of files in the dataset
-	Whole      int64   `json:"bytes"`
+	Whole      uint64  `json:"bytes"`
 	AccessedAt *string `json:"accessed_at"`
 	// Keepers are the accounts whose rules keep the dataset at the RSE. Tone is the row's highlight style, which
 	// shows whether copies are pending or stuck.
@@ -170,14 +161,14 @@ func showDID(p *page) (err error) {
 	}
 	p.Title, p.Section, p.Command = name, "dids", dappleCommand("did", "show", scope+":"+name)
 	p.Also = []string{dappleCommand("did", "locations", scope+":"+name), dappleCommand("rule", "list", "--did", scope+":"+name)}
-	did, err := getJSON[didPage](p, apiPath("dids", scope, name))
-	if err != nil {
+	var did didPage
+	if did.DID, err = p.api().GetDID(p.ctx(), client.DIDName{Scope: scope, Name: name}); err != nil {
 		return err
 	}
 	if did.Meta, did.Custom, err = p.readMetadata(scope, name); err != nil {
 		return err
 	}
-	if did.Parents.Items, did.Parents.Next, err = readList[didLine](p, apiPath("dids", scope, name, "parents"), url.Values{"page_size": {strconv.Itoa(shownParents)}}); err != nil {
+	if did.Parents.Items, did.Parents.Next, err = readList[didLine](p.shown(), apiPath("dids", scope, name, "parents"), url.Values{"page_size": {strconv.Itoa(shownParents)}}); err != nil {
 		return err
 	}
 	if did.Type == "FILE" {
@@ -246,7 +237,11 @@ func (d *didPage) readCollection(p *page) (err error) {
 
 // readCompleteness counts the files of a collection that have no available replica.
 func (p *page) readCompleteness(scope, name string) (*client.Completeness, error) {
-	return getJSON[*client.Completeness](p, "/completeness?"+url.Values{"scope": {scope}, "name": {name}}.Encode())
+	counted, err := p.api().Completeness(p.ctx(), client.DIDName{Scope: scope, Name: name})
+	if err != nil {
+		return nil, err
+	}
+	return &counted, nil
 }
 
 // readDatasetReplicas reads how many of a dataset's files each RSE has.
@@ -285,7 +280,7 @@ var shownIfTrue = []string{"constituent", "is_archive", "monotonic", "transient"
 
 // readMetadata returns the DID's built-in and custom metadata that has a value, each sorted by key.
 func (p *page) readMetadata(scope, name string) (builtIn, custom []metaValue, err error) {
-	all, err := getJSON[map[string]any](p, apiPath("dids", scope, name, "meta")+"?plugin=ALL")
+	all, err := p.api().AllMetadata(p.ctx(), client.DIDName{Scope: scope, Name: name})
 	for _, key := range slices.Sorted(maps.Keys(all)) {
 		switch value := all[key]; {
 		case value == nil, value == false && slices.Contains(shownIfTrue, key), slices.Contains(shownElsewhere, key):

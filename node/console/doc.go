@@ -5,9 +5,10 @@
 // commands. The console reads no catalogue state directly. Between requests, it keeps only the load of
 // the last day, for its charts (package load).
 //
-// Start with console.go, which lists the pages. api_call.go calls the API, and page.go responds to the
-// browser. The other files have the pages of one resource each. Package form describes the changes that
-// a user can make, and form_action.go gives each change a confirmation page.
+// Start with console.go, which lists the pages. They call the API through package client, and
+// api_transport.go passes those requests on. page.go responds to the browser. The other files have the
+// pages of one resource each. Package form describes the changes that a user can make, and
+// form_action.go gives each change a confirmation page.
 //
 // The pages work without scripts. In static, parts.js loads and refreshes parts of a page, charts.js
 // draws the charts of the overview, and console.js has the remaining behaviour.

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"github.com/dapple-catalogue/dapple/client"
 )
 
 // addLinks makes links of the web URLs of a file's own readable replicas.
@@ -36,10 +38,6 @@ func (l *replicaList) addLinks(p *page, scope string) error {
 // hasPathNames reports whether a scope accepts any path as a name. The PFNs of its files are then literal text, which
 // must be escaped in a URL.
 func (p *page) hasPathNames(name string) (bool, error) {
-	type scope struct {
-		Scope     string
-		PathNames bool `json:"path_names"`
-	}
-	scopes, err := getJSON[[]scope](p, "/scopes/owner")
-	return slices.Contains(scopes, scope{name, true}), err
+	scopes, err := p.api().ScopeOwners(p.ctx())
+	return slices.ContainsFunc(scopes, func(s client.OwnedScope) bool { return s.Scope == name && s.PathNames }), err
 }

@@ -2,7 +2,6 @@ package console
 
 import (
 	"cmp"
-	"encoding/json"
 	"maps"
 	"net/http"
 	"net/url"
@@ -69,7 +68,7 @@ func (r *replica) urgencyRank() int {
 
 // listedReplicas is a file as the API lists it with its copies.
 type listedReplicas struct {
-	didName
+	client.DIDName
 	RSEs    map[string][]string
 	States  map[string]string
 	Updated map[string]string `json:"updated_at"`
@@ -154,11 +153,11 @@ func (l *replicaList) addTombstones(p *page, file []any) error {
 // calls from which it was built. It returns the zero value if the file has no replicas.
 func (p *page) listReplicas(query map[string]any, noted bool) (file listedReplicas, err error) {
 	if noted {
-		body, err := json.Marshal(query)
+		shown, err := newCall(http.MethodPost, "/replicas/list", query)
 		if err != nil {
 			return file, err
 		}
-		p.Calls = append(p.Calls, call{Method: http.MethodPost, Path: "/replicas/list", Body: string(body)})
+		p.Calls = append(p.Calls, shown)
 	}
 	files, err := p.replicasOf(query)
 	if len(files) > 0 {
@@ -216,7 +215,7 @@ func (p *page) markNotCopied(files ...listedReplicas) {
 	_, _ = p.withTimeout(searchTime/2, func() error { // after a timeout, the remaining replicas stay UNAVAILABLE
 		for _, file := range files {
 			for rse, state := range file.States {
-				if state == "UNAVAILABLE" && p.r.Context().Err() == nil && p.neverArrived(file.didName, rse, file.Versions[rse]) {
+				if state == "UNAVAILABLE" && p.ctx().Err() == nil && p.neverArrived(file.DIDName, rse, file.Versions[rse]) {
 					file.States[rse] = stateNotCopied
 				}
 			}
@@ -228,12 +227,11 @@ func (p *page) markNotCopied(files ...listedReplicas) {
 // neverArrived reports whether an UNAVAILABLE replica has never held data: it was registered in that state, or the
 // copy to it failed. It checks the replica's last event in the change feed, at the revision version. If the feed
 // no longer has that event, it checks whether the last transfer attempt failed.
-func (p *page) neverArrived(file didName, rse string, version uint64) bool {
+func (p *page) neverArrived(file client.DIDName, rse string, version uint64) bool {
 	events, _ := p.changesOf(file, max(version, 1)-1, version)
 	if at := slices.IndexFunc(events, func(e change) bool { return e.RSE == rse && e.Old != e.New }); at >= 0 {
 		return events[at].Old == "" || events[at].Old == "COPYING"
 	}
-	got, err := p.callAPI(call{Method: http.MethodGet, Path: apiPath("requests", "history", file.Scope, file.Name, rse)}, nil)
-	var last copyAttempt
-	return err == nil && decodeResponse(got, &last) == nil && last.State == "FAILED"
+	last, err := p.quietAPI().LastCopy(p.ctx(), file, rse)
+	return err == nil && last.State == "FAILED"
 }

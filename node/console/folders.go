@@ -128,7 +128,7 @@ const probedScopes = 10
 // showOwnFiles opens the page Data on the first of the user's scopes that has files, beginning with the one that has
 // the account's name. For a user without a scope, it chooses among all scopes, of which there must be one.
 func showOwnFiles(p *page, scopes []string) error {
-	own, err := getJSON[[]string](p, apiPath("accounts", p.Account, "scopes"))
+	own, err := getJSON[[]string](p.shown(), apiPath("accounts", p.Account, "scopes"), nil)
 	if statusOf(err) == http.StatusNotFound {
 		own, err = scopes, nil
 	}
@@ -139,8 +139,8 @@ func showOwnFiles(p *page, scopes []string) error {
 		own = slices.Concat([]string{p.Account}, own)
 	}
 	hasFiles := func(scope string) bool {
-		got, err := p.callAPI(call{Method: http.MethodGet, Path: apiPath("files", scope) + "?page_size=1&page_time=10ms"}, nil)
-		return err == nil && got.body.Len() > 0
+		first, _, _ := readList[struct{}](p.quiet(), apiPath("files", scope), url.Values{"page_size": {"1"}, "page_time": {"10ms"}})
+		return len(first) > 0
 	}
 	query := p.r.URL.Query()
 	query.Set("scope", own[max(0, slices.IndexFunc(own[:min(len(own), probedScopes)], hasFiles))])

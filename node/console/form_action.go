@@ -2,14 +2,15 @@ package console
 
 import (
 	"cmp"
+	"encoding/json"
 	"errors"
-	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/typo"
 	"github.com/dapple-catalogue/dapple/node/console/form"
 )
@@ -113,7 +114,7 @@ func (a *actionPage) Wrong() []input {
 
 func showAction(p *page) error {
 	if name := p.r.PathValue("action"); p.Reader && name != "add-api-key" && name != "revoke-api-key" {
-		return &apiError{Status: http.StatusForbidden, Message: p.Account + " is a reader, and can change nothing"}
+		return refuse(http.StatusForbidden, "%s is a reader, and can change nothing", p.Account)
 	}
 	page, err := actionOf(p)
 	if err != nil {
@@ -155,8 +156,8 @@ func (a *actionPage) renderForm(p *page, refusal error) error {
 func (a *actionPage) assignProblems(refusal error) (status int) {
 	status, problems := http.StatusBadRequest, form.Problems(refusal)
 	if len(problems) == 0 {
-		status, problems = statusOf(refusal), []*form.Problem{{Text: refusal.Error()}}
-		if answered := (*apiError)(nil); errors.As(refusal, &answered) {
+		status, problems = statusOf(refusal), []*form.Problem{{Text: messageOf(refusal)}}
+		if answered, ok := errors.AsType[*client.Error](refusal); ok {
 			problems[0] = cmp.Or(a.Blame(answered.Class, answered.Message, a.Values), problems[0])
 		}
 	}
@@ -187,15 +188,10 @@ const (
 func (p *page) namesOf(list string, most int) (names []string, err error) {
 	query := url.Values{"page_size": {strconv.Itoa(namesPerPage)}}
 	for len(names) < most {
-		got, err := p.callAPI(call{Method: http.MethodGet, Path: apiPath(list) + "?" + query.Encode()}, nil)
-		if err != nil {
-			return names, err
-		}
-		items, err := decodeLines[struct{ RSE, Account string }](got)
+		items, next, err := readList[struct{ RSE, Account string }](p.quiet(), apiPath(list), query)
 		for _, item := range items {
 			names = append(names, cmp.Or(item.RSE, item.Account))
 		}
-		next := got.header.Get(headerNext)
 		if err != nil || next == "" {
 			return names, err
 		}
@@ -268,20 +264,30 @@ func (a *actionPage) submitRequest(p *page, values url.Values) (notice, error) {
 			return notice{}, err
 		}
 	}
-	got, err := p.callAndRecord(request.Method, request.Path, request.Body)
+
+	readResult := resultReaders[a.Name]
+	var result json.RawMessage
+	var into any // most responses are not JSON
+	if readResult != nil {
+		into = &result
+	}
+	err = p.submit(request, into)
 	if a.Replaces && statusOf(err) == http.StatusConflict {
-		got, err = p.callAndRecord(http.MethodPut, request.Path, request.Body)
+		request.Method = http.MethodPut
+		err = p.submit(request, into)
 	}
 	if err != nil {
 		return notice{}, err
 	}
+
 	for _, next := range a.Following(values) {
-		if _, err := p.callAndRecord(next.Method, next.Path, next.Body); err != nil {
-			return notice{}, fmt.Errorf("%s But %s %s has failed: %w", a.Fill(a.Said, values), next.Method, next.Path, err)
+		if err := p.submit(next, nil); err != nil {
+			return notice{}, refuse(statusOf(err), "%s But %s %s has failed: %s", a.Fill(a.Said, values), next.Method, next.Path, messageOf(err))
 		}
 	}
-	if result := resultReaders[a.Name]; result != nil {
-		return result(p, got)
+
+	if readResult != nil {
+		return readResult(p, result)
 	}
 	if a.Stored != nil {
 		a.Stored(values)

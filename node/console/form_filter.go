@@ -1,7 +1,6 @@
 package console
 
 import (
-	"errors"
 	"html/template"
 	"net/url"
 	"strings"
@@ -13,8 +12,7 @@ import (
 // setFilterError makes the page show err beside the input field of its filter form that caused it. names are the
 // candidate fields. The chosen field and the message are stored in p.Wrong.
 func (p *page) setFilterError(err error, names ...string) {
-	answered := &apiError{Message: err.Error()}
-	errors.As(err, &answered)
+	answered := refusalOf(err)
 	p.Wrong = &form.Problem{}
 	for _, name := range names {
 		value := strings.TrimSpace(p.Query(name))
@@ -22,8 +20,9 @@ func (p *page) setFilterError(err error, names ...string) {
 			continue
 		}
 		p.Wrong.Field = name
-		if answered.Class == "InvalidRSEExpression" && !p.pathExists("/rses?page_size=1&expression="+url.QueryEscape(value)) ||
-			command.TextQuotes(answered.Message, value) {
+		isWrongExpression := answered.Class == "InvalidRSEExpression" &&
+			!p.pathExists("/rses", url.Values{"page_size": {"1"}, "expression": {value}})
+		if isWrongExpression || command.TextQuotes(answered.Message, value) {
 			break
 		}
 	}

@@ -1,20 +1,20 @@
 package console
 
 import (
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
 	"strings"
 
-	"github.com/dapple-catalogue/dapple/catalogue/rseattr"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/node/console/form"
 )
 
 // resultReaders check the response body for the actions that can fail even though the API responds with success, or
 // that report details. Each returns a notice, or an error if the change was not made.
-var resultReaders = map[string]func(*page, *apiResponse) (notice, error){
+var resultReaders = map[string]func(*page, json.RawMessage) (notice, error){
 	"declare-bad": readDeclareBadResult, "declare-several-bad": readDeclareSeveralResult, "add-rule": readAddRuleResult,
 }
 
@@ -22,27 +22,7 @@ var resultReaders = map[string]func(*page, *apiResponse) (notice, error){
 // which would do more or less than the form says, such as deleting other protocols too.
 var actionGuards = map[string]func(*page, url.Values) error{
 	"grant-scope":     checkGrant,
-	"delete-protocol": keepOtherAddresses, "delete-identity": keepWayToRoot, "add-rse": checkKeepingLevel,
-}
-
-// readFeatureLevel returns the cluster's feature level.
-func (p *page) readFeatureLevel() (int, error) {
-	cluster, err := getJSON[struct {
-		Level int `json:"feature_level"`
-	}](p, "/cluster/feature-level")
-	return cluster.Level, err
-}
-
-// checkKeepingLevel refuses an RSE that is to keep last copies during an upgrade, when it would be added without that.
-func checkKeepingLevel(p *page, values url.Values) error {
-	if !form.KeepsLastCopies(values) {
-		return nil
-	}
-	level, err := p.readFeatureLevel()
-	if err == nil && level < rseattr.KeepingLevel {
-		return form.Wrong("keep", "This needs feature level %d, and the cluster has %d. Finish its upgrade, or turn this off.", rseattr.KeepingLevel, level)
-	}
-	return err
+	"delete-protocol": keepOtherAddresses, "delete-identity": keepWayToRoot,
 }
 
 // keepOtherAddresses refuses to delete an RSE's protocol that has no host name while other protocols have the same
@@ -52,8 +32,8 @@ func keepOtherAddresses(p *page, values url.Values) error {
 	if err != nil || at.Hostname() != "" {
 		return err
 	}
-	settings, err := getJSON[rseSettings](p, apiPath("rses", values.Get("rse")))
-	if slices.ContainsFunc(settings.Protocols, func(a rseAddress) bool { return a.Scheme == at.Scheme && a.Origin() != at.Scheme+"://"+at.Host }) {
+	settings, err := p.api().GetRSE(p.ctx(), values.Get("rse"))
+	if slices.ContainsFunc(settings.Protocols, func(a client.Protocol) bool { return a.Scheme == at.Scheme && originOf(a) != at.Scheme+"://"+at.Host }) {
 		return form.Wrong("address", "An address without a host can be removed only after the other %s addresses.", at.Scheme)
 	}
 	return err
@@ -72,28 +52,30 @@ func keepWayToRoot(p *page, values url.Values) error {
 }
 
 // readDeclareBadResult returns an error if the API did not declare the replica bad.
-func readDeclareBadResult(p *page, got *apiResponse) (notice, error) {
-	refused, err := decodeLines[string](got)
+func readDeclareBadResult(p *page, result json.RawMessage) (notice, error) {
+	var refused []string
+	err := json.Unmarshal(result, &refused)
 	if err == nil && len(refused) > 0 {
-		err = &apiError{Status: http.StatusConflict, Message: "nothing was declared: " + strings.Join(refused, ", ")}
+		err = refuse(http.StatusConflict, "nothing was declared: %s", strings.Join(refused, ", "))
 	}
 	return notice{Text: "Declared bad.", More: p.r.Form.Get("did") + " at " + p.r.Form.Get("rse")}, err
 }
 
 // readAddRuleResult reads the API's response to the form that adds a rule. It returns the message for the user,
 // which says how many of the rule's files are already in place.
-func readAddRuleResult(p *page, got *apiResponse) (notice, error) {
+func readAddRuleResult(p *page, result json.RawMessage) (notice, error) {
 	said := notice{Text: "Rule created."}
-	ids, err := decodeLines[string](got)
-	if err != nil || len(ids) == 0 {
+	var ids []string
+	if err := json.Unmarshal(result, &ids); err != nil {
 		return said, err
 	}
+	if len(ids) == 0 {
+		return said, nil
+	}
+
 	said.Path, said.Link = rulePath(ids[0]), "Show rule"
-	if got, err := p.callAPI(call{Method: http.MethodGet, Path: apiPath("rules", ids[0])}, nil); err == nil {
-		var made rule
-		if decodeResponse(got, &made) == nil {
-			said.More = fmt.Sprintf("%s: %s of %s in place.", made.Wants(), formatCount(made.OK), formatPlural(made.Locks(), "file", "files"))
-		}
+	for _, made := range p.rulesWith(ids[:1]) {
+		said.More = fmt.Sprintf("%s: %s of %s in place.", made.Wants(), formatCount(made.LocksOK), formatPlural(made.Locks(), "file", "files"))
 	}
 	return said, nil
 }
@@ -103,9 +85,9 @@ func readAddRuleResult(p *page, got *apiResponse) (notice, error) {
 const shownRefusals = 5
 
 // readDeclareSeveralResult returns an error that lists the replicas that were not declared bad, if any.
-func readDeclareSeveralResult(p *page, got *apiResponse) (notice, error) {
+func readDeclareSeveralResult(p *page, result json.RawMessage) (notice, error) {
 	var refused map[string][]string
-	if err := decodeResponse(got, &refused); err != nil {
+	if err := json.Unmarshal(result, &refused); err != nil {
 		return notice{}, err
 	}
 	var problems []string
@@ -121,5 +103,5 @@ func readDeclareSeveralResult(p *page, got *apiResponse) (notice, error) {
 		more = fmt.Sprintf(", and %d more", n)
 	}
 	named := strings.Join(problems[:min(len(problems), shownRefusals)], ", ") + more
-	return notice{}, &apiError{Status: http.StatusConflict, Message: fmt.Sprintf("%d replicas were not declared bad, the others were: %s", len(problems), named)}
+	return notice{}, refuse(http.StatusConflict, "%d replicas were not declared bad, the others were: %s", len(problems), named)
 }

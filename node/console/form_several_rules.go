@@ -20,14 +20,14 @@ func (a *actionPage) chooseRules() error {
 			a.IDs = append(a.IDs, id)
 		}
 		if len(a.IDs) > listSize {
-			return &apiError{Status: http.StatusBadRequest, Message: fmt.Sprintf("choose at most %d rules at a time", listSize)}
+			return refuse(http.StatusBadRequest, "choose at most %d rules at a time", listSize)
 		}
 	}
 	if len(a.IDs) < 2 {
 		return nil
 	}
 	if a.Several == nil {
-		return &apiError{Status: http.StatusBadRequest, Message: "this action accepts one rule at a time"}
+		return refuse(http.StatusBadRequest, "this action accepts one rule at a time")
 	}
 	a.Title, a.Text = fmt.Sprintf(a.Several.Title, len(a.IDs)), a.Several.Explain
 	a.Button = a.Title
@@ -37,8 +37,7 @@ func (a *actionPage) chooseRules() error {
 // rulesWith returns the rules with these ids, and omits rules that cannot be read.
 func (p *page) rulesWith(ids []string) (rules []rule) {
 	for _, id := range ids {
-		var r rule
-		if got, err := p.callAPI(call{Method: http.MethodGet, Path: apiPath("rules", id)}, nil); err == nil && decodeResponse(got, &r) == nil {
+		if r, err := getJSON[rule](p.quiet(), apiPath("rules", id), nil); err == nil {
 			rules = append(rules, r)
 		}
 	}
@@ -75,7 +74,7 @@ func (a *actionPage) shellLoop(last string) string {
 // within pageTimeout.
 const severalTime = pageTimeout / 2
 
-var errOutOfTime = &apiError{Status: http.StatusServiceUnavailable, Message: "there was no time for the other rules; try them again"}
+var errOutOfTime = refuse(http.StatusServiceUnavailable, "there was no time for the other rules; try them again")
 
 // submitAll submits the change for each rule, even after one was refused. It stops if the cluster fails
 // or is too slow, since each further rule would wait as long. It returns an error if nothing has
@@ -115,7 +114,7 @@ func (a *actionPage) submitAll(p *page) (notice, error) {
 	}
 	if first != nil {
 		said.Partial = true
-		said.More = fmt.Sprintf("%d of %d did not change: %s. The first error was: %.300s", len(failed), len(a.IDs), strings.Join(failed, ", "), first.Error())
+		said.More = fmt.Sprintf("%d of %d did not change: %s. The first error was: %.300s", len(failed), len(a.IDs), strings.Join(failed, ", "), messageOf(first))
 	}
 	return said, nil
 }

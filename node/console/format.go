@@ -26,7 +26,7 @@ func templateFuncs(a *assets) template.FuncMap {
 		"did": didPath, "folder": folderPath, "rse": rsePath, "rule": rulePath, "account": accountPath, "action": actionPath,
 		"short": shortID, "inPlaceAttribute": func() string { return rseattr.InPlace },
 		"curl": curlCommand, "entry": newMenuEntry, "timeline": timelinePath, "locations": locationsPath, "text": formatAny, "limit": formatLimit,
-		"copies": copiesPath, "causes": formatCauses, "command": dappleCommand,
+		"copies": copiesPath, "causes": formatCauses, "command": dappleCommand, "origin": originOf,
 	}
 }
 

@@ -19,7 +19,7 @@ func (p *page) serveAtGate(h handler) error {
 		p.place.Leave()
 		p.r, p.place = request, nil // an error page passes no gate
 	}()
-	p.r = p.r.WithContext(heapgate.With(p.r.Context(), p.place))
+	p.r = p.r.WithContext(heapgate.With(p.ctx(), p.place))
 	err := h(p)
 	if ended := p.place.Err(); ended != nil && err != nil {
 		return heapError(ended) // the handler may have seen only an interrupted response of the API
@@ -29,22 +29,19 @@ func (p *page) serveAtGate(h handler) error {
 
 func heapError(err error) error {
 	if errors.Is(err, heapgate.ErrTooLarge) {
-		return &apiError{Status: http.StatusRequestEntityTooLarge, Message: err.Error()}
+		return refuse(http.StatusRequestEntityTooLarge, "%v", err)
 	}
-	return &apiError{Status: http.StatusServiceUnavailable, Message: err.Error()}
+	return refuse(http.StatusServiceUnavailable, "%v", err)
 }
 
 // weigh counts bytes that the page decodes or renders, and waits until the node has the memory for more. Once the gate
 // has ended the page, weigh always fails, so that no page lacks a part unnoticed.
 func (p *page) weigh(bytes int) error {
-	if p == nil {
-		return nil
-	}
 	if p.weight += bytes; p.weight < heapgate.Step {
 		return p.place.Err()
 	}
 	bytes, p.weight = p.weight, 0
-	return p.place.Pass(p.r.Context(), bytes, func() {})
+	return p.place.Pass(p.ctx(), bytes, func() {})
 }
 
 // send writes a rendered page. The gate may drop the connection of a slow browser, to free the page's memory.

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/catalogue/where"
+	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/heapgate"
 )
 
@@ -30,7 +31,7 @@ func TestOnlyLargePagesMeetTheGate(t *testing.T) {
 			}, "/ui/dids")
 			p.console.Heap = gate
 			return p.serveAtGate(func(p *page) error {
-				_, _ = getAll[didName](p, "/dids", nil) // a page that ignores the error must not look complete
+				_, _ = getAll[client.DIDName](p, "/dids", nil) // a page that ignores the error must not look complete
 				_, err := weighedWriter{p, p.w}.Write([]byte("<html>"))
 				return err
 			})

@@ -31,7 +31,7 @@ func (c *Console) loadNow(ctx context.Context) load.Samples {
 // sendSamples responds with a sample of the node's current load. Unless the query has the parameter "now", the
 // samples of the last hour or day precede it.
 func sendSamples(p *page) error {
-	now := p.console.loadNow(p.r.Context())
+	now := p.console.loadNow(p.ctx())
 	switch {
 	case p.Query("now") != "":
 	case p.Query("span") == "day":

@@ -2,7 +2,6 @@ package console
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -49,7 +48,7 @@ func formError(err error) error {
 	if statusOf(err) == http.StatusRequestEntityTooLarge {
 		return fmt.Errorf("%w: the limit of a form is %d bytes", err, maxForm)
 	}
-	return &apiError{Status: http.StatusBadRequest, Message: "the form cannot be read: " + err.Error()}
+	return refuse(http.StatusBadRequest, "the form cannot be read: %v", err)
 }
 
 func showLogin(p *page) error {
@@ -84,39 +83,47 @@ func logIn(p *page) error {
 		header.Set("X-Rucio-Username", login.User)
 		header.Set("X-Rucio-Password", p.r.PostFormValue("password"))
 	}
-	got, err := p.callAPI(call{Method: http.MethodGet, Path: route}, header)
+	got, err := p.askForLogin(route, header)
 	if err != nil {
 		return p.refuseLogin(login, err)
 	}
-	token := cmp.Or(got.header.Get(headerToken), p.token)
+	token := cmp.Or(got.Get(headerToken), p.token)
 	http.SetCookie(p.w, p.newTokenCookie(token, tokenExpiry(got)))
 	return p.redirectTo(localPath(login.Next))
+}
+
+// askForLogin sends the one request of a login, and returns the headers of the response. Client.LogIn would add a second
+// request, and lacks the logins at an issuer.
+func (p *page) askForLogin(route string, header http.Header) (http.Header, error) {
+	via := &apiTransport{page: p, header: header}
+	err := via.newClient().Call(p.ctx(), http.MethodGet, segmentsOf(route), nil, nil)
+	return via.answered, err
 }
 
 // logInAtIssuer redirects the browser to an OpenID Connect issuer. The browser returns to the API,
 // which sets the token cookie and redirects to the page that the user wanted.
 func logInAtIssuer(p *page) error {
 	header := http.Header{"X-Rucio-Client-Authorize-Issuer": {p.Query("name")}, "X-Dapple-Console": {localPath(p.Query("next"))}}
-	got, err := p.callAPI(call{Method: http.MethodGet, Path: "/auth/oidc"}, header)
+	got, err := p.askForLogin("/auth/oidc", header)
 	if err != nil {
 		p.Title = "Log in"
 		return p.refuseLogin(p.loginForm(), err)
 	}
-	return p.redirectTo(got.header.Get("X-Rucio-Oidc-Auth-Url"))
+	return p.redirectTo(got.Get("X-Rucio-Oidc-Auth-Url"))
 }
 
 // refuseLogin shows the login form again with the error.
 func (p *page) refuseLogin(login *loginForm, err error) error {
-	status := statusOf(err)
-	var answered *apiError
+	refusal := refusalOf(err)
+	status := refusal.Status
 	switch method := p.r.PostFormValue("method"); {
-	case errors.As(err, &answered) && status == http.StatusPartialContent:
-		for name := range strings.SplitSeq(answered.header.Get("X-Rucio-Auth-Accounts"), ",") {
+	case status == http.StatusPartialContent:
+		for _, name := range refusal.Accounts {
 			login.Accounts = append(login.Accounts, strings.TrimSpace(name))
 		}
 		status, login.Problem = http.StatusOK, "You have several accounts: choose one and enter your password again."
 	case apikey.Account(cmp.Or(p.r.PostFormValue("token"), p.r.PostFormValue("password"))) != "":
-		login.Problem = err.Error() // says whether the key has expired
+		login.Problem = refusal.Message // says whether the key has expired
 	case status == http.StatusUnauthorized && method == "token":
 		p.Wrong = &form.Problem{Field: "token", Text: "This token is not valid, or it has expired."}
 	case status == http.StatusUnauthorized && method == "" && login.User != "":
@@ -125,14 +132,14 @@ func (p *page) refuseLogin(login *loginForm, err error) error {
 			p.Wrong.Text = "The user name, the password or the account is not correct."
 		}
 	default:
-		login.Problem = err.Error()
+		login.Problem = refusal.Message
 	}
 	return p.renderAs(status, "login", login)
 }
 
-// tokenExpiry returns the expiry time of the token in a login response, or zero if it is unknown.
-func tokenExpiry(got *apiResponse) time.Time {
-	ends, err := time.Parse("Mon, 02 Jan 2006 15:04:05 UTC", got.header.Get("X-Rucio-Auth-Token-Expires"))
+// tokenExpiry returns the expiry time of the token in the headers of a login response, or zero if it is unknown.
+func tokenExpiry(got http.Header) time.Time {
+	ends, err := time.Parse("Mon, 02 Jan 2006 15:04:05 UTC", got.Get("X-Rucio-Auth-Token-Expires"))
 	if err != nil {
 		return time.Time{}
 	}
@@ -145,13 +152,13 @@ func (p *page) renewLogin() {
 	if p.r.Method != http.MethodGet || p.fromScript() || !strings.Contains(p.r.Header.Get("Accept"), "text/html") {
 		return
 	}
-	got, err := p.callAPI(call{Method: http.MethodGet, Path: "/auth/renew"}, nil)
+	renewed, err := p.quietAPI().Renew(p.ctx())
 	if err != nil {
 		return // renewal failed, so the login lasts until the current token expires
 	}
-	if token := got.header.Get(headerToken); token != "" && token != p.token {
-		p.token = token
-		http.SetCookie(p.w, p.newTokenCookie(token, tokenExpiry(got)))
+	if renewed.Token != p.token {
+		p.token = renewed.Token
+		http.SetCookie(p.w, p.newTokenCookie(renewed.Token, renewed.Expires))
 	}
 }
 
@@ -182,9 +189,9 @@ func localPath(next string) string {
 func logOut(p *page) error {
 	if cookie, err := p.r.Cookie(tokenCookie); err == nil && apikey.Account(cookie.Value) == "" {
 		p.token = cookie.Value
-		_, err := p.callAndRecord(http.MethodPost, "/auth/revoke", map[string]string{"token": p.token})
+		err := p.api().RevokeToken(p.ctx(), p.token)
 		if err != nil && statusOf(err) >= http.StatusInternalServerError {
-			return fmt.Errorf("you are still logged in, since the token could not be revoked: %w; try again", err)
+			return refuse(statusOf(err), "you are still logged in, since the token could not be revoked: %s; try again", messageOf(err))
 		} // if the API refuses to revoke the token (4xx), as for an expired one, still delete the cookie
 	}
 	gone := p.newTokenCookie("", time.Time{})

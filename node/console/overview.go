@@ -173,13 +173,13 @@ func (o *overview) findDamage(p *page) (err error) {
 	var nextDeclared, nextReported string
 	o.Uncounted, err = p.withTimeout(p.searchTimeout(), func() (err error) {
 		size := url.Values{"page_size": {strconv.Itoa(countedDeclarations)}}
-		if declared, nextDeclared, err = readList[badReplica](p, "/replicas/bad/states", size, url.Values{"state": {"B"}}); err == nil {
-			reported, nextReported, err = readList[badReplica](p, "/replicas/bad/states", size, url.Values{"state": {"S"}, "open": {"true"}})
+		if declared, nextDeclared, err = readList[badReplica](p.shown(), "/replicas/bad/states", size, url.Values{"state": {"B"}}); err == nil {
+			reported, nextReported, err = readList[badReplica](p.shown(), "/replicas/bad/states", size, url.Values{"state": {"S"}, "open": {"true"}})
 		}
 		if err != nil {
 			return err
 		}
-		anywhere, err := getJSON[client.Completeness](p, "/completeness?scope=*")
+		anywhere, err := getJSON[client.Completeness](p.shown(), "/completeness", url.Values{"scope": {"*"}})
 		o.Lost = anywhere.Lost
 		return err
 	})
@@ -241,12 +241,10 @@ func showOverview(p *page) (err error) {
 	if err := page.findDamage(p); err != nil {
 		return err
 	}
-	settings, err := getJSON[map[string]string](p, "/cluster/settings")
-	if err != nil {
+	if page.Paused, err = p.api().DeletionsPaused(p.ctx()); err != nil {
 		return err
 	}
-	page.Paused = settings["pause-deletions"] == "true"
-	page.Stuck, _, err = readList[rule](p, "/rules", url.Values{"state": {"STUCK"}, "page_size": {strconv.Itoa(countedRules)}})
+	page.Stuck, _, err = readList[rule](p.shown(), "/rules", url.Values{"state": {"STUCK"}, "page_size": {strconv.Itoa(countedRules)}})
 	p.explainCauses(page.Stuck, shownConcerns) // explain only a few stuck rules: an open page refreshes every few seconds
 	if err == nil {
 		page.Withdrawn, err = readWithdrawn(p)

@@ -131,11 +131,11 @@ func (o *overview) stuckRules() (found []concern) {
 	for _, g := range limitConcerns(o, groups) {
 		first, n := g.Rules[0], len(g.Rules)
 		c := concern{
-			Tone: toneNow, Label: "Rule stuck", Where: first.Scope + ":" + first.Name, Text: "cannot get all its copies at " + first.Expression,
+			Tone: toneNow, Label: "Rule stuck", Where: first.Scope + ":" + first.Name, Text: "cannot get all its copies at " + first.RSEExpression,
 			Why: g.Cause, Since: g.Since(), Path: rulePath(first.ID), Link: "Show rule",
 		}
 		if n > 1 {
-			c.Label, c.Where, c.Text = fmt.Sprintf("%d rules stuck", n), first.Expression, "cannot get all copies"
+			c.Label, c.Where, c.Text = fmt.Sprintf("%d rules stuck", n), first.RSEExpression, "cannot get all copies"
 			if len(o.Stuck) == countedRules {
 				c.Label = fmt.Sprintf("%d or more rules stuck", n)
 			}

@@ -8,13 +8,15 @@ import (
 
 	dto "github.com/prometheus/client_model/go"
 	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/client"
 )
 
 // The overview reads a bounded number of rules and names a few causes. It does not take them for all.
 func TestMoreConcernsThanShown(t *testing.T) {
 	var o overview
 	for range countedRules {
-		o.Stuck = append(o.Stuck, rule{State: "STUCK", Expression: "DISK"})
+		o.Stuck = append(o.Stuck, rule{Rule: client.Rule{State: "STUCK", RSEExpression: "DISK"}})
 	}
 	o.findConcerns()
 	require.Equal(t, "100 or more rules stuck", o.Concerns[0].Label)
@@ -22,7 +24,7 @@ func TestMoreConcernsThanShown(t *testing.T) {
 
 	o = overview{}
 	for i := range shownConcerns + 1 {
-		o.Stuck = append(o.Stuck, rule{State: "STUCK", Expression: fmt.Sprint("DISK", i)})
+		o.Stuck = append(o.Stuck, rule{Rule: client.Rule{State: "STUCK", RSEExpression: fmt.Sprint("DISK", i)}})
 	}
 	o.findConcerns()
 	require.Len(t, o.Concerns, shownConcerns)

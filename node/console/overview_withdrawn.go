@@ -21,7 +21,7 @@ const (
 // catalogue and its datasets, so that nothing else shows it.
 func readWithdrawn(p *page) ([]client.TrashEntry, error) {
 	query := url.Values{"withdrawn": {"true"}, "page_size": {strconv.Itoa(countedWithdrawals)}}
-	held, _, err := readList[client.TrashEntry](p, "/trash", query)
+	held, _, err := readList[client.TrashEntry](p.shown(), "/trash", query)
 	return held, err
 }
 

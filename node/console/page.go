@@ -50,7 +50,7 @@ type page struct {
 type handler func(p *page) error
 
 // errNoPage is the error for a URL that the console does not serve.
-var errNoPage = &apiError{Status: http.StatusNotFound, Message: "the console has no such page"}
+var errNoPage = refuse(http.StatusNotFound, "the console has no such page")
 
 // publicHandler adapts a handler that needs no login.
 func (c *Console) publicHandler(h handler) http.HandlerFunc {
@@ -96,26 +96,23 @@ func (c *Console) loggedInHandler(h handler) http.HandlerFunc {
 // identifyUser looks up the account of the user's login token, and whether it is an admin or a reader, and stores both in p.
 // It refuses a page that is closed to a confined account.
 func (p *page) identifyUser() error {
-	got, err := p.callAPI(call{Method: http.MethodGet, Path: "/accounts/whoami"}, nil)
+	who, err := p.quietAPI().Whoami(p.ctx())
 	if err != nil {
 		return err
 	}
-	var who account
-	if err := decodeResponse(got, &who); err != nil {
-		return err
-	}
 	p.Account, p.Admin, p.Reader = who.Account, who.Account == "root", who.Type == "READER"
-	if p.Confined = who.IsConfined(); p.Confined {
+	if p.Confined = account(who).IsConfined(); p.Confined {
 		return p.admitConfined()
 	}
 	if p.Admin || p.Reader {
 		return nil
 	}
-	if got, err = p.callAPI(call{Method: http.MethodGet, Path: apiPath("accounts", who.Account, "attr")}, nil); err != nil {
-		return err
-	}
-	var attributes []accountAttribute
-	if err := decodeResponse(got, &attributes); err != nil {
+
+	attributes, err := getJSON[[]struct {
+		Key   string
+		Value any
+	}](p.quiet(), apiPath("accounts", who.Account, "attr"), nil)
+	if err != nil {
 		return err
 	}
 	for _, a := range attributes {
@@ -188,9 +185,8 @@ func (p *page) LoginLine() string {
 
 // May reports whether the account has the permission for an action, such as add_rule.
 func (p *page) May(action string) bool {
-	got, err := p.callAPI(call{Method: http.MethodGet, Path: apiPath("accounts", p.Account, "permissions", action)}, nil)
-	var answer struct{ Allowed bool }
-	return err == nil && decodeResponse(got, &answer) == nil && answer.Allowed
+	permission, err := p.quietAPI().May(p.ctx(), p.Account, action)
+	return err == nil && permission.Allowed
 }
 
 // Query returns a query parameter of the page's URL.
@@ -232,7 +228,7 @@ func (p *page) needLogin() error {
 		}
 		p.Unsent = p.r.PostForm
 		p.Unsent.Del("password") // never send a password back; the form asks again
-		return &apiError{Status: http.StatusUnauthorized, Message: "nothing was done, because your login has ended: log in, and send the form again"}
+		return refuse(http.StatusUnauthorized, "nothing was done, because your login has ended: log in, and send the form again")
 	}
 	back := url.Values{}
 	if !p.fromScript() {
@@ -250,7 +246,7 @@ func (p *page) needLogin() error {
 func (p *page) renderError(err error) {
 	status := statusOf(err)
 	p.Title, p.Section = http.StatusText(status), ""
-	if p.renderAs(status, "error", err.Error()) != nil {
-		http.Error(p.w, err.Error(), status)
+	if p.renderAs(status, "error", messageOf(err)) != nil {
+		http.Error(p.w, messageOf(err), status)
 	}
 }

@@ -3,7 +3,6 @@ package console
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"io"
 	"net/http"
 	"strings"
@@ -51,25 +50,25 @@ func (p *page) takeSlot() (free func(), err error) {
 	if p.r.URL.Path == Root+"backup" {
 		return func() {}, nil
 	}
-	ctx, cancel := context.WithTimeout(p.r.Context(), slotWait)
+	ctx, cancel := context.WithTimeout(p.ctx(), slotWait)
 	defer cancel()
 	if free, err = p.console.slots.Take(ctx, p.Account); err != nil {
 		p.w.Header().Set("Retry-After", "1")
 		perAccount, total := pageLimits(p.console.LongReads)
-		return nil, &apiError{Status: http.StatusTooManyRequests, Message: fmt.Sprintf("too many pages are in progress: the limit is a quarter of "+
-			"--max-long-reads (%d), and a quarter of that for one account (%d). A small memory limit lowers both; try again later", total, perAccount)}
+		return nil, refuse(http.StatusTooManyRequests, "too many pages are in progress: the limit is a quarter of "+
+			"--max-long-reads (%d), and a quarter of that for one account (%d). A small memory limit lowers both; try again later", total, perAccount)
 	}
 	return free, nil
 }
 
-// takeSearchTurn waits until the account has no other search running. The caller must call free when its search
+// takeSearchPermit waits until the account has no other search running. The caller must call free when its search
 // is done, so that the account's next search can start.
-func (p *page) takeSearchTurn() (free func(), err error) {
-	ctx, cancel := context.WithTimeout(p.r.Context(), slotWait)
+func (p *page) takeSearchPermit() (free func(), err error) {
+	ctx, cancel := context.WithTimeout(p.ctx(), slotWait)
 	defer cancel()
 	if free, err = p.console.searches.Take(ctx, p.Account); err != nil {
 		p.w.Header().Set("Retry-After", "1")
-		return nil, &apiError{Status: http.StatusTooManyRequests, Message: "other searches of this account are in progress, and the limit is one at a time; try again later"}
+		return nil, refuse(http.StatusTooManyRequests, "other searches of this account are in progress, and the limit is one at a time; try again later")
 	}
 	return free, nil
 }
@@ -83,5 +82,5 @@ func checkSearched(text string) error {
 	if len(text) <= most {
 		return nil
 	}
-	return &apiError{Status: http.StatusBadRequest, Message: fmt.Sprintf("the text has %d bytes, and the limit of a search is %d", len(text), most)}
+	return refuse(http.StatusBadRequest, "the text has %d bytes, and the limit of a search is %d", len(text), most)
 }

@@ -44,13 +44,13 @@ func TestSearchOfALongTextAsksNothing(t *testing.T) {
 	require.NoError(t, checkSearched("davs://h/"+strings.Repeat("x", 4000)))
 }
 
-func TestSearchesOfAnAccountTakeTurns(t *testing.T) {
+func TestAnAccountHasOneSearchAtATime(t *testing.T) {
 	c := &Console{searches: slots.New(1, 0)}
 	search := func(ctx context.Context, account string) *page {
 		return &page{console: c, w: httptest.NewRecorder(), r: httptest.NewRequestWithContext(ctx, http.MethodGet, searchPath("x"), nil), Account: account}
 	}
 	for _, account := range []string{"eve", "ann"} {
-		_, err := search(t.Context(), account).takeSearchTurn()
+		_, err := search(t.Context(), account).takeSearchPermit()
 		require.NoError(t, err)
 	}
 	short, cancel := context.WithTimeout(t.Context(), time.Millisecond)

@@ -7,6 +7,8 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+
+	"github.com/dapple-catalogue/dapple/client"
 )
 
 // reportPage holds the data of a page that draws one report as a chart.
@@ -37,12 +39,9 @@ type reportRow struct {
 
 // reportWeek is one column of a weekly chart.
 type reportWeek struct {
-	Week         string
-	Files, Bytes int64
-	Grown        *int64 `json:"grown_bytes"`
-	Complete     bool
+	client.ReportedWeek
 	// At, Wide and High are the column's offset, width and height in a chart of 100 by 100.
-	At, Wide, High float64 `json:"-"`
+	At, Wide, High float64
 }
 
 // Top returns the y coordinate of the column's top edge.
@@ -90,33 +89,25 @@ func eachLine[T any](p *page, path string, query url.Values, visit func(T)) erro
 	query.Set("page_size", "1000")
 	p.Calls = append(p.Calls, call{Method: http.MethodGet, Path: path + "?" + query.Encode()})
 	for {
-		got, err := p.callAPI(call{Method: http.MethodGet, Path: path + "?" + query.Encode()}, nil)
-		if err != nil {
-			return err
-		}
-		lines, err := decodeLines[T](got)
+		lines, next, err := readList[T](p.quiet(), path, query)
 		if err != nil {
 			return err
 		}
 		for _, line := range lines {
 			visit(line)
 		}
-		if query.Set("after", got.header.Get(headerNext)); query.Get("after") == "" {
+		if next == "" {
 			return nil
 		}
+		query.Set("after", next)
 	}
 }
 
 // readUsageReport sums up the usage of accounts at RSEs, by account or by RSE.
 func readUsageReport(p *page, r *reportPage) error {
-	type line struct {
-		Account, RSE string
-		Files, Bytes int64
-		Unlocked     int64 `json:"bytes_unlocked"`
-	}
 	rows := map[string]*reportRow{}
 	defer r.layOutBars(rows)
-	return eachLine(p, "/reports/usage", url.Values{}, func(l line) {
+	return eachLine(p, "/reports/usage", url.Values{}, func(l client.ReportedUsage) {
 		name, part, path := l.Account, l.RSE, accountPath(l.Account)
 		if r.By == "rse" {
 			name, part, path = l.RSE, l.Account, rsePath(l.RSE)
@@ -128,20 +119,13 @@ func readUsageReport(p *page, r *reportPage) error {
 // readMovedReport sums up the data that movers copied, by pair of sites and by week. An RSE without a
 // site counts as its own site.
 func readMovedReport(p *page, r *reportPage) error {
-	type line struct {
-		Week                string
-		Source, Destination *string
-		SourceSite          *string `json:"source_site"`
-		DestinationSite     *string `json:"destination_site"`
-		Files, Bytes        int64
-	}
 	place := func(site, rse *string) string { return cmp.Or(formatAny(site), formatAny(rse), "unknown") }
 	rows, weeks := map[string]*reportRow{}, map[string]*reportWeek{}
 	defer r.layOutBars(rows)
-	err := eachLine(p, "/reports/moved", url.Values{}, func(l line) {
+	err := eachLine(p, "/reports/moved", url.Values{}, func(l client.ReportedTraffic) {
 		addToRow(rows, place(l.SourceSite, l.Source)+" → "+place(l.DestinationSite, l.Destination), "", "", l.Files, l.Bytes)
 		if weeks[l.Week] == nil {
-			weeks[l.Week] = &reportWeek{Week: l.Week, Complete: true}
+			weeks[l.Week] = &reportWeek{ReportedWeek: client.ReportedWeek{Week: l.Week, Complete: true}}
 		}
 		weeks[l.Week].Files += l.Files
 		weeks[l.Week].Bytes += l.Bytes
@@ -156,14 +140,18 @@ func readMovedReport(p *page, r *reportPage) error {
 
 // readGrowthReport reads the stored size at the end of each week.
 func readGrowthReport(p *page, r *reportPage) (err error) {
-	r.Weeks, err = readWeeklySizes(p, url.Values{"weeks": {"52"}})
+	r.Weeks, err = readWeeklySizes(p, client.ReportFilter{}, 52)
 	return err
 }
 
 // readWeeklySizes returns the stored size at the end of each week. It drops the empty weeks at the
 // start, but keeps at least fewestWeeks.
-func readWeeklySizes(p *page, query url.Values) ([]reportWeek, error) {
-	weeks, err := getJSON[[]reportWeek](p, "/reports/growth?"+query.Encode())
+func readWeeklySizes(p *page, filter client.ReportFilter, count int) (weeks []reportWeek, err error) {
+	reported, err := p.api().ReportGrowth(p.ctx(), filter, count)
+	for _, week := range reported {
+		weeks = append(weeks, reportWeek{ReportedWeek: week})
+	}
+
 	first := slices.IndexFunc(weeks, func(w reportWeek) bool { return w.Files > 0 })
 	if first < 0 {
 		first = len(weeks)
@@ -196,13 +184,9 @@ type reportPart[T any] struct {
 func eachRow[T any](p *page, path string, query url.Values, visit func(T)) error {
 	p.Calls = append(p.Calls, call{Method: http.MethodGet, Path: path + "?" + query.Encode()})
 	for {
-		got, err := p.callAPI(call{Method: http.MethodGet, Path: path + "?" + query.Encode()}, nil)
+		part, err := getJSON[reportPart[T]](p.quiet(), path, query)
 		if err != nil {
 			return err
-		}
-		var part reportPart[T]
-		if err := decodeResponse(got, &part); err != nil {
-			return fmt.Errorf("%s: %w", path, err)
 		}
 		for _, row := range part.Rows {
 			visit(row)
@@ -218,7 +202,7 @@ func eachRow[T any](p *page, path string, query url.Values, visit func(T)) error
 func readDatasetReport(p *page, r *reportPage) error {
 	rows := map[string]*reportRow{}
 	defer r.layOutBars(rows)
-	return eachRow(p, "/reports/datasets", url.Values{"limit": {fmt.Sprint(shownRows)}}, func(d reportRow) {
+	return eachRow(p, "/reports/datasets", url.Values{"limit": {fmt.Sprint(shownRows)}}, func(d client.ReportedDataset) {
 		name := d.Scope + ":" + d.Name
 		addToRow(rows, name, didPath(d.Scope, d.Name), "", d.Files, d.Bytes)
 		rows[name].Scope, rows[name].Name = d.Scope, d.Name
@@ -227,15 +211,11 @@ func readDatasetReport(p *page, r *reportPage) error {
 
 // readSpaceReport sums up datasets by a key of their metadata.
 func readSpaceReport(p *page, r *reportPage) error {
-	type line struct {
-		Value        *string
-		Files, Bytes int64
-	}
 	r.By = cmp.Or(r.By, "scope")
 	p.Command = dappleCommand("report", "space", "--by", r.By)
 	rows := map[string]*reportRow{}
 	defer r.layOutBars(rows)
-	return eachRow(p, "/reports/space", url.Values{"by": {r.By}}, func(l line) {
+	return eachRow(p, "/reports/space", url.Values{"by": {r.By}}, func(l client.ReportedSpace) {
 		path := ""
 		if l.Value != nil && r.By == "scope" {
 			path = Root + "dids?" + url.Values{"scope": {*l.Value}}.Encode()
@@ -245,14 +225,14 @@ func readSpaceReport(p *page, r *reportPage) error {
 }
 
 // addToRow adds files and bytes to one segment of a row. It creates the row if needed.
-func addToRow(rows map[string]*reportRow, name, path, part string, files, bytes int64) {
+func addToRow(rows map[string]*reportRow, name, path, part string, files, bytes uint64) {
 	row := rows[name]
 	if row == nil {
 		row = &reportRow{Name: name, Path: path, parts: map[string]int64{}}
 		rows[name] = row
 	}
-	row.Files, row.Bytes = row.Files+files, row.Bytes+bytes
-	row.parts[part] += bytes
+	row.Files, row.Bytes = row.Files+int64(files), row.Bytes+int64(bytes)
+	row.parts[part] += int64(bytes)
 }
 
 // layOutBars sets r.Rows to the largest rows and computes their bars. The segments with the most bytes across
@@ -298,7 +278,7 @@ func (r *reportPage) barSegments(row *reportRow) []segment {
 
 // placeColumns computes the position and size of each week's column.
 func placeColumns(weeks []reportWeek) {
-	most := int64(1)
+	most := uint64(1)
 	for _, w := range weeks {
 		most = max(most, w.Bytes)
 	}

@@ -16,15 +16,13 @@ import (
 
 // rseLine is an RSE with its replica counts and space usage.
 type rseLine struct {
-	RSE          string
-	Type         string `json:"rse_type"`
+	rseSettings
 	States       []stateCount
 	Files, Bytes float64
 	// Missing is the number of bytes by which the RSE falls short of its minimum free space; -1 if unknown.
 	Missing float64
 	// Storage is the usage that the storage itself reports; nil if it reports none.
 	Storage *usage
-	rseUse
 	// Site is the RSE's site, and Place the tier and country of the site; "" if the RSE's attributes do not give them.
 	Site  string `json:"-"`
 	Place string `json:"-"`
@@ -147,7 +145,8 @@ func showRSEs(p *page) error {
 // readDetails adds the replica counts, storage usage and site, which the API's list of RSEs lacks.
 func (l *rseLine) readDetails(p *page, m metrics) error {
 	l.countReplicas(m)
-	sources, err := p.usageOf(l.RSE)
+	// The page does not list these requests, because it makes them for each RSE.
+	sources, _, err := readList[usage](p.quiet(), apiPath("rses", l.RSE, "usage"))
 	if err != nil {
 		return err
 	}
@@ -156,12 +155,10 @@ func (l *rseLine) readDetails(p *page, m metrics) error {
 			l.Storage = &u
 		}
 	}
-	got, err := p.callAPI(call{Method: http.MethodGet, Path: apiPath("rses", l.RSE, "attr")}, nil)
+	attributes, err := p.quietAPI().RSEAttributes(p.ctx(), l.RSE)
 	if err != nil {
 		return err
 	}
-	attributes := map[string]any{}
-	err = decodeResponse(got, &attributes)
 	l.Site, l.InPlace = formatAny(attributes["site"]), attributes[rseattr.InPlace] == true
 	var place []string
 	if tier := formatAny(attributes["tier"]); tier != "" {
@@ -171,7 +168,7 @@ func (l *rseLine) readDetails(p *page, m metrics) error {
 		place = append(place, country)
 	}
 	l.Place = strings.Join(place, ", ")
-	return err
+	return nil
 }
 
 // addRSEs groups RSEs by site and sums up their space.
@@ -214,20 +211,10 @@ func (l *rseLine) countReplicas(m metrics) {
 	l.Missing = m.Sum("dapple_catalogue_missing_space_bytes", "rse", l.RSE)
 }
 
-// usageOf reads the space usage of an RSE. It does not add the request to the API calls that the page shows to the
-// user, because a list of RSEs makes one such request per RSE.
-func (p *page) usageOf(rse string) ([]usage, error) {
-	got, err := p.callAPI(call{Method: http.MethodGet, Path: apiPath("rses", rse, "usage")}, nil)
-	if err != nil {
-		return nil, err
-	}
-	return decodeLines[usage](got)
-}
-
 // rsePage holds the data of the page about one RSE.
 type rsePage struct {
 	rseLine
-	Settings   rseSettings
+	Protocols  []client.Protocol
 	Attributes map[string]any
 	Usage      []usage
 	Accounts   []accountUsage
@@ -236,25 +223,18 @@ type rsePage struct {
 	// Distances lists the distances to other RSEs, the nearest first. MoreDistances is set if reading them timed out.
 	Distances     []client.Distance
 	MoreDistances bool
-	// Trash is the size of the RSE's trash. It is empty until the cluster's feature level supports the trash.
-	Trash        []client.TrashUsage
+	// Trash is the size of the RSE's trash.
+	Trash        *client.TrashUsage
 	Verification verification
-	// RisksLastCopies is set if the page gives a hint at the attribute keep_last_copies.
-	RisksLastCopies bool
 }
 
-// risksLastCopies reports whether the RSE could keep last copies, and nobody has decided on that.
-func (r *rsePage) risksLastCopies(p *page) (bool, error) {
-	deletions := rseattr.Deletions{Volatile: r.Settings.Volatile, Allowed: r.Settings.Delete}
-	for _, a := range r.Settings.Protocols {
-		deletions.ByProtocol = append(deletions.ByProtocol, a.Domains.WAN.Delete > 0 || a.Domains.LAN.Delete > 0)
+// RisksLastCopies reports whether the RSE could keep last copies, and nobody has decided on that.
+func (r rsePage) RisksLastCopies() bool {
+	deletions := rseattr.Deletions{Volatile: r.Volatile, Allowed: r.Deletable}
+	for _, a := range r.Protocols {
+		deletions.ByProtocol = append(deletions.ByProtocol, a.WAN.Delete > 0 || a.LAN.Delete > 0)
 	}
-	if !rseattr.RisksLastCopies(r.Attributes, deletions) {
-		return false, nil
-	}
-
-	level, err := p.readFeatureLevel()
-	return level >= rseattr.KeepingLevel, err
+	return rseattr.RisksLastCopies(r.Attributes, deletions)
 }
 
 // Ignored names the RSE's attributes that have an effect in Rucio but none in Dapple.
@@ -264,22 +244,20 @@ func (r rsePage) Ignored() []string { return rseattr.Notes(r.Attributes) }
 func (r *rsePage) readDistances(p *page) (err error) {
 	r.MoreDistances, err = p.withTimeout(p.searchTimeout()/2, func() error {
 		names, err := p.namesOf("rses", mostNames)
-		if err = cmp.Or(err, p.r.Context().Err()); err != nil {
+		if err = cmp.Or(err, p.ctx().Err()); err != nil {
 			return err
 		}
 		for _, to := range names {
-			got, err := p.callAPI(call{Method: http.MethodGet, Path: apiPath("rses", r.RSE, "distances", to)}, nil)
+			distance, known, err := p.quietAPI().GetDistance(p.ctx(), r.RSE, to)
 			if statusOf(err) == http.StatusNotFound { // an RSE was deleted after it was listed
 				continue
 			}
-			if err = cmp.Or(err, p.r.Context().Err()); err != nil {
+			if err = cmp.Or(err, p.ctx().Err()); err != nil {
 				return err
 			}
-			found, err := decodeLines[client.Distance](got)
-			if err != nil {
-				return err
+			if known {
+				r.Distances = append(r.Distances, distance)
 			}
-			r.Distances = append(r.Distances, found...)
 		}
 		return nil
 	})
@@ -287,41 +265,21 @@ func (r *rsePage) readDistances(p *page) (err error) {
 	return err
 }
 
-// rseSettings holds the type of an RSE and the settings for accessing it.
-type rseSettings struct {
-	Type     string `json:"rse_type"`
-	Volatile bool
-	rseUse
-	Protocols []rseAddress
-}
-
-// rseAddress is a protocol of an RSE.
-type rseAddress struct {
-	Scheme, Hostname, Prefix string
-	Port                     int
-	// Domains has the protocol's priorities for deletions, which are 0 if it is not used for them.
-	Domains struct{ LAN, WAN struct{ Delete int } }
-}
-
-// Origin returns the scheme, host and port, which identify the protocol within its RSE.
-func (a rseAddress) Origin() string {
+// originOf returns the scheme, host and port, which identify a protocol within its RSE.
+func originOf(a client.Protocol) string {
 	return a.Scheme + "://" + strings.TrimSuffix(net.JoinHostPort(strings.Trim(a.Hostname, "[]"), strconv.Itoa(a.Port)), ":0")
 }
 
-// rseUse says whether an RSE allows reads, writes and deletions.
-type rseUse struct {
-	Read   bool `json:"availability_read"`
-	Write  bool `json:"availability_write"`
-	Delete bool `json:"availability_delete"`
-}
+// rseSettings holds the type of an RSE, and says whether it allows reads, writes and deletions.
+type rseSettings client.RSE
 
 // Off lists the disabled operations, or returns "" if all are enabled.
-func (u rseUse) Off() string {
+func (s rseSettings) Off() string {
 	var off []string
 	for _, use := range []struct {
 		is   bool
 		name string
-	}{{u.Read, "read"}, {u.Write, "write"}, {u.Delete, "delete"}} {
+	}{{s.Readable, "read"}, {s.Writable, "write"}, {s.Deletable, "delete"}} {
 		if !use.is {
 			off = append(off, use.name)
 		}
@@ -353,22 +311,20 @@ func shareOf(bytes int64, limit *client.ByteLimit) *share {
 }
 
 // showRSE shows one RSE with its settings and who uses it.
-func showRSE(p *page) (err error) {
+func showRSE(p *page) error {
 	name := p.r.PathValue("rse")
 	p.Title, p.Section, p.Command = name, "rses", dappleCommand("rse", "show", name)
 	p.Also = []string{dappleCommand("rse", "accounts", name), dappleCommand("rse", "distance", name)}
-	var page rsePage
-	page.RSE = name
-	if page.Settings, err = getJSON[rseSettings](p, apiPath("rses", name)); err != nil {
+	details, err := p.api().GetRSE(p.ctx(), name)
+	if err != nil {
 		return err
 	}
-	if page.Attributes, err = getJSON[map[string]any](p, apiPath("rses", name, "attr")); err != nil {
+
+	page := rsePage{rseLine: rseLine{rseSettings: rseSettings(details.RSE)}, Protocols: details.Protocols}
+	if page.Attributes, err = p.api().RSEAttributes(p.ctx(), name); err != nil {
 		return err
 	}
 	delete(page.Attributes, name) // every RSE has its own name as an attribute
-	if page.RisksLastCopies, err = page.risksLastCopies(p); err != nil {
-		return err
-	}
 	if page.Usage, err = getAll[usage](p, apiPath("rses", name, "usage"), nil); err != nil {
 		return err
 	}
@@ -384,7 +340,7 @@ func showRSE(p *page) (err error) {
 	if err = page.readDistances(p); err != nil {
 		return err
 	}
-	if page.Trash, err = getJSON[[]client.TrashUsage](p, "/trash/usage?rse="+url.QueryEscape(name)); err != nil {
+	if page.Trash, err = p.api().TrashUsageAt(p.ctx(), name); err != nil {
 		return err
 	}
 	if page.Verification, err = p.readVerification(p.searchTimeout()/2, url.Values{"rse": {name}}); err != nil {
@@ -395,7 +351,7 @@ func showRSE(p *page) (err error) {
 		return err
 	}
 	page.countReplicas(m)
-	page.Weeks, err = readWeeklySizes(p, url.Values{"rse_expression": {name}, "weeks": {strconv.Itoa(fewestWeeks)}})
+	page.Weeks, err = readWeeklySizes(p, client.ReportFilter{RSEExpression: name}, fewestWeeks)
 	if slices.IndexFunc(page.Weeks, func(w reportWeek) bool { return w.Files > 0 }) >= len(page.Weeks)-1 {
 		page.Weeks = nil // do not show the weekly growth: at most one week has data
 	}

@@ -2,7 +2,6 @@ package console
 
 import (
 	"cmp"
-	"net/http"
 	"slices"
 
 	"github.com/dapple-catalogue/dapple/node/console/form"
@@ -30,15 +29,12 @@ func (p *page) readRuleOffer(did, account string) *ruleOffer {
 	if !whole {
 		return nil
 	}
-	got, err := p.callAPI(call{Method: http.MethodGet, Path: apiPath("dids", name["scope"], name["name"])}, nil)
+	line, err := getJSON[didLine](p.quiet(), apiPath("dids", name["scope"], name["name"]), nil)
 	if err != nil {
 		return nil
 	}
-	offer := &ruleOffer{Account: cmp.Or(account, p.Account)}
-	if decodeResponse(got, &offer.didLine) != nil {
-		return nil
-	}
-	lines := []didLine{offer.didLine}
+	offer := &ruleOffer{didLine: line, Account: cmp.Or(account, p.Account)}
+	lines := []didLine{line}
 	if p.addTotals(lines); p.addPlaces(lines) == nil {
 		offer.didLine = lines[0]
 	}

@@ -15,27 +15,15 @@ import (
 
 // rule is a replication rule.
 type rule struct {
-	ID, Account, Scope, Name, State string
-	Error                           *string
-	Expression                      string `json:"rse_expression"`
-	Copies                          int
-	Grouping, Activity              string
-	Comment                         *string `json:"comments"`
-	Locked                          bool
-	Priority                        int
-	Source                          *string `json:"source_replica_expression"`
-	ExpiresAt                       *string `json:"expires_at"`
-	CreatedAt                       string  `json:"created_at"`
-	UpdatedAt                       string  `json:"updated_at"`
-	StuckAt                         *string `json:"stuck_at"`
-	Bytes                           *int64
-	OK                              int64 `json:"locks_ok_cnt"`
-	Replicating                     int64 `json:"locks_replicating_cnt"`
-	Stuck                           int64 `json:"locks_stuck_cnt"`
+	client.Rule
+	Priority int
+	StuckAt  *string `json:"stuck_at"`
 }
 
 // Wants describes the rule's goal, such as "2 copies at tier=1".
-func (r rule) Wants() string { return formatPlural(r.Copies, "copy", "copies") + " at " + r.Expression }
+func (r rule) Wants() string {
+	return formatPlural(r.Copies, "copy", "copies") + " at " + r.RSEExpression
+}
 
 // Problem says why the rule is stuck.
 func (r rule) Problem() string {
@@ -52,14 +40,14 @@ func (r rule) Problem() string {
 // Bar returns a bar that shows how many of the rule's copies are in place.
 func (r rule) Bar() []segment {
 	there := toneNormal
-	if r.Replicating > 0 {
+	if r.LocksReplicating > 0 {
 		there = toneBusy
 	}
-	return newBar(r.Locks(), there, r.OK, formatCount(r.OK)+" in place")
+	return newBar(r.Locks(), there, r.LocksOK, formatCount(r.LocksOK)+" in place")
 }
 
 // Locks is the number of copies that the rule wants.
-func (r rule) Locks() int64 { return r.OK + r.Replicating + r.Stuck }
+func (r rule) Locks() int64 { return r.LocksOK + r.LocksReplicating + r.LocksStuck }
 
 // ruleStates lists the states of a rule, the most urgent first.
 var ruleStates = []string{"STUCK", "WAITING_APPROVAL", "SUSPENDED", "REPLICATING", "INJECT", "OK"}
@@ -143,11 +131,11 @@ func showRules(p *page) error {
 	return p.renderUnless(err, "rules", rules)
 }
 
-// analysisPath returns the API path that explains why a rule's copies are stuck. The request asks for at most
-// the given number of copies, and limits the API's search to half of searchTime.
-func analysisPath(rule string, copies int) string {
+// readAnalysis explains why at most the given number of a rule's copies are stuck. It limits the API's search to half
+// of searchTime.
+func readAnalysis(via *apiTransport, rule string, copies int) (analysis, error) {
 	query := url.Values{"reasons": {strconv.Itoa(copies)}, "time": {(searchTime / 2).String()}}
-	return apiPath("rules", rule, "analysis") + "?" + query.Encode()
+	return getJSON[analysis](via, apiPath("rules", rule, "analysis"), query)
 }
 
 // explainStuck replaces the generic error MissingSourceReplica of stuck rules with a specific reason. It asks the
@@ -164,21 +152,20 @@ func (p *page) explainCauses(rules []rule, most int) {
 			if r.State != "STUCK" || formatAny(r.Error) != command.NoSource {
 				continue
 			}
-			if reason := reasons[r.Expression]; reason != nil {
+			if reason := reasons[r.RSEExpression]; reason != nil {
 				r.Error = reason
 				continue
 			}
 			if len(reasons) == most {
 				continue
 			}
-			got, err := p.callAPI(call{Method: http.MethodGet, Path: analysisPath(r.ID, 1)}, nil)
+			found, err := readAnalysis(p.quiet(), r.ID, 1)
 			if err != nil {
 				return err
 			}
-			var found analysis
-			if decodeResponse(got, &found) == nil && len(found.Transfers) > 0 {
+			if len(found.Transfers) > 0 {
 				r.Error = &found.Transfers[0].Reason
-				reasons[r.Expression] = r.Error
+				reasons[r.RSEExpression] = r.Error
 			}
 		}
 		return nil
@@ -240,11 +227,11 @@ func groupRules(rules []rule) (groups []ruleGroup) {
 		if order := cmp.Compare(slices.Index(ruleStates, a.State), slices.Index(ruleStates, b.State)); order != 0 || a.State != "STUCK" {
 			return order
 		}
-		return cmp.Or(cmp.Compare(a.Expression, b.Expression), cmp.Compare(cause(a), cause(b)))
+		return cmp.Or(cmp.Compare(a.RSEExpression, b.RSEExpression), cmp.Compare(cause(a), cause(b)))
 	})
 	for _, r := range rules {
 		last := len(groups) - 1
-		if last < 0 || groups[last].Cause != cause(r) || groups[last].Cause != "" && groups[last].Rules[0].Expression != r.Expression {
+		if last < 0 || groups[last].Cause != cause(r) || groups[last].Cause != "" && groups[last].Rules[0].RSEExpression != r.RSEExpression {
 			groups = append(groups, ruleGroup{Cause: cause(r)})
 			last++
 		}
@@ -266,7 +253,7 @@ func (l *ruleList) readPage(p *page, query url.Values) error {
 		if after != "" {
 			here.Set("after", after)
 		}
-		items, next, err := readList[rule](p, "/rules", query, here)
+		items, next, err := readList[rule](p.shown(), "/rules", query, here)
 		if err != nil {
 			return err
 		}
@@ -303,7 +290,7 @@ type analysis struct {
 
 // stuckCopy says why a copy is stuck, since when, and how to fix it.
 type stuckCopy struct {
-	Scope, Name, RSE, Since, Reason, Help string
+	client.StuckCopy
 	// Closed is set if writes to the RSE are off.
 	Closed bool `json:"-"`
 }
@@ -320,12 +307,9 @@ const shownStuck = 3
 // shownCopies lists a rule's locks, the missing copies first. More is set if the rule has more locks,
 // and Partial if the search for missing copies timed out.
 type shownCopies struct {
-	Files         []lock
+	Files         []client.Lock
 	More, Partial bool
 }
-
-// lock is a rule's lock on the replica of a file at an RSE.
-type lock struct{ Scope, Name, RSE, State string }
 
 // shownLocks is the maximum number of copies that a page shows.
 const shownLocks = 200
@@ -336,7 +320,7 @@ func showRule(p *page) (err error) {
 	p.Section, p.Command = "rules", dappleCommand("rule", "show", id)
 	p.Also = []string{dappleCommand("rule", "locks", id)}
 	var page rulePage
-	if page.rule, err = getJSON[rule](p, apiPath("rules", id)); err != nil {
+	if page.rule, err = getJSON[rule](p.shown(), apiPath("rules", id), nil); err != nil {
 		return err
 	}
 	p.Title = "Rule on " + page.Name
@@ -348,8 +332,8 @@ func showRule(p *page) (err error) {
 
 // readRuleProgress reads which copies of a rule exist, and why others are missing.
 func (p *page) readRuleProgress(page *rulePage) (err error) {
-	if page.State == "STUCK" || page.Replicating > 0 {
-		found, err := getJSON[analysis](p, analysisPath(page.ID, shownStuck))
+	if page.State == "STUCK" || page.LocksReplicating > 0 {
+		found, err := readAnalysis(p.shown(), page.ID, shownStuck)
 		if err != nil {
 			return err
 		}
@@ -358,11 +342,11 @@ func (p *page) readRuleProgress(page *rulePage) (err error) {
 		}), found.Obstacles
 	}
 	for i, stuck := range page.Why {
-		use, err := getJSON[rseUse](p, apiPath("rses", stuck.RSE))
+		rse, err := p.api().GetRSE(p.ctx(), stuck.RSE)
 		if err != nil {
 			return err
 		}
-		page.Why[i].Closed = !use.Write
+		page.Why[i].Closed = !rse.Writable
 	}
 	if page.State == "OK" {
 		if page.Completeness, err = p.readCompleteness(page.Scope, page.Name); err != nil {
@@ -375,8 +359,8 @@ func (p *page) readRuleProgress(page *rulePage) (err error) {
 
 // readLocks returns up to shownLocks of a rule's locks, the missing copies first.
 func (p *page) readLocks(r *rule) (c shownCopies, err error) {
-	var there []lock
-	missing := r.Replicating + r.Stuck
+	var there []client.Lock
+	missing := r.LocksReplicating + r.LocksStuck
 	c.Partial, err = p.withTimeout(searchTime, func() error {
 		size := 1000
 		if missing == 0 {
@@ -387,7 +371,7 @@ func (p *page) readLocks(r *rule) (c shownCopies, err error) {
 			if after != "" {
 				query.Set("after", after)
 			}
-			locks, next, err := readList[lock](p, apiPath("rules", r.ID, "locks"), query)
+			locks, next, err := readList[client.Lock](p.shown(), apiPath("rules", r.ID, "locks"), query)
 			if err != nil {
 				return err
 			}
@@ -403,7 +387,7 @@ func (p *page) readLocks(r *rule) (c shownCopies, err error) {
 			}
 		}
 	})
-	slices.SortStableFunc(c.Files, func(a, b lock) int { return strings.Compare(b.State, a.State) }) // STUCK before REPLICATING
+	slices.SortStableFunc(c.Files, func(a, b client.Lock) int { return strings.Compare(b.State, a.State) }) // STUCK before REPLICATING
 	c.Files = append(c.Files, there...)
 	c.Files = c.Files[:min(len(c.Files), shownLocks)]
 	c.More = r.Locks() > int64(len(c.Files))

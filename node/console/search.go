@@ -1,13 +1,13 @@
 package console
 
 import (
-	"encoding/json"
 	"net/http"
 	"net/url"
 	"slices"
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/catalogue/where"
+	"github.com/dapple-catalogue/dapple/client"
 )
 
 func searchPath(text string) string { return Root + "search?" + url.Values{"q": {text}}.Encode() }
@@ -24,13 +24,13 @@ func showSearch(p *page) error {
 	}
 	conditions, err := parseConditions(text)
 	if err != nil {
-		return &apiError{Status: http.StatusBadRequest, Message: err.Error()}
+		return refuse(http.StatusBadRequest, "%v", err)
 	}
 	if conditions == nil && strings.Contains(text, "://") {
 		return p.openPFN(text)
 	}
 	if scope, name, whole := strings.Cut(text, ":"); conditions == nil && whole && scope != "" {
-		if p.pathExists(apiPath("dids", scope, name)) {
+		if p.pathExists(apiPath("dids", scope, name), nil) {
 			return p.redirectTo(didPath(scope, name))
 		}
 		return p.redirectTo(Root + "dids?" + url.Values{"scope": {scope}, "name": {name}}.Encode())
@@ -41,12 +41,12 @@ func showSearch(p *page) error {
 // listHits lists the DIDs that satisfy the metadata conditions of a search. Without conditions, it lists the
 // catalogue objects, such as RSEs and DIDs, whose names contain the search text.
 func (p *page) listHits(text string, conditions []where.Condition) error {
-	free, err := p.takeSearchTurn()
+	free, err := p.takeSearchPermit()
 	if err != nil {
 		return err
 	}
 	defer free()
-	scopes, err := getJSON[[]string](p, "/scopes")
+	scopes, err := p.api().Scopes(p.ctx())
 	if err != nil {
 		return err
 	}
@@ -81,11 +81,7 @@ func (p *page) listHits(text string, conditions []where.Condition) error {
 
 // openPFN opens the page of the file that has a replica at a PFN.
 func (p *page) openPFN(pfn string) error {
-	got, err := p.callAndRecord(http.MethodPost, "/replicas/dids", map[string]any{"pfns": []string{pfn}, "rse": nil})
-	if err != nil {
-		return err
-	}
-	found, err := decodeLines[map[string]didName](got)
+	found, err := client.Collect(p.api().DIDsOfPFNs(p.ctx(), []string{pfn}))
 	if err != nil {
 		return err
 	}
@@ -98,8 +94,8 @@ func (p *page) openPFN(pfn string) error {
 }
 
 // pathExists reports whether a GET of an API path succeeds.
-func (p *page) pathExists(path string) bool {
-	_, err := p.callAPI(call{Method: http.MethodGet, Path: path}, nil)
+func (p *page) pathExists(path string, query url.Values) bool {
+	_, _, err := readList[struct{}](p.quiet(), path, query)
 	return err == nil
 }
 
@@ -110,7 +106,7 @@ func (p *page) exactHit(text string, scopes []string) (page string, err error) {
 	for _, one := range []struct{ api, page string }{
 		{apiPath("rses", text), rsePath(text)}, {apiPath("accounts", text), accountPath(text)},
 	} {
-		if !p.Confined && p.pathExists(one.api) {
+		if !p.Confined && p.pathExists(one.api, nil) {
 			hits = append(hits, one.page)
 		}
 	}
@@ -134,31 +130,20 @@ func (p *page) exactHit(text string, scopes []string) (page string, err error) {
 }
 
 // findNamedDIDs returns the DIDs that have exactly this name in any of the scopes.
-func (p *page) findNamedDIDs(name string, scopes []string) (found []didName) {
+func (p *page) findNamedDIDs(name string, scopes []string) (found []client.DIDName) {
 	most := min(1000, 1+(64<<10)/len(name)) // scopes per request, which repeats the name for each scope
 	for some := range slices.Chunk(scopes, most) {
-		dids := make([]didName, len(some))
+		dids := make([]client.DIDName, len(some))
 		for i, scope := range some {
-			dids[i] = didName{scope, name}
+			dids[i] = client.DIDName{Scope: scope, Name: name}
 		}
-		body, err := json.Marshal(map[string]any{"dids": dids})
-		if err != nil {
-			return nil
-		}
-		got, err := p.callAPI(call{Method: http.MethodPost, Path: "/replicas/exists", Body: string(body)}, nil)
+		answers, err := client.Collect(p.quietAPI().Exists(p.ctx(), dids, ""))
 		if err != nil {
 			return found // the API refused the request, as it does if the text is not a valid name
 		}
-		answers, err := decodeLines[struct {
-			didName
-			Exists bool
-		}](got)
-		if err != nil {
-			return found
-		}
 		for _, a := range answers {
 			if a.Exists {
-				found = append(found, a.didName)
+				found = append(found, client.DIDName{Scope: a.Scope, Name: a.Name})
 			}
 		}
 	}
@@ -174,11 +159,7 @@ func (p *page) ruleByID(digits string) (id string, err error) {
 	if len(digits) < ruleDigits || strings.Trim(digits, "0123456789abcdef") != "" {
 		return "", nil
 	}
-	got, err := p.callAPI(call{Method: http.MethodGet, Path: "/rules?" + url.Values{"id": {digits + "*"}, "page_size": {"2"}}.Encode()}, nil)
-	if err != nil {
-		return "", err
-	}
-	rules, err := decodeLines[rule](got)
+	rules, _, err := readList[client.Rule](p.quiet(), "/rules", url.Values{"id": {digits + "*"}, "page_size": {"2"}})
 	if len(rules) == 1 {
 		id = rules[0].ID
 	}

@@ -14,6 +14,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/dapple-catalogue/dapple/catalogue/where"
+	"github.com/dapple-catalogue/dapple/client"
 )
 
 // maxPattern is the length in bytes of the longest pattern that GET /files accepts.
@@ -61,11 +62,11 @@ func (h *nameHits) addAsTyped(p *page, scopes []string, named url.Values, until 
 	if err := typed.searchScopes(p, scopes, named, "file", time.Now().Add(max(time.Until(until), searchTime))); err != nil {
 		return err
 	}
-	listed := map[didName]bool{}
+	listed := map[client.DIDName]bool{}
 	for _, d := range typed.Found {
-		listed[didName{d.Scope, d.Name}] = true
+		listed[client.DIDName{Scope: d.Scope, Name: d.Name}] = true
 	}
-	all := slices.Concat(typed.Found, slices.DeleteFunc(h.Found, func(d didLine) bool { return listed[didName{d.Scope, d.Name}] }))
+	all := slices.Concat(typed.Found, slices.DeleteFunc(h.Found, func(d didLine) bool { return listed[client.DIDName{Scope: d.Scope, Name: d.Name}] }))
 	*h = nameHits{Found: all[:min(len(all), mostHits)], Full: len(all) >= mostHits, Left: max(h.Left, typed.Left)}
 	return nil
 }
@@ -109,7 +110,7 @@ func (s *searchPage) queryFiles(p *page) error {
 	}
 	conditions, err := where.ForFiles(arguments, io.Discard) // the page shows the doubts itself
 	if err != nil {
-		return &apiError{Status: http.StatusBadRequest, Message: err.Error()}
+		return refuse(http.StatusBadRequest, "%v", err)
 	}
 	wanted := url.Values{"prefix": {""}, "where": {string(conditions)}}
 	err = s.Files.searchScopes(p, s.searchedScopes(), wanted, "file", time.Now().Add(p.searchTimeout()))

@@ -217,21 +217,19 @@ func (h *nameHits) searchScopes(p *page, scopes []string, wanted url.Values, kin
 				return nil
 			}
 			path, query := searchRequest(scope, kind, wanted)
-			path += "?" + query.Encode()
 			if i == 0 {
-				p.Calls = append(p.Calls, call{Method: http.MethodGet, Path: path})
+				p.Calls = append(p.Calls, call{Method: http.MethodGet, Path: path + "?" + query.Encode()})
 			}
 			bounds := url.Values{"page_size": {strconv.Itoa(mostHits - len(h.Found))}, "page_time": {left.String()}}
-			got, err := p.callAPI(call{Method: http.MethodGet, Path: path + "&" + bounds.Encode()}, nil)
+			found, next, err := readList[didLine](p.quiet(), path, query, bounds)
 			if err != nil {
 				return err
 			}
-			found, err := decodeLines[didLine](got)
 			if h.Found = append(h.Found, found...); len(h.Found) == mostHits {
 				h.Full, h.Left = true, 0
 			}
-			if err != nil || h.Full || got.header.Get(headerNext) != "" {
-				return err
+			if h.Full || next != "" {
+				return nil
 			}
 			h.Left--
 		}

@@ -4,12 +4,13 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/dapple-catalogue/dapple/client"
 )
 
 // searchMetadata finds the DIDs that satisfy the conditions, within the page's time limit.
@@ -48,10 +49,10 @@ func (s *searchPage) addMatchedValues(p *page) error {
 	if len(keys) == 0 || len(s.DIDs) == 0 {
 		return nil
 	}
-	lines := map[didName]*didLine{}
-	var dids []didName
+	lines := map[client.DIDName]*didLine{}
+	var dids []client.DIDName
 	for i, d := range s.DIDs {
-		name := didName{d.Scope, d.Name}
+		name := client.DIDName{Scope: d.Scope, Name: d.Name}
 		lines[name], dids = &s.DIDs[i], append(dids, name)
 	}
 	all, err := postAll[json.RawMessage](p, "/dids/bulkmeta", map[string]any{"dids": dids, "plugin": "ALL"})
@@ -59,9 +60,9 @@ func (s *searchPage) addMatchedValues(p *page) error {
 		return err
 	}
 	for _, encoded := range all { // decoded metadata can take ten times its size
-		var name didName
+		var name client.DIDName
 		var meta map[string]json.RawMessage
-		if err := decodeResponse(&apiResponse{page: p, body: *bytes.NewBuffer(encoded)}, &meta); err != nil {
+		if err := json.NewDecoder(weighedReader{p, bytes.NewReader(encoded)}).Decode(&meta); err != nil {
 			return err
 		}
 		if err := errors.Join(json.Unmarshal(meta["scope"], &name.Scope), json.Unmarshal(meta["name"], &name.Name)); err != nil {
@@ -97,10 +98,10 @@ func (s *searchPage) filterParams() (url.Values, error) {
 	all := map[string]string{}
 	for _, c := range s.Conditions {
 		if c.Key == "type" || c.Key == "did_type" {
-			return nil, &apiError{Status: http.StatusBadRequest, Message: fmt.Sprintf("leave out %s, and choose the type with the tabs of the result", c)}
+			return nil, refuse(http.StatusBadRequest, "leave out %s, and choose the type with the tabs of the result", c)
 		}
 		if earlier, twice := all[c.Filter()]; twice && earlier != c.Value {
-			return nil, &apiError{Status: http.StatusBadRequest, Message: fmt.Sprintf("there are two conditions %s%s: give one", c.Key, c.Operator)}
+			return nil, refuse(http.StatusBadRequest, "there are two conditions %s%s: give one", c.Key, c.Operator)
 		}
 		all[c.Filter()] = c.Value
 	}

@@ -20,7 +20,7 @@ type settingsPage struct {
 func showSettings(p *page) (err error) {
 	p.Title, p.Section, p.Command = "Settings", "overview", dappleCommand("cluster", "setting")
 	page := settingsPage{Permissions: map[string]string{}}
-	if page.Settings, err = getJSON[map[string]string](p, "/cluster/settings"); err != nil {
+	if page.Settings, err = getJSON[map[string]string](p.shown(), "/cluster/settings", nil); err != nil {
 		return err
 	}
 	for name, value := range page.Settings {
@@ -38,7 +38,7 @@ func showSettings(p *page) (err error) {
 
 // clusterStatus returns the state of the cluster, with its members in the order of their names.
 func (p *page) clusterStatus() (*client.ClusterStatus, error) {
-	status, err := getJSON[client.ClusterStatus](p, "/cluster/status")
+	status, err := p.api().ClusterStatus(p.ctx())
 	slices.SortFunc(status.Members, func(a, b client.Member) int { return cmp.Compare(a.Name, b.Name) })
 	return &status, err
 }
@@ -54,6 +54,6 @@ var currentValueReaders = map[string]func(p *page, settled url.Values) (map[stri
 }
 
 func readCurrentSetting(p *page, name string) (map[string]string, error) {
-	settings, err := getJSON[map[string]string](p, "/cluster/settings")
+	settings, err := getJSON[map[string]string](p.shown(), "/cluster/settings", nil)
 	return map[string]string{"value": settings[name]}, err
 }

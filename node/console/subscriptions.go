@@ -20,7 +20,7 @@ func readCurrentSubscription(p *page, settled url.Values) (map[string]string, er
 	if settled.Get("account") == "" || settled.Get("name") == "" {
 		return map[string]string{}, nil
 	}
-	s, err := getJSON[client.Subscription](p, apiPath("subscriptions", settled.Get("account"), settled.Get("name")))
+	s, err := p.api().GetSubscription(p.ctx(), settled.Get("account"), settled.Get("name"))
 	present := map[string]string{"filter": s.Filter, "rules": s.Rules}
 	if s.Comment != nil {
 		present["comment"] = *s.Comment

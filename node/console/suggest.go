@@ -2,9 +2,10 @@ package console
 
 import (
 	"net/http"
-	"net/url"
 	"slices"
 	"strings"
+
+	"github.com/dapple-catalogue/dapple/client"
 )
 
 // shownSuggestions is the maximum number of completions that a text field of the web console offers.
@@ -16,7 +17,7 @@ func suggestDIDs(p *page) error {
 	scope, name, whole := strings.Cut(typed, ":")
 	names := []string{}
 	if !whole {
-		scopes, err := getJSON[[]string](p, "/scopes")
+		scopes, err := p.api().Scopes(p.ctx())
 		if err != nil {
 			return err
 		}
@@ -29,16 +30,12 @@ func suggestDIDs(p *page) error {
 	}
 	_, err := p.withTimeout(searchTime, func() error {
 		for _, kind := range []string{"collection", "file"} {
-			query := url.Values{"name": {name + "*"}, "type": {kind}, "long": {"true"}, "limit": {"20"}}
-			got, err := p.callAPI(call{Method: http.MethodGet, Path: apiPath("dids", scope, "dids", "search") + "?" + query.Encode()}, nil)
+			search := client.DIDSearch{Scope: scope, Name: name + "*", Type: kind, Limit: shownSuggestions}
+			found, err := client.Collect(p.quietAPI().SearchDIDs(p.ctx(), search))
 			if statusOf(err) == http.StatusNotFound {
 				// The typed scope does not exist, so there are no names to suggest.
 				return nil
 			}
-			if err != nil {
-				return err
-			}
-			found, err := decodeLines[didLine](got)
 			if err != nil {
 				return err
 			}

@@ -6,6 +6,8 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+
+	"github.com/dapple-catalogue/dapple/client"
 )
 
 // timeline holds the events of a DID, the latest first.
@@ -26,7 +28,7 @@ const (
 
 // showTimeline shows the events of a DID that the change feed still has, within the page's time limit.
 func showTimeline(p *page) error {
-	did := didName{p.r.PathValue("scope"), p.r.PathValue("name")}
+	did := client.DIDName{Scope: p.r.PathValue("scope"), Name: p.r.PathValue("name")}
 	// Without parameters, this request returns no events, only the current revision of the change feed.
 	now, err := p.readChanges(url.Values{})
 	if err != nil {
@@ -65,16 +67,16 @@ func showTimeline(p *page) error {
 // addLastChanges adds the latest event of each replica of a file to the file's timeline, if it is missing there.
 // The timeline has only the change feed's events with a revision above searched. Older ones need no search, because
 // each replica records the revision of its last change.
-func (t *timeline) addLastChanges(p *page, file didName, searched uint64) error {
-	got, err := p.callAPI(call{Method: http.MethodGet, Path: apiPath("dids", file.Scope, file.Name)}, nil)
+func (t *timeline) addLastChanges(p *page, file client.DIDName, searched uint64) error {
+	did, err := p.quietAPI().GetDID(p.ctx(), file)
 	if err != nil {
 		return err
 	}
-	var is didLine
-	if err := decodeResponse(got, &is); err != nil || is.Is() != "file" {
-		return err
+	if did.Type != "FILE" {
+		return nil
 	}
-	listed, err := p.listReplicas(map[string]any{"dids": []didName{file}, "all_states": true, "ignore_availability": true, "resolve_archives": false, "versions": true}, false)
+
+	listed, err := p.listReplicas(map[string]any{"dids": []client.DIDName{file}, "all_states": true, "ignore_availability": true, "resolve_archives": false, "versions": true}, false)
 	if err != nil {
 		return err
 	}
@@ -97,15 +99,11 @@ func (t *timeline) addLastChanges(p *page, file didName, searched uint64) error 
 }
 
 // changesOf returns the latest events of a DID after one revision and up to another, the latest first.
-func (p *page) changesOf(did didName, since, until uint64) ([]change, error) {
+func (p *page) changesOf(did client.DIDName, since, until uint64) ([]change, error) {
 	query := url.Values{"since": {strconv.FormatUint(since, 10)}, "until": {strconv.FormatUint(until, 10)}, "name": {did.Name}}
-	got, err := p.getTail("/changes?"+query.Encode(), 2*timelineEvents)
-	if err != nil {
-		return nil, err
-	}
-	events, err := decodeLines[change](got)
+	events, _, err := readList[change](&apiTransport{page: p, tail: 2 * timelineEvents}, "/changes", query)
 	events = slices.DeleteFunc(events, func(e change) bool {
-		return e.Kind == heartbeat || (didName{e.Scope, e.Name}) != did && (didName{e.ChildScope, e.ChildName}) != did
+		return e.Kind == client.KindHeartbeat || (client.DIDName{Scope: e.Scope, Name: e.Name}) != did && (client.DIDName{Scope: e.ChildScope, Name: e.ChildName}) != did
 	})
 	slices.Reverse(events)
 	return events, err

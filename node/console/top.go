@@ -34,7 +34,7 @@ type topRow struct {
 
 func showTop(p *page) error {
 	p.Title, p.Section, p.Command = "Who causes the load", "overview", dappleCommand("cluster", "top")
-	top, err := getJSON[client.ClusterTop](p, "/cluster/top")
+	top, err := p.api().ClusterTop(p.ctx())
 	if err != nil {
 		return err
 	}

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"time"
+
+	"github.com/dapple-catalogue/dapple/client"
 )
 
 // requestPage shows the copies that rules wait for.
@@ -13,7 +15,7 @@ type requestPage struct {
 	// Queues has one entry per RSE that has pending copies, or that received copies in the last 24 hours.
 	Queues []queue
 	// Files counts the pending copies of all queues, and Running the copies in progress.
-	Files, Running int64
+	Files, Running uint64
 	// Size is the total size of the pending copies in bytes.
 	Size float64
 	// Moving lists the copies in progress.
@@ -27,7 +29,7 @@ type requestPage struct {
 // StuckCopies counts the stuck copies of the rules.
 func (g ruleGroup) StuckCopies() (n int64) {
 	for _, r := range g.Rules {
-		n += r.Stuck
+		n += r.LocksStuck
 	}
 	return n
 }
@@ -35,7 +37,7 @@ func (g ruleGroup) StuckCopies() (n int64) {
 // readRules finds the stuck rules and, if nothing is stuck or queued, whether any rule is unfinished. The page can
 // then say that rules lack copies even if all transfer queues are empty.
 func (r *requestPage) readRules(p *page) error {
-	stuck, _, err := readList[rule](p, "/rules", url.Values{"state": {"STUCK"}, "page_size": {strconv.Itoa(countedRules)}})
+	stuck, _, err := readList[rule](p.shown(), "/rules", url.Values{"state": {"STUCK"}, "page_size": {strconv.Itoa(countedRules)}})
 	if err != nil {
 		return err
 	}
@@ -45,7 +47,7 @@ func (r *requestPage) readRules(p *page) error {
 		if r.Files > 0 || r.Unfinished || len(stuck) > 0 {
 			break
 		}
-		some, _, err := readList[rule](p, "/rules", url.Values{"state": {state}, "page_size": {"1"}})
+		some, _, err := readList[rule](p.shown(), "/rules", url.Values{"state": {state}, "page_size": {"1"}})
 		if err != nil {
 			return err
 		}
@@ -56,13 +58,7 @@ func (r *requestPage) readRules(p *page) error {
 
 // queue describes the progress of the copies to an RSE.
 type queue struct {
-	RSE                      string
-	Waiting, Running, Failed int64
-	// Since is the time at which the longest-waiting copy became ready for a mover; nil if no copy waits for one.
-	Since *string `json:"waiting_since"`
-	// Bytes is the amount copied in the last 24 hours. Failures counts the failed copies of that time by cause.
-	Bytes    int64
-	Failures map[string]int64
+	client.ReportedTransfers
 	// Size is the number of bytes that remain to be copied.
 	Size float64 `json:"-"`
 }
@@ -83,14 +79,14 @@ func (q queue) Rest() string {
 const maxEstimateDays = 9999
 
 // Files counts the RSE's pending copies: waiting, running and failed.
-func (q queue) Files() int64 { return q.Waiting + q.Running + q.Failed }
+func (q queue) Files() uint64 { return q.Waiting + q.Running + q.Failed }
 
 // Late reports whether a copy in the queue has waited more than 4 hours (lateCopy) for a mover.
 func (q queue) Late() bool { return q.longestWait() > lateCopy }
 
 // longestWait returns how long the oldest copy has waited for a mover.
 func (q queue) longestWait() time.Duration {
-	since, err := time.Parse(time.RFC1123, formatAny(q.Since))
+	since, err := time.Parse(time.RFC1123, formatAny(q.WaitingSince))
 	if err != nil {
 		return 0
 	}

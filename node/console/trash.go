@@ -74,13 +74,13 @@ func showTrash(p *page) (err error) {
 // which RSEs of its entries keep last copies.
 func (p *page) readTrashUsages(entries []client.TrashEntry) (usages []client.TrashUsage, err error) {
 	if !p.Confined {
-		return getJSON[[]client.TrashUsage](p, "/trash/usage")
+		return p.api().TrashUsages(p.ctx())
 	}
 	for _, e := range entries {
 		if slices.ContainsFunc(usages, func(u client.TrashUsage) bool { return u.RSE == e.RSE }) {
 			continue
 		}
-		attributes, err := getJSON[map[string]any](p, apiPath("rses", e.RSE, "attr"))
+		attributes, err := p.api().RSEAttributes(p.ctx(), e.RSE)
 		if err != nil && statusOf(err) != http.StatusNotFound { // a deleted RSE keeps nothing
 			return nil, err
 		}

@@ -3,7 +3,6 @@ package console
 import (
 	"cmp"
 	"encoding/json"
-	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
@@ -45,7 +44,7 @@ func showUnread(p *page) (err error) {
 	if days, err := strconv.Atoi(p.Query("days")); err == nil && days > 0 {
 		found.Days = min(days, 100*unreadDays)
 	}
-	if found.Scopes, err = getJSON[[]string](p, "/scopes"); err != nil {
+	if found.Scopes, err = p.api().Scopes(p.ctx()); err != nil {
 		return err
 	}
 	p.Command = dappleCommand("did", "list", "--type", "dataset", "--unread-for", strconv.Itoa(found.Days)+"d", "--sort", "size", cmp.Or(found.Scope, "*"))
@@ -75,11 +74,7 @@ func (u *unreadPage) searchScope(p *page, scope string) error {
 	}
 	query := url.Values{"type": {"dataset"}, "long": {"current"}, "page_size": {"1000"}, "filters": {string(filters)}}
 	for {
-		got, err := p.callAPI(call{Method: http.MethodGet, Path: apiPath("dids", scope, "dids", "search") + "?" + query.Encode()}, nil)
-		if err != nil {
-			return err
-		}
-		found, err := decodeLines[unreadDataset](got)
+		found, next, err := readList[unreadDataset](p.quiet(), apiPath("dids", scope, "dids", "search"), query)
 		if err != nil {
 			return err
 		}
@@ -88,9 +83,10 @@ func (u *unreadPage) searchScope(p *page, scope string) error {
 		}
 		u.Found = append(u.Found, found...)
 		u.keepLargest()
-		if query.Set("after", got.header.Get(headerNext)); query.Get("after") == "" {
+		if next == "" {
 			return nil
 		}
+		query.Set("after", next)
 	}
 }
 

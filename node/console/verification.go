@@ -27,7 +27,7 @@ func (v verification) At(rse string) *client.Verification {
 // the node reads the record of every file that it counts.
 func (p *page) readVerification(limit time.Duration, query url.Values) (v verification, err error) {
 	v.Uncounted, err = p.withTimeout(limit, func() (err error) {
-		v.Sums, _, err = readList[client.Verification](p, "/verification", query)
+		v.Sums, _, err = readList[client.Verification](p.shown(), "/verification", query)
 		return err
 	})
 	return v, err

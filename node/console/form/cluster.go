@@ -40,7 +40,7 @@ var clusterActions = map[string]Action{
 		Title: "Add a node", Button: "Show the command",
 		Explain: "You get the command that starts a new node, with a token that lets one node join within an hour.",
 		Command: func(url.Values) []string { return []string{"cluster", "join"} },
-		Request: func(url.Values) (Request, error) { return JoinRequest("SHA256_OF_A_RANDOM_TOKEN"), nil },
+		Request: joinRequest,
 	},
 	"set-setting": {
 		Title: "Change a setting", Button: "Change setting", Said: "{setting} is {value}.",
@@ -83,10 +83,13 @@ var clusterActions = map[string]Action{
 	},
 }
 
-// JoinRequest returns the request that lets one node join within an hour. digest is the SHA-256 of the
-// join token in hexadecimal.
-func JoinRequest(digest string) Request {
-	return Request{http.MethodPost, "/cluster/join-tokens", map[string]any{"digest": digest, "lifetime": int(time.Hour.Seconds())}}
+// JoinLifetime is the time within which a new node must use its join token.
+const JoinLifetime = time.Hour
+
+// joinRequest returns the request that the form add-node shows. The console makes the token when the form is sent.
+func joinRequest(url.Values) (Request, error) {
+	body := map[string]any{"digest": "SHA256_OF_A_RANDOM_TOKEN", "lifetime": int(JoinLifetime.Seconds())}
+	return Request{http.MethodPost, "/cluster/join-tokens", body}, nil
 }
 
 func settingRequest(name string, v url.Values) Request {

@@ -7,9 +7,6 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rseattr"
 )
 
-// GrantAttribute and a scope form the attribute whose value true lets a confined account read that scope.
-const GrantAttribute = rseattr.ReadGrant
-
 var grantFields = []Field{
 	{Name: "account", Label: "Account", Required: true, Suggest: "accounts"},
 	{Name: "scope", Label: "Scope", Required: true},
@@ -37,5 +34,5 @@ var grantActions = map[string]Action{
 }
 
 func grantPath(v url.Values) string {
-	return Path("accounts", v.Get("account"), "attr", GrantAttribute+v.Get("scope"))
+	return Path("accounts", v.Get("account"), "attr", rseattr.ReadGrant+v.Get("scope"))
 }

@@ -15,8 +15,8 @@ var addressField = Field{
 	Name: "address", Label: "Address", Help: "SCHEME://HOST:PORT/PREFIX", Required: true, Example: "davs://se.example.org:443/data",
 }
 
-// KeepsLastCopies reports whether the values of the form add-rse ask for an RSE that keeps last copies.
-func KeepsLastCopies(v url.Values) bool { return v.Get("keep") != "no" }
+// keepsLastCopies reports whether the values of the form add-rse ask for an RSE that keeps last copies.
+func keepsLastCopies(v url.Values) bool { return v.Get("keep") != "no" }
 
 // setupActions set up a catalogue: RSEs, accounts, scopes, quotas and collections.
 var setupActions = map[string]Action{
@@ -41,7 +41,7 @@ var setupActions = map[string]Action{
 			if v.Get("paths") == "own" {
 				words = append(words, "--non-deterministic")
 			}
-			if KeepsLastCopies(v) {
+			if keepsLastCopies(v) {
 				words = append(words, "--keep-last-copies")
 			}
 			return words
@@ -51,7 +51,7 @@ var setupActions = map[string]Action{
 		},
 		Then: func(v url.Values) []Request {
 			// The value false records the choice, so that no hint asks again.
-			return []Request{{http.MethodPost, Path("rses", v.Get("name"), "attr", rseattr.KeepLastCopies), map[string]any{"value": KeepsLastCopies(v)}}}
+			return []Request{{http.MethodPost, Path("rses", v.Get("name"), "attr", rseattr.KeepLastCopies), map[string]any{"value": keepsLastCopies(v)}}}
 		},
 	},
 	"add-protocol": {

@@ -6,9 +6,8 @@ import (
 	"strings"
 )
 
-// This file formats long names as HTML, so that CSS can shorten them in the middle or wrap them.
-
-// nameEnd is the number of characters at the end of a long name that always stay visible.
+// nameEnd is the number of characters at the end of a long name that always stay visible. Pages show long names as
+// HTML that CSS can shorten in the middle or wrap.
 const nameEnd = 20
 
 // shownName returns the name of a DID as HTML that CSS can shorten in the middle. The scope appears once, even if the

@@ -9,7 +9,7 @@ import (
 )
 
 // inputOrControl matches two things in an HTML page. One is a Unicode character that changes the direction of text,
-// which EscapeDirection replaces. The other is a textarea, or a value or data attribute, which must stay unchanged
+// which escapeDirection replaces. The other is a textarea, or a value or data attribute, which must stay unchanged
 // because forms and scripts use it. Templates escape quotes and angle brackets, so a displayed name cannot imitate
 // the second kind.
 var inputOrControl = regexp.MustCompile(`<textarea[^>]*>[^<]*| (?:value|data-[a-z-]+)="[^"]*"|[\x{061c}\x{200e}\x{200f}\x{202a}-\x{202e}\x{2066}-\x{2069}]`)

@@ -36,6 +36,8 @@ type overview struct {
 	Withdrawn []client.TrashEntry
 	// Paused is set while deletions are paused.
 	Paused bool
+	// Obstacle says why the node refuses to read the catalogue, or is "". The page then shows only the cluster.
+	Obstacle string
 	// Node is the name of the node that serves the page.
 	Node string
 	// Concerns lists the problems that need attention, the most urgent first.
@@ -132,6 +134,8 @@ func (o overview) Title() string {
 	switch away := len(o.Away()); {
 	case o.refusesWrites():
 		return "Writes are refused"
+	case o.Obstacle != "":
+		return "The catalogue is unavailable"
 	case away > 0:
 		return formatPlural(away, "node is down", "nodes are down")
 	case o.More:
@@ -238,17 +242,30 @@ func showOverview(p *page) (err error) {
 		}
 	}
 	page.Certificate = page.Metrics.earliestTime("dapple_certificate_expiry_timestamp_seconds")
-	if err := page.findDamage(p); err != nil {
-		return err
-	}
-	if page.Paused, err = p.api().DeletionsPaused(p.ctx()); err != nil {
-		return err
-	}
-	page.Stuck, _, err = readList[rule](p.shown(), "/rules", url.Values{"state": {"STUCK"}, "page_size": {strconv.Itoa(countedRules)}})
-	p.explainCauses(page.Stuck, shownConcerns) // explain only a few stuck rules: an open page refreshes every few seconds
-	if err == nil {
-		page.Withdrawn, err = readWithdrawn(p)
+
+	err = page.readCatalogue(p)
+	if statusOf(err) == http.StatusServiceUnavailable { // operators need the cluster's state to remove the obstacle
+		page.Obstacle, err = messageOf(err), nil
 	}
 	page.findConcerns()
 	return p.renderUnless(err, "overview", page)
+}
+
+// readCatalogue reads the problems of the data: damage, a pause of deletions, stuck rules and withdrawn files.
+func (o *overview) readCatalogue(p *page) (err error) {
+	if err = o.findDamage(p); err != nil {
+		return err
+	}
+	if o.Paused, err = p.api().DeletionsPaused(p.ctx()); err != nil {
+		return err
+	}
+
+	o.Stuck, _, err = readList[rule](p.shown(), "/rules", url.Values{"state": {"STUCK"}, "page_size": {strconv.Itoa(countedRules)}})
+	if err != nil {
+		return err
+	}
+	p.explainCauses(o.Stuck, shownConcerns) // explain only a few stuck rules: an open page refreshes every few seconds
+
+	o.Withdrawn, err = readWithdrawn(p)
+	return err
 }

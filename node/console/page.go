@@ -112,6 +112,12 @@ func (p *page) identifyUser() error {
 		Key   string
 		Value any
 	}](p.quiet(), apiPath("accounts", who.Account, "attr"), nil)
+	if statusOf(err) == http.StatusServiceUnavailable && p.showsCluster() {
+		// The node refuses the catalogue's routes, but it still shows the cluster's status, and only to admins.
+		_, err = p.quietAPI().ClusterStatus(p.ctx())
+		p.Admin = err == nil
+		return nil
+	}
 	if err != nil {
 		return err
 	}

@@ -59,7 +59,7 @@ func TestReplayOfReleases(t *testing.T) {
 			require.NotEmpty(t, logs[level], "run scripts/record-log")
 			checkLogIsComplete(t, logs[level], level)
 			if level >= kv.Level13 {
-				assert.GreaterOrEqual(t, countReplacements(t, logs[level]), 10, "too few replacements succeed")
+				assert.GreaterOrEqual(t, countReplacements(t, logs[level]), 10, "too few replacements succeed: record with another -log-seed")
 			}
 			if level >= kv.Level14 {
 				checkLogUsesLevel14(t, logs[level])

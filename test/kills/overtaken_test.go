@@ -4,6 +4,7 @@ package kills
 
 import (
 	"errors"
+	"fmt"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
@@ -15,13 +16,25 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/apicheck"
 	"github.com/dapple-catalogue/dapple/test/kit/testcluster"
 	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 	"github.com/dapple-catalogue/dapple/tools/mover"
 )
 
-// levelWithRace is the last feature level at which a rule's copy does not wait for a restore.
+// levelWithRace is the last feature level at which a rule's copy does not wait for a restore. At later levels, the same
+// race needs a restore that no mover takes for an hour.
 const levelWithRace = 18
+
+// hideOldLevel makes commands and movers work at levelWithRace.
+func (s *site) hideOldLevel() {
+	routes := http.NewServeMux()
+	routes.Handle("/", s.proxy.node)
+	routes.HandleFunc("GET /cluster/feature-level", func(response http.ResponseWriter, _ *http.Request) {
+		fmt.Fprintf(response, `{"feature_level": %d}`, apicheck.MinLevel)
+	})
+	s.proxy.node = routes
+}
 
 // killBetweenCopies kills a rollback when only one of the two copies is marked, and lets a mover trash that copy.
 func (s *site) killBetweenCopies(r row) {
@@ -39,6 +52,7 @@ func TestRuleOvertakesRestore(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s, r := newSite(t, setting{onNginx: true, level: levelWithRace}), rollbackOfTwoCopies
+			s.hideOldLevel()
 			s.killBetweenCopies(r)
 
 			bothCopies := annotated([]string{newContent}, mainRSE, backupRSE)

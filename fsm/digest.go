@@ -79,7 +79,7 @@ type digests struct {
 	log    *slog.Logger
 	ctx    context.Context
 	cancel context.CancelFunc
-	turn   chan struct{} // semaphore, held while a digest is computed
+	permit chan struct{} // semaphore, held while a digest is computed
 	tasks  sync.WaitGroup
 
 	mu      sync.Mutex
@@ -96,7 +96,7 @@ type digestAt struct {
 func newDigests(log *slog.Logger) *digests {
 	ctx, cancel := context.WithCancel(context.Background())
 	return &digests{
-		log: log, ctx: ctx, cancel: cancel, turn: make(chan struct{}, 1),
+		log: log, ctx: ctx, cancel: cancel, permit: make(chan struct{}, 1),
 		running: map[uint64]bool{}, changed: make(chan struct{}),
 	}
 }
@@ -142,8 +142,8 @@ func (d *digests) runDigest(index uint64, snapshot *pebble.Snapshot, gently bool
 // the snapshot.
 func (d *digests) computeDigest(snapshot *pebble.Snapshot, gently bool) (string, error) {
 	select {
-	case d.turn <- struct{}{}:
-		defer func() { <-d.turn }()
+	case d.permit <- struct{}{}:
+		defer func() { <-d.permit }()
 		if gently {
 			return gentleDigest(d.ctx, &dbReader{db: snapshot}, digestRest)
 		}

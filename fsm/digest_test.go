@@ -196,7 +196,7 @@ func TestOnlyTheLastDigestsAreKept(t *testing.T) {
 
 func TestCloseEndsDigests(t *testing.T) {
 	m := newMachine(t)
-	m.digests.turn <- struct{}{} // none gets its turn
+	m.digests.permit <- struct{}{} // none gets its turn
 	apply(t, m, entry(t, 1, digestCommand()))
 	waited := make(chan error, 1)
 	go func() {
@@ -205,18 +205,18 @@ func TestCloseEndsDigests(t *testing.T) {
 	}()
 	require.NoError(t, m.Close())
 	require.ErrorIs(t, <-waited, ErrNoDigest)
-	<-m.digests.turn
+	<-m.digests.permit
 }
 
 func TestTooManyDigestsAreLeftOut(t *testing.T) {
 	m := newMachine(t)
-	m.digests.turn <- struct{}{}
+	m.digests.permit <- struct{}{}
 	for i := uint64(1); i <= keptDigests+1; i++ {
 		apply(t, m, entry(t, i, digestCommand()))
 	}
 	_, err := m.WaitDigest(within(t), keptDigests+1)
 	require.ErrorIs(t, err, ErrNoDigest)
-	<-m.digests.turn
+	<-m.digests.permit
 	_, err = m.WaitDigest(within(t), keptDigests)
 	require.NoError(t, err)
 }

@@ -99,7 +99,7 @@ type Config struct {
 	// The leader calls it before it appends a command, concurrently. Nil lets every command pass.
 	Check func(*command.Command) error
 	// CheckLogin returns an error if the login with these claims may no longer write. The leader calls it before it
-	// appends a command whose context had claims (package login). Nil lets every command pass.
+	// appends a command whose context had claims (command.WithLogin). Nil lets every command pass.
 	CheckLogin func(claims string) error
 	// Digests provides hashes of the state, which members compare to detect divergence. Nil disables the
 	// comparison.

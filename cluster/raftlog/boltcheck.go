@@ -15,7 +15,7 @@ import (
 //
 // bbolt trusts its pages. If one is torn or corrupt, it panics while it opens the file, on a
 // goroutine of its own, so callers cannot recover. If one of the two meta pages is corrupt, it
-// silently falls back to the transaction before the last. Verify reads the file without mapping it
+// silently falls back to the transaction before the last. checkBoltPages reads the file without mapping it
 // and returns an error in all of these cases.
 
 // errDamagedBolt is in the chain of Verify's error for a torn or corrupt file.

@@ -46,11 +46,6 @@ func (f Fields) Required(key string) (json.RawMessage, error) { return f.Use(key
 // RequiredBool returns the boolean under a required key.
 func (f Fields) RequiredBool(key string) (bool, error) { return f.Use(key).RequiredBool(key) }
 
-// OptionalStrings returns a list of at most limit strings, nil if the key is missing or null.
-func (f Fields) OptionalStrings(key string, limit int) ([]string, error) {
-	return f.Use(key).OptionalStrings(key, limit)
-}
-
 // OptionalObject returns an object, nil if the key is missing or null. Open it unless its keys are data.
 func (f Fields) OptionalObject(key string) (Object, error) { return f.Use(key).OptionalObject(key) }
 

@@ -392,18 +392,16 @@ func (s *sentCommands) Propose(ctx context.Context, t command.Type, issuer strin
 	return s.Proposer.Propose(ctx, t, issuer, payload)
 }
 
-// Rucio's client completes an upload with its checksums. While the cluster is upgraded, the leader may not know them yet,
-// and would refuse them.
-func TestUploadsAreCompletedDuringAnUpgrade(t *testing.T) {
-	for level, sum := range map[uint32]string{kv.Level8: "", kv.Level9: "0cc737eb"} {
-		var sent sentCommands
-		ts := didServerAt(t, level, func(c *Config) {
-			sent.Proposer = c.Proposer
-			c.Proposer = &sent
-		})
-		ts.Do("PUT", "/replicas", `{"rse": "ONE", "files": [{"scope": "s", "name": "f0", "state": "A", "adler32": "0cc737eb"}]}`).Want(t, 200, "")
-		var change command.UpdateReplicaStates
-		require.NoError(t, proto.Unmarshal(sent.last, &change))
-		require.Equal(t, sum, change.Files[0].Adler32, "level %d", level)
-	}
+// Rucio's client completes an upload with its checksums.
+func TestCompletedUploadCarriesItsChecksum(t *testing.T) {
+	var sent sentCommands
+	ts := didServer(t, func(c *Config) {
+		sent.Proposer = c.Proposer
+		c.Proposer = &sent
+	})
+	ts.Do("PUT", "/replicas", `{"rse": "ONE", "files": [{"scope": "s", "name": "f0", "state": "A", "adler32": "0cc737eb"}]}`).Want(t, 200, "")
+
+	var change command.UpdateReplicaStates
+	require.NoError(t, proto.Unmarshal(sent.last, &change))
+	require.Equal(t, "0cc737eb", change.Files[0].Adler32)
 }

@@ -36,8 +36,8 @@ const exFATSeeds, oldMoverSeeds, keepingSeeds = 7, 5, 3
 // longRuns is the number of seeds with DAPPLE_LONG.
 const longRuns = 21
 
-// countRuns returns the number of seeds. A plain go test ends before the first seed with earlier releases, because
-// building them takes minutes, and needs the repository's history.
+// countRuns returns the number of seeds. A plain go test ends before the first seed with the previous release, because
+// building it takes a minute, and needs the repository's history.
 func countRuns() int {
 	if testrun.Long() {
 		return cmp.Or(*runsFlag, longRuns)

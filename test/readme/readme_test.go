@@ -209,6 +209,7 @@ func startExample(t *testing.T, program string) (urls []string) {
 		_, url, _ := strings.Cut(lines.Text(), ": ")
 		urls = append(urls, url)
 	}
+	require.NoError(t, lines.Err())
 	require.Len(t, urls, 3, "dapple dev --demo")
 	return urls
 }

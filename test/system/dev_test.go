@@ -52,6 +52,7 @@ func TestDev(t *testing.T) {
 	for len(next) < 3 && lines.Scan() {
 		next = append(next, lines.Text())
 	}
+	require.NoError(t, lines.Err())
 	require.Len(t, next, 3, "%s", logged.String())
 
 	require.Equal(t, "console: "+base+"/ui/ (user ddmlab, password it's secret)", next[0])

@@ -64,6 +64,7 @@ func Start(t testing.TB, workers int) Server {
 		require.True(t, lines.Scan(), "Rucio's server names no URL")
 		urls[i] = lines.Text()
 	}
+	require.NoError(t, lines.Err())
 
 	// It listens before it can answer, so that the first request waits for that.
 	client := &http.Client{Timeout: startTime}

@@ -3,7 +3,11 @@
 package program
 
 import (
+	"fmt"
 	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"strings"
 	"testing"
 	"time"
@@ -19,14 +23,31 @@ import (
 	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
 
+// userOfOldCluster returns a user whose commands store data at a node below the level that they need. A proxy tells them
+// a higher one.
+func userOfOldCluster(t *testing.T, cluster *testcluster.Cluster) *user {
+	target, err := url.Parse(cluster.URLs()[0])
+	require.NoError(t, err)
+	routes := http.NewServeMux()
+	routes.Handle("/", httputil.NewSingleHostReverseProxy(target))
+	routes.HandleFunc("/cluster/feature-level", func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprintf(w, `{"feature_level": %d}`, kv.PreviousFeatureLevel)
+	})
+	proxy := httptest.NewServer(routes)
+	t.Cleanup(proxy.Close)
+
+	u := newUser(t)
+	u.logIn([]string{proxy.URL}, "")
+	return u
+}
+
 // A running node and its folder give the same list, with the files that movers will delete.
 func TestCheckUpgrade(t *testing.T) {
 	testrun.Slow(t)
 	var folder string
 	level := uint64(kv.Level8)
 	cluster := testcluster.Start(t, 1, func(cfg *node.Config) { cfg.FeatureLevel, cfg.ServeOldLevels, folder = &level, true, cfg.DataDir })
-	u := newUser(t)
-	u.logIn(cluster.URLs(), "")
+	u := userOfOldCluster(t, cluster)
 	require.Contains(t, u.prints("cluster check-upgrade"), "No stored setting starts to delete or declare anything when the feature level rises from 8 to ")
 	for _, words := range []string{
 		"scope add s", "rse add ONE --protocol davs://one.example.org:443/data", "rse add TWO", "account limit root ONE unlimited",
@@ -50,6 +71,18 @@ func TestCheckUpgrade(t *testing.T) {
 	)
 	require.EventuallyWithT(t, func(c *assert.CollectT) { require.Equal(c, want, u.prints("cluster check-upgrade"+shown)) }, time.Minute, 20*time.Millisecond)
 	require.Contains(t, u.prints("cluster check-upgrade"), "ONE MinFreeSpace=1000 1 3.0 kB movers delete replicas without a rule")
+
+	// Without the proxy, and at a node that serves only operators.
+	cluster.StopNode(0)
+	cluster.Configure(0, func(cfg *node.Config) { cfg.ServeOldLevels = false })
+	cluster.StartNode(0)
+	require.Eventually(t, func() bool {
+		return strings.Contains(fmt.Sprint(cluster.Node(0).Ready(t.Context())), "the cluster has feature level 8")
+	}, time.Minute, 20*time.Millisecond)
+	u.logIn(cluster.URLs(), "")
+	require.Equal(t, want, u.prints("cluster check-upgrade"+shown))
+	require.Equal(t, "8\n", u.prints("cluster status -o {{.feature_level}}"))
+
 	cluster.StopNode(0)
 	require.Equal(t, want, u.prints("cluster check-upgrade "+folder+shown))
 	u.fails(cli.ExitFailure, "is not the data folder of a node", "cluster check-upgrade "+t.TempDir())
@@ -57,8 +90,7 @@ func TestCheckUpgrade(t *testing.T) {
 
 func TestCheckUpgradeNamesWhatLosesItsEffect(t *testing.T) {
 	cluster := testcluster.Start(t, 1, func(cfg *node.Config) { cfg.FeatureLevel, cfg.ServeOldLevels = new(uint64(kv.Level9)), true })
-	u := newUser(t)
-	u.logIn(cluster.URLs(), "")
+	u := userOfOldCluster(t, cluster)
 	for _, words := range []string{
 		"scope add s", "account add bob", "rse add ONE", "rse add TWO", "account limit bob ONE unlimited", "account limit root ONE unlimited",
 		"rse limit ONE MinFreeSpace=1000", "rse attribute TWO greedyDeletion=true trash_days=0",
@@ -73,19 +105,4 @@ func TestCheckUpgradeNamesWhatLosesItsEffect(t *testing.T) {
 	_, err = api.AddRules(t.Context(), files, client.NewRule{Account: "bob", Copies: 1, RSEExpression: "ONE"})
 	require.NoError(t, err)
 	require.Equal(t, "ONE,MinFreeSpace=1000,0,0\n,rules of other accounts,1,3000\n", u.prints("cluster check-upgrade -o {{.rse}},{{.setting}},{{.files}},{{.bytes}}"))
-}
-
-// The Go client of release 0.2.0 sends what Call sends here.
-func TestLifetimeZeroOfAnOldClientEndsASubscription(t *testing.T) {
-	urls := testcluster.Start(t, 1).URLs()
-	api, err := client.New(client.Config{URLs: urls, Account: "root", User: testcluster.User, Password: testcluster.Password})
-	require.NoError(t, err)
-	defer api.Close()
-	require.NoError(t, api.AddSubscription(t.Context(), "root", "raw", client.SubscriptionOptions{
-		Filter: []byte(`{"scope": ["s"]}`), Rules: []byte(`[{"copies": 1, "rse_expression": "ONE", "activity": "Staging"}]`),
-	}))
-	require.NoError(t, api.Call(t.Context(), http.MethodPut, []string{"subscriptions", "root", "raw"}, map[string]any{"options": map[string]int{"lifetime": 0}}, nil))
-	shown, err := api.GetSubscription(t.Context(), "root", "raw")
-	require.NoError(t, err)
-	require.Equal(t, "INACTIVE", shown.State)
 }

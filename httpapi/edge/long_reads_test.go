@@ -25,6 +25,8 @@ func (manyView) Get([]byte) ([]byte, bool, error) { return nil, true, nil }
 
 func (manyView) Close() {}
 
+func (manyView) ReleaseIterators() error { return nil }
+
 func (manyView) Index() uint64 { return 1 }
 
 // slowReads is a server with long and short reads. With ?hold=1, a read waits until it is released, as

@@ -35,6 +35,8 @@ func (v *endlessView) Close() {}
 
 func (v *endlessView) Index() uint64 { return 1 }
 
+func (v *endlessView) ReleaseIterators() error { return nil }
+
 // endlessReader opens endless views.
 type endlessReader struct {
 	state.Reader

@@ -76,16 +76,26 @@ func (m *Member) alarmGauges() []prometheus.Collector {
 		return prometheus.NewGaugeFunc(o, read)
 	}
 	all := []prometheus.Collector{gauge("accepts_writes", "1 if this node is the leader and accepts writes, else 0. If it is 0 on all nodes, the cluster refuses writes.", "", "",
-		func() float64 { return oneIf(m.core.IsLeader() && m.writeStatus().Accepted()) })}
+		func() float64 { return oneIf(m.core.IsLeader() && m.clientWrites().Accepted()) })}
 	for _, reason := range alarm.Reasons {
 		all = append(all, gauge("alarms", "Members with an alarm, by reason; GET /cluster/status lists them. A value above 0 needs attention.", "reason", reason,
 			func() float64 { return float64(m.core.Alarms.Count(reason)) }))
 	}
 	for _, cause := range health.Causes {
 		all = append(all, gauge("writes_refused", "1 if this node refuses writes, either as leader or because it has no usable leader, else 0; by cause.", "cause", cause,
-			func() float64 { return oneIf(m.writeStatus().Cause == cause) }))
+			func() float64 { return oneIf(m.clientWrites().Cause == cause) }))
 	}
 	return all
+}
+
+// clientWrites is writeStatus as clients see it: a cluster that can write may still refuse all of them.
+func (m *Member) clientWrites() health.Writes {
+	writes := m.writeStatus()
+	if writes.Accepted() && !m.core.Config.ServesClients() {
+		return health.Writes{Cause: health.NotReady}
+	}
+
+	return writes
 }
 
 func oneIf(is bool) float64 {

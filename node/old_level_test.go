@@ -87,6 +87,11 @@ func TestOldLevelServesOnlyOperators(t *testing.T) {
 	require.ErrorContains(t, one.Node(0).Ready(t.Context()), hold)
 
 	c.login()
+	require.Contains(t, c.must(http.MethodGet, "/cluster/status", nil), hold, "the status must not report accepted writes")
+	metrics := c.must(http.MethodGet, "/metrics", nil)
+	require.Contains(t, metrics, "\ndapple_cluster_accepts_writes 0\n")
+	require.Contains(t, metrics, `dapple_cluster_writes_refused{cause="not_ready"} 1`)
+
 	c.must(http.MethodPost, "/cluster/join-tokens", map[string]any{})
 	appliedIndex := func() string {
 		response, _ := c.do(http.MethodGet, "/cluster/status", nil, nil)

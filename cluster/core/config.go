@@ -121,6 +121,8 @@ type Config struct {
 	// MayJournal reports whether small appends to the Raft log may first be written to a separate write-ahead file,
 	// the journal. Nil disables the journal.
 	MayJournal func() bool
+	// ServesClients reports whether the node takes the writes of clients at all. It only informs the metrics. Nil means yes.
+	ServesClients func() bool
 	Port
 	Joining
 	Timing
@@ -252,6 +254,9 @@ func (c *Config) setDefaults() {
 	}
 	if dir := c.DataDir; c.FreeDisk == nil {
 		c.FreeDisk = func() (health.Space, error) { return health.FreeSpace(dir) }
+	}
+	if c.ServesClients == nil {
+		c.ServesClients = func() bool { return true }
 	}
 	if c.Now == nil {
 		c.Now = time.Now

@@ -5,7 +5,7 @@ const (
 	NoLeader   = "no_leader"   // no leader is known or responds, although a majority may be reachable
 	NoMajority = "no_majority" // fewer than a majority of the Raft voters can store log entries
 	DiskLow    = "disk_low"    // disks are nearly full; only commands that free space are accepted
-	NotReady   = "not_ready"   // the leader is new, the cluster is forming, or the time is uncertain
+	NotReady   = "not_ready"   // the leader is new, the cluster is forming, the time is uncertain, or the feature level is too low
 	NoMember   = "no_member"   // the node that reports the status is not a member of the cluster
 )
 

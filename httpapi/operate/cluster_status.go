@@ -12,6 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cluster"
+	"github.com/dapple-catalogue/dapple/cluster/health"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
@@ -87,6 +88,10 @@ func (o *Operator) showStatus(req *edge.Request) {
 			status.NextLevel = kv.NewestFeatureLevel
 		}
 		status.IndexedPercent, _ = edge.ReadLocal(req, indexes.Percent)
+	}
+
+	if err := req.Shared.CheckLevel(); err != nil && status.Writes.Accepted {
+		status.Writes = client.Writes{Cause: health.NotReady, Reason: err.Error()}
 	}
 	req.WriteJSON(http.StatusOK, status)
 }

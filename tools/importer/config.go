@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/apicheck"
 )
 
 // Config configures an import. Targets is required, and so is either User with Password or Token.
@@ -150,6 +151,11 @@ func (c Config) chooseAccount(ctx context.Context, attempts int) (string, error)
 			return root, nil // the default account may be suspended or deleted
 		}
 	} else if err == nil && login.Account != root && login.APIKey == nil { // a key has only one account
+		// A node at an old level responds to the next request with 503, which the client would repeat for minutes.
+		if err = apicheck.RequireLevel(ctx, clients[0]); err != nil {
+			return "", err
+		}
+
 		err = clients[0].Call(ctx, http.MethodGet, []string{"identities", c.User, "userpass", "accounts"}, nil, &accounts)
 		if errors.Is(err, client.ErrDenied) { // a confined account may not ask
 			return login.Account, nil

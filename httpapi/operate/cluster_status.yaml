@@ -77,13 +77,13 @@ components:
               reads: {type: string, enum: [refused, fall_back], description: 'Set while the member refuses default reads because it cannot catch up with the leader, or lets them fall back because it knows no leader.'}
               unreachable_since: {type: string, description: 'The time since which the member has not responded, such as Mon, 02 Jan 2006 15:04:05 UTC.'}
               unreachable_seconds: {type: number, description: The number of seconds for which the member has not responded.}
-              uptime_seconds: {type: number, description: 'The time since the member started. It is omitted, like the next four fields, if the member cannot be reached or runs release 0.10.0 or earlier.'}
+              uptime_seconds: {type: number, description: 'The time since the member started. It is omitted, like the next four fields, if the member cannot be reached.'}
               disk_free_bytes: {type: integer, description: The free space of the file system with the member's data folder.}
               log_sync_seconds: {type: number, description: 'The mean time that the member took to sync its log, over the 10 s up to its latest sync. While a slow sync runs, it is the age of that sync.'}
               https_certificate_expires: {type: string, description: 'The end of the certificate for clients, or of an authority in its chain that ends earlier, such as Mon, 02 Jan 2006 15:04:05 UTC. It is omitted without such a certificate, and is 1 January 1970 if the certificate cannot be used.'}
               cluster_certificate_expires: {type: string, description: The same for the certificate between nodes.}
-              round_trip_seconds: {type: number, description: 'The time of a round trip from the leader to the member. It is omitted for the leader, if the member cannot be reached, and if the leader runs release 0.11.0 or earlier.'}
-              started_after_crash: {type: boolean, description: 'Whether the last run of the member ended in a crash or a kill. It is omitted if the member cannot be reached or runs with --no-log-journal, and if the member or the leader runs release 0.11.0 or earlier.'}
+              round_trip_seconds: {type: number, description: 'The time of a round trip from the leader to the member. It is omitted for the leader, and if the member cannot be reached.'}
+              started_after_crash: {type: boolean, description: 'Whether the last run of the member ended in a crash or a kill. It is omitted if the member cannot be reached or runs with --no-log-journal.'}
         indexed_percent: {type: integer, description: 'An estimate of how far the indexes of a new feature level are built after an upgrade. It is omitted if they are complete.'}
         last_backup: {type: string, description: 'The start time of the latest complete backup that any member knows, whether scheduled or manual, such as Mon, 02 Jan 2006 15:04:05 UTC. It is omitted if there is none.'}
         membership: {type: string, description: 'Identifies the current members and their roles. Send it with a membership change, so that the change fails if another operator has made one in the meantime.'}

@@ -54,7 +54,7 @@ components:
         client_errors: {type: integer, description: 'Mistakes of clients, and requests of a client that exceeded its share.'}
         running: {type: integer, description: Requests that have not finished.}
         seconds: {type: number, description: 'The time of finished and running requests, without their waits for clients and for events.'}
-        bytes: {type: integer, description: 'The size of the bodies of finished requests and their responses, as they were transferred. Members of release 0.11.0 count none.'}
+        bytes: {type: integer, description: 'The size of the bodies of finished requests and their responses, as they were transferred.'}
         busiest: {type: string, description: 'For an account, the route with the most time. For a route or a member, the account with the most time.'}
     MissedMember:
       type: object

@@ -14,14 +14,14 @@ const maxRedirects = 10
 // error message.
 func checkRedirect(next *http.Request, via []*http.Request) error {
 	last := via[len(via)-1]
-	if len(via) >= maxRedirects || next.Method != last.Method || !sameServer(last.URL, next.URL) {
+	if len(via) >= maxRedirects || next.Method != last.Method || !staysOnServer(last.URL, next.URL) {
 		return http.ErrUseLastResponse
 	}
 	return nil
 }
 
-// sameServer reports whether a redirect stays on the same server. A redirect from http to https on the same host does.
-func sameServer(from, to *url.URL) bool {
+// staysOnServer reports whether a redirect stays on the same server. A redirect from http to https on the same host does.
+func staysOnServer(from, to *url.URL) bool {
 	return from.Scheme == to.Scheme && from.Host == to.Host ||
 		from.Scheme == "http" && to.Scheme == "https" && from.Hostname() == to.Hostname()
 }

@@ -64,7 +64,7 @@ func TestSameServer(t *testing.T) {
 		"http://a/x": false, "http://b:8080/x": false, "https://b/x": false, "https://b.a/x": false,
 	} {
 		next := httptest.NewRequest(http.MethodGet, to, nil)
-		require.Equal(t, same, sameServer(&url.URL{Scheme: "http", Host: "a:8080"}, next.URL), to)
+		require.Equal(t, same, staysOnServer(&url.URL{Scheme: "http", Host: "a:8080"}, next.URL), to)
 	}
-	require.False(t, sameServer(&url.URL{Scheme: "https", Host: "a"}, &url.URL{Scheme: "http", Host: "a"}))
+	require.False(t, staysOnServer(&url.URL{Scheme: "https", Host: "a"}, &url.URL{Scheme: "http", Host: "a"}))
 }

@@ -207,8 +207,8 @@ func (m *Member) localStatus() Status {
 	if v.Leading {
 		all, rules, forming := m.watch.Members(), m.core.Config.Rules(), m.core.IsForming()
 		s.Unlinked = voters.Unlinked(all, m.watch.BrokenLinks())
-		for i, identity := range s.Members {
-			if at, found := voters.Find(all, identity.ID); found && !at.Voter {
+		for i, member := range s.Members {
+			if at, found := voters.Find(all, member.ID); found && !at.Voter {
 				s.Members[i].Waits = rules.Waits(all, at, forming)
 			}
 		}
@@ -296,7 +296,7 @@ func (m *Member) handleStatus(context.Context, []byte) (command.Code, []byte) {
 // backup is known.
 func (m *Member) BackedUp(begun time.Time) bool { return m.watch.Own.BackedUp(begun) }
 
-// ReportReads records what this node does with default reads, for Status. See Member.Reads.
+// ReportReads records what this node does with default reads, for Status. See MemberStatus.Reads.
 func (m *Member) ReportReads(state string) { m.watch.Own.SetReads(state) }
 
 // BackupAlarm raises the alarm that this node cannot make backups. An empty message ends it.

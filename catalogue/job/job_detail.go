@@ -105,8 +105,9 @@ type Survivor struct {
 	Proven bool
 }
 
-// GuardedDeletions is like Deletions. For each replica, it also returns the copy that must remain, and any replica of
-// another file that has the same stored path.
+// GuardedDeletions returns the replicas whose deletion a mover has leased, with the PFNs that it can use. Each comes with
+// the copy that must remain, and any replica of another file that has the same stored path. Replicas removed since the
+// lease are omitted.
 func GuardedDeletions(v kv.View, jobs []*command.Job, abilities *command.Mover) ([]GuardedDeletion, error) {
 	mover, err := transfer.NewMover(abilities, "")
 	if err != nil {

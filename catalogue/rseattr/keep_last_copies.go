@@ -4,9 +4,6 @@ import (
 	"slices"
 )
 
-// KeepingLevel is the feature level from which an RSE can keep last copies.
-const KeepingLevel = 14
-
 // Deletions has the settings of an RSE that say who deletes its files.
 type Deletions struct {
 	// Volatile is set if the storage deletes files by itself. Allowed is the setting availability_delete.

@@ -18,7 +18,7 @@ func refuseForwarded(c *command.Command) *command.Result {
 		// This command is exempt, because it creates that sequence.
 		return nil
 	case c.Sequence == command.SequenceID{}:
-		return newRefusal(command.CodeInvalidValue, "%s: a command of another node belongs to a session", c.Type)
+		return newRefusal(command.CodeInvalidValue, "%s: a command of another node belongs to a sequence", c.Type)
 	case c.Issuer == "" && !isOpenToAllNodes(c):
 		return newRefusal(command.CodeAccessDenied, "%s: another node must name the account that asks for it", c.Type)
 	case c.Type == command.TypeOnce:

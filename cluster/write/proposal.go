@@ -113,7 +113,7 @@ func (p *Proposal) handleResult(r command.Result) (again bool, lost *Sequence) {
 		lost = p.sequence
 		p.copies--
 		if p.copies > 0 {
-			p.finish(command.Result{}, command.Errorf(command.CodeUnknownOutcome, "the session was closed while an earlier copy of the command was on its way"))
+			p.finish(command.Result{}, command.Errorf(command.CodeUnknownOutcome, "the sequence of this node's commands was closed while an earlier copy of the command was on its way"))
 			return false, lost
 		}
 		p.sequence.closeNumber(p.cmd.Seq)

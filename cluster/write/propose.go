@@ -87,7 +87,7 @@ func (w *Writer) whyWaiting() *command.Error {
 	case !v.Leading && v.LeaderAddr == "":
 		return w.watch.NoLeader()
 	case w.sequence.Load() == nil:
-		return command.Errorf(command.CodeNotReady, "this node has no session yet")
+		return command.Errorf(command.CodeNotReady, "this node has not registered with the cluster yet")
 	default:
 		return command.Errorf(command.CodeDeadline, "the deadline passed before the command was sent")
 	}

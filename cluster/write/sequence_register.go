@@ -22,7 +22,7 @@ func (w *Writer) keepSequence() {
 				w.Leadership.WakeAll()
 				continue
 			}
-			w.Log.Debug("no session yet", "error", err)
+			w.Log.Debug("no sequence yet", "error", err)
 			if !w.Sleep(core.Jitter(100*time.Millisecond), v.Changed) {
 				return
 			}
@@ -59,7 +59,7 @@ func (w *Writer) registerSequence(v core.View) (*Sequence, error) {
 		return nil, failure
 	}
 	if out.Code != command.CodeOK {
-		return nil, command.Errorf(out.Code, "registering a session was refused: %s", out.Message)
+		return nil, command.Errorf(out.Code, "registering a sequence was refused: %s", out.Message)
 	}
 	return s, nil
 }
@@ -67,7 +67,7 @@ func (w *Writer) registerSequence(v core.View) (*Sequence, error) {
 // loseSequence forgets s if it is the current sequence, so that a new one is registered.
 func (w *Writer) loseSequence(s *Sequence) {
 	if s != nil && w.sequence.CompareAndSwap(s, nil) {
-		w.Log.Warn("the session was closed by another incarnation of this node; registering a new one")
+		w.Log.Warn("the sequence of commands was closed by another incarnation of this node; registering a new one")
 		w.Leadership.WakeAll()
 	}
 }

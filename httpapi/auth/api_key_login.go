@@ -25,7 +25,7 @@ func (s *Service) loginWithKeyOrPassword(req *edge.Request, username, secret str
 
 // loginWithAPIKey issues a token that has the limits of a key, and ends with it.
 func (s *Service) loginWithAPIKey(req *edge.Request, username, text string) (*issuedToken, error) {
-	if err := s.node.RequireCluster(); err != nil {
+	if err := s.shared.RequireCluster(); err != nil {
 		return nil, err
 	}
 	owner := apikey.Account(text)
@@ -37,7 +37,7 @@ func (s *Service) loginWithAPIKey(req *edge.Request, username, text string) (*is
 	if err != nil {
 		return nil, err
 	}
-	v, err := s.node.Reader().View()
+	v, err := s.shared.Reader().View()
 	if err != nil {
 		return nil, err
 	}

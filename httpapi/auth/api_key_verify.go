@@ -70,7 +70,7 @@ func (t *tokens) verifyAPIKey(req *edge.Request, text string) (*claims, error) {
 
 // awaitAPIKey is readAPIKey after this node has caught up with the leader. Unlike a token, a key names no log index.
 func (t *tokens) awaitAPIKey(req *edge.Request, text string) (*claims, error) {
-	if err := req.WaitFor(t.node.Freshness().ReadIndex); err != nil {
+	if err := req.WaitFor(t.shared.Freshness().ReadIndex); err != nil {
 		return nil, err
 	}
 	return t.readAPIKey(text)
@@ -78,7 +78,7 @@ func (t *tokens) awaitAPIKey(req *edge.Request, text string) (*claims, error) {
 
 // readAPIKey returns the claims of a key that this node has, even if the key has expired, or else errUnknownAPIKey.
 func (t *tokens) readAPIKey(text string) (*claims, error) {
-	v, err := t.node.Reader().View()
+	v, err := t.shared.Reader().View()
 	if err != nil {
 		return nil, err
 	}

@@ -11,7 +11,7 @@ import (
 
 // passwordHash returns the stored password hash of a user name, or "" if the user name does not exist.
 func (s *Service) passwordHash(username string) (string, error) {
-	v, err := s.node.Reader().View()
+	v, err := s.shared.Reader().View()
 	if err != nil {
 		return "", err
 	}
@@ -29,7 +29,7 @@ func (s *Service) passwordHash(username string) (string, error) {
 // hashPassword hashes a new password on behalf of an account, whose permission the caller has checked. New passwords
 // have their own queue, because a hash costs as much as a login and must not delay logins.
 func (s *Service) hashPassword(ctx context.Context, account, secret string) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, s.node.Limits().Wait)
+	ctx, cancel := context.WithTimeout(ctx, s.shared.Limits().Wait)
 	defer cancel()
 	leave, err := s.hashQueue.acquireSlot(ctx, account)
 	if err != nil {
@@ -46,10 +46,10 @@ func (s *Service) HashGranted(req *edge.Request, granted, identity, secret strin
 	if err := req.Permitted(account.ActionAddIdentity, granted); err != nil {
 		return "", err
 	}
-	ctx, cancel := context.WithTimeout(req.Context(), s.node.Limits().Wait)
+	ctx, cancel := context.WithTimeout(req.Context(), s.shared.Limits().Wait)
 	defer cancel()
 	// Catch up with the leader, so that an identity that was just added through another node is found.
-	if err := s.node.CatchUp(ctx); err != nil {
+	if err := s.shared.CatchUp(ctx); err != nil {
 		return "", err
 	}
 	stored, err := s.passwordHash(identity)

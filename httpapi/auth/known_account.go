@@ -9,7 +9,7 @@ import (
 // no other node, and judges the token or API key by this node's state, however old that is. It returns "" if that is not
 // valid, and for the token of an OIDC issuer, whose check may need the issuer.
 func (s *Service) KnownAccount(req *edge.Request) string {
-	if s.node.CheckStall() != nil { // the store may hang too, and must not delay the refusal
+	if s.shared.CheckStall() != nil { // the store may hang too, and must not delay the refusal
 		return s.tokens.lastValidAccount(bearerToken(req))
 	}
 
@@ -18,7 +18,7 @@ func (s *Service) KnownAccount(req *edge.Request) string {
 		return ""
 	}
 
-	isNewerThanState := held.Index > s.node.Reader().AppliedIndex() // the state may lack even its account
+	isNewerThanState := held.Index > s.shared.Reader().AppliedIndex() // the state may lack even its account
 	if !isNewerThanState && s.tokens.checkStillValid(held) != nil {
 		return ""
 	}

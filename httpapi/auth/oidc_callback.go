@@ -101,7 +101,7 @@ func (s *Service) deliverToken(req *edge.Request, login *oidcLogin) error {
 
 // grantOIDC issues a token for the user of a login.
 func (s *Service) grantOIDC(req *edge.Request, login *oidcLogin) (*issuedToken, error) {
-	v, err := s.node.Reader().View()
+	v, err := s.shared.Reader().View()
 	if err != nil {
 		return nil, err
 	}
@@ -156,7 +156,7 @@ func (s *Service) storeOnce(req *edge.Request, key []byte, text string) error {
 // loadStored returns the temporary, replicated text that an OIDC login has stored under a key, or false if this
 // node has none.
 func (s *Service) loadStored(key []byte) (text string, found bool, err error) {
-	v, err := s.node.Reader().View()
+	v, err := s.shared.Reader().View()
 	if err != nil {
 		return "", false, err
 	}

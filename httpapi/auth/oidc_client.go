@@ -143,7 +143,7 @@ func (s *Service) exchangeCode(ctx context.Context, c *oidcClient, code string, 
 	text, _ := tokens.Extra("id_token").(string)
 	token, err := c.issuer.verifyToken(ctx, provider, text, c.id, s.tokens.now)
 	if err != nil {
-		s.node.Logger().Warn("an OIDC issuer sent an ID token that is not valid", "issuer", c.issuer.url, "error", err)
+		s.shared.Logger().Warn("an OIDC issuer sent an ID token that is not valid", "issuer", c.issuer.url, "error", err)
 		return "", errCannotAuthenticate("the response of the issuer %.256s is not valid: %.256s", c.issuer.url, err.Error())
 	}
 	if token.Nonce != login.Nonce {
@@ -171,7 +171,7 @@ func (s *Service) exchangeFailure(c *oidcClient, err error) error {
 	case answered.ErrorCode == "invalid_grant":
 		return errCannotAuthenticate("the issuer no longer accepts this login; begin again")
 	}
-	s.node.Logger().Warn("an OIDC issuer refuses this cluster as a client: compare the entry of --oidc-client-file with the issuer's registration",
+	s.shared.Logger().Warn("an OIDC issuer refuses this cluster as a client: compare the entry of --oidc-client-file with the issuer's registration",
 		"issuer", c.issuer.url, "name", c.name, "error", answered.ErrorCode, "description", answered.ErrorDescription)
 	return errCannotAuthenticate("the issuer refuses this cluster as a client (%.64s): tell its operator", answered.ErrorCode)
 }

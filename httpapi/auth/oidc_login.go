@@ -101,7 +101,7 @@ func (s *Service) unsealLogin(now stage, text string) (login oidcLogin, err erro
 
 // signingKeys returns the keys with which the cluster signs tokens. There is at least one.
 func (s *Service) signingKeys() ([]account.SigningKey, error) {
-	v, err := s.node.Reader().View()
+	v, err := s.shared.Reader().View()
 	if err != nil {
 		return nil, err
 	}

@@ -84,7 +84,7 @@ func (s *Service) verifyOIDC(ctx context.Context, issuer, text string) (*oidc.ID
 // requests can trigger it, so it logs at most once per issuerRetry for an issuer that stays down.
 func (s *Service) reportIssuerUnreachable(issuer string, cause error) error {
 	if !errors.Is(cause, errRecentlyUnreachable) {
-		s.node.Logger().Warn("an OIDC issuer does not answer", "issuer", issuer, "error", cause)
+		s.shared.Logger().Warn("an OIDC issuer does not answer", "issuer", issuer, "error", cause)
 	}
 	if mismatch, found := errors.AsType[*oidc.IssuerMismatchError](cause); found {
 		return command.Errorf(command.CodeOverloaded, "the issuer %.256s calls itself %.256s: the cluster's operator must configure exactly the URL that its tokens have in 'iss'",
@@ -119,7 +119,7 @@ func (s *Service) authenticateOIDC(req *edge.Request, issuer, text string) (*edg
 	if err != nil {
 		return nil, err
 	}
-	v, err := s.node.Reader().View()
+	v, err := s.shared.Reader().View()
 	if err != nil {
 		return nil, err
 	}

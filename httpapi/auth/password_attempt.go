@@ -18,7 +18,7 @@ type passwordAttempt struct {
 
 // beginAttempt returns an edge.LimitError if too many attempts for the user name have failed.
 func (s *Service) beginAttempt(req *edge.Request, username string) (passwordAttempt, error) {
-	ctx, cancel := context.WithTimeout(req.Context(), s.node.Limits().Wait)
+	ctx, cancel := context.WithTimeout(req.Context(), s.shared.Limits().Wait)
 	defer cancel()
 	settle, err := s.loginLimit.reserveAttempt(ctx, req.ClientNetwork(), username)
 	return passwordAttempt{s, req, settle}, err
@@ -28,7 +28,7 @@ func (s *Service) beginAttempt(req *edge.Request, username string) (passwordAtte
 // work, so that timing does not reveal whether the user exists.
 func (a passwordAttempt) matchesHash(secret, hash string) (bool, error) {
 	s, source := a.service, a.req.ClientNetwork()
-	ctx, cancel := context.WithTimeout(a.req.Context(), s.node.Limits().Wait)
+	ctx, cancel := context.WithTimeout(a.req.Context(), s.shared.Limits().Wait)
 	defer cancel()
 	leave, err := s.loginQueue.acquireSlot(ctx, source)
 	if err != nil {

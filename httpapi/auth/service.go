@@ -12,7 +12,7 @@ import (
 
 // Service authenticates requests, and issues tokens to clients that log in. It is safe for concurrent use.
 type Service struct {
-	node       *edge.Shared
+	shared     *edge.Shared
 	tokens     *tokens
 	loginQueue *passwordQueue
 	hashQueue  *passwordQueue
@@ -35,14 +35,14 @@ type Service struct {
 
 // New returns the authentication service of a node. It fails if an OIDC issuer lacks its URL or audience, or if the
 // node already has such a service. clientAuthorities returns the authorities that may sign client certificates, or nil.
-func New(node *edge.Shared, clientAuthorities func() *x509.CertPool, cfg Config) (*Service, error) {
+func New(shared *edge.Shared, clientAuthorities func() *x509.CertPool, cfg Config) (*Service, error) {
 	settings.SetDefaults(&cfg.Limits)
 	s := &Service{
-		node: node, clientAuthorities: clientAuthorities, passwordLength: cfg.PasswordLength, scopes: cfg.OIDCScopes,
+		shared: shared, clientAuthorities: clientAuthorities, passwordLength: cfg.PasswordLength, scopes: cfg.OIDCScopes,
 		exchanges:  edge.NewShares(maxExchangesPerSource),
 		loginQueue: newPasswordQueue(limitLoginQueue, cfg.Logins, cfg.Hashes), hashQueue: newPasswordQueue(limitHashQueue, maxWaitingHashes, cfg.Hashes),
-		failedLogins:  edge.NewRefusalLog(node.Logger(), "a login has failed"),
-		refusedTokens: edge.NewRefusalLog(node.Logger(), "a revoked or invalid token or API key was refused"),
+		failedLogins:  edge.NewRefusalLog(shared.Logger(), "a login has failed"),
+		refusedTokens: edge.NewRefusalLog(shared.Logger(), "a revoked or invalid token or API key was refused"),
 		logins: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "dapple_http_logins_total",
 			Help: "Attempts to log in, by method (userpass, x509 or oidc) and outcome: ok, undecided (the client must choose an account), refused, overloaded or failed.",
@@ -51,7 +51,7 @@ func New(node *edge.Shared, clientAuthorities func() *x509.CertPool, cfg Config)
 	s.startMetricsAtZero()
 
 	var err error
-	if s.tokens, err = newTokens(node, cfg.TokenLifetime); err != nil {
+	if s.tokens, err = newTokens(shared, cfg.TokenLifetime); err != nil {
 		return nil, err
 	}
 	s.tokens.loginLifetime = cfg.LoginLifetime
@@ -61,12 +61,12 @@ func New(node *edge.Shared, clientAuthorities func() *x509.CertPool, cfg Config)
 	if s.loginLimit, err = newLoginLimit(cfg.LoginFailures, cfg.LoginInterval, maxWaitingLogins); err != nil {
 		return nil, err
 	}
-	tooOften := func() { node.Refused(limitIssuerKeys) }
+	tooOften := func() { shared.Refused(limitIssuerKeys) }
 	if s.issuers, err = newOIDCIssuers(cfg.OIDC, tooOften); err != nil {
 		return nil, err
 	}
 	if s.clients, err = newOIDCClients(cfg.OIDCClients, tooOften); err != nil {
 		return nil, err
 	}
-	return s, node.Registry().Register(s.logins)
+	return s, shared.Registry().Register(s.logins)
 }

@@ -12,13 +12,13 @@ import (
 
 // clusterTime returns the time of the cluster.
 func (t *tokens) clusterTime() time.Time {
-	now, _ := t.node.CheckTime()
+	now, _ := t.shared.CheckTime()
 	return now
 }
 
 // mayIssue returns an error if this node must not issue or renew tokens, because its clock is wrong.
 func (t *tokens) mayIssue() error {
-	_, err := t.node.CheckTime()
+	_, err := t.shared.CheckTime()
 	return err
 }
 
@@ -26,7 +26,7 @@ func (t *tokens) mayIssue() error {
 // cluster's time from the voters. A valid token may then seem expired, so the client must keep its token and try
 // another node.
 func (t *tokens) mayJudgeExpiry() error {
-	if _, err := t.node.CheckTime(); err != nil && command.CodeOf(err) == command.CodeNoLeader {
+	if _, err := t.shared.CheckTime(); err != nil && command.CodeOf(err) == command.CodeNoLeader {
 		return err
 	}
 	return nil

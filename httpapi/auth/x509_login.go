@@ -19,10 +19,10 @@ func (s *Service) loginX509(req *edge.Request) {
 		if err != nil {
 			return nil, err
 		}
-		if err := s.node.RequireCluster(); err != nil {
+		if err := s.shared.RequireCluster(); err != nil {
 			return nil, err
 		}
-		v, err := s.node.Reader().View()
+		v, err := s.shared.Reader().View()
 		if err != nil {
 			return nil, err
 		}

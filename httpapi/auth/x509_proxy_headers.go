@@ -25,7 +25,7 @@ func (s *Service) trustsCertificateHeaders(req *edge.Request) bool {
 	}
 	if req.FromTrustedProxy() && req.GetHeader(headerProxyVerdict) != "" {
 		s.ignoredCertificate.Do(func() {
-			s.node.Logger().Warn("a proxy sent the header "+headerProxyVerdict+", and this node ignores it: if the proxy checks client certificates "+
+			s.shared.Logger().Warn("a proxy sent the header "+headerProxyVerdict+", and this node ignores it: if the proxy checks client certificates "+
 				"and sets this header itself on every request, name it in --certificate-proxy", "proxy", req.Request.RemoteAddr)
 		})
 	}

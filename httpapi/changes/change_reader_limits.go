@@ -53,21 +53,21 @@ type Feeds struct {
 }
 
 // NewFeeds returns the change feed of a node. It fails if the node has one already.
-func NewFeeds(node *edge.Shared, limits Limits) (*Feeds, error) {
+func NewFeeds(shared *edge.Shared, limits Limits) (*Feeds, error) {
 	settings.SetDefaults(&limits)
 	limits.ReadersPerAccount = cmp.Or(limits.ReadersPerAccount, max(2, limits.Readers/4))
 
 	ctx, stop := context.WithCancel(context.Background())
 	f := &Feeds{
-		reader: node.Reader(), limits: limits, ctx: ctx, stop: stop, open: map[*feedReader]struct{}{},
+		reader: shared.Reader(), limits: limits, ctx: ctx, stop: stop, open: map[*feedReader]struct{}{},
 		shares: edge.NewShares(int64(limits.ReadersPerAccount)), permits: slots.New(1, max(2, runtime.GOMAXPROCS(0)-1)),
 		sent: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "dapple_changes_events_sent_total", Help: "Events of the change feed sent to readers.",
 		}),
 	}
 
-	node.Metrics.AddLimits(limitFeeds, limitFeedShare)
-	return f, node.Registry().Register(f)
+	shared.Metrics.AddLimits(limitFeeds, limitFeedShare)
+	return f, shared.Registry().Register(f)
 }
 
 // Stop ends the responses of all readers. Call it when the HTTP server shuts down.

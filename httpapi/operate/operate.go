@@ -61,11 +61,11 @@ type Operator struct {
 }
 
 // New returns the Operator of a node. It fails if the configuration is incomplete.
-func New(cfg Config, node *edge.Shared, name, version string) (*Operator, error) {
+func New(cfg Config, shared *edge.Shared, name, version string) (*Operator, error) {
 	if cfg.Cluster == nil || cfg.StateDigest == nil || cfg.Backups == nil {
 		return nil, errors.New("incomplete configuration")
 	}
-	return &Operator{Config: cfg, node: name, version: version, metrics: newMetricsPage(prometheus.Gatherers{node.Registry(), node.CatalogueRegistry()})}, nil
+	return &Operator{Config: cfg, node: name, version: version, metrics: newMetricsPage(prometheus.Gatherers{shared.Registry(), shared.CatalogueRegistry()})}, nil
 }
 
 // Routes returns the routes of the package.

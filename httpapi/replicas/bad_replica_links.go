@@ -115,7 +115,7 @@ func (d *declaredURLs) matchesPFN(text string) (bool, error) {
 	if command.CodeOf(err) == command.CodeTooManyItems { // the search budget is spent, as apply's would be
 		return false, err
 	}
-	if isRefusal(err) {
+	if isAboutTheText(err) {
 		return true, nil
 	}
 	if err != nil {
@@ -181,8 +181,8 @@ func (d *declaredURLs) guessOf(text string) (*did.PFNMatch, error) {
 	return &match, nil
 }
 
-// isRefusal reports whether an error of did.PFNFinder concerns the text, and not the store.
-func isRefusal(err error) bool { return err != nil && command.CodeOf(err) != command.CodeInternal }
+// isAboutTheText reports whether an error of did.PFNFinder concerns the text, and not the store.
+func isAboutTheText(err error) bool { return err != nil && command.CodeOf(err) != command.CodeInternal }
 
 // linkOf returns the replica that a text names as a link, or nil if the text is a PFN or names nothing.
 func (d *declaredURLs) linkOf(text string) (*linkedReplica, error) {
@@ -269,7 +269,7 @@ func pfnToDeclare(checker *did.PFNFinder, replica *linkedReplica, state command.
 	for i := range replica.rse.Protocols {
 		pfn := replica.rse.Protocols[i].PFN(replica.path)
 		match, _, err := checker.FindOnly(pfn)
-		if err != nil && !isRefusal(err) {
+		if err != nil && !isAboutTheText(err) {
 			return "", err
 		}
 		if match.Exists && replica.is(match.RSE, match.Scope, match.Name) {
@@ -325,12 +325,12 @@ func (t *declaration) translate(req *edge.Request, allowsStrange bool) error {
 		}
 
 		named, err := d.nameReplicas(t.pfns, linked)
-		if err != nil && !isRefusal(err) {
+		if err != nil && !isAboutTheText(err) {
 			return err
 		}
 
 		hasStrange := len(named.strange) > 0 && !allowsStrange
-		if isRefusal(err) || hasStrange || hasMixedSchemes(others) {
+		if isAboutTheText(err) || hasStrange || hasMixedSchemes(others) {
 			t.pfns = slices.Concat(others, links) // apply refuses these, and names the first text that it cannot use
 		} else {
 			*t = named

@@ -22,14 +22,14 @@ const watchClient = "(watch)"
 func (f *freshReads) watch(ctx context.Context) {
 	for pause := watchPause; timing.Sleep(ctx, pause) == nil; {
 		failing, wouldRefuse := false, false
-		if !f.node.Freshness().IsSingleServer() && f.node.RequireCluster() == nil {
-			waiting, cancel := context.WithTimeout(ctx, f.node.Limits().Wait)
+		if !f.shared.Freshness().IsSingleServer() && f.shared.RequireCluster() == nil {
+			waiting, cancel := context.WithTimeout(ctx, f.shared.Limits().Wait)
 			mode, _ := f.tryCatchUp(waiting, watchClient)
 			cancel()
 			failing = mode != modeWait && ctx.Err() == nil
 			wouldRefuse = failing && mode == modeRefuse && !f.defaultReadsSkipWait
 		}
-		f.node.KeepingUp.SetFailing(failing)
+		f.shared.KeepingUp.SetFailing(failing)
 		f.setWouldRefuse(wouldRefuse)
 		if pause = watchPause; failing {
 			pause = recoveryPause
@@ -37,12 +37,12 @@ func (f *freshReads) watch(ctx context.Context) {
 	}
 }
 
-func newCatchUpGauge(node *edge.Shared) prometheus.Collector {
+func newCatchUpGauge(shared *edge.Shared) prometheus.Collector {
 	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Namespace: "dapple", Subsystem: "read", Name: "catch_up_failing",
 		Help: "1 while this node cannot catch up with a leader within --index-timeout, and so ends its feeds and closes its connections; otherwise 0.",
 	}, func() float64 {
-		if node.KeepingUp.Failing() {
+		if shared.KeepingUp.Failing() {
 			return 1
 		}
 		return 0

@@ -43,7 +43,7 @@ var (
 // knows a leader, another node has the right answer, so reads are refused. If it knows none, they fall back: they
 // continue without the wait. It is safe for concurrent use.
 type freshReads struct {
-	node *edge.Shared
+	shared *edge.Shared
 	// defaultReadsSkipWait is set if default reads have the level session, so that the node never refuses them.
 	defaultReadsSkipWait bool
 	// serving ends when the server has shut down.
@@ -63,30 +63,30 @@ type freshReads struct {
 	wouldRefuse bool
 }
 
-func newFreshReads(node *edge.Shared) (*freshReads, error) {
+func newFreshReads(shared *edge.Shared) (*freshReads, error) {
 	f := &freshReads{
-		node:  node,
-		slots: edge.NewShares(int64(max(1, node.Limits().Connections/2))),
+		shared: shared,
+		slots:  edge.NewShares(int64(max(1, shared.Limits().Connections/2))),
 		fallbacks: prometheus.NewCounter(prometheus.CounterOpts{
 			Namespace: "dapple", Name: "read_fallbacks_total",
 			Help: "Reads without a consistency level that may have missed writes because the node knew no leader. Logins do not count.",
 		}),
 	}
 	f.serving, f.stop = context.WithCancel(context.Background())
-	f.timeout = sharedTimeout{parent: f.serving, length: node.Limits().Wait}
-	return f, errors.Join(node.Registry().Register(f.fallbacks), node.Registry().Register(newCatchUpGauge(node)))
+	f.timeout = sharedTimeout{parent: f.serving, length: shared.Limits().Wait}
+	return f, errors.Join(shared.Registry().Register(f.fallbacks), shared.Registry().Register(newCatchUpGauge(shared)))
 }
 
 // await waits for up to Limits.Wait until the node's state has every write that was acknowledged before the request.
 // If the request falls back instead, await sets req.FellBack. It fails if the read is refused, or if the request
 // needs a token and has no valid one.
 func (f *freshReads) await(req *edge.Request) (err error) {
-	if f.node.Freshness().IsSingleServer() {
+	if f.shared.Freshness().IsSingleServer() {
 		return nil
 	}
 	client := ""
 	if req.Route.Access != edge.AccessPublic {
-		if client, err = f.node.Authenticator.Prove(req); err != nil {
+		if client, err = f.shared.Authenticator.Prove(req); err != nil {
 			return err
 		}
 	}
@@ -122,7 +122,7 @@ func (f *freshReads) chooseMode(client string) (readMode, error) {
 	if mode == modeWait {
 		return mode, err
 	}
-	if f.node.RequireCluster() == nil { // a node that is still joining has no fault to report
+	if f.shared.RequireCluster() == nil { // a node that is still joining has no fault to report
 		f.setMode(mode, err)
 	}
 	return mode, nil
@@ -136,7 +136,7 @@ func (f *freshReads) tryCatchUp(ctx context.Context, client string) (readMode, e
 		if err == nil || errors.Is(err, errNoSlot) {
 			return modeWait, err
 		}
-		if f.node.CheckStall() != nil {
+		if f.shared.CheckStall() != nil {
 			return modeRefuse, err
 		}
 		// A node that has just found or lost its leader fails at once, so retry before refusing.
@@ -148,7 +148,7 @@ func (f *freshReads) tryCatchUp(ctx context.Context, client string) (readMode, e
 
 // modeAfterFailure returns what to do with a read for which the node cannot catch up.
 func (f *freshReads) modeAfterFailure() readMode {
-	if f.node.Freshness().KnowsLeader() {
+	if f.shared.Freshness().KnowsLeader() {
 		return modeRefuse
 	}
 	return modeFallBack
@@ -156,15 +156,15 @@ func (f *freshReads) modeAfterFailure() readMode {
 
 // catchUp asks the leader for a read index, and waits until the node has applied it.
 func (f *freshReads) catchUp(ctx context.Context, client string) error {
-	index, err := f.node.Freshness().ReadIndex(ctx)
-	if err != nil || index <= f.node.Reader().AppliedIndex() {
+	index, err := f.shared.Freshness().ReadIndex(ctx)
+	if err != nil || index <= f.shared.Reader().AppliedIndex() {
 		return err
 	}
 	if !f.slots.Take(client, 1) {
 		return errNoSlot
 	}
 	defer f.slots.Release(client, 1)
-	return f.node.AwaitUnlessStalled(ctx, index)
+	return f.shared.AwaitUnlessStalled(ctx, index)
 }
 
 // setMode logs a change of the mode, and shows it in the cluster's status. Only awaitRecovery sets modeWait.
@@ -175,7 +175,7 @@ func (f *freshReads) setMode(mode readMode, cause error) {
 	if old == mode {
 		return
 	}
-	log, lasted := f.node.Logger(), time.Since(f.since).Round(time.Millisecond)
+	log, lasted := f.shared.Logger(), time.Since(f.since).Round(time.Millisecond)
 	f.since = time.Now()
 	switch old {
 	case modeWait:
@@ -210,14 +210,14 @@ func (f *freshReads) reportReads() {
 	if mode == modeWait && f.wouldRefuse {
 		mode = modeRefuse
 	}
-	f.node.Freshness().ReportReads(modeNames[mode])
+	f.shared.Freshness().ReportReads(modeNames[mode])
 }
 
 // awaitRecovery repeats the wait of a read until it succeeds in time, and then lets reads wait again.
 func (f *freshReads) awaitRecovery() {
 	for f.serving.Err() == nil {
-		ctx, cancel := context.WithTimeout(f.serving, f.node.Limits().Wait)
-		err := f.node.CatchUp(ctx)
+		ctx, cancel := context.WithTimeout(f.serving, f.shared.Limits().Wait)
+		err := f.shared.CatchUp(ctx)
 		cancel()
 		if err == nil {
 			f.setMode(modeWait, nil)

@@ -51,7 +51,7 @@ func testParts(t *testing.T, s *site) {
 const dayOfSamples = `(() => {
 	const samples = Array.from({length: 145}, (_, i) => ({
 		time: Date.now() / 1000 - 300 * (144 - i), writes: i < 72 ? 3000 * i : 6000 * (i - 72), reads: 0, lag: 1, queue: 0, disk: 50e9,
-		failed_writes: i === 144 ? 1 : 0, abandoned_writes: 0,
+		failed_writes: i === 144 ? 1 : 0, abandoned_writes: 0, failed_reads: 0, abandoned_reads: 0,
 	}));
 	window.fetch = async (address) => (String(address).includes("/ui/samples") ? Response.json({samples, low_disk: 5e9}) : Response.error());
 	document.dispatchEvent(new Event("visibilitychange"));
@@ -74,7 +74,7 @@ func testCharts(t *testing.T, s *site) {
 	const failures = "document.querySelector('[data-chart=failed-writes]')"
 	require.Equal(t, "0.003 and 0 /s", ask[string](b, failures+".parentElement.querySelector('strong').textContent"))
 	require.Greater(t, ask[float64](b, failures+".querySelector('.curve.series0').getBBox().height"), 10.0, "one failure must show")
-	require.NotContains(t, ask[string](b, "document.getElementById('charts').innerHTML"), "NaN", "samples may lack some counts")
+	require.NotContains(t, ask[string](b, "document.getElementById('charts').innerHTML"), "NaN")
 	require.Positive(t, ask[float64](b, "document.querySelector('[data-chart=disk] .limit').getBBox().width"))
 
 	point := func(event string, share float64) {

@@ -1,8 +1,8 @@
 package mover
 
 import (
-	"fmt"
 	"context"
+	"fmt"
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/apicheck"

@@ -7,8 +7,7 @@ const charts = document.getElementById("charts"), day = "day" in charts.dataset;
 const { interval, span, longestStep } = day ? { interval: 300, span: 86_400, longestStep: 900 } : { interval: 2, span: 3600, longestStep: 30 };
 let samples = [], bounds = [], lowDisk = 0;
 
-// A node of an earlier release lacks some counts.
-const rate = (key) => (now, last) => (key in now && key in last ? (now[key] - last[key]) / (now.time - last.time) : null);
+const rate = (key) => (now, last) => (now[key] - last[key]) / (now.time - last.time);
 
 // The time in ms within which a share of the requests was answered. Within a bucket, they count as evenly spread.
 const percentile = (key, share) => (now, last) => {

@@ -15,10 +15,8 @@ import (
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
 )
 
-// This file has the command that lists which data the cluster will start to delete or declare bad after
-// an upgrade.
-
-// checkUpgradeCmd is `dapple cluster check-upgrade`.
+// checkUpgradeCmd is `dapple cluster check-upgrade`. It lists which data the cluster will start to delete or declare bad
+// after an upgrade.
 type checkUpgradeCmd struct {
 	cli.Caller `embed:""`
 	cli.Format `embed:""`

@@ -7,12 +7,11 @@ import (
 	"golang.org/x/time/rate"
 )
 
-// This file logs refusals that anybody can cause, at a limited rate.
-
-// A Log writes at most burst lines at once, and then linesPerSecond.
+// A RefusalLog writes at most burst lines at once, and then linesPerSecond.
 const burst, linesPerSecond = 10, 1
 
-// RefusalLog is the log of one kind of refusal, so that a flood of one kind hides no other. It is safe for concurrent use.
+// RefusalLog logs one kind of refusal that anybody can cause, at a limited rate. So a flood of one kind hides no other.
+// It is safe for concurrent use.
 type RefusalLog struct {
 	logger  *slog.Logger
 	message string

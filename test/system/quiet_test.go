@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/test/kit/testcert"
@@ -27,6 +28,24 @@ func (c *cluster) requireQuiet(when string) {
 		require.Contains(c.t, string(b), "level=INFO", "%s logs", p.name)
 		require.Empty(c.t, loud.FindAllString(string(b), -1), "%s, %s", p.name, when)
 	}
+}
+
+var raftState = regexp.MustCompile(`entering (\w+) state`)
+
+// awaitNoCandidate waits until every node has left the last election. If a leader exits before its successor has asked
+// for votes, another voter stands too, and stays a candidate until its timer ends. Raft ignores a handover to it.
+func (c *cluster) awaitNoCandidate() {
+	c.t.Helper()
+	require.EventuallyWithT(c.t, func(t *assert.CollectT) {
+		for _, p := range c.nodes {
+			b, err := os.ReadFile(p.dir + ".log")
+			require.NoError(t, err)
+
+			states := raftState.FindAllSubmatch(b, -1)
+			require.NotEmpty(t, states, p.name)
+			require.NotEqual(t, "candidate", string(states[len(states)-1][1]), p.name)
+		}
+	}, time.Minute, 20*time.Millisecond)
 }
 
 // joined makes one more process, which joins the cluster.
@@ -79,6 +98,7 @@ func requireQuietLife(t *testing.T, c *cluster) {
 	c.requireQuiet("after the join of a fourth node")
 
 	for i, p := range c.nodes {
+		c.awaitNoCandidate()
 		p.terminate()
 		other := c.nodes[(i+1)%len(c.nodes)]
 		root.at(other).must(t, "POST", "/replicas", registration("QUIET", "quiet", "file"+strconv.Itoa(i)), 201)
@@ -88,12 +108,14 @@ func requireQuietLife(t *testing.T, c *cluster) {
 	c.requireQuiet("after the restart of each node in turn")
 
 	for _, p := range c.nodes[2:] { // without writes
+		c.awaitNoCandidate()
 		p.terminate()
 		p.start()
 		c.waitReady(p)
 	}
 	c.requireQuiet("after a restart without writes")
 
+	c.awaitNoCandidate()
 	leader := c.leader(root, c.nodes...)
 	leader.terminate()
 	b, err := os.ReadFile(leader.dir + ".log")
@@ -103,7 +125,10 @@ func requireQuietLife(t *testing.T, c *cluster) {
 	c.waitReady(leader)
 	c.requireQuiet("after the restart of the leader")
 
-	for _, p := range c.nodes {
+	for i, p := range c.nodes {
+		if hasMajority := i < len(c.nodes)/2; hasMajority {
+			c.awaitNoCandidate()
+		}
 		p.terminate()
 	}
 	c.requireQuiet("after the stop of all")

@@ -59,7 +59,7 @@ func askLevel(ctx context.Context, api *client.Client) error {
 
 // tooOld returns the error for a cluster that has not shown MinLevel. finding says what it has shown.
 func tooOld(finding string) error {
-	return fmt.Errorf("%s, but this program needs level %d (release %s): %w, and run none with --hold-feature-level; "+
-		"see docs/operate/upgrading.md, or use the dapple program of the cluster's own release",
+	return fmt.Errorf("%s, but this program needs level %d (release %s): %w, or use the dapple program of the cluster's own release; "+
+		"if the nodes are upgraded, 'dapple health' says why the level has not risen yet; see docs/operate/upgrading.md",
 		finding, MinLevel, minRelease, client.ErrNeedsUpgrade)
 }

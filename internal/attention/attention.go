@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/apicheck"
 )
 
 // Kind is the type of a problem.
@@ -41,6 +42,10 @@ func (p Problem) String() string { return strings.TrimSpace(p.Member + " " + p.T
 func List(status client.ClusterStatus) (problems []Problem) {
 	if !status.Writes.Accepted {
 		problems = append(problems, Problem{Kind: WritesRefused, Text: "no node says that writes are accepted", Message: status.Writes.Reason})
+	} else if level := status.FeatureLevel; level > 0 && level < apicheck.MinLevel {
+		// A node of an older release has responded, and does not know that newer members refuse.
+		text := fmt.Sprintf("the cluster has feature level %d, at which nodes of this version refuse the catalogue", level)
+		problems = append(problems, Problem{Kind: WritesRefused, Text: text, Message: "See docs/operate/upgrading.md."})
 	}
 	for _, m := range status.Members {
 		if m.Role == "voter" && !m.Reachable {

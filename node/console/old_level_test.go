@@ -56,6 +56,7 @@ func TestOldLevelLeavesTheLoginAndTheOverview(t *testing.T) {
 		require.Contains(t, page, obstacle, user)
 		require.NotContains(t, page, "Stuck rules", "the page must not count what it could not read")
 		require.NotContains(t, page, "First steps", user)
+		require.NotContains(t, page, "Reads still work", user)
 		require.Equal(t, user != "bob", strings.Contains(page, `id="members"`), "only admins see the nodes: %s", user)
 
 		status, _, _ = v.get("/ui/settings")

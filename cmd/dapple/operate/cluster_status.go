@@ -11,6 +11,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
+	"github.com/dapple-catalogue/dapple/internal/apicheck"
 	"github.com/dapple-catalogue/dapple/internal/timing"
 )
 
@@ -147,7 +148,8 @@ func printStatus(s *cli.Streams, status client.ClusterStatus) error {
 	if status.Leader == nil {
 		fmt.Fprintf(w, "no leader is known to %s\n", status.NodeID)
 	}
-	if text := upgradeState(status); text != "" {
+	hasNamedObstacle := !status.Writes.Accepted && status.FeatureLevel < apicheck.MinLevel
+	if text := upgradeState(status); text != "" && !hasNamedObstacle {
 		fmt.Fprintln(w, text)
 	}
 	if status.IndexedPercent != nil {

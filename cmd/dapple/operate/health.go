@@ -135,10 +135,8 @@ func (h *healthCmd) describeProxy(request *http.Request) string {
 // notReadyError is the response of a node that is not ready.
 type notReadyError struct{ body string }
 
-func (e notReadyError) Error() string { return "not ready: " + e.body }
-
-// summary is Error without the JSON around the node's message. A proxy's response may have any form.
-func (e notReadyError) summary() string {
+// Error returns the node's message without the JSON around it. A proxy's response may have any form.
+func (e notReadyError) Error() string {
 	var response struct {
 		Message string `json:"ExceptionMessage"`
 	}
@@ -189,7 +187,7 @@ func (h *healthCmd) checkOne(ctx context.Context, web *http.Client, node *url.UR
 	if unreachable, is := errors.AsType[*url.Error](err); is {
 		status = "cannot be reached: " + unreachable.Err.Error()
 	} else if notReady, is := errors.AsType[notReadyError](err); is {
-		status = notReady.summary()
+		status = notReady.Error()
 	} else if err != nil {
 		status = err.Error()
 	}

@@ -26,14 +26,17 @@ import (
 // race needs a restore that no mover takes for an hour.
 const levelWithRace = 18
 
-// hideOldLevel makes commands and movers work at levelWithRace.
-func (s *site) hideOldLevel() {
-	routes := http.NewServeMux()
-	routes.Handle("/", s.proxy.node)
-	routes.HandleFunc("GET /cluster/feature-level", func(response http.ResponseWriter, _ *http.Request) {
-		fmt.Fprintf(response, `{"feature_level": %d}`, apicheck.MinLevel)
-	})
-	s.proxy.node = routes
+// hideOldLevel is a transport with which commands and movers work at levelWithRace.
+type hideOldLevel struct{ next http.RoundTripper }
+
+func (h hideOldLevel) RoundTrip(r *http.Request) (*http.Response, error) {
+	if r.URL.Path != "/cluster/feature-level" {
+		return h.next.RoundTrip(r)
+	}
+
+	response := httptest.NewRecorder()
+	_, err := fmt.Fprintf(response, `{"feature_level": %d}`, apicheck.MinLevel)
+	return response.Result(), err
 }
 
 // killBetweenCopies kills a rollback when only one of the two copies is marked, and lets a mover trash that copy.
@@ -52,7 +55,6 @@ func TestRuleOvertakesRestore(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s, r := newSite(t, setting{onNginx: true, level: levelWithRace}), rollbackOfTwoCopies
-			s.hideOldLevel()
 			s.killBetweenCopies(r)
 
 			bothCopies := annotated([]string{newContent}, mainRSE, backupRSE)

@@ -7,6 +7,7 @@ import (
 	"cmp"
 	"context"
 	"log/slog"
+	"net/http"
 	"net/http/httptest"
 	"net/url"
 	"os"
@@ -68,15 +69,20 @@ func newSite(t *testing.T, in setting) *site {
 		s.webRoot = teststorage.StartNginx(t, s.path("rses"), "")
 	}
 
+	var toNode http.RoundTripper = &s.clock
+	if in.level != 0 {
+		toNode = hideOldLevel{toNode}
+	}
+
 	urls := testcluster.Start(t, 1, s.configure).URLs()
-	s.api, err = client.New(client.Config{URLs: urls, User: testcluster.User, Password: testcluster.Password, Account: "root", Transport: &s.clock})
+	s.api, err = client.New(client.Config{URLs: urls, User: testcluster.User, Password: testcluster.Password, Account: "root", Transport: toNode})
 	require.NoError(t, err)
 	t.Cleanup(s.clock.toNode.CloseIdleConnections)
 
 	address, err := url.Parse(urls[0])
 	require.NoError(t, err)
 	forward := testproxy.To(address)
-	forward.Transport = &s.clock
+	forward.Transport = toNode
 	forward.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, slog.LevelError) // a killed command leaves requests unfinished
 	s.proxy = &proxy{node: forward}
 	s.front = httptest.NewServer(s.proxy)

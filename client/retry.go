@@ -56,11 +56,17 @@ func (c *Client) sendWithRetries(ctx context.Context, r request) (*http.Response
 		}
 		renewed = false // the new token can expire too while the cluster is unavailable
 		c.leaveBusyNode(attempt, err)
-		if isLast := attempt+1 == c.cfg.Attempts; isLast || !waitBeforeRetry(ctx, attempt, err) {
+		if !c.awaitNextAttempt(ctx, attempt, err) {
 			break
 		}
 	}
 	return nil, fmt.Errorf("%s %s: %w", r.method, r.path, last)
+}
+
+// awaitNextAttempt pauses after a failed attempt, and reports whether another one follows.
+func (c *Client) awaitNextAttempt(ctx context.Context, attempt int, err error) bool {
+	isLast := attempt+1 == c.cfg.Attempts
+	return !isLast && waitBeforeRetry(ctx, attempt, err)
 }
 
 // sendAttempt makes one attempt of a request that began at the node first.

@@ -9,7 +9,7 @@ import (
 
 // level returns the newest feature level that the member's program knows. If this version adds no level, an upgrade is
 // only a restart.
-func (m *member) level() uint64 {
+func (m *member) level() uint64 { //nolint:unparam // the two levels are equal until this version adds one
 	if m.isOld {
 		return kv.PreviousFeatureLevel
 	}

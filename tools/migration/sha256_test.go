@@ -39,5 +39,4 @@ func TestSHA256IsCopiedOrCounted(t *testing.T) {
 	require.NoError(t, err)
 	p.copied(t)
 	require.Equal(t, other, copied("only"))
-
 }

@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"regexp"
 	"slices"
 	"strings"
@@ -39,6 +40,11 @@ func (f *fleet) mustChange(at string, action voters.Action, member string) {
 		if err == nil || unknown && action == voters.Remove && code == command.CodeKeyNotFound {
 			return
 		}
+		// If an election delays the response, a node that removes itself learns of that from the others.
+		if action == voters.Remove && at == member && errors.Is(f.nodes[at].core.WhyFailed(), halt.ErrRemoved) {
+			return
+		}
+
 		unknown = unknown || code == command.CodeUnknownOutcome
 		slow := code == command.CodeUnknownOutcome || code == command.CodeNoLeader || busyRefusal.MatchString(err.Error())
 		require.True(f.t, slow && ctx.Err() == nil, "%s %s: %v", action, member, err)

@@ -144,6 +144,7 @@ func TestNoHandOverToAVoterThatIsBehind(t *testing.T) {
 	require.ErrorContains(t, f.nodes[leader].core.TransferTo(deadline(t), f.nodes[behind].core.ServerID()), "does not catch up")
 	refusing.Clear()
 	eventually(t, func() bool {
-		return f.nodes[leader].core.TransferTo(deadline(t), f.nodes[behind].core.ServerID()) == nil || f.leader() == behind
+		leader = f.leader() // the third voter may have won an election meanwhile
+		return leader == behind || f.nodes[leader].core.TransferTo(deadline(t), f.nodes[behind].core.ServerID()) == nil
 	}, "it does not lead when it has caught up")
 }

@@ -132,10 +132,10 @@ func (o overview) Refusal() string {
 // gives no all-clear for the cluster.
 func (o overview) Title() string {
 	switch away := len(o.Away()); {
-	case o.refusesWrites():
-		return "Writes are refused"
 	case o.Obstacle != "":
 		return "The catalogue is unavailable"
+	case o.refusesWrites():
+		return "Writes are refused"
 	case away > 0:
 		return formatPlural(away, "node is down", "nodes are down")
 	case o.More:

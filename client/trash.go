@@ -161,11 +161,14 @@ type TrashUsage struct {
 	// Alarm is set while the storage reports too little free space, in which case files in the trash are deleted
 	// permanently before they expire. It is also set while last copies are kept, and under a tenth of the storage is free.
 	Alarm string `json:"alarm"`
-	// KeepsLastCopies is set if the RSE has the attribute AttributeKeepLastCopies. KeptFiles and KeptBytes count the
-	// files that are due, and that movers have not purged for that reason.
+	// KeepsLastCopies is set if the RSE keeps last copies, by default or by AttributeKeepLastCopies. KeptFiles and
+	// KeptBytes count the files that are due, and that movers have not purged for that reason.
 	KeepsLastCopies bool   `json:"keep_last_copies,omitempty"`
 	KeptFiles       uint64 `json:"kept_files,omitempty"`
 	KeptBytes       uint64 `json:"kept_bytes,omitempty"`
+	// KeepsByDefault is set if the RSE keeps last copies without that attribute. The last copy of a file that was
+	// deleted deliberately then expires after Days.
+	KeepsByDefault bool `json:"keeps_by_default,omitempty"`
 }
 
 // TrashUsages returns the size of the trash at each RSE that has files in its trash.

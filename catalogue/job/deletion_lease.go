@@ -50,11 +50,8 @@ func LeaseDeletions(tx changes.Tx, at kv.Stamp, c *command.LeaseDeletions) ([]by
 	}
 	// Movers before 0.4.0 destroy files on their own authority. Only those from 0.6.0 on, which compare SHA-256, can be
 	// told from them.
-	if !c.KeepsLastCopies && !mover.SHA256 && level >= kv.Level14 {
-		elements = slices.DeleteFunc(elements, func(r *rse.RSE) bool {
-			keeps, _ := r.Attribute(rse.AttributeKeepLastCopies)
-			return keeps == "true"
-		})
+	if !c.KeepsLastCopies && !mover.SHA256 {
+		elements = slices.DeleteFunc(elements, func(r *rse.RSE) bool { return r.ProtectionAt(level) != rse.Unprotected })
 	}
 	l := deletionLease{
 		mover: mover, v: tx, now: at.Time, level9: level9, pending: pending, edits: catalogue.NewReplicaEdits(tx, at), names: kv.ScopeNames{},

@@ -207,7 +207,7 @@ func (l *deletionLease) mayFreeSpace(element *rse.RSE, one cachedReplica) (bool,
 		}
 		counts, err := l.copies.IsGood(one.file, other)
 		if counts {
-			counts, err = rse.ProtectsLastCopies(l.v, other.RSE)
+			counts, err = element.ReliesOn(l.v, other.RSE)
 		}
 		if err != nil {
 			return false, err

@@ -119,7 +119,16 @@ func isLasting(v kv.View, trashedAt *rse.RSE, r *did.Replica) (bool, error) {
 	if !keeps && r.Tombstone == 0 {
 		return true, nil
 	}
-	return rse.ProtectsLastCopies(v, r.RSE)
+
+	// Apply counts a volatile RSE below feature level 20, but a purge need not wait for that level.
+	element, err := rse.SharedByID(v, r.RSE)
+	if err != nil {
+		return false, err
+	}
+	if element.Volatile {
+		return false, nil
+	}
+	return trashedAt.ReliesOn(v, r.RSE)
 }
 
 // describeLasting returns the terms for the purge of an entry at an RSE that keeps last copies.
@@ -188,11 +197,11 @@ func FindRetries(v kv.View, elements []*rse.RSE) (ids []uint64, _ error) {
 }
 
 func hasNewEvidence(v kv.View, e *trash.Entry, element *rse.RSE) (bool, error) {
-	keeps, err := element.KeepsLastCopies(v)
+	protection, err := element.Protection(v)
 	if err != nil {
 		return false, err
 	}
-	if !keeps {
+	if !e.NeedsOtherCopy(protection) {
 		return true, nil
 	}
 	c, err := loadTrashedCopy(v, e, quickSearch)

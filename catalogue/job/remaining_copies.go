@@ -78,11 +78,14 @@ func findRemaining(v kv.View, e *trash.Entry, element *rse.RSE) (*Remaining, err
 	if err != nil {
 		return nil, err
 	}
-	if keeps, err := element.KeepsLastCopies(v); err != nil {
+	protection, err := element.Protection(v)
+	if err != nil {
 		return nil, err
-	} else if keeps {
+	}
+	if e.NeedsOtherCopy(protection) {
 		return c.describeLasting(v, element)
 	}
+
 	if c.file == nil || c.file.former == nil {
 		needed, err := loadNeededFile(v, e)
 		if err != nil {

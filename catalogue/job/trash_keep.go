@@ -65,7 +65,11 @@ func (l *trashLease) attemptForSpace(element *rse.RSE, excess uint64) error {
 			young++
 			return young < maxJobs, nil
 		}
-		taken, err := l.leaseAttempt(e)
+		lease := l.leaseAttempt
+		if !e.NeedsOtherCopy(l.protection[e.RSE]) {
+			lease = l.leasePurge
+		}
+		taken, err := lease(e)
 		if taken {
 			excess -= min(excess, e.Bytes)
 		}

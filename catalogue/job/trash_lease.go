@@ -44,7 +44,7 @@ func LeaseTrash(tx changes.Tx, at kv.Stamp, c *command.LeaseTrash) ([]byte, erro
 	}
 	l := trashLease{
 		tx: tx, now: at.Time, moverTime: max(c.MoverTime, 0), mover: mover, limit: jobLimit(c.Limit), looks: trashLooks,
-		leased: &command.TrashJobs{Lease: at.Revision, Until: newLease(at, c.Seconds).Until}, keeping: map[uint32]bool{},
+		leased: &command.TrashJobs{Lease: at.Revision, Until: newLease(at, c.Seconds).Until}, protection: map[uint32]rse.Protection{},
 	}
 	level, err := kv.FeatureLevel(tx)
 	if err != nil {
@@ -81,10 +81,10 @@ func LeaseTrash(tx changes.Tx, at kv.Stamp, c *command.LeaseTrash) ([]byte, erro
 func (l *trashLease) leasePurges(elements []*rse.RSE, c *command.LeaseTrash) (err error) {
 	var served []*rse.RSE
 	for _, element := range elements {
-		if l.keeping[element.ID], err = element.KeepsLastCopies(l.tx); err != nil {
+		if l.protection[element.ID], err = element.Protection(l.tx); err != nil {
 			return err
 		}
-		if l.keeping[element.ID] && !c.KeepsLastCopies { // the mover would not read another copy
+		if l.protection[element.ID] != rse.Unprotected && !c.KeepsLastCopies { // the mover would not read another copy
 			continue
 		}
 		served = append(served, element)
@@ -114,8 +114,8 @@ type trashLease struct {
 	changed                []*trash.Entry // the entries that the command has changed but not stored yet
 	guard                  *purgeGuard    // protects last copies from being purged; nil below feature level 11
 	level12                bool
-	// keeping says, by RSE, whether it keeps last copies.
-	keeping map[uint32]bool
+	// protection has that of each RSE at which the mover purges.
+	protection map[uint32]rse.Protection
 	// restoring holds, by account, the bytes that are being restored at the current RSE, including those of this lease.
 	// It is nil until needed.
 	restoring map[uint32]uint64
@@ -184,7 +184,7 @@ func (l *trashLease) leaseExpired(e *trash.Entry) (bool, error) {
 		l.changed = append(l.changed, e)
 		return true, nil
 	}
-	if l.keeping[e.RSE] && e.Task != trash.TaskPurge {
+	if e.NeedsOtherCopy(l.protection[e.RSE]) && e.Task != trash.TaskPurge {
 		_, err := l.leaseAttempt(e)
 		return true, err
 	}
@@ -219,7 +219,7 @@ func (l *trashLease) purgeForSpace(element *rse.RSE) error {
 	if err != nil || excess == 0 {
 		return err
 	}
-	if l.keeping[element.ID] {
+	if l.protection[element.ID] != rse.Unprotected {
 		return l.attemptForSpace(element, excess)
 	}
 	return l.forEachReachable(element, trash.At(l.tx, element.ID), func(e *trash.Entry) (bool, error) {

@@ -68,6 +68,8 @@ type Entry struct {
 	// Tried is the log time of the latest attempt to purge the file at an RSE that keeps last copies. Pause is set if an
 	// attempt has kept the file, and is the time between that attempt and the next one.
 	Tried, Pause int64
+	// Deliberate is set, since feature level 20, if an account has stated that it deletes the entry's file.
+	Deliberate bool
 }
 
 const (
@@ -77,12 +79,16 @@ const (
 	// entryFormatKept appends SupersededCopyOf, Tried and Pause to that format. It is used only for entries that
 	// have one.
 	entryFormatKept = 3
+	// entryFormatDeliberate has the same fields, and stands for Entry.Deliberate.
+	entryFormatDeliberate = 4
 )
 
 // AppendEntry appends the stored encoding of a trash entry to b. ParseEntry decodes it.
 func AppendEntry(b []byte, e *Entry) []byte {
 	format := byte(entryFormat)
 	switch {
+	case e.Deliberate:
+		format = entryFormatDeliberate
 	case e.SupersededCopyOf != 0 || e.Tried != 0 || e.Pause != 0:
 		format = entryFormatKept
 	case e.SHA256 != "":
@@ -102,7 +108,7 @@ func AppendEntry(b []byte, e *Entry) []byte {
 	if format >= entryFormatSHA256 {
 		b = kv.AppendString(b, e.SHA256)
 	}
-	if format == entryFormatKept {
+	if format >= entryFormatKept {
 		b = binary.AppendVarint(binary.AppendVarint(binary.AppendVarint(b, e.SupersededCopyOf), e.Tried), e.Pause)
 	}
 	return b
@@ -110,7 +116,7 @@ func AppendEntry(b []byte, e *Entry) []byte {
 
 // ParseEntry decodes the stored encoding of the trash entry with the given id.
 func ParseEntry(id uint64, b []byte) (*Entry, error) {
-	r := kv.NewRecordReader(b, entryFormatKept)
+	r := kv.NewRecordReader(b, entryFormatDeliberate)
 	e := &Entry{ID: id, Task: Task(r.Byte())}
 	e.RSE, e.File.Scope, e.Owner, e.Bytes, e.Lease = r.Uint32(), r.Uint32(), r.Uint32(), r.Uvarint(), r.Uvarint()
 	e.File.Name, e.Path, e.TrashPath, e.Adler32, e.MD5, e.Error = r.Text(), r.Text(), r.Text(), r.Text(), r.Text(), r.Text()
@@ -119,8 +125,9 @@ func ParseEntry(id uint64, b []byte) (*Entry, error) {
 	if r.Err() == nil && b[0] >= entryFormatSHA256 {
 		e.SHA256 = r.Text()
 	}
-	if r.Err() == nil && b[0] == entryFormatKept {
+	if r.Err() == nil && b[0] >= entryFormatKept {
 		e.SupersededCopyOf, e.Tried, e.Pause = r.Varint(), r.Varint(), r.Varint()
+		e.Deliberate = b[0] == entryFormatDeliberate
 	}
 	if err := r.Done(); err != nil {
 		return nil, fmt.Errorf("entry %d of the trash: %w", id, err)
@@ -154,6 +161,12 @@ func (e *Entry) IsPurging() bool { return e.Task == TaskPurge || e.Task == TaskE
 
 // IsKept reports whether the file is due, and a mover has not purged it because its RSE keeps last copies.
 func (e *Entry) IsKept() bool { return e.Pause != 0 }
+
+// NeedsOtherCopy reports whether the file expires, at an RSE with the given protection, only if another copy was read in
+// full and found right.
+func (e *Entry) NeedsOtherCopy(protection rse.Protection) bool {
+	return protection == rse.UntilEmptied || (protection == rse.UntilDeleted && !e.Deliberate)
+}
 
 // UntilEmptied is the Keep of a held entry: 200 years, which is more than trash_days can give.
 const UntilEmptied = int64(200 * 365 * 24 * time.Hour / time.Microsecond)

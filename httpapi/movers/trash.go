@@ -144,6 +144,8 @@ type trashUsage struct {
 	KeepsLastCopies bool   `json:"keep_last_copies,omitempty"`
 	KeptFiles       uint64 `json:"kept_files,omitempty"`
 	KeptBytes       uint64 `json:"kept_bytes,omitempty"`
+	// KeepsByDefault is set, with KeepsLastCopies, if the last copies of deliberately deleted files expire.
+	KeepsByDefault bool `json:"keeps_by_default,omitempty"`
 }
 
 // listTrashUsage handles GET /trash/usage.
@@ -173,9 +175,12 @@ func trashUsages(v kv.View, only string) ([]trashUsage, error) {
 			continue
 		}
 		usage := trashUsage{RSE: element.Name, Files: size.Files, Bytes: size.Bytes, Days: element.TrashDays(), KeptFiles: size.KeptFiles, KeptBytes: size.KeptBytes}
-		if usage.KeepsLastCopies, err = element.KeepsLastCopies(v); err != nil {
+		protection, err := element.Protection(v)
+		if err != nil {
 			return nil, err
 		}
+		usage.KeepsLastCopies, usage.KeepsByDefault = protection != rse.Unprotected, protection == rse.UntilDeleted
+
 		alarm, err := trashAlarm(v, element, &size, now)
 		if err != nil {
 			return nil, err

@@ -307,7 +307,8 @@ components:
         files: {type: integer}
         bytes: {type: integer}
         days: {type: number, description: 'How long new entries stay, or 0 if the trash is off.'}
-        keep_last_copies: {type: boolean, description: Present if the RSE keeps last copies.}
+        keep_last_copies: {type: boolean, description: 'Present if the RSE keeps last copies, by default or by its attribute.'}
+        keeps_by_default: {type: boolean, description: 'Present if the RSE keeps last copies by default. The last copy of a file that was deleted deliberately then expires.'}
         kept_files: {type: integer, description: 'The files that are due, and that movers have not purged because the RSE keeps last copies. Absent if there are none.'}
         kept_bytes: {type: integer, description: The size of these files.}
         alarm: {type: [string, 'null'], description: 'Set while the RSE has too little free space, or keeps last copies and has under a tenth free.'}

@@ -176,7 +176,7 @@ func (m *Mover) Run(ctx context.Context) error {
 	err := m.repairOnce(ctx)
 	// Where last copies are kept, even a file that is due at once passes through the trash, whose queue may have ended first.
 	if err == nil && m.deleter.mayBeDue.Load() {
-		err = m.deleter.runTrashJobs(ctx, client.AttributeKeepLastCopies+"=true")
+		err = m.deleter.runTrashJobs(ctx)
 	}
 	if m.copier.copied.Load() > 0 {
 		// Check the storages again, because a folder that has just received its first copy needs a marker file,
@@ -210,7 +210,7 @@ func (m *Mover) runAllWork(outer context.Context, stop func()) error {
 	if m.cfg.Scrub > 0 {
 		group.Go(func() error { return m.scrubber.scrubRepeatedly(ctx) })
 	}
-	group.Go(func() error { return m.deleter.runTrashJobs(ctx, "") })
+	group.Go(func() error { return m.deleter.runTrashJobs(ctx) })
 	if m.cfg.Quarantined > 0 {
 		group.Go(func() error { return m.deleter.emptyQuarantines(ctx) })
 	}

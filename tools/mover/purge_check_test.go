@@ -385,7 +385,7 @@ func TestOutdatedCopyIsNotLeftBehindWhenItsRuleEnds(t *testing.T) {
 	m, err := New(s.cfg)
 	require.NoError(t, err)
 	require.Eventually(t, func() bool {
-		require.NoError(t, m.deleter.runTrashJobs(t.Context(), ""))
+		require.NoError(t, m.deleter.runTrashJobs(t.Context()))
 		entries := s.trash()
 		return len(entries) == 0 || entries[0].Error == errPathInUse.Error()
 	}, time.Minute, 100*time.Millisecond)

@@ -51,18 +51,16 @@ type trashWork struct {
 	jobs   sync.Map // the leased *trashJob values that are not reported yet, by serial number
 	serial uint64
 	alarms map[string]time.Time
-	// only, if set, is an RSE expression that narrows the mover's RSEs.
-	only string
 }
 
 // runTrashJobs runs the jobs on files in an RSE's trash: it restores them, confirms that they have arrived there,
 // or deletes them permanently (purges them). It runs until the context ends or, with Config.Once, until no job is
-// left. A mover that is not configured to delete files purges none. only, if set, is an expression for the RSEs.
-func (del *deleter) runTrashJobs(ctx context.Context, only string) error {
+// left. A mover that is not configured to delete files purges none.
+func (del *deleter) runTrashJobs(ctx context.Context) error {
 	if !del.cfg.Copy && !del.cfg.Delete && !del.cfg.Restore && del.cfg.Quarantined == 0 {
 		return nil
 	}
-	w := &trashWork{deleter: del, alarms: map[string]time.Time{}, only: only}
+	w := &trashWork{deleter: del, alarms: map[string]time.Time{}}
 	return del.newQueue(w.leaseJobs, nil, w.reportJobs).run(ctx)
 }
 
@@ -78,9 +76,6 @@ func (w *trashWork) leaseJobs(ctx context.Context, limit int, except []string) (
 		MoverTime int64 `json:"mover_time"`
 	}{w.newLeaseRequest(ctx, limit, except), !w.cfg.KeepTrash && (w.cfg.Delete || w.cfg.Quarantined > 0), now.UnixMicro()}
 	body.Greedy, body.Seconds, body.KeepsLastCopies = false, int(length.Seconds()), true
-	if w.only != "" {
-		body.RSEExpression = "(" + cmp.Or(body.RSEExpression, "*") + ")&" + w.only
-	}
 	err := w.cfg.Client.WithKey(uuid.NewString()).Call(ctx, http.MethodPost, []string{"trash", "lease"}, body, &leased)
 	// If the catalogue refuses to lease trash jobs, keep the mover running. If the cause also affects copies or
 	// deletions, the queues for those jobs stop the mover. A server that lacks the route is an error.

@@ -136,6 +136,7 @@ nav:
           - The log is archived: adr/0010-the-log-is-archived.md
           - One gate and a trash: adr/0011-one-gate-and-a-trash.md
           - Last copies by content: adr/0012-last-copies-by-content.md
+          - Last copies by default: adr/0013-last-copies-by-default.md
   - Releases:
       - Changelog: changelog.md
       - 0.12.0: releases/0.12.0.md

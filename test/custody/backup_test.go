@@ -110,6 +110,7 @@ func (r *run) rewindLedger() {
 	for _, f := range r.files {
 		f.pins, f.tombstone, f.givenUp = maps.Clone(b.files[f].pins), b.files[f].tombstone, b.files[f].givenUp
 		maps.Copy(f.loose, b.files[f].loose)
+		r.deleted[f.data] = r.deleted[f.data] && f.givenUp
 		clear(f.alibis)
 		clear(f.edits)
 	}

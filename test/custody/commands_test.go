@@ -171,6 +171,7 @@ func (r *run) deleteFile() {
 			d.files = those(d.files, func(other *file) bool { return other != f })
 		}
 		clear(f.pins)
+		r.deleted[f.data] = true
 		r.review()
 	}
 	r.checkOwnMover()

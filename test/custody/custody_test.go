@@ -30,8 +30,8 @@ var (
 )
 
 // Every seventh seed has disks that ignore case, every fifth one has the movers of earlier releases, and every third one has
-// RSEs that keep last copies.
-const exFATSeeds, oldMoverSeeds, keepingSeeds = 7, 5, 3
+// the same value of keep_last_copies at most RSEs.
+const exFATSeeds, oldMoverSeeds, protectionSeeds = 7, 5, 3
 
 // longRuns is the number of seeds with DAPPLE_LONG.
 const longRuns = 21

@@ -11,8 +11,8 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// This is the oracle for the RSEs with keep_last_copies=true. It uses only the disks, and the test's own record of its
-// writes, verifications and orders to empty the trash. It never asks the catalogue, and does not care who wants a file.
+// This is the oracle for the RSEs that keep last copies. It uses only the disks, and the test's own record of its writes,
+// verifications, deletions and orders to empty the trash. It never asks the catalogue, and does not care who wants a file.
 // Every file has content of its own, so a rename changes nothing in the record.
 
 // record is what the test has done to the stored files.
@@ -24,6 +24,10 @@ type record struct {
 	overwritten, unregistered string
 	// discarded has the places of the stored files that root has emptied from the trash.
 	discarded map[string]bool
+	// deleted has the contents of the files that somebody has deleted with dapple did delete.
+	deleted map[string]bool
+	// freeing is set while root runs dapple free.
+	freeing bool
 	// verified has, by place, the content that was there during the last verify or scrub.
 	verified map[string]sighting
 	// beforeScrub is verified as it was when a scrub began. It counts until a verify, or until a scrub has run to its end,
@@ -66,6 +70,13 @@ func (c *record) latest(data string) (contents []string) {
 	return contents
 }
 
+// isDeleted reports whether a stored file belongs to a deleted file, and lies on a disk where that lets a last copy expire.
+func (r *run) isDeleted(place string) bool {
+	data := r.onDisks[place]
+	wasDeleted := slices.ContainsFunc(append(r.latest(data), data), func(content string) bool { return r.deleted[content] })
+	return wasDeleted && r.diskOf(mounted(place)).protection == byDefault
+}
+
 // noteDiscarded records that root has emptied an entry. Its file may not have left its path yet.
 func (r *run) noteDiscarded(entry *client.TrashEntry) {
 	for _, e := range those(r.rses, func(e *rse) bool { return e.name == entry.RSE }) {
@@ -78,12 +89,15 @@ func (r *run) noteDiscarded(entry *client.TrashEntry) {
 }
 
 // checkGuarantee fails the run if a stored file has been destroyed since the last scan, although its RSE keeps last copies,
-// root has not emptied it, and no other stored file has the same bytes or the file's latest content.
+// nobody has emptied or deleted it, and no other stored file has the same bytes or the file's latest content.
 func (r *run) checkGuarantee(found map[string]string) {
-	r.followDeposits(found)
+	for _, d := range r.deposits {
+		r.followDeposits(d, found)
+	}
+
 	for _, place := range slices.Sorted(maps.Keys(r.onDisks)) {
 		data := r.onDisks[place]
-		if now, there := found[place]; there && now == data || !r.diskOf(mounted(place)).keeps || r.isMoved(place, found) {
+		if now, there := found[place]; there && now == data || !r.diskOf(mounted(place)).keeps() || r.isMoved(place, found) {
 			continue
 		}
 		sufficient := slices.Compact(append(r.latest(data), data))
@@ -93,6 +107,8 @@ func (r *run) checkGuarantee(found map[string]string) {
 			r.count("guarantee: destroyed by trash empty", 1)
 		case isStored(found, sufficient), r.isCatalogued(data):
 			r.count("guarantee: destroyed beside another copy", 1)
+		case r.isDeleted(place):
+			r.count("guarantee: destroyed after a deliberate deletion", 1)
 		case r.wasVerifiedAndLost(sufficient, r.trashed[entryFolder.FindString(place)]):
 			r.count("guarantee: destroyed after an unreadable copy was verified and lost", 1)
 		default:
@@ -130,7 +146,7 @@ func (r *run) wasVerifiedAndLost(contents []string, since time.Time) bool {
 		for place, seen := range sightings {
 			d := r.diskOf(mounted(place))
 			unreadable := d.away || d.dead || d.failing > 0 || slices.ContainsFunc(r.overlooked, func(e *rse) bool { return e.disk == d })
-			if d.keeps && unreadable && place == origin(place) && slices.Contains(contents, seen.data) && !seen.at.Before(since) {
+			if d.keeps() && unreadable && place == origin(place) && slices.Contains(contents, seen.data) && !seen.at.Before(since) {
 				return true
 			}
 		}

@@ -21,6 +21,9 @@ import (
 // scenesPerRun is how many different scenes a seed plays.
 const scenesPerRun = 7
 
+// keepingPairs has the protections of A_DISK and B_DISK, with which the seeds take turns.
+var keepingPairs = [][2]protection{{byDefault, untilEmptied}, {byDefault, byDefault}, {untilEmptied, untilEmptied}, {untilEmptied, byDefault}}
+
 // scene is one step of such a run.
 type scene struct {
 	*run
@@ -63,11 +66,12 @@ func (r *run) playScenes() {
 // buildKeepingSite adds A_DISK and B_DISK, which keep last copies, the cache C_DISK, and the catalogued folder LAB.
 func (r *run) buildKeepingSite() {
 	r.note("exFAT: %t", r.ignoresCase)
-	for _, d := range []*disk{{name: "a", keeps: true}, {name: "b", keeps: true}, {name: "c"}} {
+	pair := keepingPairs[r.seed%uint64(len(keepingPairs))]
+	for _, d := range []*disk{{name: "a", protection: pair[0]}, {name: "b", protection: pair[1]}, {name: "c", protection: scratchSpace}} {
 		d.web = r.oneIn(2) && !r.ignoresCase
 		d.foldsCase = d.web && d.name == "a"
 		algorithm := pick(r, "hash", "identity")
-		if d.keeps {
+		if d.keeps() {
 			d.trashDays = pick(r, 0, 1, 1)
 		}
 		if d.name == "a" {
@@ -84,7 +88,7 @@ func (r *run) buildKeepingSite() {
 		}
 	}
 	// The oracle holds dapple free to the guarantee too.
-	lab := &rse{name: "LAB", disk: &disk{name: "lab", keeps: true}, folder: "lab", url: "file://localhost" + r.onDisk("lab") + "/"}
+	lab := &rse{name: "LAB", disk: &disk{name: "lab", protection: untilEmptied}, folder: "lab", url: "file://localhost" + r.onDisk("lab") + "/"}
 	r.disks, r.rses, r.homes = append(r.disks, lab.disk), append(r.rses, lab), append(slices.Clone(r.targets), lab)
 	r.scan()
 

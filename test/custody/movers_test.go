@@ -212,7 +212,7 @@ func (r *run) advance(n int) {
 // observe waits until all movers wait, and then checks the disks.
 func (r *run) observe() {
 	synctest.Wait()
-	if len(r.movers) > 0 && slices.ContainsFunc(r.disks, func(d *disk) bool { return d.keeps }) {
+	if len(r.movers) > 0 && slices.ContainsFunc(r.disks, (*disk).keeps) {
 		r.scan() // the next step may end the other copy
 	}
 	r.checkCustody()

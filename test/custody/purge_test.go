@@ -135,7 +135,7 @@ func (r *run) emptyEntry(entry *client.TrashEntry) {
 
 // emptyKeptCopies has root empty the trash of the RSEs that keep last copies.
 func (r *run) emptyKeptCopies() {
-	for _, e := range those(r.rses, func(e *rse) bool { return e.disk.keeps }) {
+	for _, e := range those(r.rses, func(e *rse) bool { return e.disk.keeps() }) {
 		for _, entry := range r.listTrash(root, client.TrashQuery{RSEExpression: e.name}) {
 			r.emptyEntry(&entry)
 		}

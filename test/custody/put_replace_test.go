@@ -28,7 +28,7 @@ type rewriter struct {
 func TestPutReplace(t *testing.T) {
 	start, runs, released := newCommandTemplate(t), *runsFlag, programOfLastRelease(t)
 	if runs == 0 {
-		runs = 4 // a folder and a server, each with and without keep_last_copies
+		runs = 2 * protectionSeeds // a folder and a server, each with every protection
 	}
 	total := playSeeds(t, start, runs, func(r *run) { (&rewriter{pipeline{run: r}, released}).play() })
 	require.GreaterOrEqual(t, total["oracle: purged, trash_days"], runs)
@@ -45,9 +45,9 @@ func programOfLastRelease(t *testing.T) string {
 
 func (w *rewriter) play() {
 	w.trash = true
-	keeps := w.seed/2%2 == 0
-	w.addHome(&disk{name: "a", web: w.seed%2 == 0, trashDays: 7, keeps: keeps}, "")
-	w.addHome(&disk{name: "b", web: w.oneIn(2), trashDays: 7, keeps: keeps && w.oneIn(2)}, pick(w.run, "hash", "identity"))
+	usual := w.usualProtection()
+	w.addHome(&disk{name: "a", web: w.seed%2 == 0, trashDays: 7, protection: usual}, "")
+	w.addHome(&disk{name: "b", web: w.oneIn(2), trashDays: 7, protection: pick(w.run, usual, usual, byDefault, scratchSpace)}, pick(w.run, "hash", "identity"))
 	w.must(w.clients[root].SetRSEAttribute(w.t.Context(), w.homes[0].name, "application_folder."+ann, scopeOf(ann)))
 	w.scan()
 	alone, copied := &output{name: "alone.csv"}, &output{name: "copied.csv"}

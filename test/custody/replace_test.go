@@ -88,7 +88,7 @@ func playPipeline(t *testing.T, start *template, seed uint64) (r *run) {
 
 func (p *pipeline) play() {
 	for i, name := range []string{"a", "b", "c"} {
-		p.addHome(&disk{name: name, web: p.oneIn(2), trashDays: 7, keeps: p.keepsLastCopies(i)}, pick(p.run, "hash", "identity"))
+		p.addHome(&disk{name: name, web: p.oneIn(2), trashDays: 7, protection: p.protectionOf(i)}, pick(p.run, "hash", "identity"))
 	}
 	p.scan()
 	for i := range 2 {

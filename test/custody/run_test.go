@@ -47,8 +47,8 @@ type run struct {
 	ledger
 	purges
 	record
-	deposits
 	scheduler
+	deposits []*deposits
 
 	mu      sync.Mutex // for history, counts and changes of step, which movers use too
 	history []string
@@ -73,8 +73,10 @@ func newRun(t *testing.T, seed uint64, dir string, omit map[int]bool) *run {
 			trashed: map[string]time.Time{}, emptied: map[string]bool{}, evicted: map[string]bool{}, outdated: map[string]time.Time{},
 			crowded: map[*rse]bool{}, greedy: map[*rse]bool{},
 		},
-		record:   record{successors: map[string][]string{}, discarded: map[string]bool{}, verified: map[string]sighting{}},
-		deposits: deposits{deposited: map[string]bool{}, forfeited: map[string]string{}},
+		record: record{
+			successors: map[string][]string{}, discarded: map[string]bool{}, deleted: map[string]bool{}, verified: map[string]sighting{},
+		},
+		deposits: []*deposits{newDeposits(byDefault), newDeposits(untilEmptied)},
 	}
 }
 

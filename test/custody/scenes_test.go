@@ -49,8 +49,11 @@ type outcome struct {
 func (s *scene) move() outcome {
 	f, id := s.uploadWithRule(s.from)
 	s.moveRuleTo(id, s.to)
-	return outcome{s.from.place(f.scope, f.name), f.data, f.data, s.to.disk.keeps}
+	return outcome{s.from.place(f.scope, f.name), f.data, f.data, s.canRelyOnMove()}
 }
+
+// canRelyOnMove reports whether a copy at s.to may take the place of one at s.from.
+func (s *scene) canRelyOnMove() bool { return s.to.disk.protection >= s.from.disk.protection }
 
 func (s *scene) repair() outcome {
 	f, _ := s.uploadWithRule(s.from)
@@ -168,11 +171,15 @@ func (s *scene) free() outcome {
 	switch s.rand.IntN(3) {
 	case 0:
 		s.moveRuleTo(id, s.to)
-		freed.expires = s.to.disk.keeps
+		freed.expires = s.canRelyOnMove()
 	case 1:
 		s.endRuleWith(id)
 	default:
+		s.deleted[data] = true
 		s.succeed("did", "delete", s.dataset(), "--yes")
+		if s.from.disk.protection == byDefault {
+			freed.latest = ""
+		}
 	}
 	return freed
 }

@@ -31,14 +31,29 @@ type disk struct {
 	mirrored bool
 	guest    *disk
 	// trashDays is the attribute trash_days of its RSEs.
-	trashDays int
-	// keeps is set if its RSEs have keep_last_copies=true.
-	keeps bool
+	trashDays  int
+	protection protection
 	// foldsCase is set if its WebDAV server ignores case.
 	foldsCase bool
 	// failing makes its WebDAV server fail one of so many requests, 0 for none.
 	failing int
 }
+
+// protection is the value of keep_last_copies at the RSEs of a disk. A higher one protects more.
+type protection int
+
+const (
+	scratchSpace protection = iota - 1 // false
+	byDefault                          // not set
+	untilEmptied                       // true
+)
+
+func (p protection) attribute() string {
+	return map[protection]string{scratchSpace: "false", untilEmptied: "true"}[p]
+}
+
+// keeps reports whether the RSEs of a disk keep last copies.
+func (d *disk) keeps() bool { return d.protection != scratchSpace }
 
 // rse is an RSE as the test has configured it.
 type rse struct {
@@ -84,7 +99,7 @@ func (r *run) buildSite() {
 	r.trash, r.slashes = r.seed%2 == 0, r.oneIn(3)
 	r.note("exFAT: %t", r.ignoresCase)
 	for i, name := range []string{"site", "b", "c"} {
-		d := &disk{name: name, web: r.oneIn(4) && !r.ignoresCase, trashDays: 7, keeps: r.keepsLastCopies(i)}
+		d := &disk{name: name, web: r.oneIn(4) && !r.ignoresCase, trashDays: 7, protection: r.protectionOf(i)}
 		if !r.trash {
 			d.trashDays = pick(r, 0, 0, 1)
 		}
@@ -109,9 +124,26 @@ func (r *run) buildSite() {
 	r.scan()
 }
 
-// keepsLastCopies reports whether the seed gives keep_last_copies to one of three disks. Its seeds leave out no disk, or one.
-func (r *run) keepsLastCopies(disk int) bool {
-	return r.seed%keepingSeeds == 0 && r.seed/(2*keepingSeeds)%4 != uint64(disk)
+// protectionOf returns the protection of one of three disks. The seeds take turns with the usual one. In three of four
+// seeds that keep last copies, one disk has another protection.
+func (r *run) protectionOf(disk int) protection {
+	usual, round := r.usualProtection(), r.seed/(2*protectionSeeds)
+	isException := round%4 == uint64(disk)
+
+	switch {
+	case usual == scratchSpace || !isException:
+		return usual
+	case round/4%2 == 0:
+		return scratchSpace
+	case usual == byDefault:
+		return untilEmptied
+	default:
+		return byDefault
+	}
+}
+
+func (r *run) usualProtection() protection {
+	return [protectionSeeds]protection{untilEmptied, byDefault, scratchSpace}[r.seed%protectionSeeds]
 }
 
 // addMirror adds an RSE whose folder is a second mount of another RSE's. The API cannot know that, and 0.3.0 did not look.
@@ -139,12 +171,9 @@ func (r *run) addRSE(name string, d *disk, folder, algorithm, extra string) *rse
 	r.must(os.MkdirAll(r.onDisk(folder), 0o755))
 	r.must(admin.AddRSE(ctx, name, client.RSESettings{Deterministic: new(algorithm != "")}))
 	r.must(admin.AddProtocol(ctx, name, protocol))
-	attributes := [][2]string{{"lfn2pfn_algorithm", algorithm}}
+	attributes := [][2]string{{"lfn2pfn_algorithm", algorithm}, {"keep_last_copies", d.protection.attribute()}}
 	if !r.trash {
 		attributes = append(attributes, [2]string{"trash_days", strconv.Itoa(d.trashDays)})
-	}
-	if d.keeps {
-		attributes = append(attributes, [2]string{"keep_last_copies", "true"})
 	}
 	if r.oneIn(2) {
 		attributes = append(attributes, [2]string{"enable_suspicious_file_recovery", "true"})
@@ -157,6 +186,7 @@ func (r *run) addRSE(name string, d *disk, folder, algorithm, extra string) *rse
 	for account := range r.clients {
 		r.must(admin.SetAccountLimit(ctx, account, name, -1))
 	}
+	r.count("RSEs with keep_last_copies="+d.protection.attribute(), 1)
 	r.note("%s is at %s with %v", name, e.url, attributes)
 	r.rses = append(r.rses, e)
 	return e

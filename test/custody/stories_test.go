@@ -67,6 +67,12 @@ func (r *run) put(e *rse, name, data string) *file {
 	return f
 }
 
+// makeScratchSpace ends the protection of last copies at an RSE, so that only the check before a purge guards its files.
+func (r *run) makeScratchSpace(e *rse) {
+	e.disk.protection = scratchSpace
+	r.must(r.clients[root].SetRSEAttribute(r.t.Context(), e.name, "keep_last_copies", scratchSpace.attribute()))
+}
+
 // requireAt runs movers until the trash has expired, and fails unless a file is then still at an RSE.
 func (r *run) requireAt(f *file, e *rse) {
 	for _, pause := range []time.Duration{4 * day, 4 * day, 0} {
@@ -135,6 +141,7 @@ func TestPurgeKeepsTheOldCopyIfTheNewOneIsLost(t *testing.T) {
 		for _, m.confined = range slices.Compact([]bool{false, m.notice != nil}) {
 			t.Run(fmt.Sprintf("%s, confined %t", name, m.confined), func(t *testing.T) {
 				playFrom(t, start, false, func(r *run, a, b *rse) {
+					r.makeScratchSpace(a)
 					if m.unmarked { // a prefix that two RSEs have gets no marker
 						r.addRSE("TWIN_DISK", b.disk, b.folder, "hash", "")
 					}
@@ -178,6 +185,7 @@ func TestDrainLooksAtTheOtherDisk(t *testing.T) {
 
 func TestTrashExpiresBetweenSitesWithDailyMovers(t *testing.T) {
 	playFrom(t, newTemplate(t), false, func(r *run, a, b *rse) {
+		r.makeScratchSpace(a)
 		f := r.put(a, "f", "content")
 		r.addRuleFor(&rule{account: ann, file: f, rses: []*rse{b}, copies: 1})
 		r.runFullMover()

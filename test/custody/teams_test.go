@@ -109,7 +109,7 @@ func (s *sharedSite) addTeams() {
 	s.must(admin.AddScope(ctx, root, "site"))
 	s.send(root, "PUT /cluster/settings/{}", object{"value": "{scope}/{name__[:]/}"}, nil, "path-algorithm/split")
 	for i, name := range []string{"a", "b", "c"} {
-		d := &disk{name: name, trashDays: pick(s.run, 0, 7), keeps: s.keepsLastCopies(i)}
+		d := &disk{name: name, trashDays: pick(s.run, 0, 7), protection: s.protectionOf(i)}
 		s.disks = append(s.disks, d)
 		e := s.addRSE(strings.ToUpper(name)+"_DISK", d, name, []string{"identity", "identity", "split"}[i], "")
 		s.must(admin.SetRSEAttribute(ctx, e.name, "application_accounts", optics+","+genomes))

@@ -112,9 +112,8 @@ func (u *upkeep) play() {
 func (u *upkeep) buildSite() {
 	u.trash = true
 	u.addTeamAccounts()
-	keeps := u.seed/2%2 == 0
-	u.addHome(&disk{name: "a", web: u.seed%2 == 0, trashDays: 7, keeps: keeps}, "")
-	u.addHome(&disk{name: "b", web: u.oneIn(2), trashDays: 7, keeps: keeps && u.oneIn(2)}, "identity")
+	u.addHome(&disk{name: "a", web: u.seed%2 == 0, trashDays: 7}, "")
+	u.addHome(&disk{name: "b", web: u.oneIn(2), trashDays: 7}, "identity")
 	u.out, u.backup = u.homes[0], u.homes[1]
 	for _, team := range []string{optics, genomes} {
 		u.must(u.clients[root].SetRSEAttribute(u.t.Context(), u.out.name, "application_folder."+team, team))

@@ -20,7 +20,7 @@ func (c *Client) UpdateRSE(ctx context.Context, rse string, update RSEUpdate) er
 	return c.sendWrite(ctx, http.MethodPut, escapePath("rses", rse), update)
 }
 
-// DeleteRSE deletes an RSE. The server refuses while the RSE has replicas.
+// DeleteRSE deletes an RSE. The server refuses while the RSE has replicas, or last copies in its trash.
 func (c *Client) DeleteRSE(ctx context.Context, rse string) error {
 	return c.sendWrite(ctx, http.MethodDelete, escapePath("rses", rse), nil)
 }

@@ -51,6 +51,10 @@ type TrashEntry struct {
 	// LastCopy is set if the file may be the last copy of its content: the catalogue knows no good and lasting replica
 	// that replaces it, or a mover has kept it. Nodes before 0.7.0 never set it.
 	LastCopy bool `json:"last_copy,omitempty"`
+	// NeedsOtherCopy is set if the file expires only after a mover has read another copy. GivenUp is set if an account has
+	// emptied the entry, or if its deliberate deletion has expired. Nodes before 0.13.0 set neither.
+	NeedsOtherCopy bool `json:"needs_other_copy,omitempty"`
+	GivenUp        bool `json:"given_up,omitempty"`
 	// EarlierContent is set if the DID has got new content since, by a replacement or an accepted edit. The trashed
 	// content then expires, even if it has no other copy. Nodes before 0.8.0 never set it.
 	EarlierContent bool `json:"earlier_content,omitempty"`

@@ -11,8 +11,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// This file finds the replicas that could replace a file in the trash of an RSE that keeps last copies. It only reads,
-// and apply does not use it.
+// This file finds the replicas that could replace a file in the trash of an RSE that keeps last copies. It only reads.
+// Apply uses only searchLastingCopies, for the deletion of an RSE, so a change to that search needs a feature level.
 
 // retryLooks is the maximum number of kept entries that a node examines for new evidence when a mover asks for jobs.
 const retryLooks = 500
@@ -87,16 +87,20 @@ func (c *trashedCopy) mayEqualFile(onTape bool) bool {
 
 // findLastingCopies returns the good and lasting replicas whose recorded content may replace the trashed copy. A
 // withdrawn file has none, because it is not yet known which content it will have.
-func (c *trashedCopy) findLastingCopies(v kv.View, element *rse.RSE) (found []*did.Replica, _ error) {
+func (c *trashedCopy) findLastingCopies(v kv.View, element *rse.RSE) ([]*did.Replica, error) {
+	return c.searchLastingCopies(&did.CopySearch{View: v, Since: c.Deleted, Trusts: did.Unsuspected, Looks: otherLooks}, element)
+}
+
+// searchLastingCopies is findLastingCopies within the budget of a search.
+func (c *trashedCopy) searchLastingCopies(search *did.CopySearch, element *rse.RSE) (found []*did.Replica, _ error) {
 	if c.file == nil || c.file.Withdrawn || !c.isSuperseded() && !c.mayEqualFile(element.Type == rse.TypeTape) {
 		return nil, nil
 	}
-	search := did.CopySearch{View: v, Since: c.Deleted, Trusts: did.Unsuspected, Looks: otherLooks}
 	for i := 0; i < len(c.file.Replicas) && len(found) < maxOthers; i++ {
 		r := &c.file.Replicas[i]
 		counts, err := search.IsGood(c.file.ref, r)
 		if counts {
-			counts, err = isLasting(v, element, r)
+			counts, err = isLasting(search.View, element, r)
 		}
 		if err != nil {
 			return nil, err

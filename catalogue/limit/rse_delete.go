@@ -9,7 +9,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// DeleteRSE executes command.DeleteRSE: it deletes an RSE that holds no files, with the local limits,
+// DeleteRSE is the part of job.DeleteRSE that deletes an RSE that holds no files, with the local limits,
 // the usage and the trash there. Global limits stay, since their expressions may select other RSEs.
 func DeleteRSE(tx changes.Tx, at kv.Stamp, c *command.DeleteRSE) ([]byte, error) {
 	r, err := rse.Get(tx, c.Name)
@@ -41,15 +41,15 @@ func DeleteRSE(tx changes.Tx, at kv.Stamp, c *command.DeleteRSE) ([]byte, error)
 	return nil, nil
 }
 
-// maxForgotten is the maximum number of trash entries that deleting an RSE removes from the catalogue. The
+// MaxForgotten is the maximum number of trash entries that deleting an RSE removes from the catalogue. The
 // limit bounds how long that one command blocks all other writes.
-const maxForgotten = 10_000
+const MaxForgotten = 10_000
 
 // forgetTrash removes the trash entries of an RSE that is about to be deleted from the catalogue. The files
 // stay on the storage, which may be unreachable. It writes nothing if rse.Delete will refuse the command.
 func forgetTrash(tx changes.Tx, at kv.Stamp, r *rse.RSE) error {
 	size, err := rse.TrashSizeOf(tx, r.ID)
-	if err != nil || size.Files == 0 || size.Files > maxForgotten {
+	if err != nil || size.Files == 0 || size.Files > MaxForgotten {
 		return err
 	}
 	if err := account.AuthorizeOn(tx, at.Issuer, account.ActionDeleteRSE, r, r.Name); err != nil {

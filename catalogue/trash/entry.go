@@ -168,6 +168,17 @@ func (e *Entry) NeedsOtherCopy(protection rse.Protection) bool {
 	return protection == rse.UntilEmptied || (protection == rse.UntilDeleted && !e.Deliberate)
 }
 
+// IsGivenUp reports whether an account has given up the file, even as a last copy: it has emptied the entry, or its
+// deliberate deletion has expired by the log time now, at an RSE whose protection ends with that.
+func (e *Entry) IsGivenUp(protection rse.Protection, now int64) bool {
+	if e.Task == TaskPurge {
+		return true
+	}
+
+	hasExpired := now >= e.Expires() && !e.IsHeld() && e.Task != TaskRestore
+	return e.Deliberate && hasExpired && protection != rse.UntilEmptied
+}
+
 // UntilEmptied is the Keep of a held entry: 200 years, which is more than trash_days can give.
 const UntilEmptied = int64(200 * 365 * 24 * time.Hour / time.Microsecond)
 

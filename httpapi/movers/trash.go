@@ -1,6 +1,8 @@
 package movers
 
 import (
+	"time"
+
 	"fmt"
 
 	"github.com/dustin/go-humanize"
@@ -66,7 +68,9 @@ type trashAnswer struct {
 	Held      bool     `json:"held,omitempty"`
 	Withdrawn bool     `json:"withdrawn,omitempty"`
 
-	SupersededBy string `json:"superseded_by,omitempty"`
+	SupersededBy   string `json:"superseded_by,omitempty"`
+	NeedsOtherCopy bool   `json:"needs_other_copy,omitempty"`
+	GivenUp        bool   `json:"given_up,omitempty"`
 }
 
 func newTrashAnswer(v kv.View, e *trash.Entry, element *rse.RSE) (a trashAnswer, err error) {
@@ -102,6 +106,11 @@ func listTrash(req *edge.Request) {
 		if err != nil {
 			return err
 		}
+		level, err := kv.FeatureLevel(v)
+		if err != nil {
+			return err
+		}
+
 		entries, err := filter.listCandidates(v)
 		if err != nil {
 			return err
@@ -123,6 +132,9 @@ func listTrash(req *edge.Request) {
 				answer.SupersededBy, err = job.SupersededBy(v, e)
 			}
 			if err == nil {
+				protection := filter.rses[e.RSE].ProtectionAt(level)
+				answer.GivenUp = e.IsGivenUp(protection, time.Now().UnixMicro())
+				answer.NeedsOtherCopy = e.NeedsOtherCopy(protection) && !answer.GivenUp
 				err = line(answer)
 			}
 			if err != nil {

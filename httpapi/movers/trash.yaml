@@ -262,7 +262,9 @@ components:
         replica: {type: boolean, description: 'If true, a restore registers the replica again. Otherwise it only moves the file back.'}
         state: {type: string, enum: [MOVING, KEPT, RESTORING, PURGING]}
         error: {type: [string, 'null'], description: 'Why the last restore or purge failed, or why a file that is due stays.'}
-        last_copy: {type: boolean, description: 'Only in a list: the file may be the last copy of its content. A mover has kept it, or no good replica replaces it at an RSE with `keep_last_copies` or in a catalogued folder without deletions. If its own RSE lacks that attribute, any good replica without a tombstone counts too.'}
+        last_copy: {type: boolean, description: 'Only in a list: the file may be the last copy of its content. A mover has kept it, or no good replica replaces it at an RSE that protects last copies as well as its own, or in a catalogued folder without deletions. If its own RSE keeps no last copies, any good replica without a tombstone counts too.'}
+        needs_other_copy: {type: boolean, description: 'Only in a list: the file expires only if a mover has read another copy, because its RSE keeps last copies.'}
+        given_up: {type: boolean, description: 'Only in a list: an account has emptied the entry, or its deliberate deletion has expired. The RSE does not keep it as a last copy.'}
         earlier_content: {type: boolean, description: 'The file has got new content since. This content expires, even if it has no other copy.'}
         superseded_by: {type: string, enum: [content, file], description: 'Only in a list: the file later had other content, or another file had its name and is in the trash too. A restore by name skips the entry.'}
         held: {type: boolean, description: 'The file does not expire: a restore has found equal content at `path`, or `withdrawn` is set. An account can empty it from the trash.'}

@@ -6,6 +6,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/limit"
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
@@ -168,5 +169,15 @@ func updateRSE(req *edge.Request) {
 }
 
 func deleteRSE(req *edge.Request) {
-	req.ProposeEmpty(command.TypeDeleteRSE, &command.DeleteRSE{Name: req.Param("rse")})
+	result, ok := req.Propose(command.TypeDeleteRSE, &command.DeleteRSE{Name: req.Param("rse")})
+	if !ok {
+		return
+	}
+
+	if len(result.Payload) > 0 {
+		req.Fail(command.Errorf(command.CodeRSENotEmpty, "RSE '%s' is not deleted yet, because its trash is large. "+
+			"The catalogue has forgotten %d emptied entries: send a new request for the others", req.Param("rse"), limit.MaxForgotten))
+		return
+	}
+	req.WriteEmpty()
 }

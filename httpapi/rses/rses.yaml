@@ -81,6 +81,9 @@ paths:
     delete:
       tags: [rses]
       summary: Delete an RSE.
+      description: >-
+        The RSE must have no replicas, and its trash no last copies. Emptied entries do not count. The catalogue forgets the trash, and the stored files stay.
+        If the trash has more than 10,000 entries, the oldest 10,000 must be emptied. The request then forgets only those, and fails, so repeat it with a new idempotency key.
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}, {name: rse, in: path, required: true, schema: {type: string}}]
       responses:
         '200': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}

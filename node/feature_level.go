@@ -109,6 +109,9 @@ func (n *Node) announceUpgrade(level uint64) error {
 		n.logger.Warn("a stored setting starts to act when the feature level rises", "rse", e.RSE, "setting", e.Setting,
 			"files", e.Files, "bytes", e.Bytes, "records", e.Records, "at_least", e.AtLeast, "action", e.Action)
 	}
+	for _, scratch := range plan.ScratchSpace {
+		n.logger.Info("an RSE keeps last copies once the feature level has risen", "rse", scratch.RSE, "advice", scratch.Advice)
+	}
 	n.announced.level, n.announced.at = level, time.Now()
 	return nil
 }

@@ -34,6 +34,8 @@ type Plan struct {
 	From    uint64   `json:"feature_level"`
 	To      uint64   `json:"next_level"`
 	Effects []Effect `json:"effects"`
+	// ScratchSpace is only advice: none of its settings starts to delete anything.
+	ScratchSpace []ScratchSpace `json:"scratch_space,omitempty"`
 }
 
 // Looks is the maximum number of records that are read to count the files that an effect concerns. The counts for
@@ -87,7 +89,11 @@ func List(v kv.View, to uint64, now int64, looks int) (Plan, error) {
 			plan.Effects = append(plan.Effects, effect)
 		}
 	}
-	return plan, nil
+
+	if from < kv.Level20 && to >= kv.Level20 {
+		plan.ScratchSpace, err = s.listScratchSpace()
+	}
+	return plan, err
 }
 
 // checkLogTime returns a warning for the upgrade plan if the last log entry's timestamp is over a minute ahead of

@@ -50,5 +50,14 @@ paths:
                         bytes: {type: integer}
                         records: {type: integer, description: 'Affected records other than files, such as datasets and entries of history.'}
                         at_least: {type: boolean, description: The count has stopped at its limit.}
+                  scratch_space:
+                    type: array
+                    description: The RSEs that will keep last copies by default, and look like scratch space or caches. Absent if there are none.
+                    items:
+                      type: object
+                      required: [rse, advice]
+                      properties:
+                        rse: {type: string}
+                        advice: {type: string, description: 'The settings that suggest this, and the command that opts out.'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '503': {$ref: '#/components/responses/Busy'}

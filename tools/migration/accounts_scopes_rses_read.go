@@ -209,8 +209,10 @@ func listRSEs(ctx context.Context, _ *run, api *client.Client, _ string) (list [
 	return list, nil
 }
 
-func listRSEAttributes(ctx context.Context, _ *run, api *client.Client, rse string) (list []reference, err error) {
+func listRSEAttributes(ctx context.Context, r *run, api *client.Client, rse string) (list []reference, err error) {
 	attributes, err := api.RSEAttributes(ctx, rse)
+	r.rseAttributes.put(rseAt{api, rse}, attributes)
+
 	for key, value := range attributes {
 		path := []string{"rses", rse, "attr", key}
 		one := reference{
@@ -224,6 +226,9 @@ func listRSEAttributes(ctx context.Context, _ *run, api *client.Client, rse stri
 			one.implied, one.remove = true, request{}
 		case value == nil:
 			one.leftOut, one.value = whyNoValue, ""
+		// Dapple's own attributes guard stored files, and a source that lacks one knows nothing against it.
+		case rseattr.IsOwn(key):
+			one.update, one.remove = one.add, request{}
 		case ignored:
 			one.noEffect = []string{why}
 		}
@@ -299,10 +304,15 @@ func listProtocols(ctx context.Context, r *run, api *client.Client, rse string) 
 	return list, err
 }
 
-func listRSELimits(ctx context.Context, _ *run, api *client.Client, rse string) (list []reference, err error) {
+func listRSELimits(ctx context.Context, r *run, api *client.Client, rse string) (list []reference, err error) {
 	var limits map[string]json.Number
 	path := []string{"rses", rse, "limits"}
 	err = api.Call(ctx, http.MethodGet, path, nil, &limits)
+	if api == r.source {
+		bytes, _ := limits["MinFreeSpace"].Int64() // 0 if there is no such limit
+		r.minFreeSpace.put(rse, bytes)
+	}
+
 	for name, value := range limits {
 		set := request{http.MethodPut, path, map[string]any{"name": name, "value": value}}
 		list = append(list, reference{

@@ -52,6 +52,9 @@ type run struct {
 	// pinRequests are the replicas that need a pin: a rule that keeps the target, a Rucio server, from deleting
 	// them. The source still uses them, and the target may have marked them for deletion with a tombstone.
 	pinRequests syncMap[replicaID, pinRequest]
+	// rseAttributes has the attributes that the comparison has read, and minFreeSpace that limit of the source's RSEs.
+	rseAttributes syncMap[rseAt, map[string]any]
+	minFreeSpace  syncMap[string, int64]
 }
 
 // Copy makes the target equal to the source: it adds missing items, updates items that differ, and removes
@@ -130,6 +133,8 @@ func (r *run) compareAll(ctx context.Context) error {
 			return err
 		}
 	}
+
+	r.hintAtScratchSpace()
 	return tooMany
 }
 

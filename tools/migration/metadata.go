@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"iter"
 	"maps"
 	"slices"
@@ -273,6 +274,9 @@ func (r *run) setMetadata(ctx context.Context, kind string, added map[string]boo
 		if !added[c.Name] { // a DID that the target lacked was already reported as missing, so do not report its metadata too
 			r.reportDifference(Difference{Kind: kind, Item: c.String(), Change: Update, Detail: c.keys})
 		}
+		if len(c.drop) > 0 {
+			r.addToRemovals(rankReference, r.keyRemoval(kind, c), true)
+		}
 	}
 	if !r.copies {
 		return nil
@@ -280,20 +284,22 @@ func (r *run) setMetadata(ctx context.Context, kind string, added map[string]boo
 	return r.changeMetadata(ctx, changes, func(c *metadataChange, err error) { r.reportRefusal(kind, c.String()+" "+c.keys, err) })
 }
 
-// changeMetadata applies metadata changes. If a DID's change is refused, it tries each key alone, so that one
-// key does not block the others.
-func (r *run) changeMetadata(ctx context.Context, changes []*metadataChange, refuse func(*metadataChange, error)) error {
-	for _, c := range changes {
-		for _, key := range c.drop {
-			err := r.target.DeleteMetadata(ctx, client.DIDName{Scope: c.Scope, Name: c.Name}, key)
-			if err != nil && !isItemRefused(err) {
+// keyRemoval returns the removal of the keys of a DID that only the target has.
+func (r *run) keyRemoval(kind string, c *metadataChange) removal {
+	did, keys := client.DIDName{Scope: c.Scope, Name: c.Name}, c.drop
+	return removal{kind: kind, item: c.String() + " " + strings.Join(keys, ", "), do: func(ctx context.Context) error {
+		for _, key := range keys {
+			if err := r.target.DeleteMetadata(ctx, did, key); err != nil && !errors.Is(err, client.ErrNotFound) {
 				return err
 			}
-			if err != nil {
-				refuse(c, err)
-			}
 		}
-	}
+		return nil
+	}}
+}
+
+// changeMetadata sets the keys of metadata changes. If a DID's change is refused, it tries each key alone, so that one
+// key does not block the others.
+func (r *run) changeMetadata(ctx context.Context, changes []*metadataChange, refuse func(*metadataChange, error)) error {
 	set := func(some []*metadataChange) error {
 		dids := make([]client.DIDMetadata, len(some))
 		for i, c := range some {

@@ -263,10 +263,9 @@ func TestRemovals(t *testing.T) {
 			require.NoError(t, step.change())
 			cfg := p.config(t)
 			cfg.MaxDelete = 0
-			if step.name != "own metadata" {
-				_, err := Copy(ctx, cfg)
-				require.ErrorIs(t, err, ErrTooManyRemovals)
-			}
+			report, err := Copy(ctx, cfg)
+			require.ErrorIs(t, err, ErrTooManyRemovals)
+			require.True(t, report.RemovedNothing)
 			require.NotEmpty(t, p.copied(t))
 		})
 	}

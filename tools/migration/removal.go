@@ -106,6 +106,7 @@ func (r *run) removeAll(ctx context.Context) error {
 	// If the migration would remove more items from the target than allowed, cancel all removals. Only the items
 	// that must stay anyway remain queued: processing them clears their expiry times instead of removing them.
 	if tooMany != nil {
+		r.report.RemovedNothing = true
 		for rank, all := range q.waiting {
 			q.waiting[rank] = slices.DeleteFunc(all, func(one removal) bool { return one.held == nil })
 		}
@@ -134,6 +135,8 @@ func (r *run) removeAll(ctx context.Context) error {
 // removing a single rule can unlock any number of them.
 func (r *run) checkRemovalLimit() error {
 	switch q := &r.removals; {
+	case q.n > 0 && q.most == 0:
+		return fmt.Errorf("%w: %d; none was removed, because no number of removals was allowed", ErrTooManyRemovals, q.n)
 	case q.n > q.most:
 		return fmt.Errorf("%w: %d, and at most %d may be removed; none was", ErrTooManyRemovals, q.n, q.most)
 	case r.guard != nil && r.guard.reaping.Files > int64(q.most):

@@ -50,7 +50,8 @@ type Count struct {
 	Kind     string `json:"kind"`
 	Compared int64  `json:"compared"`
 	// Added, Updated and Removed count the items that the target lacked, had with other values, or had although the
-	// source does not. A run that copies has corrected these differences, except for those counted in Refused.
+	// source does not. A run that copies has corrected these differences, except for those counted in Refused, and unless
+	// Report.RemovedNothing is set.
 	Added   int64 `json:"added"`
 	Updated int64 `json:"updated"`
 	Removed int64 `json:"removed"`
@@ -62,6 +63,8 @@ type Report struct {
 	// Counts has one entry per kind of item, such as files or rules, in the order in which the migration copies
 	// them.
 	Counts []Count `json:"counts"`
+	// RemovedNothing is set if a copy has left all items that are gone at the source, because they exceed Config.MaxDelete.
+	RemovedNothing bool `json:"removed_nothing,omitempty"`
 	// Users are user names that have no password at the target yet: passwords cannot be copied.
 	Users []string `json:"users_without_login"`
 	// Unplaced counts the files that were not copied because they have no replica that can be copied. Such a file is
@@ -81,7 +84,7 @@ type Report struct {
 	// NotReadable lists the kinds of data that a server's API does not expose, so the migration neither copies nor
 	// counts them.
 	NotReadable []string `json:"not_readable,omitempty"`
-	// Hints name the settings that the source's clients may need at the target.
+	// Hints name the settings that the source's clients and RSEs may need at the target.
 	Hints []string `json:"hints,omitempty"`
 	// Reaper describes the stored files that Rucio's deletion daemon, the reaper, will delete because of this run. It
 	// is nil unless the migration's target is a Rucio server.

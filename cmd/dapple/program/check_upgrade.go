@@ -33,6 +33,8 @@ func (c *checkUpgradeCmd) Run(ctx context.Context, s *cli.Streams) error {
 	if err != nil {
 		return err
 	}
+
+	defer c.printAdvice(s, plan.ScratchSpace) // below the list
 	if !c.ForPrograms() && len(plan.Effects) == 0 {
 		_, err := fmt.Fprintln(s.Out, describeEmptyPlan(plan))
 		return err
@@ -45,6 +47,19 @@ func (c *checkUpgradeCmd) Run(ctx context.Context, s *cli.Streams) error {
 		cli.Col("RECORDS", func(e *upgrade.Effect) string { return formatCount(e, e.Records, strconv.FormatUint(e.Records, 10)) }),
 		cli.Col("WHAT WILL HAPPEN", func(e *upgrade.Effect) string { return e.Action }),
 	)
+}
+
+// printAdvice prints the RSEs that probably should not keep last copies. A program gets them on standard error, because it
+// takes each item of the list for a danger.
+func (c *checkUpgradeCmd) printAdvice(s *cli.Streams, all []upgrade.ScratchSpace) {
+	w := s.Out
+	if c.ForPrograms() {
+		w = s.Err
+	}
+
+	for _, scratch := range all {
+		fmt.Fprintln(w, "hint:", scratch.Advice)
+	}
 }
 
 func describeEmptyPlan(plan upgrade.Plan) string {

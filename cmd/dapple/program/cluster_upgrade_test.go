@@ -71,6 +71,7 @@ func TestCheckUpgrade(t *testing.T) {
 	)
 	require.EventuallyWithT(t, func(c *assert.CollectT) { require.Equal(c, want, u.prints("cluster check-upgrade"+shown)) }, time.Minute, 20*time.Millisecond)
 	require.Contains(t, u.prints("cluster check-upgrade"), "ONE MinFreeSpace=1000 1 3.0 kB movers delete replicas without a rule")
+	require.Contains(t, u.prints("cluster check-upgrade"), "if so, run: dapple rse attribute ONE keep_last_copies=false")
 
 	// Without the proxy, and at a node that serves only operators.
 	cluster.StopNode(0)
@@ -85,6 +86,7 @@ func TestCheckUpgrade(t *testing.T) {
 
 	cluster.StopNode(0)
 	require.Equal(t, want, u.prints("cluster check-upgrade "+folder+shown))
+	require.Contains(t, u.prints("cluster check-upgrade "+folder), "TWO may be scratch space or a cache (greedyDeletion=true)")
 	u.fails(cli.ExitFailure, "is not the data folder of a node", "cluster check-upgrade "+t.TempDir())
 }
 

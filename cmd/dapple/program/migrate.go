@@ -23,7 +23,7 @@ type migrateCmd struct {
 	Scope           []string `help:"Copy only the DIDs and rules of these scopes." placeholder:"SCOPE"`
 	Rate            *float64 `help:"Maximum number of requests per second to the source; 0 means no limit. The default is 20, or no limit for a database."`
 	Clients         int      `default:"4" help:"Number of batches that are compared at a time."`
-	MaxDelete       int      `default:"1000" help:"Remove nothing from the target if more items than this are gone from the source, or if a target Rucio's reaper would delete more files than this."`
+	MaxDelete       int      `placeholder:"ITEMS" help:"Remove up to this many items that the source lacks from the target. If there are more, or a target Rucio's reaper would delete more files, remove none. By default, nothing is removed."`
 	FixedMetadata   bool     `help:"Copy only the built-in metadata keys of files. Reading custom keys from Rucio takes a second per 1,000 files."`
 	UnlockedAsCache bool     `help:"Let movers free space by deleting replicas that no rule locks. For a copy from Rucio's API, which does not report tombstones (marks for deletion)."`
 	Verify          bool     `xor:"verify" help:"Only compare: print the differences and change nothing."`
@@ -92,7 +92,7 @@ func (m *migrateCmd) copyAndCompare(ctx context.Context, s *cli.Streams, cfg mig
 		report, err := m.runPass(ctx, s, cfg, migration.Copy)
 		switch {
 		case errors.Is(err, migration.ErrTooManyRemovals):
-			return fmt.Errorf("%w; look at them with --verify, and raise --max-delete if they are right", err)
+			return fmt.Errorf("%w; look at them with --verify, and raise --max-delete if the target should lose them", err)
 		case errors.Is(err, migration.ErrConfig) || errors.Is(err, client.ErrUnauthenticated) || errors.Is(err, client.ErrDenied):
 			// Do not advise running the command again, because it would fail in the same way.
 			return err
@@ -160,6 +160,9 @@ func printMigration(w io.Writer, r *migration.Report) error {
 	fmt.Fprintln(t, "KIND\tCOMPARED\tMISSING\tDIFFERENT\tGONE\tREFUSED")
 	for _, c := range r.Counts {
 		fmt.Fprintf(t, "%s\t%d\t%d\t%d\t%d\t%d\n", c.Kind, c.Compared, c.Added, c.Updated, c.Removed, c.Refused)
+	}
+	if r.RemovedNothing {
+		fmt.Fprintln(t, "nothing was removed: the target still has the items that are gone at the source")
 	}
 	if r.Unplaced > 0 {
 		fmt.Fprintf(t, "%d files have no replica and are left out\n", r.Unplaced)

@@ -228,15 +228,6 @@ type rsePage struct {
 	Verification verification
 }
 
-// RisksLastCopies reports whether the RSE could keep last copies, and nobody has decided on that.
-func (r rsePage) RisksLastCopies() bool {
-	deletions := rseattr.Deletions{Volatile: r.Volatile, Allowed: r.Deletable}
-	for _, a := range r.Protocols {
-		deletions.ByProtocol = append(deletions.ByProtocol, a.WAN.Delete > 0 || a.LAN.Delete > 0)
-	}
-	return rseattr.RisksLastCopies(r.Attributes, deletions)
-}
-
 // Ignored names the RSE's attributes that have an effect in Rucio but none in Dapple.
 func (r rsePage) Ignored() []string { return rseattr.Notes(r.Attributes) }
 

@@ -3,7 +3,6 @@ package console_test
 import (
 	"net/http"
 	"net/url"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -11,42 +10,28 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-func TestRSEPageHintsAtKeepingLastCopies(t *testing.T) {
+func TestRSEFormStoresOnlyAChosenProtection(t *testing.T) {
 	base, root := newCatalogue(t)
-	ctx, v := t.Context(), newVisitor(t, base)
-	hints := func(rse string) bool {
-		t.Helper()
-		status, page, _ := v.get("/ui/rses/" + rse)
+	v := newVisitor(t, base)
+	_, page, _ := v.logIn("/ui/actions/add-rse")
+	require.Contains(t, page, `value="default" selected`)
+	require.NotContains(t, page, "keep-last-copies")
+
+	for _, c := range []struct {
+		rse, keep, shown string
+		stored           any
+	}{
+		{"PLAIN", "default", "kept until you delete their files", nil},
+		{"ARCHIVE", "yes", "kept until you empty the trash", true},
+		{"SCRATCH", "no", "Not kept", false},
+	} {
+		status, _, _ := v.post("/ui/actions/add-rse", url.Values{"name": {c.rse}, "type": {"DISK"}, "keep": {c.keep}})
 		require.Equal(t, http.StatusOK, status)
-		return strings.Contains(page, "Movers may destroy the last copy")
+
+		attributes, err := root.RSEAttributes(t.Context(), c.rse)
+		require.NoError(t, err)
+		require.Equal(t, c.stored, attributes[client.AttributeKeepLastCopies], c.rse)
+		_, page, _ = v.get("/ui/rses/" + c.rse)
+		require.Contains(t, page, c.shown)
 	}
-
-	_, page, _ := v.logIn("/ui/rses/DISK")
-	require.Contains(t, page, "dapple rse attribute DISK keep_last_copies=true")
-	status, _, _ := v.post(linkTo(t, page, "Keep last copies"), url.Values{})
-	require.Equal(t, http.StatusOK, status)
-	usage, err := root.TrashUsageAt(ctx, "DISK")
-	require.NoError(t, err)
-	require.True(t, usage.KeepsLastCopies)
-	require.False(t, hints("DISK"))
-
-	v.post("/ui/actions/add-rse", url.Values{"name": {"SCRATCH"}, "type": {"DISK"}, "keep": {"no"}})
-	attributes, err := root.RSEAttributes(ctx, "SCRATCH")
-	require.NoError(t, err)
-	require.Equal(t, false, attributes[client.AttributeKeepLastCopies])
-	require.False(t, hints("SCRATCH"))
-
-	require.NoError(t, root.AddRSE(ctx, "CACHE", client.RSESettings{Volatile: new(true)}))
-	require.False(t, hints("CACHE"))
-	require.NoError(t, root.Call(ctx, http.MethodPost, []string{"rses", "FOLDER"}, map[string]bool{"availability_delete": false}, nil))
-	require.False(t, hints("FOLDER"))
-
-	require.NoError(t, root.AddRSE(ctx, "ARCHIVE", client.RSESettings{}))
-	protocol := client.Protocol{Scheme: "https", Hostname: "localhost", Port: 1, Prefix: "/", Impl: "rucio.rse.protocols.gfal.Default"}
-	protocol.WAN = client.Priorities{Read: 1, Write: 1}
-	require.NoError(t, root.AddProtocol(ctx, "ARCHIVE", protocol))
-	require.False(t, hints("ARCHIVE"))
-	protocol.Scheme, protocol.WAN.Delete = "davs", 1
-	require.NoError(t, root.AddProtocol(ctx, "ARCHIVE", protocol))
-	require.True(t, hints("ARCHIVE"))
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"net/http"
 	"net/url"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -41,8 +40,7 @@ func (l trashList) Stays(e client.TrashEntry) bool {
 	if e.Withdrawn {
 		return e.State == client.TrashKept
 	}
-	return e.LastCopy && e.State == client.TrashKept &&
-		slices.ContainsFunc(l.Usages, func(u client.TrashUsage) bool { return u.RSE == e.RSE && u.KeepsLastCopies })
+	return e.LastCopy && e.NeedsOtherCopy && e.State == client.TrashKept
 }
 
 // showTrash lists the deleted files that can be restored.
@@ -64,27 +62,8 @@ func showTrash(p *page) (err error) {
 		p.setFilterError(err, "rse", "file")
 		return p.renderAs(status, "trash", l)
 	}
-	if err == nil {
-		l.Usages, err = p.readTrashUsages(l.Items)
+	if err == nil && !p.Confined { // the totals include all scopes
+		l.Usages, err = p.api().TrashUsages(p.ctx())
 	}
 	return p.renderUnless(err, "trash", l)
-}
-
-// readTrashUsages returns the totals of each RSE's trash. These include all scopes, so a confined account only learns
-// which RSEs of its entries keep last copies.
-func (p *page) readTrashUsages(entries []client.TrashEntry) (usages []client.TrashUsage, err error) {
-	if !p.Confined {
-		return p.api().TrashUsages(p.ctx())
-	}
-	for _, e := range entries {
-		if slices.ContainsFunc(usages, func(u client.TrashUsage) bool { return u.RSE == e.RSE }) {
-			continue
-		}
-		attributes, err := p.api().RSEAttributes(p.ctx(), e.RSE)
-		if err != nil && statusOf(err) != http.StatusNotFound { // a deleted RSE keeps nothing
-			return nil, err
-		}
-		usages = append(usages, client.TrashUsage{RSE: e.RSE, KeepsLastCopies: attributes[client.AttributeKeepLastCopies] == true})
-	}
-	return usages, nil
 }

@@ -40,7 +40,7 @@ def cluster(request, tmp_path_factory):
     """Three nodes with the RSE DISK. They speak HTTP, unless the fixture's parameter is https."""
     with closing(Cluster(tmp_path_factory.mktemp("cluster"), getattr(request, "param", "http"))) as cluster:
         cluster.start()
-        cluster.run("rse add DISK --protocol https://disk.example.org:443/data --keep-last-copies")
+        cluster.run("rse add DISK --protocol https://disk.example.org:443/data")
         yield cluster
 
 
@@ -64,7 +64,7 @@ def add_rse(cluster, scope):
     """A function that adds an RSE at which the application chooses its URLs below URL/app/."""
     def add(url):
         name = "RSE" + uuid.uuid4().hex[:8].upper()
-        cluster.run(f"rse add {name} --non-deterministic --protocol {url} --keep-last-copies")
+        cluster.run(f"rse add {name} --non-deterministic --protocol {url}")
         cluster.allow(scope, name + " --folder app")
         return name
     return add

@@ -46,7 +46,7 @@ def put(cluster, app, scope, store):
     def put(name="a", source=b"one", client=app, **options):
         client.put(scope, name, source, **{"dataset": "outputs", "rse": scope.upper(), **options})
 
-    cluster.run(f"rse add {scope.upper()} --protocol file://{store} --non-deterministic --keep-last-copies")
+    cluster.run(f"rse add {scope.upper()} --protocol file://{store} --non-deterministic")
     cluster.allow(scope, scope.upper() + " --folder app")
     return put
 
@@ -180,7 +180,7 @@ def test_only_the_clients_settings_count(cluster, scope, put, store, monkeypatch
 
 def test_warnings_of_the_command(cluster, scope, put, tmp_path, monkeypatch):
     Path("away").mkdir()
-    cluster.run(f"rse add AWAY {tmp_path}/away --keep-last-copies")  # this form also names the folder
+    cluster.run(f"rse add AWAY {tmp_path}/away")  # this form also names the folder
     cluster.allow(scope, "AWAY")
     put(rse="AWAY")
     shutil.rmtree("away")

@@ -179,5 +179,6 @@ func TestWarningsKnowTheMark(t *testing.T) {
 	s.must("rse update BACKUP --no-write")
 	withMover := row{needsMover: true}
 	outcome = withMover.run(s, *programFlag, "rse drain BACKUP --to ELSEWHERE --interval 100ms", nil)
+	require.NotZero(t, outcome.code)
 	require.Contains(t, outcome.output, "only BACKUP keeps 1 files for good")
 }

@@ -67,7 +67,7 @@ func TestFirstApplication(t *testing.T) {
 	// The upload of an ordinary account does get a rule, which shows when the leader has looked at the first day's files.
 	lines := slices.Insert(sessions(t, applicationGuide), 1, line{command: "cd " + dir})
 	lines = append(lines, line{
-		command: "dapple rse add DISK --keep-last-copies && dapple account add joe && dapple account identity joe joe --new-password-file pipeline.password && " +
+		command: "dapple rse add DISK && dapple account add joe && dapple account identity joe joe --new-password-file pipeline.password && " +
 			"dapple scope add joe --owner joe && dapple account quota joe DISK=1GB",
 	})
 	for i, printed := range play(t, c.program, c.urls, lines) {

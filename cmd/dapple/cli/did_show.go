@@ -116,10 +116,6 @@ func (c factsFlag) readFacts(ctx context.Context, s *Streams, api *client.Client
 	if err == nil && q.RSE != "" {
 		err = facts.readTrash(ctx, api, q.RSE)
 	}
-	// Scripts parse piped text, so it mentions the trash only for an RSE that keeps last copies.
-	if !counts && !f.ForPrograms() && facts.Trash != nil && !facts.Trash.KeepsLastCopies {
-		facts.Trash = nil
-	}
 	return facts.lines(ofFile, Moment), err
 }
 

@@ -27,7 +27,7 @@ type rseAddCmd struct {
 	Type             string   `env:"-" default:"DISK" enum:"DISK,TAPE" help:"DISK or TAPE."`
 	NonDeterministic bool     `env:"-" help:"Files keep the path with which they are registered. By default, the path is computed from the file's name."`
 	Volatile         bool     `env:"-" help:"The RSE may delete files by itself, as a cache does."`
-	KeepLastCopies   bool     `env:"-" help:"Keep a deleted last copy in the trash until you empty it (docs/reference/copies.md#the-guarantee). Recommended, except for scratch space and caches."`
+	KeepLastCopies   *bool    `env:"-" negatable:"" help:"By default, a last copy stays in the trash unless somebody has deleted its file. With this flag, it stays until you empty it. The form with --no- is for scratch space and caches (docs/reference/copies.md#the-guarantee)."`
 	Protocol         []string `env:"-" sep:"none" help:"Where clients reach the RSE. Without it, files there have no PFN." placeholder:"SCHEME://HOST:PORT/PREFIX"`
 	JSON             bool     `name:"json" env:"-" help:"Print the RSE as JSON."`
 	RSE              string   `arg:"" name:"rse" help:"Name of the new RSE."`
@@ -36,7 +36,8 @@ type rseAddCmd struct {
 
 // Run adds the RSE and then its protocols.
 func (a *rseAddCmd) Run(ctx context.Context, s *Streams) error {
-	if a.KeepLastCopies && a.Volatile {
+	asksToKeep := a.KeepLastCopies != nil && *a.KeepLastCopies
+	if asksToKeep && a.Volatile {
 		return usageError("--keep-last-copies does not go with --volatile, because such an RSE deletes files by itself")
 	}
 	if a.Location != nil {
@@ -59,7 +60,7 @@ func (a *rseAddCmd) Run(ctx context.Context, s *Streams) error {
 		if err != nil {
 			return err
 		}
-		if err := a.setKeeping(ctx, api); err != nil {
+		if err := a.setKeeping(ctx, s, api); err != nil {
 			return err
 		}
 		for i, protocol := range protocols {
@@ -67,7 +68,6 @@ func (a *rseAddCmd) Run(ctx context.Context, s *Streams) error {
 				return fmt.Errorf("%s was added, but not its protocol %s: %w", a.RSE, a.Protocol[i], err)
 			}
 		}
-		defer a.hintAtKeeping(ctx, s, api) // after the confirmation
 		if a.JSON {
 			return a.printRSE(ctx, s, api)
 		}
@@ -93,10 +93,9 @@ func (a *rseAddCmd) addLocation(ctx context.Context, s *Streams) error {
 		if err := locations.Add(ctx, api, a.RSE, protocol, func(text string) { fmt.Fprintln(s.Err, text) }); err != nil {
 			return a.suggestName(err)
 		}
-		if err := a.setKeeping(ctx, api); err != nil {
+		if err := a.setKeeping(ctx, s, api); err != nil {
 			return err
 		}
-		a.hintAtKeeping(ctx, s, api)
 		if !a.JSON {
 			return nil
 		}
@@ -123,8 +122,12 @@ func (a *rseAddCmd) suggestName(err error) error {
 		return err
 	}
 	meant := "dapple rse add " + name + " " + locations.Quote(location)
-	if a.KeepLastCopies {
+	switch {
+	case a.KeepLastCopies == nil:
+	case *a.KeepLastCopies:
 		meant += " --keep-last-copies"
+	default:
+		meant += " --no-keep-last-copies"
 	}
 	return explainError(&rewordedError{fmt.Sprintf("%s; did you mean: %s", explainError(err), meant), err})
 }
@@ -156,8 +159,8 @@ func (a *rseAttributeCmd) Run(ctx context.Context, s *Streams) error {
 			defer s.printWarnings(rseattr.Notes(all))
 			return printItem(s, &a.Format, all, valueFields(all)...)
 		}
-		if err := a.warnOfKeepingEnd(ctx, s, api); err != nil {
-			return err
+		if a.changesKeeping() {
+			defer watchProtection(ctx, s, api, a.RSE)()
 		}
 		for _, key := range a.Delete {
 			if err := api.DeleteRSEAttribute(ctx, a.RSE, key); err != nil {
@@ -170,7 +173,7 @@ func (a *rseAttributeCmd) Run(ctx context.Context, s *Streams) error {
 			}
 			s.printWarnings(rseattr.Notes(map[string]any{set.key: set.value}))
 			if wanted := client.AttributeKeepLastCopies; set.key != wanted && strings.ReplaceAll(strings.ToLower(set.key), "-", "_") == wanted {
-				s.printWarnings([]string{"the attribute " + set.key + " has no effect: to protect last copies, write " + wanted})
+				s.printWarnings([]string{"the attribute " + set.key + " has no effect: write " + wanted})
 			}
 		}
 		return s.confirmSuccess(nil, "changed the attributes of %s", a.RSE)
@@ -323,6 +326,22 @@ func (d *rseDeleteCmd) hasReplicas(ctx context.Context, api *client.Client) bool
 	return slices.ContainsFunc(usage, func(u client.Usage) bool { return u.Source == "rucio" && u.Files != nil && *u.Files > 0 })
 }
 
+// deleteInParts repeats the request while it shrinks the RSE's trash, of which one request forgets only a part.
+func (d *rseDeleteCmd) deleteInParts(ctx context.Context, api *client.Client, before *client.TrashUsage) error {
+	for {
+		refusal := api.DeleteRSE(ctx, d.RSE)
+		if refusal == nil || before == nil {
+			return refusal
+		}
+
+		after, _ := api.TrashUsageAt(ctx, d.RSE) // the refusal says more than this error
+		if after == nil || after.Files >= before.Files {
+			return refusal
+		}
+		before = after
+	}
+}
+
 // Run deletes the RSE.
 func (d *rseDeleteCmd) Run(ctx context.Context, s *Streams) error {
 	return d.DoFresh(ctx, s, func(api *client.Client) error {
@@ -331,7 +350,7 @@ func (d *rseDeleteCmd) Run(ctx context.Context, s *Streams) error {
 		if err != nil && !errors.Is(err, client.ErrNotFound) {
 			return err
 		}
-		err = api.DeleteRSE(ctx, d.RSE)
+		err = d.deleteInParts(ctx, api, usage)
 		if answer := (*client.Error)(nil); errors.As(err, &answer) && answer.Class == "RSEOperationNotSupported" && d.hasReplicas(ctx, api) {
 			fmt.Fprintf(s.Err, "to delete the replicas that no rule needs, run: dapple mover --once --greedy --rses %s\n", d.RSE)
 			fmt.Fprintln(s.Err, "if the RSE is a folder on this host, add --named-folders")

@@ -15,6 +15,7 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/keeping"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/storageflags"
 	"github.com/dapple-catalogue/dapple/internal/timing"
@@ -70,6 +71,8 @@ type drain struct {
 	files  int64 // number of files of the rules that this run has moved
 	// announced has the RSE expressions for which warnOfMove has run.
 	announced map[string]bool
+	// keepsLastCopies is set for the final checks, if the drained RSE has any protection.
+	keepsLastCopies bool
 }
 
 // Run moves the rules off the RSE. It returns once every rule has moved or cannot move.
@@ -306,8 +309,13 @@ func (d *drain) reportOutcome(ctx context.Context, files int64) error {
 	if err != nil {
 		return err
 	}
+	usage, err := d.api.TrashUsageAt(ctx, d.RSE)
+	if err != nil {
+		return err
+	}
+	d.keepsLastCopies = keeping.ProtectionOf(usage) != keeping.Unprotected
 
-	trash, err := d.surveyTrash(ctx, others)
+	trash, err := d.surveyTrash(ctx, usage, others)
 	if err != nil {
 		return err
 	}
@@ -320,27 +328,34 @@ func (d *drain) reportOutcome(ctx context.Context, files int64) error {
 		return d.explainOriginals(ctx, left)
 	}
 	if left.lastCopies > 0 {
-		return fmt.Errorf("no rule needs %s, but it has the last good copies of %d files, such as %s: other copies are missing, suspicious or cannot be read, "+
+		return fmt.Errorf("no rule needs %s, but it has the last good copies of %d files, such as %s: other copies are missing, suspicious, volatile or cannot be read, "+
 			"or lack an edit. Add rules for those that you want to keep, and delete the others. To keep an edit, use dapple add --accept. "+
 			"For those in its trash, use dapple trash restore or dapple trash empty", d.RSE, left.lastCopies, left.lastCopy)
 	}
-	return d.reportUnneeded(ctx, others, left, trash.lastCopies)
+	if left.unkept > 0 {
+		return fmt.Errorf("no rule needs %s, but only %[1]s keeps %d files for good, such as %s. "+
+			"Give those that you want to keep a rule without an end at another RSE, on a dataset of their own scope, and delete the others",
+			d.RSE, left.unkept, left.unkeptFile)
+	}
+	if trash.lastCopies > 0 {
+		return fmt.Errorf("no rule needs %s, but its trash keeps %d files as last copies, such as entry %d. Restore those that you need, and give them a rule at another RSE. "+
+			"Then give up the others with dapple trash empty --rse %[1]s, and run this command again", d.RSE, trash.lastCopies, trash.lastCopy)
+	}
+	return d.reportUnneeded(ctx, others)
 }
 
-// drainedTrash describes the entries in the trash of the drained RSE that no mover is purging.
+// drainedTrash describes the trash of the drained RSE.
 type drainedTrash struct {
-	// files are the names of the trashed replicas.
-	files      map[client.DIDName]bool
+	// files are the names of the trashed replicas that no mover is purging.
+	files map[client.DIDName]bool
+	// lastCopies counts the entries that the RSE keeps as last copies, and lastCopy is the id of one.
 	lastCopies int
+	lastCopy   uint64
 }
 
 // surveyTrash fails if the trash has the only content of a withdrawn file.
-func (d *drain) surveyTrash(ctx context.Context, others *otherStorages) (*drainedTrash, error) {
+func (d *drain) surveyTrash(ctx context.Context, usage *client.TrashUsage, others *otherStorages) (*drainedTrash, error) {
 	found := &drainedTrash{files: map[client.DIDName]bool{}}
-	usage, err := d.api.TrashUsageAt(ctx, d.RSE)
-	if err != nil {
-		return nil, err
-	}
 	if usage == nil || usage.Files == 0 {
 		return found, nil
 	}
@@ -350,6 +365,11 @@ func (d *drain) surveyTrash(ctx context.Context, others *otherStorages) (*draine
 	for e, err := range d.api.ListTrash(ctx, client.TrashQuery{RSEExpression: d.RSE}) {
 		if err != nil {
 			return nil, err
+		}
+
+		// An entry is also being purged while a mover only looks for another copy.
+		if d.keepsLastCopies && e.LastCopy && !e.GivenUp {
+			found.lastCopies, found.lastCopy = found.lastCopies+1, e.ID
 		}
 		if e.State == client.TrashPurging {
 			continue
@@ -363,22 +383,15 @@ func (d *drain) surveyTrash(ctx context.Context, others *otherStorages) (*draine
 				return nil, err
 			}
 		}
-		if e.LastCopy {
-			found.lastCopies++
-		}
 	}
 	return found, withdrawn.finish(ctx)
 }
 
-// reportUnneeded says that the RSE may be switched off, and what would be lost with it.
-func (d *drain) reportUnneeded(ctx context.Context, others *otherStorages, left *leftovers, lastInTrash int) error {
+// reportUnneeded says that the RSE may be switched off, and what the drain could not check.
+func (d *drain) reportUnneeded(ctx context.Context, others *otherStorages) error {
 	for _, rse := range slices.Sorted(maps.Keys(others.unseenFiles)) {
 		fmt.Fprintf(d.progress, "%d files rely on %s unseen, because this command can read no marker there: check their copies with dapple verify\n",
 			others.unseenFiles[rse], rse)
-	}
-	if left.unkept > 0 {
-		fmt.Fprintf(d.progress, "warning: only %s keeps %d files for good, such as %s: before you switch it off, "+
-			"give them a rule without an end, on a dataset of their own scope\n", d.RSE, left.unkept, left.unkeptFile)
 	}
 	attributes, err := d.api.RSEAttributes(ctx, d.RSE)
 	if err != nil {
@@ -386,11 +399,6 @@ func (d *drain) reportUnneeded(ctx context.Context, others *otherStorages, left 
 	}
 	if attributes[locations.InPlace] == true {
 		fmt.Fprintf(d.progress, "%s is a catalogued folder: files that were created or edited since the last dapple add have no other copy\n", d.RSE)
-	}
-	if lastInTrash > 0 && attributes[client.AttributeKeepLastCopies] == true {
-		fmt.Fprintf(d.progress, "no rule needs %s, but its trash keeps %d files as last copies: before you switch it off, "+
-			"restore those that you need, or run dapple trash empty --rse %[1]s\n", d.RSE, lastInTrash)
-		return nil
 	}
 	fmt.Fprintf(d.progress, "%s may be switched off: no rule needs it, and all its files have copies elsewhere\n", d.RSE)
 	return nil

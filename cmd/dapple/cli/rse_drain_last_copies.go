@@ -12,6 +12,7 @@ import (
 	"sync"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/keeping"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/removal"
 )
@@ -24,7 +25,7 @@ type leftovers struct {
 	// originals are the files whose original the RSE has. application has registered the named one.
 	originals             int
 	original, application string
-	// unkept are the files that were to stay at the RSE, and whose other copies can all end. They only cause a warning.
+	// unkept are the files that the RSE would keep, and whose other copies can all end.
 	unkept     int
 	unkeptFile string
 }
@@ -88,34 +89,67 @@ func (d *drain) countLeftovers(ctx context.Context, files []client.DIDName, hasA
 		case d.hasLastCopy(others, &file, trashed[client.DIDName{Scope: file.Scope, Name: file.Name}]):
 			left.lastCopy = file.Scope + ":" + file.Name
 			left.lastCopies++
-		case d.leavesUnkept(&file, held[removal.NameOf(&file)]):
-			left.unkeptFile = file.Scope + ":" + file.Name
-			left.unkept++
+		default:
+			isUnkept, err := d.leavesUnkept(ctx, others, &file, held[removal.NameOf(&file)])
+			if err != nil {
+				return err
+			}
+			if isUnkept {
+				left.unkeptFile = file.Scope + ":" + file.Name
+				left.unkept++
+			}
 		}
 	}
 	return nil
 }
 
-// leavesUnkept reports whether the RSE has a copy that was to stay, and nothing keeps a good copy elsewhere for good.
-func (d *drain) leavesUnkept(file *client.Replicas, held map[string]locations.Replica) bool {
-	for rse, verdict := range file.Verdicts {
+// leavesUnkept reports whether the RSE has a copy that it would keep, and nothing keeps a good copy elsewhere as well.
+func (d *drain) leavesUnkept(ctx context.Context, others *otherStorages, file *client.Replicas, held map[string]locations.Replica) (bool, error) {
+	if !d.hasCopy(file) {
+		return false, nil
+	}
+
+	good := slices.DeleteFunc(others.goodCopies(file, d.RSE), others.hasFault)
+	for _, rse := range good {
 		keeps := func(rule client.KeepingRule) bool {
 			return rule.Lasts() && rule.Trusted && slices.Contains(rule.RSEs, rse)
 		}
-		if rse != d.RSE && verdict == client.VerdictGood && (held[rse].Stays() || slices.ContainsFunc(file.Keepers.Rules, keeps)) {
-			return false
+		if held[rse].Stays() || slices.ContainsFunc(file.Keepers.Rules, keeps) {
+			return false, nil
 		}
 	}
 
 	// The copy that movers keep of a file that outlives its rules may be the one at this RSE.
-	wasToStay := held[d.RSE].Stays() || file.Keepers.OutlivesRules
-	return wasToStay && d.hasCopy(file)
+	if held[d.RSE].Stays() || file.Keepers.OutlivesRules {
+		return true, nil
+	}
+	if !d.keepsLastCopies {
+		return false, nil
+	}
+
+	// No rule keeps the file for good, so only an RSE's protection does.
+	for _, rse := range good {
+		protection, known := others.protections[rse]
+		if !known {
+			var err error
+			if protection, err = keeping.ProtectionAsOther(ctx, d.api, rse); err != nil {
+				return false, err
+			}
+			others.protections[rse] = protection
+		}
+		if protection != keeping.Unprotected {
+			return false, nil
+		}
+	}
+	return true, nil
 }
 
 // hasCopy reports whether the RSE has a replica with data, for which an account has vouched.
 func (d *drain) hasCopy(file *client.Replicas) bool {
 	state := file.States[d.RSE]
-	return (state == "AVAILABLE" || state == "TEMPORARY_UNAVAILABLE") && file.Verdicts[d.RSE] != client.VerdictUnvouched
+	isOnItsWayToTrash := state == "BEING_DELETED" && d.keepsLastCopies
+	hasData := state == "AVAILABLE" || state == "TEMPORARY_UNAVAILABLE" || isOnItsWayToTrash
+	return hasData && file.Verdicts[d.RSE] != client.VerdictUnvouched
 }
 
 // hasLastCopy reports whether the RSE has a copy of a file, and no other RSE has a good one on a storage that works.
@@ -128,10 +162,7 @@ func (d *drain) hasLastCopy(others *otherStorages, file *client.Replicas, inTras
 		return false
 	}
 	var unseen []string
-	for rse, verdict := range file.Verdicts {
-		if rse == d.RSE || verdict != client.VerdictGood {
-			continue
-		}
+	for _, rse := range others.goodCopies(file, d.RSE) {
 		if look := others.looks[rse]; look == nil {
 			unseen = append(unseen, rse)
 		} else if seen, fault := look(); seen {
@@ -152,6 +183,30 @@ type otherStorages struct {
 	looks map[string]func() (seen bool, fault error)
 	// unseenFiles counts, by RSE, the files that have good copies only where the drain has seen no marker.
 	unseenFiles map[string]int
+	volatile    map[string]bool
+	// protections caches keeping.ProtectionAsOther by RSE.
+	protections map[string]keeping.Protection
+}
+
+// goodCopies returns the RSEs that have a good copy of a file, without the drained one and the volatile ones.
+func (o *otherStorages) goodCopies(file *client.Replicas, drained string) (rses []string) {
+	for rse, verdict := range file.Verdicts {
+		if rse != drained && verdict == client.VerdictGood && !o.volatile[rse] {
+			rses = append(rses, rse)
+		}
+	}
+	return rses
+}
+
+// hasFault reports whether the look for the marker of an RSE has shown that its storage does not work.
+func (o *otherStorages) hasFault(rse string) bool {
+	look := o.looks[rse]
+	if look == nil {
+		return false
+	}
+
+	_, fault := look()
+	return fault != nil
 }
 
 func (d *drain) listOtherStorages(ctx context.Context) (*otherStorages, error) {
@@ -159,7 +214,11 @@ func (d *drain) listOtherStorages(ctx context.Context) (*otherStorages, error) {
 	if err != nil { // the variables may be meant for a mover, and a drain can do without them
 		fmt.Fprintln(d.progress, "warning: markers on servers are read without a login:", err)
 	}
-	others := &otherStorages{looks: map[string]func() (bool, error){}, unseenFiles: map[string]int{}}
+	others := &otherStorages{looks: map[string]func() (bool, error){}, unseenFiles: map[string]int{}, protections: map[string]keeping.Protection{}}
+	if others.volatile, err = keeping.VolatileRSEs(ctx, d.api); err != nil {
+		return nil, err
+	}
+
 	all, err := d.api.MarkedStorages(ctx)
 	for _, s := range all {
 		others.looks[s.RSE] = sync.OnceValues(func() (bool, error) {

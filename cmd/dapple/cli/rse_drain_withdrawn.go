@@ -111,6 +111,6 @@ func (d *drain) lacksOtherCopy(ctx context.Context, others *otherStorages, file 
 		}
 	}
 
-	uncounted := &otherStorages{looks: others.looks, unseenFiles: map[string]int{}} // findLeftovers counts the file
+	uncounted := &otherStorages{looks: others.looks, volatile: others.volatile, unseenFiles: map[string]int{}} // findLeftovers counts the file
 	return d.hasLastCopy(uncounted, &file, true), nil
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/dustin/go-humanize"
 
@@ -12,63 +11,92 @@ import (
 	"github.com/dapple-catalogue/dapple/cmd/dapple/keeping"
 )
 
-// setKeeping gives the added RSE the attribute keep_last_copies, if the flag asks for it.
-func (a *rseAddCmd) setKeeping(ctx context.Context, api *client.Client) error {
-	if !a.KeepLastCopies {
+// setKeeping gives the added RSE the attribute keep_last_copies, if a flag asks for it.
+func (a *rseAddCmd) setKeeping(ctx context.Context, s *Streams, api *client.Client) error {
+	if a.KeepLastCopies == nil {
 		return nil
 	}
-	if err := api.SetRSEAttribute(ctx, a.RSE, client.AttributeKeepLastCopies, true); err != nil {
-		return fmt.Errorf("%s exists, but might not keep last copies until an administrator runs %s: %w", a.RSE, keeping.LastCopiesCommand(a.RSE), err)
+
+	// With a path or URL, the RSE may have existed before.
+	defer watchProtection(ctx, s, api, a.RSE)()
+	if err := api.SetRSEAttribute(ctx, a.RSE, client.AttributeKeepLastCopies, *a.KeepLastCopies); err != nil {
+		return fmt.Errorf("%s exists, but an administrator must still run dapple rse attribute %[1]s %s=%t: %w",
+			a.RSE, client.AttributeKeepLastCopies, *a.KeepLastCopies, err)
 	}
 	return nil
 }
 
-// hintAtKeeping prints how to set the attribute, if the RSE could have it and nobody has chosen its value. It prints
-// nothing if a request fails, because a hint must not fail the command.
-func (a *rseAddCmd) hintAtKeeping(ctx context.Context, s *Streams, api *client.Client) {
-	added, err := api.GetRSE(ctx, a.RSE)
-	if err != nil {
-		return
-	}
-	if attributes, err := api.RSEAttributes(ctx, a.RSE); err == nil {
-		keeping.Hint(s.Err, &added, attributes)
-	}
-}
-
-// warnOfMove warns if files move from an RSE that keeps last copies to an expression with RSEs that do not. A copy
-// there permits no purge, so the move frees no space.
+// warnOfMove warns if files move to an expression with an RSE that protects last copies less than one that they leave.
+// A copy there permits no purge, so the move frees no space.
 func warnOfMove(ctx context.Context, s *Streams, api *client.Client, from []string, expression string) error {
-	keeps, err := keeping.RSEs(ctx, api)
-	if err != nil {
-		return err
-	}
 	targets, err := rsesOf(ctx, api, expression)
 	if err != nil {
 		return err
 	}
-	left := slices.DeleteFunc(slices.Clone(from), func(rse string) bool { return !keeps[rse] || slices.Contains(targets, rse) })
-	targets = slices.DeleteFunc(targets, func(rse string) bool { return keeps[rse] })
-	if len(left) > 0 && len(targets) > 0 {
-		s.printWarnings([]string{fmt.Sprintf("%s does not keep last copies, so the old copies will stay in the trash of %s, "+
-			"unless a catalogued folder or another RSE with %s has them; to let them expire: dapple rse attribute %[1]s %[3]s=true",
-			targets[0], strings.Join(left, ", "), client.AttributeKeepLastCopies)})
+
+	left, needed := "", keeping.Unprotected
+	for _, rse := range from {
+		protection, err := keeping.ProtectionAt(ctx, api, rse)
+		if err != nil {
+			return err
+		}
+		if protection > needed && !slices.Contains(targets, rse) {
+			left, needed = rse, protection
+		}
+	}
+	if needed == keeping.Unprotected {
+		return nil
+	}
+
+	for _, target := range targets {
+		offered, err := keeping.ProtectionAsOther(ctx, api, target)
+		if err != nil {
+			return err
+		}
+		if offered >= needed {
+			continue
+		}
+
+		lack := "does not keep last copies"
+		if offered == keeping.UntilDeleted {
+			lack = "lacks the attribute " + client.AttributeKeepLastCopies + "=true"
+		}
+		s.printWarnings([]string{fmt.Sprintf("%s %s, so the old copies will stay in the trash of %s, "+
+			"unless a catalogued folder or another RSE with the protection of %[3]s has them", target, lack, left)})
+		return nil
 	}
 	return nil
 }
 
-// warnOfKeepingEnd warns of the last copies in the trash, if the command takes keep_last_copies from the RSE.
-func (a *rseAttributeCmd) warnOfKeepingEnd(ctx context.Context, s *Streams, api *client.Client) error {
-	turnsOff := func(set setting) bool {
-		return set.key == client.AttributeKeepLastCopies && strings.EqualFold(fmt.Sprint(set.value), "false")
+// watchProtection returns a function to call after a change to an RSE. It warns of the files in the trash if the change
+// has ended the protection of last copies. A failed request only suppresses the warning.
+func watchProtection(ctx context.Context, s *Streams, api *client.Client, rse string) (warn func()) {
+	before, _ := api.TrashUsageAt(ctx, rse)
+	if keeping.ProtectionOf(before) == keeping.Unprotected || before.Files == 0 {
+		return func() {}
 	}
-	if !slices.Contains(a.Delete, client.AttributeKeepLastCopies) && !slices.ContainsFunc(a.Set, turnsOff) {
-		return nil
-	}
-	usage, err := api.TrashUsageAt(ctx, a.RSE)
-	if usage != nil && usage.KeepsLastCopies && usage.Files > 0 {
+
+	return func() {
+		now, err := keeping.ProtectionAt(ctx, api, rse)
+		if err != nil {
+			return
+		}
+		if now != keeping.Unprotected {
+			return
+		}
+
+		undo := client.AttributeKeepLastCopies + "=true"
+		if before.KeepsByDefault {
+			undo = "--delete " + client.AttributeKeepLastCopies
+		}
 		s.printWarnings([]string{fmt.Sprintf("movers may now destroy the %d files (%s) that the trash of %s has kept as last copies, "+
-			"and %d more when they expire; to prevent that: dapple rse attribute %[3]s %[5]s=true",
-			usage.KeptFiles, humanize.Bytes(usage.KeptBytes), a.RSE, usage.Files-usage.KeptFiles, client.AttributeKeepLastCopies)})
+			"and %d more when they expire; to prevent that: dapple rse attribute %[3]s %[5]s",
+			before.KeptFiles, humanize.Bytes(before.KeptBytes), rse, before.Files-before.KeptFiles, undo)})
 	}
-	return err
+}
+
+// changesKeeping reports whether the command sets or deletes the attribute keep_last_copies.
+func (a *rseAttributeCmd) changesKeeping() bool {
+	isKeeping := func(set setting) bool { return set.key == client.AttributeKeepLastCopies }
+	return slices.Contains(a.Delete, client.AttributeKeepLastCopies) || slices.ContainsFunc(a.Set, isKeeping)
 }

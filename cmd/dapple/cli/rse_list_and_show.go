@@ -12,7 +12,6 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/rseattr"
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/keeping"
 	"github.com/dustin/go-humanize"
 )
 
@@ -25,7 +24,7 @@ type rseCmd struct {
 	Add       rseAddCmd       `cmd:"" help:"Add an RSE."`
 	Mark      rseMarkCmd      `cmd:"" help:"Declare a folder to be the storage of an RSE: for a new disk, a clone or a deleted marker."`
 	Update    rseUpdateCmd    `cmd:"" help:"Open or close an RSE for reading, writing and deleting."`
-	Delete    rseDeleteCmd    `cmd:"" help:"Delete an RSE that has no replicas. No file on its storage is touched."`
+	Delete    rseDeleteCmd    `cmd:"" help:"Delete an RSE that has no replicas, and no last copies in its trash. No file on its storage is touched."`
 	Attribute rseAttributeCmd `cmd:"" help:"Show or change the attributes of an RSE."`
 	Protocol  rseProtocolCmd  `cmd:"" help:"Show or change the protocols of an RSE."`
 	Limit     rseLimitCmd     `cmd:"" help:"Show or change the limits of an RSE, such as MinFreeSpace."`
@@ -182,14 +181,7 @@ func (c *rseShowCmd) Run(ctx context.Context, s *Streams) error {
 		if err != nil {
 			return err
 		}
-		if err := printItem(s, &c.Format, r, append(fields, more...)...); err != nil {
-			return err
-		}
-
-		if isTerminal(s.Out) && !c.ForPrograms() {
-			keeping.HintInTerminal(s.Err, &details, r.Attributes)
-		}
-		return nil
+		return printItem(s, &c.Format, r, append(fields, more...)...)
 	})
 }
 

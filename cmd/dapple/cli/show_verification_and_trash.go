@@ -69,9 +69,7 @@ func (f *safetyFacts) lines(ofFile bool, moment func(*string) string) (lines []f
 			kept = "off"
 		}
 		lines = append(lines, field{"trash", fmt.Sprintf("%s; has %d files, %s", kept, t.Files, humanize.Bytes(t.Bytes))}, field{"trash alarm", t.Alarm})
-		if t.KeepsLastCopies {
-			lines = append(lines, field{"last copies", fmt.Sprintf("kept until the trash is emptied; has %d files, %s", t.KeptFiles, humanize.Bytes(t.KeptBytes))})
-		}
+		lines = append(lines, field{"last copies", describeProtection(t)})
 	}
 	if f.tooSlow {
 		lines = append(lines, field{"last verified", "not counted in time; add --verification to wait for the count"})
@@ -88,6 +86,19 @@ func (f *safetyFacts) lines(ofFile bool, moment func(*string) string) (lines []f
 		lines = append(lines, field{"last verified", text})
 	}
 	return lines
+}
+
+// describeProtection says how long an RSE keeps last copies, and how many it has.
+func describeProtection(t *client.TrashUsage) string {
+	if !t.KeepsLastCopies {
+		return "not kept"
+	}
+
+	until := "the trash is emptied"
+	if t.KeepsByDefault {
+		until = "their files are deleted, or the trash is emptied"
+	}
+	return fmt.Sprintf("kept until %s; has %d files, %s", until, t.KeptFiles, humanize.Bytes(t.KeptBytes))
 }
 
 func notesOf(sum *client.Verification, ofFile bool, moment func(*string) string) (notes []string) {

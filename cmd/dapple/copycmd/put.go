@@ -16,7 +16,6 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/keeping"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
 	"github.com/dapple-catalogue/dapple/internal/filetree"
 	"github.com/dapple-catalogue/dapple/internal/storage"
@@ -117,7 +116,6 @@ func (c *Put) Run(ctx context.Context, s *cli.Streams) error {
 		for _, cause := range u.passedOver {
 			fmt.Fprintln(s.Err, "warning:", filetree.PrintableLine(cause.Error()))
 		}
-		keeping.HintInTerminal(s.Err, &u.to.RSEDetails, u.to.attributes)
 
 		var release func()
 		u.writer, release = takeWriter()

@@ -60,7 +60,7 @@ func (u *upload) chooseRSE(ctx context.Context) (*destination, error) {
 		return nil, err
 	}
 	if len(candidates) == 0 {
-		return nil, errors.New("no RSE with disks is open for writing: add one with dapple rse add NAME PATH-OR-URL --keep-last-copies, or name one with --rse")
+		return nil, errors.New("no RSE with disks is open for writing: add one with dapple rse add NAME PATH-OR-URL, or name one with --rse")
 	}
 	var reasons []string
 	for _, c := range candidates {

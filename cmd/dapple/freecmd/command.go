@@ -45,7 +45,9 @@ type Command struct {
 // run holds the state of one run of dapple free.
 type run struct {
 	removal.Host
-	stall time.Duration
+	// volatile has the RSEs whose copies do not count.
+	volatile map[string]bool
+	stall    time.Duration
 	// place is the RSE of the catalogued folder, and root is that folder.
 	place locations.Place
 	root  *os.Root
@@ -97,6 +99,9 @@ func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 			err = r.checkAllowed(ctx)
 		}
 		if err == nil {
+			r.volatile, err = keeping.VolatileRSEs(ctx, api)
+		}
+		if err == nil {
 			r.root, err = os.OpenRoot(r.place.RealFolder())
 		}
 		if err != nil {
@@ -114,7 +119,6 @@ func (c *Command) planAndFree(ctx context.Context, s *cli.Streams, r *run, paths
 	planned, err := r.makePlan(ctx, paths)
 	if r.line.Stop(); err == nil && len(planned) > 0 {
 		r.printPlan(planned)
-		r.warnOfUnprotected(ctx, planned)
 		if err = c.confirmPlan(ctx, s); err == nil {
 			r.line = progress.Show(s.Err, r.formatProgress)
 			r.report.ShowAbove(r.line)
@@ -203,22 +207,6 @@ func (r *run) printPlan(planned []*original) {
 	}
 	r.printMessage("plan: remove %s (%s) from %s%s; rules keep copies at %s", cli.FormatNumber(int64(present), "file/files"), humanize.Bytes(bytes),
 		r.place.Name, forget, strings.Join(slices.Sorted(maps.Keys(rses)), ", "))
-}
-
-// warnOfUnprotected warns of the files that will have no copy at an RSE that keeps last copies.
-func (r *run) warnOfUnprotected(ctx context.Context, planned []*original) {
-	protected, err := keeping.RSEs(ctx, r.API)
-	if err != nil {
-		r.printMessage("warning: the remaining copies may be at RSEs that do not keep last copies: %v", err)
-		return
-	}
-	unprotected := slices.DeleteFunc(slices.Clone(planned), func(f *original) bool {
-		return slices.ContainsFunc(f.kept.good, func(rse string) bool { return protected[rse] })
-	})
-	if len(unprotected) > 0 {
-		r.printMessage("warning: %s will have no copy at an RSE that keeps last copies, so a later deletion can be final; to prevent that: dapple rse attribute %s %s=true",
-			cli.FormatNumber(int64(len(unprotected)), "file/files"), unprotected[0].kept.rses[0], client.AttributeKeepLastCopies)
-	}
 }
 
 func (c *Command) confirmPlan(ctx context.Context, s *cli.Streams) error {

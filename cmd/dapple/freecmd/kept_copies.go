@@ -77,8 +77,6 @@ func (r *run) findLockedHere(ctx context.Context, files []client.DIDName) (locke
 // none, and says why.
 type keptCopies struct {
 	rses []string
-	// good are all other RSEs with a good copy, with or without a rule.
-	good []string
 	// needed is the largest number of copies that one of these rules asks for.
 	needed  int
 	whyNone error
@@ -109,13 +107,8 @@ func (r *run) findKeptCopies(ctx context.Context, files []*original) (map[client
 		case slices.ContainsFunc(now.Keepers.Rules, locksHere):
 			found.whyNone = errors.New("a rule locks it here; to find the rule, run: dapple rule list --keeps " + f.quotedDID())
 		default:
-			if found = chooseCopies(f, now); found.needed == 0 {
+			if found = r.chooseCopies(f, now); found.needed == 0 {
 				found.whyNone = r.explainNoRule(ctx, now)
-			}
-		}
-		for rse, verdict := range now.Verdicts {
-			if verdict == client.VerdictGood && rse != r.place.Name {
-				found.good = append(found.good, rse)
 			}
 		}
 		all[did] = found
@@ -124,7 +117,7 @@ func (r *run) findKeptCopies(ctx context.Context, files []*original) (map[client
 }
 
 // chooseCopies returns the good copies that lasting and trusted rules keep. needed is 0 if there is no such rule.
-func chooseCopies(f *original, now *client.Replicas) (found keptCopies) {
+func (r *run) chooseCopies(f *original, now *client.Replicas) (found keptCopies) {
 	var largest string
 	var lack error
 	for _, rule := range now.Keepers.Rules {
@@ -136,6 +129,8 @@ func chooseCopies(f *original, now *client.Replicas) (found keptCopies) {
 		}
 		for _, rse := range rule.RSEs {
 			switch verdict := now.Verdicts[rse]; {
+			case r.volatile[rse]:
+				lack = fmt.Errorf("its copy at %s does not count, because that RSE is volatile; first add a rule at another RSE: dapple rule add", rse)
 			case verdict == client.VerdictGood:
 				found.rses = append(found.rses, rse)
 			case now.States[rse] != "AVAILABLE":

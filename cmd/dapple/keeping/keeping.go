@@ -85,18 +85,3 @@ func Keep(ctx context.Context, api *client.Client, file client.DIDName, rule cli
 	}
 	return fmt.Errorf("movers may delete its copy at %s, and adding a rule to keep it has failed: %w", rse, err)
 }
-
-// RSEs returns the RSEs that have the attribute keep_last_copies=true.
-func RSEs(ctx context.Context, api *client.Client) (map[string]bool, error) {
-	all := map[string]bool{}
-	for rse, err := range api.ListRSEs(ctx, client.AttributeKeepLastCopies+"=true") {
-		if errors.Is(err, client.ErrInvalid) { // the expression matches no RSE
-			break
-		}
-		if err != nil {
-			return nil, err
-		}
-		all[rse.RSE] = true
-	}
-	return all, nil
-}

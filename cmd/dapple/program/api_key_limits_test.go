@@ -111,7 +111,7 @@ func TestImportWithAKey(t *testing.T) {
 	u := newUser(t)
 	u.logIn(testcluster.Start(t, 1).URLs(), "--account root")
 	password := filepath.Join(u.home, "password")
-	u.prints("rse add DISK --protocol https://disk.example.org:443/data --keep-last-copies")
+	u.prints("rse add DISK --protocol https://disk.example.org:443/data")
 	u.prints("account add-application app DISK --quota 1GB --identity jane --new-password-file " + password)
 	key := u.secretFile("key", u.addKey("jane", "job"))
 	u.prints("import " + u.secretFile("files.csv", "scope,name,bytes,rse\napp,a,1,DISK\n") + " --password-file " + key)

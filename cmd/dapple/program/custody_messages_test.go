@@ -23,19 +23,34 @@ func newWithKeepingDisk(t *testing.T) (l *laboratory, rule string) {
 
 func TestMovesAwayFromAKeepingRSEWarn(t *testing.T) {
 	l, rule := newWithKeepingDisk(t)
-	const warning = "PLAIN does not keep last copies, so the old copies will stay in the trash of KEEP"
+	const warning = "PLAIN lacks the attribute keep_last_copies=true, so the old copies will stay in the trash of KEEP"
 	l.prints("rse add SAFE safe --keep-last-copies")
 	l.saysNothingOfLastCopies("rse drain KEEP --to SAFE --dry-run")
 	l.fails(0, warning, "rse drain KEEP --to PLAIN --dry-run")
 	l.saysNothingOfLastCopies("rule move " + strings.TrimSpace(l.prints("rule add lab:a 1 KEEP")) + " SAFE")
-	l.fails(0, warning, "rule move "+rule+" PLAIN")
+	l.prints("rse add SCRATCH scratch --no-keep-last-copies")
+	l.prints("rse attribute KEEP --delete keep_last_copies")
+	require.NotContains(t, l.complains("rse drain KEEP --to PLAIN --dry-run"), "old copies")
+	l.fails(0, "SCRATCH does not keep last copies, so the old copies will stay in the trash of KEEP", "rule move "+rule+" SCRATCH")
 }
 
-func TestFreeWarnsWithoutAKeepingRSE(t *testing.T) {
-	l, _ := newWithKeepingDisk(t)
-	l.saysNothingOfLastCopies("free data/a --yes")
-	l.saysNothingOfLastCopies("rse attribute KEEP keep_last_copies=false") // its trash is empty
-	l.fails(0, "1 file will have no copy at an RSE that keeps last copies", "free data/b --yes")
+// complains runs a command that succeeds, and returns its standard error.
+func (l *laboratory) complains(words string) string {
+	l.t.Helper()
+	code, _, said := l.run(words)
+	require.Zero(l.t, code, said)
+	return said
+}
+
+func TestFreeReliesOnNoVolatileRSE(t *testing.T) {
+	l := newLaboratory(t, map[string]string{"a": "1"})
+	for _, words := range []string{"add data lab:all", "rse add CACHE cache --keep-last-copies", "rule add lab:all 1 CACHE --wait"} {
+		l.prints(words)
+	}
+	l.makeVolatile("CACHE")
+
+	l.expect("free data --yes", exitFindings, "that RSE is volatile")
+	require.FileExists(t, "data/a")
 }
 
 func TestKeptFilesAreNamedBeforeTheyLoseTheirProtection(t *testing.T) {
@@ -47,11 +62,13 @@ func TestKeptFilesAreNamedBeforeTheyLoseTheirProtection(t *testing.T) {
 	l.prints("rse limit KEEP MaxSpaceAvailable=100")
 	l.fails(0, "warning: less than a tenth of the storage of KEEP", "mover --once --named-folders")
 	l.prints("rse update KEEP --no-write")
-	l.fails(0, "its trash keeps 2 files as last copies", "rse drain KEEP --to PLAIN --interval 100ms")
-	for _, words := range []string{"--delete keep_last_copies", "keep_last_copies=false"} {
-		l.fails(0, "movers may now destroy the 2 files (100 B)", "rse attribute KEEP "+words)
-		l.saysNothingOfLastCopies("rse attribute KEEP keep_last_copies=true")
-	}
+	l.fails(exitFailure, "its trash keeps 2 files as last copies", "rse drain KEEP --to PLAIN --interval 100ms")
+
+	const warning = "movers may now destroy the 2 files (100 B)"
+	l.fails(0, warning, "rse attribute KEEP keep_last_copies=false")
+	require.Empty(t, l.complains("rse attribute KEEP keep_last_copies=true"))
+	require.Empty(t, l.complains("rse attribute KEEP --delete keep_last_copies"), "the default protects them too")
+	l.fails(0, warning, "rse add KEEP keep --no-keep-last-copies")
 }
 
 func TestEarlierContentIsSaidToExpire(t *testing.T) {

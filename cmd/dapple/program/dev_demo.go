@@ -122,9 +122,7 @@ func (c *demo) addRSE(ctx context.Context, rse string) error {
 		return err
 	}
 	site, _, _ := strings.Cut(rse, "_")
-	return errors.Join(
-		c.SetRSEAttribute(ctx, rse, "site", site), c.SetRSEAttribute(ctx, rse, client.AttributeKeepLastCopies, true), c.SetAccountLimit(ctx, "root", rse, 1e9),
-	)
+	return errors.Join(c.SetRSEAttribute(ctx, rse, "site", site), c.SetAccountLimit(ctx, "root", rse, 1e9))
 }
 
 // addDatasets adds demo datasets at a fixed interval (demoPause), until it has added demoRuns of them or ctx ends.

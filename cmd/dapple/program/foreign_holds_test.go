@@ -55,8 +55,9 @@ func TestWarningsRelyOnNoDatasetOfAnotherTeam(t *testing.T) {
 	}
 	const closing = "NEAR may be switched off: no rule needs it, and all its files have copies elsewhere\n"
 	code, _, said := l.run("rse drain NEAR")
-	require.Zero(t, code, said)
-	require.Regexp(t, "warning: only NEAR keeps 1 files for good, such as red:f: .*\n"+closing+"$", said)
+	require.Equal(t, exitFailure, code, said)
+	require.Contains(t, said, "only NEAR keeps 1 files for good, such as red:f")
+	require.NotContains(t, said, closing)
 
 	l.prints("did add red:own red:f")
 	l.prints("rule add red:own 1 FAR --wait")

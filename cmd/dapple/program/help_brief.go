@@ -14,11 +14,11 @@ which storage. It can also make those copies, and check them.
 
 Example, with a running server (dapple help serve):
   dapple login --url http://127.0.0.1:8080 --user admin
-  dapple add /data lab:all                             # catalogue a folder
-  dapple rse add DISK2 /mnt/backup --keep-last-copies  # add a second location
-  dapple rule add lab:all 1 DISK2 --wait               # keep a copy there
-  dapple verify lab:all                                # check every copy
-  dapple get lab:all ./copy                            # download the dataset
+  dapple add /data lab:all                # catalogue a folder
+  dapple rse add DISK2 /mnt/backup        # add a second location
+  dapple rule add lab:all 1 DISK2 --wait  # keep a copy there
+  dapple verify lab:all                   # check every copy
+  dapple get lab:all ./copy               # download the dataset
 
 `
 

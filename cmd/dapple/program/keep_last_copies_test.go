@@ -17,30 +17,36 @@ import (
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
 )
 
-const keepingHint = "hint: without --keep-last-copies"
-
-func TestRSEAddKeepsLastCopiesOnlyWithItsFlag(t *testing.T) {
+func TestRSEAddStoresOnlyAChosenProtection(t *testing.T) {
+	const byDefault, untilEmptied, notKept = "kept until their files are deleted", "kept until the trash is emptied", "not kept"
 	l := newLaboratory(t, nil)
 	for _, c := range []struct {
-		words       string
-		keeps, hint bool
+		words, shown string
+		stored       any
 	}{
-		{words: "A a", hint: true},
-		{words: "A a --keep-last-copies", keeps: true},
-		{words: "A a", keeps: true},
-		{words: "B b --keep-last-copies --json", keeps: true},
-		{words: "C --protocol davs://se.example.org:443/c", hint: true},
-		{words: "D --protocol davs://se.example.org:443/d --keep-last-copies", keeps: true},
-		{words: "CACHE --volatile"},
+		{"A a", byDefault, nil},
+		{"A a --keep-last-copies", untilEmptied, true},
+		{"A a", untilEmptied, true},
+		{"B b --no-keep-last-copies --json", notKept, false},
+		{"C --protocol davs://se.example.org:443/c", byDefault, nil},
+		{"D --protocol davs://se.example.org:443/d --keep-last-copies", untilEmptied, true},
+		{"SCRATCH --no-keep-last-copies", notKept, false},
+		{"CACHE --volatile", notKept, nil},
 	} {
 		code, out, said := l.run("rse add " + c.words)
 		require.Zero(t, code, said)
-		require.NotContains(t, out, "hint")
-		require.Equal(t, c.hint, strings.Contains(said, keepingHint), "%s: %s", c.words, said)
-		require.Equal(t, c.keeps, strings.Contains(l.prints("rse attribute "+strings.Fields(c.words)[0]), "keep_last_copies"), c.words)
+		require.NotContains(t, out+said, "hint")
+
+		rse := strings.Fields(c.words)[0]
+		attributes, err := l.rootClient().RSEAttributes(t.Context(), rse)
+		require.NoError(t, err)
+		require.Equal(t, c.stored, attributes["keep_last_copies"], c.words)
+		require.Contains(t, l.prints("rse show "+rse), "last copies: "+c.shown, c.words)
 	}
+
 	l.fails(cli.ExitUsage, "does not go with --volatile", "rse add E --volatile --keep-last-copies")
 	l.fails(cli.ExitFailure, "dapple rse add E e --keep-last-copies", "rse add e e --keep-last-copies")
+	l.fails(cli.ExitFailure, "dapple rse add E e --no-keep-last-copies", "rse add e e --no-keep-last-copies")
 }
 
 func TestKeptSpaceIsVisible(t *testing.T) {

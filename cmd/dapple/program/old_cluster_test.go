@@ -62,7 +62,7 @@ func TestCommandsSendNothingToAnOldCluster(t *testing.T) {
 			"add data lab:all --accept --yes", "put data lab:all --replace", "get lab:all copy --overwrite", "free data --yes", "verify lab:all",
 			"did delete lab:all", "did detach lab:all lab:f", "did restore lab:all", "did rename lab:f lab:g --yes", "did meta lab:f lifetime=1d",
 			"replica delete A lab:f", "replica bad A lab:f --reason gone", "rule delete 0", "rule move 0 A",
-			"rse add A a --keep-last-copies", "rse delete A", "rse drain A", "rse release A --all",
+			"rse add A a", "rse delete A", "rse drain A", "rse release A --all",
 			"trash empty --all --yes", "trash restore --replace lab:f", "check --rse A --declare-lost", "check --rse A --undo 1h",
 			"account delete joe", "account add-mover north A", "account api-key revoke key", "ls lab", "dump -",
 		} {

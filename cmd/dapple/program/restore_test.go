@@ -256,6 +256,8 @@ func TestDeletedRSELeavesItsTrashOnTheDiskAndSaysSo(t *testing.T) {
 	before := l.stored("a")
 	l.prints("did delete lab:all")
 	l.prints(moveAll + " --greedy")
+	l.expect("rse delete A", cli.ExitNotFound, "may be last copies")
+	l.prints("trash empty --rse A --yes")
 	l.expect("rse delete A", 0, "3 deleted files stay in the folder .dapple-trash")
 	trashed := map[string]string{}
 	for path, content := range l.disk("a") {
@@ -272,7 +274,7 @@ func TestRetiringAnRSENamesWhatIsLeftThere(t *testing.T) {
 	l.prints("did delete lab:all")
 	l.prints(moveAll + " --greedy")
 	l.prints("rse update A --no-write")
-	l.expect("rse drain A", 0, "the trash of A has 3 files")
+	l.expect("rse drain A", exitFailure, "its trash keeps 3 files as last copies")
 }
 
 func TestDeletionIsUndoneDespiteACacheWithoutATrash(t *testing.T) {

@@ -116,6 +116,8 @@ func TestDrain(t *testing.T) {
 	}
 
 	u.prints("rse update ONE --no-write")
+	u.fails(cli.ExitFailure, "only ONE keeps 2 files for good", "rse drain ONE"+drainFast) // the moved rule ends
+	u.prints("rule add s:d 1 TWO")
 	code, _, problem = u.run("rse drain ONE" + drainFast)
 	require.Zero(t, code, problem)
 	require.Contains(t, problem, "ONE may be switched off")

@@ -44,7 +44,7 @@ func TestTerminalSaysWhatWasDone(t *testing.T) {
 	u.logIn(testcluster.Start(t, 1).URLs(), "")
 	terminal, screen := openTerminal(t)
 	for _, step := range []struct{ words, says string }{
-		{"rse add DISK --keep-last-copies", "added the RSE DISK; to tell clients how to reach it: dapple rse protocol DISK ADDRESS"},
+		{"rse add DISK", "added the RSE DISK; to tell clients how to reach it: dapple rse protocol DISK ADDRESS"},
 		{"scope add s", "added the scope s of root"},
 		{"replica add DISK s:f 1GB", "registered s:f at DISK"},
 		{"did add s:d s:f", "added the dataset s:d"},

@@ -24,9 +24,9 @@ func checkEarlierContentStays(ctx context.Context, plan *removal.Plan, entries [
 	if err != nil {
 		return err
 	}
-	keepsLastCopies := map[string]bool{}
+	keepsUntilEmptied := map[string]bool{}
 	for _, usage := range usages {
-		keepsLastCopies[usage.RSE] = usage.KeepsLastCopies
+		keepsUntilEmptied[usage.RSE] = usage.KeepsLastCopies && !usage.KeepsByDefault
 	}
 
 	hasSafeEntry, rseOf := map[client.DIDName]bool{}, map[client.DIDName]string{}
@@ -36,7 +36,7 @@ func checkEarlierContentStays(ctx context.Context, plan *removal.Plan, entries [
 		}
 
 		rseOf[nameOf(&e)] = e.RSE
-		if keepsLastCopies[e.RSE] || !mayBeDue(&e) {
+		if keepsUntilEmptied[e.RSE] || e.NeedsOtherCopy || !mayBeDue(&e) {
 			hasSafeEntry[nameOf(&e)] = true
 		}
 	}

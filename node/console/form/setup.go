@@ -15,9 +15,6 @@ var addressField = Field{
 	Name: "address", Label: "Address", Help: "SCHEME://HOST:PORT/PREFIX", Required: true, Example: "davs://se.example.org:443/data",
 }
 
-// keepsLastCopies reports whether the values of the form add-rse ask for an RSE that keeps last copies.
-func keepsLastCopies(v url.Values) bool { return v.Get("keep") != "no" }
-
 // setupActions set up a catalogue: RSEs, accounts, scopes, quotas and collections.
 var setupActions = map[string]Action{
 	"add-rse": {
@@ -31,8 +28,9 @@ var setupActions = map[string]Action{
 				Help: "Computed from the names, or the own paths of files that are already there. The latter is a non-deterministic RSE.",
 			},
 			{
-				Name: "keep", Label: "Keep last copies", Kind: "checkbox", Choices: []string{"yes", "no"}, Default: "yes",
-				Help: "Movers destroy a file only after they have read another copy, or you have emptied it from the trash. Turn it off for scratch space and caches.",
+				Name: "keep", Label: "Keep last copies", Choices: []string{"default", "yes", "no"}, Default: "default",
+				Help: "By default, a last copy stays in the trash unless somebody has deleted its file. " +
+					"With Yes, it stays until you empty it. Choose No for scratch space and caches.",
 			},
 		},
 		Said: "{name} is added.", Shows: "rses/{name}",
@@ -41,8 +39,11 @@ var setupActions = map[string]Action{
 			if v.Get("paths") == "own" {
 				words = append(words, "--non-deterministic")
 			}
-			if keepsLastCopies(v) {
+			switch v.Get("keep") {
+			case "yes":
 				words = append(words, "--keep-last-copies")
+			case "no":
+				words = append(words, "--no-keep-last-copies")
 			}
 			return words
 		},
@@ -50,8 +51,11 @@ var setupActions = map[string]Action{
 			return Request{http.MethodPost, Path("rses", v.Get("name")), map[string]any{"rse_type": v.Get("type"), "deterministic": v.Get("paths") != "own"}}, nil
 		},
 		Then: func(v url.Values) []Request {
-			// The value false records the choice, so that no hint asks again.
-			return []Request{{http.MethodPost, Path("rses", v.Get("name"), "attr", rseattr.KeepLastCopies), map[string]any{"value": keepsLastCopies(v)}}}
+			keep := v.Get("keep")
+			if keep != "yes" && keep != "no" {
+				return nil
+			}
+			return []Request{{http.MethodPost, Path("rses", v.Get("name"), "attr", rseattr.KeepLastCopies), map[string]any{"value": keep == "yes"}}}
 		},
 	},
 	"add-protocol": {

@@ -31,11 +31,6 @@ const maxAttempts = 4
 // busyPauses are the pauses before the further attempts at a busy server. They are short, because each file waits.
 var busyPauses = []time.Duration{100 * time.Millisecond, 400 * time.Millisecond, 1500 * time.Millisecond}
 
-// md5UpTo is the size up to which every download gets its MD5 and SHA-256 checked. A higher value finds more
-// edits that keep the Adler-32, and slows down more downloads: a fast network delivers bytes faster than a core
-// computes their MD5.
-const md5UpTo = 64 << 20
-
 const errOtherFile = conflictError("the folder has another file of that name: add --overwrite to replace it")
 
 var errNotHere = errors.New("missing on this host: mount its disk, or ask for a copy on a server")
@@ -269,13 +264,13 @@ func (d *download) readFrom(ctx context.Context, f *client.Replicas, from source
 	if err != nil {
 		return checksum.Sums{}, err
 	}
+
+	want := locations.SumsOf(f)
 	for attempt := 1; ; attempt++ {
 		had := p.size
 		if !hasChecksum(f) || had > int64(f.Bytes) {
 			had = 0
 		}
-		p.resumed = p.resumed || had > 0
-		want := d.sumsToCheck(f, from.rse, p)
 		sum := hasherFor(want)
 		err := d.storages.runTransfer(ctx, from.rse, replica, func(ctx context.Context, w *watchdog.Watchdog) error {
 			return d.readReplica(ctx, w, replica, p, had, want, sum)
@@ -293,14 +288,6 @@ func (d *download) readFrom(ctx context.Context, f *client.Replicas, from source
 			return checksum.Sums{}, err
 		}
 	}
-}
-
-// sumsToCheck returns the size and the checksums that a download must have. The MD5 and the SHA-256 are included
-// for small files, for resumed downloads and on request. They are also included if the catalogue does not rate the
-// replica as a good copy, because an untrusted account may have registered that replica, and forged its Adler-32.
-func (d *download) sumsToCheck(f *client.Replicas, rse string, p *part) checksum.Sums {
-	want := locations.SumsOf(f)
-	return want.ToCheck(want.Bytes <= md5UpTo || d.MD5 || p.resumed || f.Verdicts[rse] != client.VerdictGood)
 }
 
 // readReplica downloads a replica into the temporary file p, and compares the whole content with want. had is the

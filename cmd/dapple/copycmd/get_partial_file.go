@@ -34,9 +34,6 @@ type part struct {
 	file        *os.File
 	size        int64 // the file's size in bytes when it was opened or last measured
 	busy        func() (done func())
-	// resumed is set once a download attempt has continued a partial file. The finished file's MD5 is then verified
-	// too. The flag stays set across retries, so that no later attempt accepts content whose MD5 was wrong.
-	resumed bool
 	// modified is the modification time of the file that is downloaded, or the zero time if that file is not local.
 	modified time.Time
 }

@@ -1,7 +1,7 @@
 package copycmd
 
 import (
-	"crypto/md5"
+	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"hash/adler32"
@@ -276,7 +276,7 @@ func TestGetChecksTheMD5(t *testing.T) {
 	tree{}.requireOnDisk(t, target)
 }
 
-func TestWhenGetChecksTheMD5OfALargeFile(t *testing.T) {
+func TestGetChecksTheMD5OfALargeFile(t *testing.T) {
 	testrun.Slow(t)
 	l := newLab(t)
 	server, target, rest := l.addDAV("WEB"), t.TempDir(), strings.Repeat("x", 64<<20-2)
@@ -286,11 +286,14 @@ func TestWhenGetChecksTheMD5OfALargeFile(t *testing.T) {
 		require.Contains(t, l.dapple(cli.ExitFailure, append([]string{"get"}, args...)...), want)
 		tree{}.requireOnDisk(t, target)
 	}
-	l.stock("WEB", server.disk, "lab", tree{"large": right, "limit": right[:64<<20]})
-	l.register("WEB", client.NewFile{Scope: "lab", Name: "only-md5", Bytes: uint64(len(right)), MD5: fmt.Sprintf("%x", md5.Sum([]byte(right)))})
-	tree{"lab/large": edited, "lab/limit": edited[:64<<20], "lab/only-md5": edited}.write(t, server.disk)
-	refused("its MD5 is", "lab:limit", target)
-	refused("its MD5 is", "lab:only-md5", target)
+	l.stock("WEB", server.disk, "lab", tree{"large": right})
+	l.register("WEB", client.NewFile{
+		Scope: "lab", Name: "sha256", Bytes: uint64(len(right)),
+		Adler32: fmt.Sprintf("%08x", adler32.Checksum([]byte(right))), SHA256: fmt.Sprintf("%x", sha256.Sum256([]byte(right))),
+	})
+	tree{"lab/large": edited, "lab/sha256": edited}.write(t, server.disk)
+	refused("its MD5 is", "lab:large", target)
+	refused("its SHA-256 is", "lab:sha256", target)
 	refused("its MD5 is", "lab:large", target, "--md5")
 
 	// The download is resumed, fails, and is repeated from its start.
@@ -300,10 +303,6 @@ func TestWhenGetChecksTheMD5OfALargeFile(t *testing.T) {
 		return true
 	})
 	refused("its MD5 is", "lab:large", target)
-
-	l.dapple(0, "get", "lab:large", target)
-	require.Contains(t, l.dapple(cli.ExitConflict, "get", "lab:large", target), "another file of that name")
-	require.NoError(t, os.Remove(filepath.Join(target, "large")))
 
 	tree{"lab/large": "abc" + rest}.write(t, server.disk)
 	refused("its Adler-32 is", "lab:large", target)

@@ -39,6 +39,8 @@ func (s *backupSource) Begin(ctx context.Context) (operate.Backup, error) {
 // has been sent.
 type sentBackup struct{ *openBackup }
 
+func (b *sentBackup) Name() string { return backup.Name(&b.header, backup.Manual) }
+
 func (b *sentBackup) Write(ctx context.Context, w io.Writer) error {
 	err := b.openBackup.Write(ctx, w)
 	if err == nil {
@@ -94,8 +96,6 @@ type openBackup struct {
 	held   *fsm.Copy
 	header backup.Header
 }
-
-func (b *openBackup) Name() string { return backup.Name(&b.header) }
 
 func (b *openBackup) Index() uint64 { return b.header.Index }
 

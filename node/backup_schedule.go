@@ -1,7 +1,6 @@
 package node
 
 import (
-	"cmp"
 	"context"
 	"encoding/hex"
 	"errors"
@@ -18,14 +17,13 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/storage"
 	"github.com/dapple-catalogue/dapple/internal/timing"
 	"github.com/dapple-catalogue/dapple/node/backup"
-	"github.com/dapple-catalogue/dapple/node/backup/segment"
 )
 
 // BackupSchedule says where and how often the leader makes backups by itself.
 type BackupSchedule struct {
 	To              string        `name:"backup-to" shared:"" help:"Folder, or s3://BUCKET/PREFIX, for the scheduled backups that the leader makes. Set the same value on all nodes." placeholder:"PLACE"`
 	Interval        time.Duration `name:"backup-interval" shared:"" default:"24h" help:"Time between scheduled backups."`
-	Keep            int           `name:"backup-keep" shared:"" default:"7" help:"Number of scheduled backups to keep. The leader removes older ones."`
+	Keep            int           `name:"backup-keep" shared:"" default:"7" help:"Number of scheduled backups to keep. The leader removes older ones, but no backup that it has not made."`
 	Archive         bool          `name:"archive" shared:"" help:"Also archive the log at --backup-to, so that you can restore any time between two backups. Set it on all nodes."`
 	ArchiveInterval time.Duration `name:"archive-interval" shared:"" default:"1m" help:"Maximum time between uploads of the log to the archive. If all nodes are lost, the writes of this period can be lost."`
 	S3              storage.S3    `embed:""`
@@ -219,8 +217,9 @@ func (s *scheduledBackups) makeDue(ctx context.Context, cluster string, now time
 	s.source.made(made.Header.Time)
 	s.metrics.bytes.Set(float64(made.Bytes))
 	s.metrics.seconds.Set(time.Since(now).Seconds())
-	s.log.Info("a backup was made", "to", s.To, "name", backup.Name(&made.Header), "bytes", made.Bytes, "index", made.Header.Index)
-	return s.removeOld(ctx, cluster, backup.Name(&made.Header))
+	name := backup.Name(&made.Header, backup.Scheduled)
+	s.log.Info("a backup was made", "to", s.To, "name", name, "bytes", made.Bytes, "index", made.Header.Index)
+	return s.removeOld(ctx, cluster, name)
 }
 
 // listLocation returns the files at the location. From then on, they decide whether a backup is due.
@@ -244,15 +243,16 @@ func (s *scheduledBackups) writeAndVerify(ctx context.Context) (made backup.Summ
 	if err != nil {
 		return made, err
 	}
-	err = s.place.Put(ctx, b.Name(), func(w io.Writer) error { return b.Write(ctx, w) })
+	name := backup.Name(&b.header, backup.Scheduled)
+	err = s.place.Put(ctx, name, func(w io.Writer) error { return b.Write(ctx, w) })
 	if closing := b.Close(); err == nil {
 		err = closing
 	}
 	if err != nil {
 		return made, err
 	}
-	if made, err = s.readBack(ctx, b.Name()); err != nil && ctx.Err() == nil {
-		err = errors.Join(err, s.place.Delete(ctx, b.Name()))
+	if made, err = s.readBack(ctx, name); err != nil && ctx.Err() == nil {
+		err = errors.Join(err, s.place.Delete(ctx, name))
 	}
 	return made, err
 }
@@ -267,36 +267,6 @@ func (s *scheduledBackups) readBack(ctx context.Context, name string) (made back
 		return made, fmt.Errorf("%s was read back: %w", s.place.Locate(name), err)
 	}
 	return made, nil
-}
-
-// removeOld removes this cluster's oldest backups beyond the number to keep, and the archived Raft log from before
-// the remaining ones. It never removes the backup named made, which has just been verified, so a good backup always
-// remains.
-func (s *scheduledBackups) removeOld(ctx context.Context, cluster, made string) error {
-	names, err := s.place.List(ctx)
-	if err != nil {
-		return err
-	}
-	kept, oldest := backup.Of(cluster, names), uint64(0)
-	for i, b := range kept {
-		if i >= len(kept)-s.Keep || b.Name == made {
-			oldest = cmp.Or(oldest, b.Index)
-			continue
-		}
-		if err := s.place.Delete(ctx, b.Name); err != nil {
-			return fmt.Errorf("the backup was made, but an old one could not be removed: %w", err)
-		}
-		s.log.Info("an old backup was removed", "name", b.Name)
-	}
-	for _, part := range segment.Of(cluster, names) {
-		if part.Last > oldest {
-			continue
-		}
-		if err := s.place.Delete(ctx, part.Name); err != nil {
-			return fmt.Errorf("the backup was made, but an old part of the log could not be removed: %w", err)
-		}
-	}
-	return nil
 }
 
 // backupMetrics are the metrics of scheduled backups.

@@ -140,16 +140,16 @@ func (f writerFunc) Write(b []byte) (int, error) { return f(b) }
 
 func TestNames(t *testing.T) {
 	h := Header{Cluster: "0123456789abcdef0123456789abcdef", Index: 1200, Time: time.Date(2026, 2, 3, 4, 5, 6, 0, time.UTC)}
-	require.Equal(t, "dapple-01234567-20260203T040506Z-1200.backup", Name(&h))
+	require.Equal(t, "dapple-01234567-20260203T040506Z-1200-scheduled.backup", Name(&h, Scheduled))
 	later := h
 	later.Index, later.Time = 1300, h.Time.Add(-time.Hour) // a clock that was put back
 	other := h
 	other.Cluster = "ff" + h.Cluster[2:]
-	names := []string{Name(&later), Name(&other), "README", Name(&h) + ".tmp", "dapple-01234567-20269903T040506Z-1.backup", Name(&h)}
+	names := []string{Name(&later, Manual), Name(&other, Scheduled), "README", Name(&h, Scheduled) + ".tmp", "dapple-01234567-20269903T040506Z-1.backup", Name(&h, Scheduled)}
 	require.Equal(t, []string{"01234567", "ff234567"}, Clusters(names))
 	found := Of(h.Cluster, names)
 	require.Equal(t, []Named{
-		{Name: Name(&h), Cluster: "01234567", Time: h.Time, Index: 1200},
-		{Name: Name(&later), Cluster: "01234567", Time: later.Time, Index: 1300},
+		{Name: Name(&h, Scheduled), Cluster: "01234567", Time: h.Time, Index: 1200, Kind: Scheduled},
+		{Name: Name(&later, Manual), Cluster: "01234567", Time: later.Time, Index: 1300, Kind: Manual},
 	}, found)
 }

@@ -45,6 +45,9 @@ func (b *clusterBackupCmd) Run(ctx context.Context, s *cli.Streams) error {
 	if err != nil {
 		return cli.WithCode(exitUsage, err)
 	}
+	if backup.IsScheduled(name) {
+		return cli.WithCode(exitUsage, fmt.Errorf("%s is the name of a scheduled backup, which the leader would remove: choose another", name))
+	}
 	if err := storage.CheckFolder(at); err != nil {
 		return cli.WithCode(cli.ExitNotFound, fmt.Errorf("no backup was made: %w", err))
 	}
@@ -92,7 +95,7 @@ func saveBackup(ctx context.Context, place storage.Place, name string, from io.R
 	if err != nil {
 		return "", b, err
 	}
-	name = cmp.Or(name, backup.Name(&header))
+	name = cmp.Or(name, backup.Name(&header, backup.Manual))
 	err = place.Put(ctx, name, func(w io.Writer) (err error) {
 		b, err = backup.Copy(ctx, w, whole)
 		return err

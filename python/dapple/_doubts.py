@@ -1,6 +1,6 @@
 """Values that are right in some programs, and a mistake in others. They keep their meaning, and cause a warning.
 
-Each function yields at most one message for a kind of doubt, however many files have it.
+Each function of_* yields at most one message for a kind of doubt, however many files have it.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from datetime import datetime
 from typing import Any
 
-from ._encoding import api_path, leaves
+from ._encoding import leaves
 from .errors import LikelyMistake
 from .model import Response
 
@@ -50,14 +50,17 @@ def of_items(items: Sequence[Mapping[str, Any]]) -> Iterator[str]:
         if _is_local(item.get("tombstone")):
             yield f"the tombstone of {item['scope']}:{item['name']} {_ZONE_ADVICE}"
             break
-    for item in items:
-        if isinstance(item.get("meta"), Mapping) and item["meta"].get("lifetime") is not None:
-            path = api_path("dids", item["scope"], item["name"], "meta", "lifetime")
-            yield (f"the key lifetime lets {item['scope']}:{item['name']} expire after that many seconds, which erases "
-                   "a file's metadata, or a dataset: store a measured value as app_lifetime, "
-                   f'or set an expiry with request("POST", "{path}", {{"value": SECONDS}})')
-            break
     yield from of_numpy(items)
+
+
+def refuse_lifetime(items: Iterable[Mapping[str, Any]], allowed: bool) -> None:
+    """Raise ValueError if the metadata of a write would make a file or dataset expire, unless that is allowed."""
+    for item in items:
+        expires = isinstance(item.get("meta"), Mapping) and item["meta"].get("lifetime") is not None
+        if expires and not allowed:
+            raise ValueError(
+                f"the key lifetime lets {item['scope']}:{item['name']} expire after that many seconds, which erases "
+                "a file's metadata, or a dataset: store a measured value as app_lifetime, or pass allow_lifetime=True")
 
 
 def of_release(dataset: Mapping[str, Any], files: Sequence[Mapping[str, Any]]) -> Iterator[str]:

@@ -58,7 +58,7 @@ class Publication:
         except DappleError as error:  # no refusal, after which the caller might delete the stored files
             raise OutcomeUnknown(f"{did} exists, but may still be open, or lack its rule or a replica, "
                                  f"so keep the stored files, and repeat the call ({error})") from error
-        if not doubt and status["expired_at"] and self._meta.get("lifetime") is None:  # that key has its own warning
+        if not doubt and status["expired_at"] and self._meta.get("lifetime") is None:  # else the caller has allowed it
             doubt = f"it expires with its rule on {status['expired_at']}: set its metadata lifetime to None"
         return [f"{did} is published, but {doubt}"] if doubt else []
 

@@ -170,15 +170,17 @@ class Client:
         doubts = upload(self._command, scope, name, source, dataset=dataset, rse=rse, meta=meta or {}, replace=replace)
         _doubts.warn(doubts)
 
-    def register(self, scope: str, files: Iterable[NewFile], *, rse: str) -> None:
+    def register(self, scope: str, files: Iterable[NewFile], *, rse: str, allow_lifetime: bool = False) -> None:
         """Register up to 10,000 replicas: all or none. A known replica keeps its URL and metadata, with a warning."""
         items = [_new_item(scope, file) for file in files]
+        _doubts.refuse_lifetime(items, allow_lifetime)
         _doubts.warn(_doubts.of_items(items))
         self._write_replicas("POST", rse, items)
 
-    def replace(self, scope: str, file: NewFile, *, rse: str, if_version: int) -> None:
+    def replace(self, scope: str, file: NewFile, *, rse: str, if_version: int, allow_lifetime: bool = False) -> None:
         """Register new content under a known name. Read `stat(...).versions[rse]` before you overwrite the file."""
         items = [{**_new_item(scope, file), "replace": True, "if_version": if_version}]
+        _doubts.refuse_lifetime(items, allow_lifetime)
         _doubts.warn(_doubts.of_items(items))
         self._write_replicas("POST", rse, items)
 
@@ -197,9 +199,14 @@ class Client:
         if files:  # a node refuses an application's empty request
             self._session.request(method, "/replicas", {"rse": rse, "files": files}, params)
 
-    def set_meta(self, scope: str, names: Names, meta: Mapping[str, Any]) -> None:
-        """Set metadata keys of files, datasets or containers. Their other keys stay."""
+    def set_meta(self, scope: str, names: Names, meta: Mapping[str, Any], *, allow_lifetime: bool = False) -> None:
+        """Set metadata keys of files, datasets or containers. Their other keys stay.
+
+        The key `lifetime` makes them expire. Here, and in register, replace and publish, it raises ValueError unless
+        you pass `allow_lifetime=True`. The value None, which cancels the expiry, needs no such argument.
+        """
         items = [{**did, "meta": meta} for did in _dids(scope, names)]
+        _doubts.refuse_lifetime(items[:1], allow_lifetime)
         _doubts.warn(_doubts.of_items(items[:1]))
         self._session.request("POST", "/dids/bulkdidsmeta", {"dids": items})
 
@@ -212,7 +219,7 @@ class Client:
         self._session.request("DELETE", api_path("dids", scope, name, "meta"), params={"key": key})
 
     def publish(self, scope: str, name: str, files: Iterable[NewFile | File | str], *, rse: str,
-                meta: Mapping[str, Any] | None = None) -> None:
+                meta: Mapping[str, Any] | None = None, allow_lifetime: bool = False) -> None:
         """Create a dataset that stays fixed: it is closed and monotonic, and a rule keeps its files at the RSE.
 
         New files are registered in the same write as the dataset. The others must be available at the RSE. The rule
@@ -222,7 +229,9 @@ class Client:
         indefinitely, LikelyMistake says why.
         """
         items = [_dids(scope, file)[0] if isinstance(file, (str, File)) else _new_item(scope, file) for file in files]
-        _doubts.warn(_doubts.of_release({"scope": scope, "name": name, "meta": meta}, items))
+        dataset = {"scope": scope, "name": name, "meta": meta}
+        _doubts.refuse_lifetime([dataset, *items], allow_lifetime)
+        _doubts.warn(_doubts.of_release(dataset, items))
         _doubts.warn(Publication(self._session, scope, name, rse, items, meta or {}).publish())
 
     def attach(self, scope: str, name: str, children: Names, *, create: str | None = None) -> None:

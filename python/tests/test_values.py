@@ -65,10 +65,36 @@ def test_bound_that_only_looks_like_a_time(app, scope):
         app.request("GET", f"/dids/{scope}/dids/search", params=where)
 
 
+def test_lifetime_needs_its_argument(app, scope):
+    meta = {"lifetime": 9000}
+    app.register(scope, [NewFile(name, 1) for name in ("set", "old")], rse="DISK")
+    version = app.stat(scope, "old").versions["DISK"]
+    calls = {
+        "new": lambda **more: app.register(scope, [NewFile("x", 1), NewFile("new", 1, meta=meta)], rse="DISK", **more),
+        "set": lambda **more: app.set_meta(scope, "set", meta, **more),
+        "old": lambda **more: app.replace(scope, NewFile("old", 2, adler32="00020001", meta=meta), rse="DISK",
+                                          if_version=version, **more),
+    }
+    for name, call in calls.items():
+        before = list(app.files(scope))
+        with pytest.raises(ValueError, match=f"{scope}:{name} .*allow_lifetime"):
+            call()
+        assert list(app.files(scope)) == before
+
+        call(allow_lifetime=True)
+        assert app.request("GET", f"/dids/{scope}/{name}/meta").data["expired_at"]
+
+        app.set_meta(scope, name, {"lifetime": None})
+        assert not app.request("GET", f"/dids/{scope}/{name}/meta").data["expired_at"]
+
+    with pytest.raises(ValueError, match=f"{scope}:v1 .*allow_lifetime"):
+        app.publish(scope, "v1", ["set"], rse="DISK", meta=meta)
+    with pytest.raises(ValueError, match=f"{scope}:y .*allow_lifetime"):
+        app.publish(scope, "v1", [NewFile("y", 1, meta=meta)], rse="DISK")
+
+
 def test_filters_and_lifetime(cluster, app, scope):
-    with one_warning(f"{scope}:a .*app_lifetime"):
-        app.register(scope, [NewFile(name, 1, meta={"lifetime": 9000, "k": 1}) for name in "ab"], rse="DISK")
-    app.set_meta(scope, "a", {"lifetime": None})
+    app.register(scope, [NewFile(name, 1, meta={"k": 1}) for name in "ab"], rse="DISK")
     app.request("POST", f"/dids/{scope}/a/meta/lifetime", {"value": 9000})
     with one_warning("md5=None"):
         assert app.count(scope, md5=None, sha256=None, dataset=None).files == 2

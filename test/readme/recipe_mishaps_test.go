@@ -265,7 +265,7 @@ func TestFreeBelievesNoCutOffNode(t *testing.T) {
 	b.run(append(setUpLab(b.top+"/nas"), line{command: `dapple rule move $RULE '(*)\DATA\in_place'; dapple free 'data/day2/a summary' --yes`})...)
 	require.NoFileExists(t, b.top+"/data/day2/a summary", b.printed)
 	cutOffNode(b)
-	b.run(line{command: "DAPPLE_URL=http://127.0.0.1:8080,http://127.0.0.1:8081 dapple did meta lab:all lifetime=864000"})
+	b.run(line{command: "DAPPLE_URL=http://127.0.0.1:8080,http://127.0.0.1:8081 dapple did meta lab:all lifetime=864000 --yes"})
 	require.Contains(t, b.run(line{command: "dapple free data --yes"}), "has an end")
 
 	// Without any sign of a leader, the node serves ordinary reads from its old state.

@@ -19,7 +19,7 @@ type didMetaCmd struct {
 	Format `embed:""`
 	Delete []string  `env:"-" help:"Keys to delete. With checksum.sha256, an administrator drops a wrong SHA-256 of a file." placeholder:"KEY"`
 	Text   bool      `env:"-" help:"Store the values as text, even if they look like numbers, true, false or null."`
-	Yes    bool      `env:"-" help:"With the key lifetime, which makes the DID expire: do not ask on a terminal."`
+	Yes    bool      `env:"-" help:"Set the key lifetime, which makes the DID expire, without asking. Without a terminal, that key needs this flag."`
 	DID    didName   `arg:"" name:"scope:name" help:"The DID."`
 	Set    []setting `arg:"" optional:"" name:"key=value" help:"Metadata to set. If you give neither this nor --delete, the command shows the metadata."`
 }
@@ -86,7 +86,7 @@ func (m *didMetaCmd) deleteKey(ctx context.Context, api *client.Client, key stri
 }
 
 // convertAndConfirmLifetime converts values["lifetime"], if it is set, to seconds. It prints what
-// will happen and when, and asks for confirmation on a terminal.
+// will happen and when, and asks for confirmation.
 func (m *didMetaCmd) convertAndConfirmLifetime(ctx context.Context, s *Streams, api *client.Client, values map[string]any) error {
 	if values["lifetime"] == nil {
 		return nil
@@ -120,15 +120,9 @@ const FileExpiryEffect = "an expired file leaves its datasets, and loses its met
 	"Copies without a rule stay registered: to delete them later, add a rule with lifetime and purge_replicas"
 
 // ConfirmLifetime asks whether to set the lifetime that the command has just described, and returns an error unless
-// the user agrees. Without a terminal it returns nil, because a script has asked for it.
+// the user agrees.
 func ConfirmLifetime(ctx context.Context, s *Streams) error {
-	if !isTerminal(s.Err) {
-		return nil
-	}
-	if answer, err := ask(ctx, s, "Set this lifetime? Type yes: "); err != nil || answer != "yes" {
-		return errors.New("the lifetime was not set: to store a measured value, use another key, such as my_lifetime; to skip the question, add --yes")
-	}
-	return nil
+	return Confirm(ctx, s, "Set this lifetime?", "the lifetime was not set (a measured value needs another key, such as my_lifetime)", "set the expiry")
 }
 
 // valueFields returns a field for each key whose value is not nil, sorted by key.

@@ -22,7 +22,7 @@ func TestAcceptWarnsIfOnlyADoubtfulRuleKeepsAFile(t *testing.T) {
 	}{
 		"own rule":                      {"rule add lab:all 1 DISK2 --wait", false},
 		"rule ends":                     {"rule add lab:all 1 DISK2 --lifetime 30d --wait", true},
-		"dataset ends":                  {"rule add lab:all 1 DISK2 --wait; did meta lab:all lifetime=864000", true},
+		"dataset ends":                  {"rule add lab:all 1 DISK2 --wait; did meta lab:all lifetime=864000 --yes", true},
 		"stranger":                      {stranger, true},
 		"stranger and own rule":         {stranger + "; rule add lab:a 1 DISK2 --wait", false},
 		"copy that outlives a stranger": {"account quota root DISK2=0; put data lab:all --rse DISK2; " + stranger, false},

@@ -60,7 +60,7 @@ func TestCommandsWarnOfAFallbackOrUseNone(t *testing.T) {
 		"rse add TWO " + t.TempDir(), "rse mark TWO " + t.TempDir(),
 		"rse protocol ONE davs://se.example.org:443/data", "rse protocol ONE --delete davs://se.example.org:443/data",
 		"rse release ONE --all", "rse delete TWO", "account add-mover mover ONE", "account identity root --delete joe",
-		"rule wait s:a", "rule move 0 ONE", "rule delete 0", "did meta s:set lifetime=1d", "did delete s:set",
+		"rule wait s:a", "rule move 0 ONE", "rule delete 0", "did meta s:set lifetime=1d --yes", "did delete s:set",
 		"trash restore --all", "trash empty --all --yes", "cluster check-upgrade",
 	} {
 		before := named.Load()

@@ -79,7 +79,7 @@ func TestFreeKeepsEachDoubtfulFile(t *testing.T) {
 	require.NoError(t, os.Link("data/hard", "backup/lab/hard"))
 	require.NoError(t, os.Rename("data/moved", "data/elsewhere"))
 	require.NoError(t, os.Symlink("elsewhere", "data/moved"))
-	l.prints("did meta lab:expires lifetime=864000")
+	l.prints("did meta lab:expires lifetime=864000 --yes")
 	writer, err := os.OpenFile("data/open", os.O_WRONLY, 0)
 	require.NoError(t, err)
 	defer writer.Close()
@@ -108,8 +108,8 @@ func TestFreeNeedsALastingRuleOfATrustedAccount(t *testing.T) {
 		"no rule":           {"did show lab:all", "no rule keeps a copy elsewhere; first run: dapple rule add lab:all 1 "},
 		"no copy yet":       {"rule add lab:all 1 DISK2", "does not exist yet; first run: dapple rule wait"},
 		"rule ends":         {"rule add lab:all 1 DISK2 --lifetime 30d --wait", "has an end, or is not active"},
-		"dataset ends":      {"rule add lab:all 1 DISK2 --wait; did meta lab:all lifetime=864000", ending},
-		"link to rule ends": {"did add lab:top --type container lab:all; rule add lab:top 1 DISK2 --wait; did meta lab:all lifetime=864000", ending},
+		"dataset ends":      {"rule add lab:all 1 DISK2 --wait; did meta lab:all lifetime=864000 --yes", ending},
+		"link to rule ends": {"did add lab:top --type container lab:all; rule add lab:top 1 DISK2 --wait; did meta lab:all lifetime=864000 --yes", ending},
 		"stranger":          {"account add joe; account quota joe DISK2=unlimited; rule add lab:all 1 DISK2 --owner joe --wait", "belongs to joe"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -138,7 +138,7 @@ func TestFreeReliesOnTheRuleOfAnAdministratorOnAContainer(t *testing.T) {
 	l := newLaboratory(t, map[string]string{"a": "1"})
 	for _, command := range []string{
 		"add data lab:all", "rse add DISK2 backup", "account add ann", "did add lab:top --type container lab:all",
-		"did add lab:temporary lab:a", "did meta lab:temporary lifetime=864000",
+		"did add lab:temporary lab:a", "did meta lab:temporary lifetime=864000 --yes",
 	} {
 		l.prints(command)
 	}
@@ -181,7 +181,7 @@ func TestFreeKeepsAFileIfSomethingChangesDuringTheCheck(t *testing.T) {
 		"another file has taken its name": {
 			func(*laboratory) error { return os.WriteFile("data/a", []byte("2"), 0o600) }, map[string]string{"a": "2", ".dapple_free.a": "1"},
 		},
-		"has an end": {func(l *laboratory) error { l.run("did meta lab:all lifetime=864000"); return nil }, map[string]string{"a": "1"}},
+		"has an end": {func(l *laboratory) error { l.run("did meta lab:all lifetime=864000 --yes"); return nil }, map[string]string{"a": "1"}},
 	} {
 		t.Run(reason, func(t *testing.T) {
 			l, hook := newKeptOnServer(t)

@@ -34,7 +34,7 @@ type importCmd struct {
 	Folder     string   `env:"-" type:"existingdir" help:"Base folder of the paths in a listing such as md5sum's; by default the RSE's folder, or the current one. Missing sizes are read from the files there." placeholder:"PATH"`
 	JSON       bool     `name:"json" env:"-" help:"Print the summary as JSON."`
 	DryRun     bool     `env:"-" help:"Check the input and show how the first items are parsed, but import nothing. If you are logged in, also compare the input with the catalogue."`
-	Yes        bool     `env:"-" help:"With --meta lifetime, which makes files expire: do not ask on a terminal."`
+	Yes        bool     `env:"-" help:"With --meta lifetime, make the files expire without asking. Without a terminal, that key needs this flag."`
 	// Checkpoint makes an interrupted import resumable. The file named by Rejects collects the refused items across
 	// all runs of a resumed import.
 	Checkpoint string   `help:"File that records the import's progress. If it exists, the import resumes from it. A complete import removes the file." placeholder:"FILE"`

@@ -12,8 +12,8 @@ import (
 	"github.com/dapple-catalogue/dapple/tools/importer"
 )
 
-// confirmLifetimes returns a function that prints when the imported lifetimes make files expire. On a
-// terminal, the function asks the user to confirm.
+// confirmLifetimes returns a function that prints when the imported lifetimes make files expire, and asks the user
+// to confirm.
 func (i *importCmd) confirmLifetimes(s *cli.Streams, warn func(string)) func(context.Context, []importer.Expiry) error {
 	var (
 		asking  sync.Mutex

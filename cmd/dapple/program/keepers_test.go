@@ -48,7 +48,7 @@ func TestKeepersSayUntilWhen(t *testing.T) {
 	l, lasting := newKeptElsewhere(t, map[string]string{"a": "1", "b": "2", "c": "3"})
 	for _, words := range []string{
 		"did add lab:week lab:a lab:b --lifetime 7d", "did add lab:month lab:a --lifetime 30d", "did add lab:top --type container lab:week lab:month",
-		"account add joe", "account quota joe DISK2=unlimited", "did meta lab:c lifetime=3d",
+		"account add joe", "account quota joe DISK2=unlimited", "did meta lab:c lifetime=3d --yes",
 	} {
 		l.prints(words)
 	}

@@ -45,7 +45,7 @@ func TestEveryWayToGiveUpLastCopiesWarns(t *testing.T) {
 	const both = "no original of lab:gone/a and 1 more " + lastCopiesWarning
 	for _, step := range []struct{ words, undo string }{
 		{"did delete lab:all --after 7d", "did meta lab:all lifetime=null"},
-		{"did meta lab:all lifetime=7d", "did meta lab:all lifetime=null"},
+		{"did meta lab:all lifetime=7d --yes", "did meta lab:all lifetime=null"},
 		{"rule delete " + rule, "rule update --endless " + rule},
 		{"rule update --lifetime 1h " + rule, "rule update --endless " + rule},
 	} {
@@ -83,7 +83,7 @@ func TestDeletionReadsOnlyFreshData(t *testing.T) {
 	}))
 	t.Cleanup(server.Close)
 	l.logIn([]string{server.URL}, "")
-	for _, words := range []string{"did delete lab:f", "did meta lab:all lifetime=7d", "did detach lab:all lab:g", "did delete lab:all"} {
+	for _, words := range []string{"did delete lab:f", "did meta lab:all lifetime=7d --yes", "did detach lab:all lab:g", "did delete lab:all"} {
 		levels.Clear()
 		require.Zero(t, run(t.Context(), strings.Fields(words), io.Discard, io.Discard), words)
 		_, hasRead := levels.LoadAndDelete("linearizable")
@@ -114,7 +114,7 @@ func TestDrainCountsAnEditAsALastCopy(t *testing.T) {
 
 func TestDamagedOriginalIsNoOriginal(t *testing.T) {
 	l := newBackedUp(t, map[string]string{"rotten": "1", "fine": "2"})
-	l.saysNothingOfLastCopies("did meta lab:all lifetime=7d")
+	l.saysNothingOfLastCopies("did meta lab:all lifetime=7d --yes")
 	l.write("data", map[string]string{"rotten": "X"})
 	l.expect("verify lab:all", exitFindings, "1 damaged")
 	l.fails(0, "no original of lab:rotten "+lastCopiesWarning, "did delete lab:all --after 7d")

@@ -73,9 +73,9 @@ func TestDumpWithMetadataCanBeImported(t *testing.T) {
 		fmt.Fprintf(&table, "s:f%d,1,DISK,2019-03-01,%[1]d\n", n)
 	}
 	u.prints("import --create --meta n " + writeFile(t, table.String()))
-	u.prints("did meta s:f7 id=12345678901234567 ok=false project=p lifetime=1y")
+	u.prints("did meta s:f7 id=12345678901234567 ok=false project=p lifetime=1y --yes")
 	u.prints("did add s:set s:f0 s:f1 s:f99")
-	u.prints("did meta s:set batch=12345678901234567 lifetime=1y")
+	u.prints("did meta s:set batch=12345678901234567 lifetime=1y --yes")
 	require.NotContains(t, u.prints("dump -"), "meta")
 	u.fails(exitUsage, "leave out --rse", "dump - --meta --rse DISK")
 	dumped := u.printsArgs("dump", "-", "--meta")

@@ -110,7 +110,7 @@ func TestRenameKeepsWhatIsNotSafeUnderItsNewName(t *testing.T) {
 	l.writeAt("data/new/late", forged, time.Minute)
 	l.write("backup/lab", map[string]string{"new/damaged": forged})
 	require.NoError(t, os.Remove("backup/lab/new/gone"))
-	l.prints("did meta lab:new/ending lifetime=7d")
+	l.prints("did meta lab:new/ending lifetime=7d --yes")
 	folder, backup := l.disk("data"), l.stored("backup/lab")
 
 	code, out, said := l.run(followRename)

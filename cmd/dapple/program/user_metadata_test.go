@@ -26,7 +26,7 @@ func TestMetadataAsPeopleTypeIt(t *testing.T) {
 		u.fails(exitFailure, "fraction of a second", "did meta s:all lifetime="+measured)
 	}
 	require.NotContains(t, u.prints("did meta s:all"), "expired_at")
-	u.fails(0, "the dataset s:all will be deleted in 1h (20", "did meta s:all lifetime=3600")
-	u.prints("did meta s:all lifetime=7d eol_at=25.03.2099")
+	u.fails(0, "the dataset s:all will be deleted in 1h (20", "did meta s:all lifetime=3600 --yes")
+	u.prints("did meta s:all lifetime=7d eol_at=25.03.2099 --yes")
 	require.Equal(t, "all\n", u.prints("did list s -o {{.name}} --where eol_at>24.03.2099 --where eol_at<26.03.2099 --where expired_at!=None"))
 }

@@ -62,7 +62,7 @@ var settingKinds = [...]settingKind{
 	{name: names.SettingSchema, check: names.CheckSchema},
 	// The template of your own path algorithm NAME. See docs/reference/names-and-paths.md#templates.
 	{name: rse.SettingPathAlgorithm, check: rse.CheckPathAlgorithm, change: rse.MayChangePathAlgorithm},
-	// With `true`, movers delete and purge nothing, but copy and restore. A restored or recovered cluster
+	// With `true`, movers delete, replace and purge nothing, but copy and restore. A restored or recovered cluster
 	// starts with `true`. See docs/operate/backup-and-restore.md#resume-deletions.
 	{name: kv.SettingPauseDeletions, check: checkPauseDeletions, since: kv.Level11},
 	// Who may perform the action NAME. `permission/policy` selects a collaboration's permissions instead of
@@ -154,6 +154,11 @@ func SetSetting(tx changes.Tx, at kv.Stamp, c *command.SetSetting) ([]byte, erro
 	old, err := kv.GetSetting(tx, name)
 	if err != nil {
 		return nil, err
+	}
+	if kv.ResumesDeletions(name, value) {
+		if err = kv.NoteResumption(tx); err != nil {
+			return nil, err
+		}
 	}
 	kv.PutSetting(tx, name, value)
 	if name == metaindex.Setting {

@@ -8,10 +8,19 @@ import (
 )
 
 // suspectsDue returns a function with which the leader finds replicas that were reported as suspicious too often.
-// Like Rucio's daemon, the leader declares them bad in the name of root.
+// Like Rucio's daemon, the leader declares them bad in the name of root. It declares none while deletions are paused,
+// because movers then report as suspicious what they may not declare.
 func suspectsDue() finder {
 	search := &damage.Search{}
 	return func(v kv.View, now int64, _ *stepSize) (due, error) {
+		paused, err := kv.DeletionsPaused(v)
+		if err != nil {
+			return due{}, err
+		}
+		if paused {
+			return due{}, nil
+		}
+
 		c, err := search.Next(v, now)
 		if err != nil || c == nil {
 			return due{}, err

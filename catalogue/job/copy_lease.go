@@ -34,6 +34,9 @@ func LeaseCopies(tx changes.Tx, at kv.Stamp, c *command.LeaseTransfers) ([]byte,
 	if l.level10, err = kv.Reached(tx, kv.Level10); err != nil {
 		return nil, err
 	}
+	if l.withholds, err = withholdsCopies(tx); err != nil {
+		return nil, err
+	}
 	operations, err := transfer.CopyOperations(tx)
 	if err != nil {
 		return nil, err
@@ -67,6 +70,8 @@ type copyLease struct {
 	// level10 is set if the cluster has reached feature level 10. From that level on, an RSE's restricted_read and
 	// restricted_write attributes also apply to movers that do not declare their schemes, hosts or folders.
 	level10 bool
+	// withholds is the result of withholdsCopies.
+	withholds bool
 	// hasRestores is the result of mayHaveRestores for the current RSE.
 	hasRestores bool
 	// neighbours finds the movers that have a transfer's source or destination in their local folders. It is nil

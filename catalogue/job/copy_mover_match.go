@@ -35,6 +35,14 @@ func (l *copyLease) suitsMover(element *rse.RSE, file kv.Ref, job *command.Job) 
 		return false, nil
 	}
 
+	withheld, err := l.isWithheld(element, file)
+	if err != nil {
+		return false, err
+	}
+	if withheld {
+		return false, nil
+	}
+
 	r, err := transfer.MustLoad(l.tx, file, element.ID)
 	if err != nil {
 		return false, err

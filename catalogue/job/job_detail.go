@@ -26,7 +26,7 @@ type Copy struct {
 }
 
 // Copies returns the copies that a mover has leased, with the sources and PFNs that it can use. Jobs that
-// have ended since the lease are omitted.
+// have ended since the lease are omitted, and so are those that must wait until deletions resume.
 func Copies(v kv.View, jobs []*command.Job, abilities *command.Mover) ([]Copy, error) {
 	mover, err := transfer.NewMover(abilities, "")
 	if err != nil {
@@ -41,6 +41,15 @@ func Copies(v kv.View, jobs []*command.Job, abilities *command.Mover) ([]Copy, e
 		if r == nil || r.Lease != job.Lease {
 			continue
 		}
+
+		withheld, err := AwaitsResumption(v, element, r.File)
+		if err != nil {
+			return nil, err
+		}
+		if withheld { // no mover learns of its lease, which expires
+			continue
+		}
+
 		c := Copy{Job: job, Request: r}
 		if c.File, err = did.MustLoad(v, r.File); err != nil {
 			return nil, err

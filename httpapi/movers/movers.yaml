@@ -4,7 +4,7 @@ paths:
       tags: [movers]
       summary: Lease copy jobs, so that no other mover works on them until the lease expires.
       description: Returns the most urgent copies that no other mover has leased. If a mover dies, its lease expires and another mover gets the copy, so a
-        copy can be made twice. If a job has no source, report it as failed.
+        copy can be made twice. If a job has no source, report it as failed. While deletions are paused, copies that would replace a stored file wait.
       parameters: [&key {$ref: '#/components/parameters/IdempotencyKey'}]
       requestBody:
         content:
@@ -185,7 +185,7 @@ paths:
       summary: Declare a replica bad after you have read it and found it damaged.
       description: Rules then copy the file again. If no other RSE has a readable copy, the replica is declared SUSPICIOUS instead, and stays AVAILABLE.
         Before you call this route, read the file twice, and read another file on the same storage. Each RSE accepts 100 declarations per hour,
-        or the number in its attribute `damaged_per_hour`. Further requests get 503.
+        or the number in its attribute `damaged_per_hour`. Further requests get 503, and so do all while deletions are paused.
       parameters: [*key]
       requestBody:
         required: true

@@ -85,6 +85,7 @@ paths:
       description: Identify the file by its leased deletion or copy job, or by its quarantined path. Then rename the file to `trash_path`, and report the
         entry as done.
         Without a report, another mover looks for the file when the lease expires. A quarantined file that another entry has at its path is refused.
+        While deletions are paused, every request gets 409, and the file must stay where it is.
       parameters: [*key]
       requestBody:
         required: true

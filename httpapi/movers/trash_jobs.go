@@ -172,9 +172,6 @@ func withoutTrash(v kv.View, c *command.AddTrash) (any, error) {
 	if !c.Repair {
 		return a, nil
 	}
-	if paused, err := kv.DeletionsPaused(v); err != nil || paused {
-		return nil, cmp.Or[error](err, command.Errorf(command.CodeStateForbidden, "deletions are paused, and %s has no trash for the replaced file", element.Name))
-	}
 	ref, file, err := did.Find(v, c.Job.Scope, c.Job.Name)
 	if err != nil {
 		return nil, err

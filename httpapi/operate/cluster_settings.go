@@ -4,11 +4,13 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/catalogue"
+	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
+	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 )
 
@@ -69,21 +71,48 @@ func setSetting(req *edge.Request) {
 		body.Check(command.Errorf(command.CodeInvalidValue,
 			"the value of a setting must not be empty; DELETE resets it to its default"))
 	}
+	changeSetting(req, body, value)
+}
+
+// resetSetting resets a setting to its default.
+func resetSetting(req *edge.Request) { changeSetting(req, req.OptionalFields(), "") }
+
+func changeSetting(req *edge.Request, body *rucio.Fields, value string) {
+	originalEnded := body.OptionalBool("original_ended", false)
 	if body.Err != nil {
 		req.Fail(body.Err)
 		return
 	}
-	changeSetting(req, value)
-}
 
-// resetSetting resets a setting to its default.
-func resetSetting(req *edge.Request) { changeSetting(req, "") }
-
-func changeSetting(req *edge.Request, value string) {
 	setting := &command.Setting{Name: req.Param("setting"), Value: value}
 	if err := catalogue.ValidateSetting(setting.Name, value); err != nil {
 		req.Fail(err)
 		return
 	}
+	if kv.ResumesDeletions(setting.Name, value) && !originalEnded {
+		if err := refuseUnconfirmedResumption(req); err != nil {
+			req.Fail(err)
+			return
+		}
+	}
+
 	req.ProposeEmpty(command.TypeSetSetting, &command.SetSetting{Setting: setting})
+}
+
+// refuseUnconfirmedResumption returns an error if the cluster's original may still use the storage.
+func refuseUnconfirmedResumption(req *edge.Request) error {
+	restored, err := edge.ReadLocal(req, kv.IsPausedSinceRestore)
+	if err != nil {
+		return err
+	}
+	if !restored {
+		return nil
+	}
+
+	if err := req.Permitted(account.ActionSetSetting, kv.SettingPauseDeletions); err != nil {
+		return err
+	}
+	return command.Errorf(command.CodeStateForbidden, "this cluster was restored from another, and both share the storage, so its movers would "+
+		"delete the original's files: if the original has ended for good, confirm that with Resume in the console's settings, "+
+		`with dapple cluster setting --reset pause-deletions --yes, or with "original_ended": true`)
 }

@@ -27,10 +27,18 @@ paths:
       summary: Change a cluster setting. Requires root.
       description: >-
         The response is 503 while a member runs a version without cluster settings, and 409 if you change a path algorithm that RSEs use.
+        To end `pause-deletions` in a restored or recovered cluster, send `original_ended`. Otherwise the response is 409.
       parameters: [{name: setting, in: path, required: true, schema: {type: string}}]
       requestBody:
         required: true
-        content: {application/json: {schema: {type: object, required: [value], properties: {value: {type: string}}}}}
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [value]
+              properties:
+                value: {type: string}
+                original_ended: &ended {type: boolean, description: 'Confirms that the original of this restored cluster has ended, because both share the storage.'}
       responses:
         '200': {description: The setting was changed., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}
@@ -43,7 +51,10 @@ paths:
       summary: Reset a cluster setting to its default value. Requires root.
       description: >-
         The response is 503 while a member runs a version without cluster settings, and 409 if you change a path algorithm that RSEs use.
+        To end `pause-deletions` in a restored or recovered cluster, send `original_ended`. Otherwise the response is 409.
       parameters: [{name: setting, in: path, required: true, schema: {type: string}}]
+      requestBody:
+        content: {application/json: {schema: {type: object, properties: {original_ended: *ended}}}}
       responses:
         '200': {description: The setting has its default value., content: {text/html: {schema: {type: string}}}}
         '400': {$ref: '#/components/responses/BadRequest'}

@@ -6,7 +6,9 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/job"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/catalogue/rule"
 	"github.com/dapple-catalogue/dapple/catalogue/transfer"
 	"github.com/dapple-catalogue/dapple/command"
@@ -36,6 +38,19 @@ func (o *obstacles) ofRequest(r *transfer.Request) (reason string, err error) {
 		}
 		o.movers = movers
 	}
+
+	element, err := rse.SharedByID(o.v, r.RSE)
+	if err != nil {
+		return "", err
+	}
+	withheld, err := job.AwaitsResumption(o.v, element, r.File)
+	if err != nil {
+		return "", err
+	}
+	if withheld {
+		return "deletions are paused, and the copy would replace a stored file at " + element.Name, nil
+	}
+
 	scope, err := o.names.Scope(r.File.Scope)
 	if err != nil {
 		return "", err

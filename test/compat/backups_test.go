@@ -52,7 +52,8 @@ func restore(t *testing.T, from string, flags ...string) (dir, said string) {
 func openRestored(t *testing.T, dir string, written time.Time) *opened {
 	t.Helper()
 	o := open(t, dir, 1, written)
-	require.NoError(t, o.root.tell(t.Context(), []step{{method: "DELETE", path: "/cluster/settings/pause-deletions"}}, o.URLs))
+	resume := step{method: "DELETE", path: "/cluster/settings/pause-deletions", body: `{"original_ended": true}`}
+	require.NoError(t, o.root.tell(t.Context(), []step{resume}, o.URLs))
 	return o
 }
 

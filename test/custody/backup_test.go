@@ -100,7 +100,7 @@ func (r *run) loadBackup() {
 func (r *run) resumeDeletions() {
 	r.paused = false
 	r.note("root resumes deletions")
-	r.must(r.clients[root].Call(r.t.Context(), "DELETE", []string{"cluster", "settings", "pause-deletions"}, nil, nil))
+	r.must(r.clients[root].Call(r.t.Context(), "DELETE", []string{"cluster", "settings", "pause-deletions"}, map[string]bool{"original_ended": true}, nil))
 }
 
 // rewindLedger makes the ledger want what it wanted at the time of the backup. Later files are dark now.

@@ -68,6 +68,7 @@ var consoleSteps = [][]string{{
 	`change-subscription?name=rawWAY&account=root&comment=some&filter={"project": ["p"]}&rules=[{"copies": 1, "rse_expression": "DISK", "activity": "Staging"}]`,
 	"end-subscription?name=rawWAY&account=root",
 	"set-setting?setting=lost-grace&value=48h", "reset-setting?setting=lost-grace", "set-permission?action=add_scope&value=admin",
+	"resume-deletions?ended=yes",
 }}
 
 // TestLinesOfTheConsole pastes the lines that the pages of the console offer into a shell. Each works as it stands.

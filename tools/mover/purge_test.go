@@ -235,9 +235,14 @@ func TestRepairDestroysNothingWhileDeletionsArePaused(t *testing.T) {
 		s.declareBad(rse, file)
 	}
 	s.run()
+	for rse, folder := range folders {
+		requireText(t, "CONTENT", folder, "data", "f")
+		require.Contains(t, s.obstacle(file, rse), "deletions are paused")
+	}
+
+	s.setSetting("pause-deletions", "false")
+	s.run()
 	requireText(t, "content", folders["TRASH"], "data", "f")
-	requireText(t, "CONTENT", folders["NONE"], "data", "f")
-	require.Contains(t, s.failure(file, "NONE"), "deletions are paused")
 }
 
 // An application writes a file, and a mover trashes it before the application registers it under a new name.

@@ -75,6 +75,13 @@ func (scr *scrubber) declareFindings(ctx context.Context) error {
 			found[d.RSE] = append(found[d.RSE], client.DIDName{Scope: d.Scope, Name: d.Name})
 		}
 	}
+	if len(found) == 0 {
+		return err
+	}
+	if paused, _ := scr.cfg.Client.DeletionsPaused(ctx); paused { // the nodes would refuse the declarations
+		return err
+	}
+
 	for rse, files := range found {
 		if scr.checkDeclarable(ctx, rse) != nil {
 			continue

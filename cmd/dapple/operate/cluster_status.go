@@ -63,7 +63,7 @@ func (c *clusterStatusCmd) printResult(ctx context.Context, s *cli.Streams, api 
 	// for a long time.
 	if status.Writes.Accepted {
 		if paused, _ := api.DeletionsPaused(ctx); paused {
-			fmt.Fprintln(s.Err, client.DeletionsPausedHelp)
+			fmt.Fprintln(s.Err, client.PauseAdvice)
 		}
 	}
 	return err

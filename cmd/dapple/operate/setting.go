@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
 	"github.com/dapple-catalogue/dapple/internal/units"
@@ -18,6 +19,7 @@ type clusterSettingCmd struct {
 	cli.Caller `embed:""`
 	cli.Format `embed:""`
 	Reset      []string `env:"-" sep:"none" help:"Give this setting its default value." placeholder:"NAME"`
+	Yes        bool     `env:"-" help:"To resume deletions in a restored cluster: confirm that the original cluster has ended, because both share the storage."`
 	Values     []string `arg:"" optional:"" name:"name=value" help:"Settings to change. Without any, the command shows the settings that differ from their defaults."`
 }
 
@@ -54,7 +56,7 @@ func (c *clusterSettingCmd) Run(ctx context.Context, s *cli.Streams) error {
 			return c.printSettings(ctx, s, api)
 		}
 		for _, one := range changes {
-			if err := one.sendChange(ctx, s, api); err != nil {
+			if err := c.changeSetting(ctx, s, api, one); err != nil {
 				return err
 			}
 		}
@@ -62,12 +64,43 @@ func (c *clusterSettingCmd) Run(ctx context.Context, s *cli.Streams) error {
 	})
 }
 
-func (one setting) sendChange(ctx context.Context, s *cli.Streams, api *client.Client) error {
+// changeSetting changes one setting. If a restored cluster refuses to resume deletions, it asks the user, and tries again.
+func (c *clusterSettingCmd) changeSetting(ctx context.Context, s *cli.Streams, api *client.Client, one setting) error {
+	err := one.sendChange(ctx, api, map[string]any{})
+
+	needsConfirmation := errors.Is(err, client.ErrConflict) && kv.ResumesDeletions(one.Name, one.Value)
+	if needsConfirmation {
+		if err := c.confirmOriginalEnded(ctx, s); err != nil {
+			return err
+		}
+		err = one.sendChange(ctx, api, map[string]any{"original_ended": true})
+	}
+
+	if one.Value == "" {
+		return cli.Done(s, err, "%s has its default value", one.Name)
+	}
+	return cli.Done(s, err, "%s is %s", one.Name, one.Value)
+}
+
+func (c *clusterSettingCmd) confirmOriginalEnded(ctx context.Context, s *cli.Streams) error {
+	if c.Yes {
+		return nil
+	}
+
+	const question = "This cluster was restored from another, and both share the storage. Its movers would delete the original's files.\n" +
+		"Has the original cluster ended for good?"
+	return cli.Confirm(ctx, s, question, "deletions stay paused, because this cluster was restored from another, and both share the storage",
+		"confirm that the original cluster has ended for good")
+}
+
+func (one setting) sendChange(ctx context.Context, api *client.Client, body map[string]any) error {
 	at := []string{"cluster", "settings", one.Name}
 	if one.Value == "" {
-		return cli.Done(s, api.Call(ctx, http.MethodDelete, at, nil, nil), "%s has its default value", one.Name)
+		return api.Call(ctx, http.MethodDelete, at, body, nil)
 	}
-	return cli.Done(s, api.Call(ctx, http.MethodPut, at, map[string]string{"value": one.Value}, nil), "%s is %s", one.Name, one.Value)
+
+	body["value"] = one.Value
+	return api.Call(ctx, http.MethodPut, at, body, nil)
 }
 
 func (c *clusterSettingCmd) printSettings(ctx context.Context, s *cli.Streams, api *client.Client) error {

@@ -100,8 +100,9 @@ If the other nodes are lost for good, run it again with --yes:`
 Without the token and that address, the other nodes may form a new, empty cluster.
 ` + pausedHelp
 	pausedHelp = `
-Deletions are paused, because the catalogue may be behind the storage.
-Keep the movers stopped. Find dark and changed files with 'dapple check' and 'dapple verify': they can be the only copies.
+Deletions and repairs are paused, because the catalogue may be behind the storage.
+This cluster and its original share the storage. If the original still runs, as beside a test copy, never resume them.
+Otherwise, find dark and changed files with 'dapple check' and 'dapple verify': they can be the only copies.
 Register them again, and repeat the other lost writes. Then resume deletions:
   dapple cluster setting --reset pause-deletions
 `

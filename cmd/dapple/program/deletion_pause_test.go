@@ -60,7 +60,7 @@ func TestNewClusterFromOldStatePausesDeletions(t *testing.T) {
 			said := l.prints("cluster restore saved --data-dir new --node-id node1")
 			if words != "" {
 				cluster := start()
-				l.prints(resume)
+				l.prints(resume + " --yes")
 				cluster.StopNode(0)
 				said = l.prints(words)
 			}
@@ -76,7 +76,7 @@ func TestNewClusterFromOldStatePausesDeletions(t *testing.T) {
 			require.Contains(t, log, resume)
 			l.fails(cli.ExitConflict, resume, "trash empty --all --yes")
 
-			l.prints(resume)
+			l.prints(resume + " --yes")
 			code, status, warning = l.run("cluster status")
 			require.Zero(t, code, warning)
 			require.NotContains(t, status+warning, "paused")
@@ -110,7 +110,7 @@ func TestStepsAfterARestoreKeepFreedFiles(t *testing.T) {
 	l.expect("verify lab:all", exitFindings, "1 changed")
 	l.writeAt("data/edited", want["edited"], time.Minute)
 	l.expect("add data lab:all", exitFindings, "1 changed")
-	l.prints("cluster setting --reset pause-deletions")
+	l.prints("cluster setting --reset pause-deletions --yes")
 	l.prints("replica bad DISK2 lab:edited --reason newer")
 	l.prints("add data lab:all --accept --yes edited")
 	l.prints("rule wait lab:all")

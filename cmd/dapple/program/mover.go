@@ -89,9 +89,9 @@ func (m *moverCmd) checkAtStart(ctx context.Context, catalogue *client.Client, l
 	if errors.Is(err, client.ErrDenied) {
 		return err
 	}
-	if err == nil && (m.Delete || m.Dark > 0) {
+	if err == nil && (changesStorage || m.Check > 0) {
 		if paused, _ := catalogue.DeletionsPaused(ctx); paused {
-			log.Warn(client.DeletionsPausedHelp)
+			log.Warn(client.PauseAdvice)
 		}
 	}
 	return nil

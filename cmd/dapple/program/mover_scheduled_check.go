@@ -157,6 +157,14 @@ func (m *moverCmd) checkIfDue(ctx context.Context, c *client.Client, web storage
 		return err
 	}
 
+	paused, err := c.DeletionsPaused(ctx)
+	if err != nil {
+		return err
+	}
+	if paused { // the nodes would refuse to record the check
+		return nil
+	}
+
 	folder, err := os.MkdirTemp("", "dapple-check-")
 	if err != nil {
 		return err

@@ -49,7 +49,7 @@ func TestResumingDeletionsKeepsARollback(t *testing.T) {
 		path := strings.Trim(l.prints("trash list lab:f -o {{.path}}"), "/\n")
 		l.write("saved", map[string]string{"f": l.disk("out")[path]})
 	}
-	l.prints("cluster setting --reset pause-deletions")
+	l.prints("cluster setting --reset pause-deletions --yes")
 	require.Eventually(t, func() bool {
 		l.moveOnce()
 		return !slices.Contains(slices.Collect(maps.Values(l.disk("out"))), "right")

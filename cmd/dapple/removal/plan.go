@@ -288,7 +288,7 @@ func (h Host) PrepareReplacement(ctx context.Context, files []client.DIDName) (*
 	paused, err := h.API.DeletionsPaused(ctx)
 	switch {
 	case paused && len(p.copies) > 0:
-		return nil, Refusal("%s", client.DeletionsPausedHelp)
+		return nil, Refusal("%s", client.PauseAdvice)
 	case len(p.rules) > 0:
 		return nil, Refusal("%s:%s has a rule of its own. Give the rule to a dataset, and end this one: "+
 			"dapple rule update %s --lifetime 1s", p.rules[0].Scope, p.rules[0].Name, p.rules[0].ID)

@@ -49,7 +49,7 @@ func (c *emptyCmd) Run(ctx context.Context, s *cli.Streams) error {
 		if paused, err := api.DeletionsPaused(ctx); err != nil {
 			return err
 		} else if paused {
-			return cli.WithCode(cli.ExitConflict, errors.New("nothing was destroyed: "+client.DeletionsPausedHelp))
+			return cli.WithCode(cli.ExitConflict, errors.New("nothing was destroyed: "+client.PauseAdvice))
 		}
 		// The server refuses to destroy a file that is being restored from the trash. Skip such files, unless the
 		// user has named one by its id and so should see the refusal.

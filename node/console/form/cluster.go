@@ -72,6 +72,26 @@ var clusterActions = map[string]Action{
 		},
 		Request: func(v url.Values) (Request, error) { return settingRequest("permission/"+v.Get("action"), v), nil },
 	},
+	"resume-deletions": {
+		Title: "Resume deletions", Button: "Resume", Danger: true, Said: "Movers delete and repair files again.",
+		Explain: "If this cluster was restored from another, both share the storage, and its movers would delete the original's files. " +
+			"So a test copy must stay paused.",
+		Fields: []Field{{
+			Name: "ended", Label: "The original cluster has ended for good", Kind: "checkbox", Choices: []string{"yes", "no"}, Default: "no",
+			Help: "Only a restored cluster needs this.", Refusals: []string{"share the storage"},
+		}},
+		Command: func(v url.Values) []string {
+			words := []string{"cluster", "setting", "--reset", "pause-deletions"}
+			if v.Get("ended") == "yes" {
+				return append(words, "--yes")
+			}
+			return words
+		},
+		Request: func(v url.Values) (Request, error) {
+			body := map[string]bool{"original_ended": v.Get("ended") == "yes"}
+			return Request{http.MethodDelete, Path("cluster", "settings", "pause-deletions"), body}, nil
+		},
+	},
 	"reset-setting": {
 		Title: "Reset a setting", Button: "Reset", Said: "{setting} has its default value.",
 		Explain: "{setting} gets its default value, on all nodes at once.",

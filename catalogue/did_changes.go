@@ -7,6 +7,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/names"
+	"github.com/dapple-catalogue/dapple/catalogue/trash"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
@@ -66,6 +67,8 @@ type changedDID struct {
 	// rejoins is set if the command begins or ends a replacement of the file's content (DID.Withdrawn). The sizes
 	// of the file's datasets must then be updated.
 	rejoins bool
+	// isDeliberate is set if the issuer states that the new lifetime is a deliberate deletion.
+	isDeliberate bool
 }
 
 // edge leads from a collection to a child, or from an archive to a constituent.
@@ -360,6 +363,9 @@ func (c *didChanges) writeAuthorized(tx changes.Tx) error {
 		if err := c.writeMetadata(tx, d); err != nil {
 			return err
 		}
+		if d.isDeliberate {
+			d.did.DeletedBy = c.issuer
+		}
 	}
 	if err := c.writeEdges(tx); err != nil {
 		return err
@@ -417,6 +423,9 @@ func (c *didChanges) writeEdges(tx changes.Tx) error {
 		if c.edges[e] {
 			put = did.PutAttachment
 			changed = did.PutParent(tx, e.child, child.did, e.parent)
+			if err := trash.Unmark(tx, e.child, child.did); err != nil {
+				return err
+			}
 		} else {
 			changed = did.DeleteParent(tx, e.child, child.did, e.parent)
 		}
@@ -424,6 +433,11 @@ func (c *didChanges) writeEdges(tx changes.Tx) error {
 		c.dids[e.parent].did.Revision = put(tx, c.at, e.parent, e.child, child.did.Type)
 	}
 	for _, e := range c.archive {
+		for _, ref := range [...]kv.Ref{e.parent, e.child} {
+			if err := trash.Unmark(tx, ref, c.dids[ref].did); err != nil {
+				return err
+			}
+		}
 		tx.Put(did.ConstituentKey(e.parent, e.child), did.AppendConstituent(nil, did.Constituent{Created: c.at.Time}))
 		tx.Put(did.ArchiveKey(e.child, e.parent), nil)
 		revision := tx.Note(c.at, changes.EdgeChange(changes.ConstituentAdded, e.parent, e.child, command.TypeFile))

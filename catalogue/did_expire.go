@@ -265,8 +265,17 @@ func (w *didWork) releaseChildren(ref kv.Ref, d *did.DID) error {
 	if err != nil {
 		return err
 	}
+
+	deleter, err := w.deleterOfFiles(ref, d)
+	if err != nil {
+		return err
+	}
+
 	var events int64
 	for _, row := range rows {
+		if w.left <= 0 { // marking a file costs more than one change
+			break
+		}
 		w.left--
 		child, err := did.MustLoad(w.tx, row.Other)
 		if err != nil {
@@ -284,6 +293,13 @@ func (w *didWork) releaseChildren(ref kv.Ref, d *did.DID) error {
 		d.Revision = did.DeleteAttachment(w.tx, w.at, ref, row.Other, child.Type)
 		d.UncountChild(child)
 		d.Updated = w.at.Time
+
+		if deleter == nil {
+			continue
+		}
+		if err := w.markReleased(deleter, row.Other, child); err != nil {
+			return err
+		}
 	}
 	return did.AddEvents(w.tx, w.at, ref, d, -events)
 }
@@ -317,7 +333,7 @@ func (w *didWork) finishRemoval(ref kv.Ref, d *did.DID) error {
 		return err
 	}
 	w.tx.Delete(did.EndingKey(ref))
-	d.Hidden, d.HasMetadata, d.Ruled = false, false, false
+	d.Hidden, d.HasMetadata, d.Ruled, d.DeletedBy = false, false, false, 0
 	meta = did.MergeMetadata(meta, []did.MetadataEntry{{Key: did.MetaExpiredAt}})
 	w.tx.Put(did.EndedKey(ref), did.AppendEnded(nil, &did.Ended{Phase: did.PhaseEnded, At: w.at.Time, DID: d, Meta: meta}))
 	w.tx.Put(did.EndedAtKey(w.at.Time, ref), nil)

@@ -164,6 +164,12 @@ func SetMetadata(tx changes.Tx, at kv.Stamp, c *command.SetMetadata) ([]byte, er
 		if err := changes.setMetadata(d, m, c.Recursive); err != nil {
 			return nil, err
 		}
+		if !c.Deliberate {
+			continue
+		}
+		if err := changes.stateDeletion(d, m); err != nil {
+			return nil, err
+		}
 	}
 	if err := changes.checkMetadataSizes(); err != nil {
 		return nil, err

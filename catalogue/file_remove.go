@@ -125,6 +125,9 @@ func (w *didWork) resumeFile(ref kv.Ref, d *did.DID, step fileStep) error {
 		return nil
 	}
 	if w.keepsRecord(d) && len(d.Replicas) == 0 && !d.Constituent {
+		if err := w.markLost(ref, d); err != nil {
+			return err
+		}
 		w.ended++
 		d.Lost = false // the lost file has expired, so its record no longer needs to reserve the name
 		return w.removeFiles(ref, d)

@@ -2,7 +2,6 @@ package catalogue
 
 import (
 	"cmp"
-	"time"
 
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/custody"
@@ -99,7 +98,7 @@ func (p *plannedFile) trashOutdated(tx changes.Tx, at kv.Stamp, issuer uint32, e
 	e := &trash.Entry{
 		RSE: element.ID, File: p.ref, Owner: former.Account, Path: path, TrashPath: path, Bytes: former.Bytes,
 		Release: did.Release{Cause: command.DeletedAsOutdated, Account: issuer},
-		Deleted: at.Time, MoverTime: at.Time, Keep: int64(element.TrashDays() * float64((24 * time.Hour).Microseconds())),
+		Deleted: at.Time, MoverTime: at.Time, Keep: trash.KeepAt(element),
 	}
 	if r.IsPresent() {
 		e.Adler32, e.MD5, e.SHA256 = former.Adler32, former.MD5, former.SHA256

@@ -44,6 +44,9 @@ func deleteReporting(tx changes.Tx, at kv.Stamp, c *command.DeleteReplicas, vers
 		return nil, err
 	}
 	slices.SortFunc(files, func(a, b doomedFile) int { return did.CompareRefs(a.ref, b.ref) })
+	if err := markDoomed(tx, at, c, element, files); err != nil {
+		return nil, err
+	}
 	return payload, deleteReplicas(tx, at, element, files, false)
 }
 

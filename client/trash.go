@@ -68,6 +68,9 @@ type TrashEntry struct {
 	// Withdrawn is set if the copy went to the trash while its file was withdrawn, and that file has not got content
 	// since. It is never set below feature level 18.
 	Withdrawn bool `json:"withdrawn,omitempty"`
+	// Deliberate is set if an account has deleted the file deliberately. Even its last copy then expires, unless the RSE
+	// has the attribute AttributeKeepLastCopies with the value true. It is never set below feature level 20.
+	Deliberate bool `json:"deliberate,omitempty"`
 }
 
 // AttributeKeepLastCopies is the RSE attribute that, if it is true, lets movers destroy a stored file only after

@@ -618,7 +618,8 @@ func (x *DIDMetadata) GetDelete() []string {
 type SetMetadata struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Dids          []*DIDMetadata         `protobuf:"bytes,1,rep,name=dids,proto3" json:"dids,omitempty"`
-	Recursive     bool                   `protobuf:"varint,2,opt,name=recursive,proto3" json:"recursive,omitempty"` // also set the metadata on the DIDs' direct children
+	Recursive     bool                   `protobuf:"varint,2,opt,name=recursive,proto3" json:"recursive,omitempty"`   // also set the metadata on the DIDs' direct children
+	Deliberate    bool                   `protobuf:"varint,3,opt,name=deliberate,proto3" json:"deliberate,omitempty"` // since feature level 20: the new lifetimes of the named DIDs are deliberate deletions
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -663,6 +664,13 @@ func (x *SetMetadata) GetDids() []*DIDMetadata {
 func (x *SetMetadata) GetRecursive() bool {
 	if x != nil {
 		return x.Recursive
+	}
+	return false
+}
+
+func (x *SetMetadata) GetDeliberate() bool {
+	if x != nil {
+		return x.Deliberate
 	}
 	return false
 }
@@ -972,10 +980,13 @@ const file_did_proto_rawDesc = "" +
 	"\x06delete\x18\x04 \x03(\tR\x06delete\x1a6\n" +
 	"\bSetEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\\\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"|\n" +
 	"\vSetMetadata\x12/\n" +
 	"\x04dids\x18\x01 \x03(\v2\x1b.dapple.command.DIDMetadataR\x04dids\x12\x1c\n" +
-	"\trecursive\x18\x02 \x01(\bR\trecursive\"O\n" +
+	"\trecursive\x18\x02 \x01(\bR\trecursive\x12\x1e\n" +
+	"\n" +
+	"deliberate\x18\x03 \x01(\bR\n" +
+	"deliberate\"O\n" +
 	"\n" +
 	"ExpireDIDs\x12\x14\n" +
 	"\x05limit\x18\x01 \x01(\rR\x05limit\x12+\n" +

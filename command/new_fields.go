@@ -13,7 +13,11 @@ var newFields = fieldLevels{}
 
 // omittedFields has the optional new fields. An older member ignores such a field when it applies a command, but refuses
 // the command if it is the leader. So nodes omit the field below its level.
-var omittedFields = fieldLevels{}
+var omittedFields = fieldLevels{
+	"dapple.command.DeleteReplicas.deliberate": 20,
+	"dapple.command.SetMetadata.deliberate":    20,
+	"dapple.command.SetTombstones.deliberate":  20,
+}
 
 // FieldFeatures returns the feature level from which every member knows a field of a command, or 0 if every member that
 // serves the catalogue knows it.

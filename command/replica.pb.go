@@ -683,6 +683,7 @@ type DeleteReplicas struct {
 	IgnoreAvailability bool                   `protobuf:"varint,3,opt,name=ignore_availability,json=ignoreAvailability,proto3" json:"ignore_availability,omitempty"`
 	Report             bool                   `protobuf:"varint,4,opt,name=report,proto3" json:"report,omitempty"`                           // since feature level 13: skip the refused files, and list them in an AddReport
 	KeepCopies         uint32                 `protobuf:"varint,5,opt,name=keep_copies,json=keepCopies,proto3" json:"keep_copies,omitempty"` // since feature level 14: the number of good copies of each file that must remain
+	Deliberate         bool                   `protobuf:"varint,6,opt,name=deliberate,proto3" json:"deliberate,omitempty"`                   // since feature level 20: the issuer deletes the files whose other replicas are all obsolete
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -750,6 +751,13 @@ func (x *DeleteReplicas) GetKeepCopies() uint32 {
 		return x.KeepCopies
 	}
 	return 0
+}
+
+func (x *DeleteReplicas) GetDeliberate() bool {
+	if x != nil {
+		return x.Deliberate
+	}
+	return false
 }
 
 // UpdateReplicaStatesIf runs UpdateReplicaStates only if every replica has its expected version.
@@ -1240,6 +1248,7 @@ type SetTombstones struct {
 	// Since feature level 10, from an admin: the tombstone that each replica has at the system that it comes from, in
 	// microseconds since 1970. 0 is none.
 	Times         []int64 `protobuf:"varint,2,rep,packed,name=times,proto3" json:"times,omitempty"`
+	Deliberate    bool    `protobuf:"varint,3,opt,name=deliberate,proto3" json:"deliberate,omitempty"` // since feature level 20: the issuer deletes the files whose replicas are then all obsolete
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1286,6 +1295,13 @@ func (x *SetTombstones) GetTimes() []int64 {
 		return x.Times
 	}
 	return nil
+}
+
+func (x *SetTombstones) GetDeliberate() bool {
+	if x != nil {
+		return x.Deliberate
+	}
+	return false
 }
 
 // Quarantine records files that are stored at an RSE but are not registered as replicas.
@@ -2004,14 +2020,17 @@ const file_replica_proto_rawDesc = "" +
 	"\x03md5\x18\x05 \x01(\tR\x03md5\x12\x16\n" +
 	"\x06sha256\x18\x06 \x01(\tR\x06sha256\x12\x10\n" +
 	"\x03pfn\x18\a \x01(\tR\x03pfnB\b\n" +
-	"\x06_bytes\"\xbf\x01\n" +
+	"\x06_bytes\"\xdf\x01\n" +
 	"\x0eDeleteReplicas\x12\x10\n" +
 	"\x03rse\x18\x01 \x01(\tR\x03rse\x121\n" +
 	"\x05files\x18\x02 \x03(\v2\x1b.dapple.command.ReplicaNameR\x05files\x12/\n" +
 	"\x13ignore_availability\x18\x03 \x01(\bR\x12ignoreAvailability\x12\x16\n" +
 	"\x06report\x18\x04 \x01(\bR\x06report\x12\x1f\n" +
 	"\vkeep_copies\x18\x05 \x01(\rR\n" +
-	"keepCopies\"p\n" +
+	"keepCopies\x12\x1e\n" +
+	"\n" +
+	"deliberate\x18\x06 \x01(\bR\n" +
+	"deliberate\"p\n" +
 	"\x15UpdateReplicaStatesIf\x12;\n" +
 	"\x06update\x18\x01 \x01(\v2#.dapple.command.UpdateReplicaStatesR\x06update\x12\x1a\n" +
 	"\bversions\x18\x02 \x03(\x04R\bversions\"j\n" +
@@ -2052,10 +2071,13 @@ const file_replica_proto_rawDesc = "" +
 	"\x05state\x18\x02 \x01(\rR\x05state\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x1d\n" +
 	"\n" +
-	"expires_at\x18\x04 \x01(\x03R\texpiresAt\"\\\n" +
+	"expires_at\x18\x04 \x01(\x03R\texpiresAt\"|\n" +
 	"\rSetTombstones\x125\n" +
 	"\breplicas\x18\x01 \x03(\v2\x19.dapple.command.ReplicaAtR\breplicas\x12\x14\n" +
-	"\x05times\x18\x02 \x03(\x03R\x05times\"\xc8\x01\n" +
+	"\x05times\x18\x02 \x03(\x03R\x05times\x12\x1e\n" +
+	"\n" +
+	"deliberate\x18\x03 \x01(\bR\n" +
+	"deliberate\"\xc8\x01\n" +
 	"\n" +
 	"Quarantine\x12\x10\n" +
 	"\x03rse\x18\x01 \x01(\tR\x03rse\x12\x15\n" +

@@ -124,7 +124,8 @@ var addedLater = strings.Fields(`
 	RSESettings.lfn2pfn_algorithm ReadFile.sha256 ReplicaChange.adler32 ReplicaChange.bytes ReplicaChange.md5 ReplicaChange.pfn
 	ReplicaChange.sha256 ReplicaChange.tombstone ReplicaName.adler32 ReplicaName.bytes ReplicaName.md5 ReplicaName.pfn
 	ReplicaName.sha256 ReportTrash.markers ReportTrash.unmoved SetRSEUsage.stored SetSetting.options SetTombstones.times
-	UpdateReplicaStates.report_versions UpdateRule.created_at UpdateRule.locks`)
+	UpdateReplicaStates.report_versions UpdateRule.created_at UpdateRule.locks
+	DeleteReplicas.deliberate SetMetadata.deliberate SetTombstones.deliberate`)
 
 func fill(m protoreflect.Message, depth int) {
 	fields := m.Descriptor().Fields()

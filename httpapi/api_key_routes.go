@@ -35,7 +35,7 @@ var anyKeyRoutes = map[string]string{
 		/subscriptions/:account/:subscription/rules/states /subscriptions/:account/rules/states /subscriptions/id/:id
 		/subscriptions/name/:subscription /trash /trash/usage /verification /verification/unvouched`,
 	"POST": `/auth/revoke /deletions/paths /dids/bulkfiles /dids/bulkmeta /locks/bulk_locks_for_dids /replicas/datasets_bulk /replicas/dids
-		/replicas/exists /replicas/getdidsfromreplicas /replicas/list`,
+		/replicas/exists /replicas/getdidsfromreplicas /replicas/list /dids/deletion_preview`,
 }
 
 // writingKeyRoutes lists the further routes of the other keys. They change data, and none administers.

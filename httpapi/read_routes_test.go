@@ -23,7 +23,7 @@ func TestRoutesThatRead(t *testing.T) {
 	}
 	require.Equal(t, map[string]bool{
 		"/replicas/list": true, "/replicas/exists": true, "/replicas/dids": true, "/replicas/getdidsfromreplicas": true,
-		"/replicas/datasets_bulk": true, "/dids/bulkfiles": true, "/dids/bulkmeta": true,
+		"/replicas/datasets_bulk": true, "/dids/bulkfiles": true, "/dids/bulkmeta": true, "/dids/deletion_preview": true,
 		"/locks/bulk_locks_for_dids": true, "/deletions/paths": true,
 	}, reading)
 }

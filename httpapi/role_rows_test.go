@@ -196,6 +196,7 @@ var roleRows = []roleRow{
 	{"POST", "/dids", "/dids", `[{"scope": "own", "name": "new", "type": "DATASET"}]`, scopeOwners, "perm_add_dids"},
 	{"POST", "/dids", "/dids", `[{"scope": "mock", "name": "new", "type": "DATASET"}]`, anyAccount, "perm_add_did; the scope mock is open, as in Rucio"},
 	{"POST", "/dids/attachments", "/dids/attachments", `[{"scope": "own", "name": "set", "dids": [{"scope": "own", "name": "g"}]}]`, scopeOwners, "perm_attach_dids_to_dids"},
+	{"POST", "/dids/deletion_preview", "/dids/deletion_preview", `{"dids": [{"scope": "own", "name": "set"}]}`, anyAccount, noPermission},
 	{"POST", "/dids/bulkfiles", "/dids/bulkfiles", `{"dids": [{"scope": "own", "name": "set"}]}`, anyAccount, noPermission},
 	{"POST", "/dids/bulkmeta", "/dids/bulkmeta", `{"dids": [{"scope": "own", "name": "set"}]}`, anyAccount, noPermission},
 	{"POST", "/dids/bulkdidsmeta", "/dids/bulkdidsmeta", `{"dids": [{"scope": "own", "name": "set", "meta": {"k": "v"}}]}`, scopeOwners, "perm_set_metadata_bulk"},

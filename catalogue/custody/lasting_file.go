@@ -28,7 +28,7 @@ func MarkIfPermanent(v kv.View, d *did.DID) error {
 		return err
 	}
 
-	if level19 && slices.ContainsFunc(d.Replicas, func(r did.Replica) bool { return IsPermanent(&r) }) {
+	if level19 && HasPermanentReplica(d) {
 		d.Lasting = true
 	}
 	return nil

@@ -31,6 +31,9 @@ func (f *FileSummary) Parse(record []byte) error {
 	r.Uvarint() // the account
 	f.Created = r.Varint()
 	f.Updated = f.Created + r.Varint()
+	if f.flags&didDeletedBy != 0 {
+		r.Uvarint()
+	}
 	f.Bytes = r.Uvarint()
 	f.takeChecksum(r, didAdler32, didAdler32Text, 4)
 	f.md5 = f.takeChecksum(r, didMD5, didMD5Text, 16)

@@ -177,6 +177,9 @@ func putMetadata(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID, old, delta []Me
 	if d.Type != command.TypeFile {
 		emitMetadataEdits(tx, at, ref, old, delta)
 	}
+	if _, changesLifetime := FindMetadata(delta, MetaExpiredAt); changesLifetime {
+		d.DeletedBy = 0
+	}
 	if err := updateExpiryIndex(tx, ref, d, old, delta); err != nil {
 		return err
 	}

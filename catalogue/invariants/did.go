@@ -31,6 +31,8 @@ func (c *invariants) checkDID(key, value []byte) {
 	c.checkRuledFlag(ref, d)
 	c.checkAwaitedCopy(ref, d)
 	c.checkLasting(d)
+	c.checkDeleted(ref, d)
+	c.checkDeletedBy(ref, d)
 	switch d.Type {
 	case command.TypeFile:
 		c.checkFile(ref, d)

@@ -132,6 +132,7 @@ func Check(v kv.View) error {
 		{kv.TableTrashName, c.trashIndexCheck(kv.TableTrashName)},
 		{kv.TableTrashPath, c.trashIndexCheck(kv.TableTrashPath)},
 		{kv.TableTrashWithdrawn, c.checkWithdrawnIndex},
+		{kv.TableTrashDeliberate, c.checkDeliberateIndex},
 		{kv.TableTrashSearch, c.trashIndexCheck(kv.TableTrashSearch)},
 		{kv.TableTrashSize, c.checkTrashSize},
 		{kv.TableTrashSnapshot, c.checkTrashSnapshot},

@@ -33,6 +33,7 @@ func (c *invariants) checkTrashEntry(key, value []byte) {
 		require(mustGet(trash.LoadSnapshot(c.v, id)).DID.Withdrawn, "it is held for a file that was not withdrawn")
 		c.requireValue(e.WithdrawnKey(), nil, "the index of withdrawn files")
 	}
+	c.checkDeliberateEntry(e)
 	_, found := mustGet2(c.v.Get(trash.SnapshotKey(id)))
 	require(found == e.IsReplica(), "it has a snapshot: %t, and was a replica: %t", found, e.IsReplica())
 	if found {

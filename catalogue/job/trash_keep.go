@@ -61,7 +61,7 @@ func (l *trashLease) attemptForSpace(element *rse.RSE, excess uint64) error {
 		if e.Task != trash.TaskNone || e.IsHeld() {
 			return true, nil
 		}
-		if min(l.now-e.Deleted, l.moverTime-e.MoverTime) < minTimeInTrash {
+		if min(l.now-deletionTime(e, element), l.moverTime-e.MoverTime) < minTimeInTrash {
 			young++
 			return young < maxJobs, nil
 		}
@@ -75,6 +75,14 @@ func (l *trashLease) attemptForSpace(element *rse.RSE, excess uint64) error {
 		}
 		return excess > 0, err
 	})
+}
+
+// deletionTime returns the log time from which an entry has waited for its purge. A deliberate deletion restarts the wait.
+func deletionTime(e *trash.Entry, element *rse.RSE) int64 {
+	if e.Deliberate {
+		return max(e.Deleted, e.Expires()-trash.KeepAt(element))
+	}
+	return e.Deleted
 }
 
 // leaseKept leases the kept entries of RSEs whose pause is over. It first ends the pause of the entries in retry.
@@ -122,7 +130,7 @@ func noteDeclaredBad(v kv.View, e *trash.Entry) error {
 	}
 	d, err := did.MustLoad(v, e.File)
 	if err == nil {
-		e.SupersededCopyOf = d.Created
+		e.SupersededCopyOf, e.Deliberate = d.Created, d.Deleted && !d.Withdrawn
 	}
 	return err
 }

@@ -179,6 +179,13 @@ func (l *trashLease) leaseUrgent(e *trash.Entry) (bool, error) {
 // leaseExpired leases the purge of an expired trash entry. It postpones the entry if it has not expired by the mover's
 // clock, or if it may be the last copy of a file that is still needed.
 func (l *trashLease) leaseExpired(e *trash.Entry) (bool, error) {
+	// A deliberate deletion has given the entry a new time, after a mover had leased its purge.
+	if e.Deliberate && e.Task != trash.TaskPurge && l.now < e.Expires() {
+		e.Task, e.Lease, e.Until, e.Tried, e.Pause, e.Error = trash.TaskNone, 0, 0, 0, 0, ""
+		l.changed = append(l.changed, e)
+		return true, nil
+	}
+
 	if left := e.Keep - max(l.moverTime-e.MoverTime, 0); e.Task == trash.TaskNone && left > 0 {
 		e.Until = l.now + min(left, deletionRetryDelay)
 		l.changed = append(l.changed, e)

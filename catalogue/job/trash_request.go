@@ -123,6 +123,13 @@ func RestoreTrash(tx changes.Tx, at kv.Stamp, c *command.RestoreTrash) ([]byte, 
 			return nil, err
 		}
 	}
+
+	// The other copies of these files must not expire while the restores wait for a mover.
+	for _, e := range entries {
+		if err := trash.UnmarkRestored(tx, e.Entry); err != nil {
+			return nil, err
+		}
+	}
 	return nil, nil
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/limit"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/catalogue/trash"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
@@ -178,6 +179,12 @@ func (b *ruleBook) insertRule(r *Rule) error {
 	b.tx.Put(idKey(r.ID), number)
 	b.tx.Put(append(didRulePrefix(r.DID), number...), nil)
 	clear(b.applying)
+
+	if r.Type == command.TypeFile {
+		if err := trash.UnmarkNamed(b.tx, r.DID); err != nil {
+			return err
+		}
+	}
 	return b.updateDIDFlags(r.DID)
 }
 

@@ -284,6 +284,7 @@ func Replace(tx kv.Writer, was, e *Entry) {
 		tx.Put(key, nil)
 	}
 	indexWithdrawn(tx, was, e)
+	indexDeliberate(tx, was, e)
 	tx.Put(Key(e.ID), AppendEntry(nil, e))
 }
 
@@ -300,6 +301,7 @@ func Delete(tx kv.Writer, e *Entry) error {
 		tx.Delete(key)
 	}
 	indexWithdrawn(tx, e, nil)
+	indexDeliberate(tx, e, nil)
 	tx.Delete(SnapshotKey(e.ID))
 	tx.Delete(Key(e.ID))
 	return e.changeSearchKeys(tx, tx.Delete)

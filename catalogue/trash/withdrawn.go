@@ -1,8 +1,6 @@
 package trash
 
 import (
-	"time"
-
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 )
@@ -89,7 +87,7 @@ func ReleaseWithdrawn(tx kv.Writer, now int64, file kv.Ref, created int64) (look
 		if err != nil {
 			return 0, err
 		}
-		e.Keep = max(now-e.Deleted, 0) + int64(element.TrashDays()*float64((24*time.Hour).Microseconds()))
+		e.Keep = max(now-e.Deleted, 0) + KeepAt(element)
 		if err := Put(tx, e); err != nil {
 			return 0, err
 		}

@@ -13,6 +13,7 @@ import (
 func lifetimeRoutes() []edge.Route {
 	return []edge.Route{
 		edge.Post("/dids/resurrect", resurrectDIDs),
+		edge.Post("/dids/deletion_preview", previewDeletion).Reading().Long(),
 	}
 }
 

@@ -30,3 +30,61 @@ paths:
         '503': {$ref: '#/components/responses/Busy'}
         '504': {$ref: '#/components/responses/OutcomeUnknown'}
         '507': {$ref: '#/components/responses/NoSpace'}
+  /dids/deletion_preview:
+    post:
+      tags: [dids]
+      summary: Count the files that a deliberate deletion of collections would delete, and those that would stay.
+      description: |-
+        The request changes nothing, and checks no permission to delete. It assumes that your account deletes all the collections now,
+        by a `lifetime` with `deliberate`. Each file is in the first group that applies. The request skips the files that it names.
+      parameters:
+        - {$ref: '#/components/parameters/Consistency'}
+        - {$ref: '#/components/parameters/ConsistencyHeader'}
+        - {$ref: '#/components/parameters/MaxStale'}
+        - {$ref: '#/components/parameters/MaxStaleHeader'}
+        - {$ref: '#/components/parameters/MinIndex'}
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/DIDNames'}}}
+      responses:
+        '200':
+          description: The result.
+          content: {application/json: {schema: {$ref: '#/components/schemas/DeletionPreview'}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
+        '401': {$ref: '#/components/responses/Unauthorized'}
+        '404': {$ref: '#/components/responses/NotFound'}
+        '406': {$ref: '#/components/responses/NotAcceptable'}
+        '413': {$ref: '#/components/responses/TooLarge'}
+        '503': {$ref: '#/components/responses/Busy'}
+components:
+  schemas:
+    DeletionPreview:
+      type: object
+      required: [foreign, shared, own_rules, permanent, special, cached, deleted, trashed, collections]
+      description: |-
+        - `foreign` files stay, because your account neither owns nor administers them.
+        - `shared` files stay in another dataset.
+        - `own_rules` has the files that stay because of a rule on the file itself.
+        - `permanent` files have an original or a permanent replica, or outlive their rules.
+        - `special` files are archives, or are withdrawn.
+        - `cached` files are in a dataset with the metadata `purge_replicas=false`.
+        - `deleted` files go to the trash, and expire there.
+        - `trashed` files have already left the datasets for a trash that keeps them. The node examines up to 10,000 entries in the datasets' scopes.
+      properties:
+        foreign: {$ref: '#/components/schemas/PreviewedFiles'}
+        shared: {$ref: '#/components/schemas/PreviewedFiles'}
+        own_rules: {$ref: '#/components/schemas/PreviewedFiles'}
+        permanent: {$ref: '#/components/schemas/PreviewedFiles'}
+        special: {$ref: '#/components/schemas/PreviewedFiles'}
+        cached: {$ref: '#/components/schemas/PreviewedFiles'}
+        deleted: {$ref: '#/components/schemas/PreviewedFiles'}
+        trashed: {$ref: '#/components/schemas/PreviewedFiles'}
+        collections: {type: integer, description: 'The datasets and containers that only leave a deleted container, and keep their files.'}
+    PreviewedFiles:
+      type: object
+      required: [files, bytes, names, rses]
+      properties:
+        files: {type: integer}
+        bytes: {type: integer}
+        names: {type: array, items: {type: string}, description: 'The first 100 files, as SCOPE:NAME.'}
+        rses: {type: array, items: {type: string}, description: The RSEs that have copies of the files.}

@@ -133,6 +133,7 @@ func proposeMetadata(req *edge.Request, body *rucio.Fields, meta map[string]stri
 	set := &command.DIDMetadata{Set: meta}
 	set.Scope, set.Name = req.DID()
 	change := &command.SetMetadata{Dids: []*command.DIDMetadata{set}, Recursive: body.FlexibleBool("recursive", false)}
+	change.Deliberate = body.OptionalBool("deliberate", false)
 	if _, ok := req.Propose(command.TypeSetMetadata, change); ok {
 		expireUpdated(req, change.Dids)
 		req.WriteCreated()
@@ -171,7 +172,7 @@ func newSetMetadata(body *rucio.Fields, limit int) (*command.SetMetadata, error)
 	if err != nil {
 		return nil, err
 	}
-	change := &command.SetMetadata{}
+	change := &command.SetMetadata{Deliberate: body.OptionalBool("deliberate", false)}
 	for _, object := range items {
 		item, set := body.Open(object), &command.DIDMetadata{}
 		if set.Scope, set.Name, err = item.DID(); err != nil {

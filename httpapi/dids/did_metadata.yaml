@@ -190,10 +190,12 @@ components:
       properties:
         meta: {type: object}
         recursive: {type: [boolean, 'null']}
+        deliberate: {type: [boolean, 'null'], description: 'States that the new `lifetime` of a collection or lost file is a deliberate deletion, after which last copies expire from the trash. A later change of the lifetime takes that back.'}
     NewMetadataOfMany:
       type: object
       required: [dids]
       properties:
+        deliberate: {type: [boolean, 'null'], description: 'States that the new `lifetime` of a collection or lost file is a deliberate deletion, after which last copies expire from the trash. A later change of the lifetime takes that back.'}
         dids:
           type: array
           items:

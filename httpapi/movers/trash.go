@@ -71,6 +71,7 @@ type trashAnswer struct {
 	SupersededBy   string `json:"superseded_by,omitempty"`
 	NeedsOtherCopy bool   `json:"needs_other_copy,omitempty"`
 	GivenUp        bool   `json:"given_up,omitempty"`
+	Deliberate     bool   `json:"deliberate,omitempty"`
 }
 
 func newTrashAnswer(v kv.View, e *trash.Entry, element *rse.RSE) (a trashAnswer, err error) {
@@ -88,7 +89,7 @@ func newTrashAnswer(v kv.View, e *trash.Entry, element *rse.RSE) (a trashAnswer,
 		DeletedAt: rucio.FormatTime(e.Deleted), ExpiresAt: rucio.FormatTime(e.Expires()), DeletedBy: rucio.TextOrNil(by),
 		Cause: e.Release.Cause.String(), Reason: e.Reason(by), RuleID: rucio.TextOrNil(e.RuleID()),
 		Replica: e.IsReplica(), State: e.State(), Error: rucio.TextOrNil(e.Error), Earlier: e.IsEarlierContent(),
-		Held: e.IsHeld(), Withdrawn: e.IsWithdrawn(),
+		Held: e.IsHeld(), Withdrawn: e.IsWithdrawn(), Deliberate: e.Deliberate,
 	}
 	if err == nil && a.Withdrawn {
 		a.Reason, err = withdrawnReason(v, e, scope+":"+e.File.Name)

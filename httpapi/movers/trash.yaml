@@ -269,6 +269,7 @@ components:
         earlier_content: {type: boolean, description: 'The file has got new content since. This content expires, even if it has no other copy.'}
         superseded_by: {type: string, enum: [content, file], description: 'Only in a list: the file later had other content, or another file had its name and is in the trash too. A restore by name skips the entry.'}
         held: {type: boolean, description: 'The file does not expire: a restore has found equal content at `path`, or `withdrawn` is set. An account can empty it from the trash.'}
+        deliberate: {type: boolean, description: 'An account has deleted the file deliberately. Even its last copy expires, unless the RSE has `keep_last_copies=true`.'}
         withdrawn: {type: boolean, description: 'The copy went to the trash while its file was withdrawn. It is held until that file has content again.'}
         extra_seconds: {type: integer, description: 'Only in a lease: the time by which this entry''s lease is longer, so that the mover can read two copies.'}
         lease: {type: integer, format: int64, description: Only in a lease.}

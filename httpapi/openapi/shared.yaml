@@ -268,6 +268,7 @@ components:
           type: [string, number, boolean, object, array, 'null']
           description: Any JSON for your own keys. A built-in key needs a value of its type.
         recursive: {type: [boolean, 'null'], description: Also sets the key for the children.}
+        deliberate: {type: [boolean, 'null'], description: 'States that the new `lifetime` of a DID is a deliberate deletion.'}
     Priorities:
       type: object
       propertyNames: {enum: [read, write, delete, third_party_copy_read, third_party_copy_write]}

@@ -32,10 +32,11 @@ func readTombstones(req *edge.Request, timed bool) *command.SetTombstones {
 	items, err := body.OptionalItems("replicas", req.Limits().Items)
 	body.Check(err)
 	body.CheckGuess(len(items), "replicas")
+	message := &command.SetTombstones{}
 	if !timed {
 		body.Check(checkImmediate(body.Object))
+		message.Deliberate = body.OptionalBool("deliberate", false)
 	}
-	message := &command.SetTombstones{}
 	for _, item := range items {
 		replica := body.Open(item)
 		message.Replicas = append(message.Replicas, &command.ReplicaAt{

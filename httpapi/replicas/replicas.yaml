@@ -249,6 +249,7 @@ components:
     ReplicasAt:
       type: object
       properties:
+        deliberate: {type: [boolean, 'null'], description: 'States the deliberate deletion of each file that is in no dataset, and whose replicas are then all obsolete. Its last copies expire from the trash.'}
         replicas:
           type: array
           items:
@@ -344,6 +345,7 @@ components:
       type: object
       required: [rse, files]
       properties:
+        deliberate: {type: [boolean, 'null'], description: 'States the deliberate deletion of each file that you own or administer, that is in no dataset, and whose other replicas are all obsolete. Its last copies expire from the trash.'}
         rse: {type: string}
         files:
           type: array

@@ -176,7 +176,7 @@ func (w *ReplicaWrite) Deletion(fields Object, limit int) (command.Type, proto.M
 		return 0, nil, err
 	}
 	ignore := body.FlexibleBool("ignore_availability", false)
-	deletion := &command.DeleteReplicas{Rse: rse, Files: files, IgnoreAvailability: ignore}
+	deletion := &command.DeleteReplicas{Rse: rse, Files: files, IgnoreAvailability: ignore, Deliberate: body.OptionalBool("deliberate", false)}
 	if versions != nil {
 		return command.TypeDeleteReplicasIf, &command.DeleteReplicasIf{Deletion: deletion, Versions: versions}, body.Err
 	}

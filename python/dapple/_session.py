@@ -27,7 +27,7 @@ _LOGINS_PER_REQUEST = 3  # a new token can expire too while the cluster is unava
 _LONGEST_QUERY = 72 << 10  # above this, a node closes the connection, which looks like an outage
 _READING_POSTS = {
     "/replicas/list", "/replicas/exists", "/replicas/dids", "/replicas/getdidsfromreplicas", "/replicas/datasets_bulk",
-    "/dids/bulkfiles", "/dids/bulkmeta", "/locks/bulk_locks_for_dids", "/deletions/paths",
+    "/dids/bulkfiles", "/dids/bulkmeta", "/dids/deletion_preview", "/locks/bulk_locks_for_dids", "/deletions/paths",
 }
 
 

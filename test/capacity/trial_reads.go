@@ -35,6 +35,7 @@ func readSteps() []trialStep {
 	}), using("long", []trialStep{
 		post("replicas of many", "/replicas/list", files),
 		post("files of many", "/dids/bulkfiles", files),
+		post("preview of a deletion", "/dids/deletion_preview", files),
 		post("existence of many", "/replicas/exists", files),
 		post("names of PFNs", "/replicas/dids", fullList(`{"rse":"C","pfns":*}`, longPFN)),
 		get("dump of files", "/dumps/files?page_size=10000"),

@@ -90,50 +90,72 @@ type didDeleteCmd struct {
 	DIDs   []didName `arg:"" name:"scope:name" help:"The files, datasets and containers."`
 }
 
-// Run deletes the DIDs. It deletes a collection, or a lost file without replicas, by giving it a lifetime. It
-// removes other files directly, because expiry would only detach them from their datasets.
+// Run deletes the DIDs deliberately. It deletes a collection, or a lost file without replicas, by giving it a lifetime.
+// It removes other files directly, because expiry would only detach them from their datasets.
 func (d *didDeleteCmd) Run(ctx context.Context, s *Streams) error {
 	return d.Do(ctx, s, func(api *client.Client) error {
 		host := freshHost(s, api)
-		api = host.API
-		var files, ending []didName
-		for _, name := range d.DIDs {
-			found, err := api.GetDID(ctx, client.DIDName(name))
-			if err == nil {
-				err = checkUnlocked(ctx, api, name)
-			}
-			gone := false
-			if err == nil && found.Type == "FILE" {
-				gone, err = isGone(ctx, api, client.DIDName(name))
-			}
-			switch {
-			case err != nil:
-				return err
-			case found.Type != "FILE", gone:
-				ending = append(ending, name)
-			case d.After > 0:
-				return usageError("%s is a file, and --after is for datasets and containers", name)
-			case !slices.Contains(files, name):
-				files = append(files, name)
-			}
+		files, ending, err := d.sortDIDs(ctx, host)
+		if err != nil {
+			return err
 		}
+
 		if err := d.confirmLastCopies(ctx, s, host, clientNames(ending)); err != nil {
 			return err
 		}
-		if err := deleteFiles(ctx, s, host, files); err != nil || len(ending) == 0 {
+		if err := deleteFiles(ctx, s, host, files); err != nil {
 			return err
 		}
-		for _, name := range ending {
-			if err := api.SetLifetime(ctx, client.DIDName(name), (*time.Duration)(&d.After)); err != nil {
-				return fmt.Errorf("%s: %w", name, explainError(err))
-			}
-		}
-		if d.After > 0 {
-			return s.confirmSuccess(nil, "%s will be deleted after %s", describeDIDs(ending), time.Duration(d.After))
-		}
-		return s.confirmSuccess(nil, "deleted %s; dapple did restore brings datasets and containers back. "+
-			"Their files stay registered until movers or you delete the replicas", describeDIDs(ending))
+		return d.deleteCollections(ctx, s, host, ending)
 	})
+}
+
+// sortDIDs returns the files that the command removes directly, and the DIDs that it gives a lifetime, each once.
+func (d *didDeleteCmd) sortDIDs(ctx context.Context, host removal.Host) (files, ending []didName, _ error) {
+	for _, name := range d.DIDs {
+		found, err := host.API.GetDID(ctx, client.DIDName(name))
+		if err == nil {
+			err = checkUnlocked(ctx, host, name)
+		}
+		gone := false
+		if err == nil && found.Type == "FILE" {
+			gone, err = isGone(ctx, host.API, client.DIDName(name))
+		}
+
+		switch {
+		case err != nil:
+			return nil, nil, err
+		case slices.Contains(files, name), slices.Contains(ending, name):
+		case found.Type != "FILE", gone:
+			ending = append(ending, name)
+		case d.After > 0:
+			return nil, nil, usageError("%s is a file, and --after is for datasets and containers", name)
+		default:
+			files = append(files, name)
+		}
+	}
+	return files, ending, nil
+}
+
+func (d *didDeleteCmd) deleteCollections(ctx context.Context, s *Streams, host removal.Host, ending []didName) error {
+	if len(ending) == 0 {
+		return nil
+	}
+
+	for some := range slices.Chunk(ending, removal.Batch) {
+		if err := host.API.DeleteCollections(ctx, clientNames(some), time.Duration(d.After)); err != nil {
+			return fmt.Errorf("%s: %w", describeDIDs(some), explainError(err))
+		}
+	}
+
+	switch {
+	case d.After > 0:
+		return s.confirmSuccess(nil, "%s will be deleted after %s", describeDIDs(ending), time.Duration(d.After))
+	case host.May(ctx, "resurrect"):
+		return s.confirmSuccess(nil, "deleted %s; dapple did restore brings datasets and containers back", describeDIDs(ending))
+	default:
+		return s.confirmSuccess(nil, "deleted %s; an administrator can bring datasets and containers back", describeDIDs(ending))
+	}
 }
 
 // freshHost returns the access to the catalogue for a command that gives up copies. Its reads are linearizable: the
@@ -142,12 +164,17 @@ func freshHost(s *Streams, api *client.Client) removal.Host {
 	return removal.Host{API: Fresh(api), Err: s.Err}
 }
 
-// confirmLastCopies warns if the collections keep the last copies of files, and then asks on a terminal. A script
-// has asked for the deletion, so it gets only the warning.
+// confirmLastCopies says what becomes of the collections' files, and asks on a terminal if last copies are given up. A
+// script has asked for the deletion, so it gets only the warning.
 func (d *didDeleteCmd) confirmLastCopies(ctx context.Context, s *Streams, host removal.Host, collections []client.DIDName) error {
-	if !host.WarnOfLeaving(ctx, collections, collections) || d.Yes || !isTerminal(s.Err) {
+	givesUp, err := host.ExplainDeletion(ctx, collections)
+	if err != nil {
+		return err
+	}
+	if !givesUp || d.Yes || !isTerminal(s.Err) {
 		return nil
 	}
+
 	if answer, err := ask(ctx, s, "Give up these files? Type yes: "); err != nil || answer != "yes" {
 		return errors.New("nothing was deleted: to keep the files, first attach them to another dataset that has a rule; to delete without the question, add --yes")
 	}
@@ -162,8 +189,8 @@ func deleteFiles(ctx context.Context, s *Streams, host removal.Host, files []did
 	if err != nil {
 		return err
 	}
-	plan.WarnOfLastCopies()
-	left, err := plan.Remove(ctx)
+	plan.WarnOfLastCopies(ctx)
+	left, err := plan.Delete(ctx)
 	if len(left) > 0 {
 		fmt.Fprintln(s.Err, "a name stays in use until a mover has moved its copies to the trash, at", strings.Join(left, ", "))
 	}
@@ -186,13 +213,13 @@ func isGone(ctx context.Context, api *client.Client, file client.DIDName) (bool,
 
 // checkUnlocked refuses to delete a DID that has a locked rule. The nodes would accept the request, and delete
 // the DID as soon as the rule is unlocked.
-func checkUnlocked(ctx context.Context, api *client.Client, name didName) error {
-	for r, err := range api.RulesOf(ctx, client.DIDName(name)) {
+func checkUnlocked(ctx context.Context, host removal.Host, name didName) error {
+	for r, err := range host.API.RulesOf(ctx, client.DIDName(name)) {
 		if err != nil {
 			return err
 		}
 		if r.Locked {
-			return &exitError{ExitConflict, fmt.Errorf("nothing was deleted, because %s has a locked rule. To unlock it: dapple rule update %s --no-locked", name, r.ID)}
+			return &exitError{ExitConflict, fmt.Errorf("nothing was deleted, because %s has a locked rule. %s", name, host.AdviseUnlock(ctx, &r))}
 		}
 	}
 	return nil

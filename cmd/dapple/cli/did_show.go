@@ -22,7 +22,7 @@ type didCmd struct {
 	Close     didCloseCmd     `cmd:"" help:"Close a dataset or container: nothing more can be attached."`
 	Reopen    didReopenCmd    `cmd:"" help:"Open a closed dataset or container again."`
 	Rename    didRenameCmd    `cmd:"" help:"Follow a file or folder that was renamed in a catalogued folder: the new names take over the metadata and datasets, and the old ones are deleted."`
-	Delete    didDeleteCmd    `cmd:"" help:"Delete files, or datasets and containers with their rules. Copies that no other rule keeps go to the trash."`
+	Delete    didDeleteCmd    `cmd:"" help:"Delete files, or datasets and containers with their rules. Your files that nothing else keeps go to the trash, and expire there."`
 	Restore   didRestoreCmd   `cmd:"" help:"Restore deleted or expired datasets and containers with their files, and name the rules to add again."`
 }
 

@@ -2,7 +2,9 @@ package removal
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -10,33 +12,51 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// keepingRSEs names the RSEs that have a copy of one of the files, and keep last copies in their trash. It returns ""
-// if there is none.
-func (p *Plan) keepingRSEs(files ...client.Replicas) string {
-	var rses []string
-	for i := range files {
-		for rse, state := range files[i].States {
-			if state == "AVAILABLE" && p.keepsLastCopies[rse] {
-				rses = append(rses, rse)
-			}
-		}
+// surveyTrash records how the trash of an RSE treats last copies. A confined account may not ask, and learns nothing.
+func (p *Plan) surveyTrash(ctx context.Context, rse string) error {
+	usage, err := p.API.TrashUsageAt(ctx, rse)
+	switch {
+	case errors.Is(err, client.ErrDenied), errors.Is(err, client.ErrNotFound):
+		return nil
+	case err != nil:
+		return err
+	case usage == nil:
+		return nil
 	}
-	slices.Sort(rses)
-	return strings.Join(slices.Compact(rses), ", ")
+
+	p.TrashDays[rse] = usage.Days
+	if usage.KeepsLastCopies {
+		p.keepsLastCopies[rse], p.keepsDeleted[rse] = true, !usage.KeepsByDefault
+	}
+	return nil
 }
 
-// sayKept follows a warning about the last copies of files, given as SCOPE:NAME, with the RSEs that will keep them.
-func (h Host) sayKept(ctx context.Context, files []string) {
-	dids := make([]client.DIDName, len(files))
-	for i, file := range files {
-		dids[i].Scope, dids[i].Name, _ = strings.Cut(file, ":")
+// availableAt returns the RSEs that have an available copy of a file, in ascending order.
+func availableAt(f *client.Replicas) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(f.States)), func(rse string) bool { return f.States[rse] != "AVAILABLE" })
+}
+
+// keepsLastCopyOf reports whether an RSE that keeps last copies has an available copy of a file.
+func (p *Plan) keepsLastCopyOf(f *client.Replicas) bool {
+	return slices.ContainsFunc(availableAt(f), func(rse string) bool { return p.keepsLastCopies[rse] })
+}
+
+// fateOfDeleted returns the end of a sentence that says what becomes of the last copies of deliberately deleted files at
+// some RSEs. article stands before "last copies".
+func (p *Plan) fateOfDeleted(ctx context.Context, article string, rses []string) string {
+	keeping := slices.DeleteFunc(slices.Clone(rses), func(rse string) bool { return !p.keepsDeleted[rse] })
+	hasNoTrash := func(rse string) bool {
+		days, isKnown := p.TrashDays[rse]
+		return p.IsInPlace(rse) || (isKnown && days == 0)
 	}
-	p, err := h.Locate(ctx, dids)
-	if err != nil {
-		return // the warning stands by itself
-	}
-	if rses := p.keepingRSEs(p.Files...); rses != "" {
-		fmt.Fprintf(h.Err, "the last copies at %s will stay in the trash until you run dapple trash empty\n", rses)
+
+	switch {
+	case len(keeping) > 0:
+		return fmt.Sprintf("so %s last copies stay in the trash of %s %s", article, strings.Join(keeping, ", "), p.untilEmptied(ctx, keeping))
+	case len(slices.DeleteFunc(slices.Clone(rses), hasNoTrash)) == 0:
+		return "and no trash keeps a copy"
+	default:
+		return "so " + article + " last copies expire with the trash"
 	}
 }
 

@@ -75,8 +75,8 @@ func (h Host) warnUnchecked(cause error) bool {
 	return true
 }
 
-// warnOfUnkept warns of the files in dids that have no original and no permanent replica, and that no rule keeps apart
-// from the ending ones.
+// warnOfUnkept warns of the files in dids that have no original, no permanent replica and no copy at an RSE that keeps last
+// copies, and that no rule keeps apart from the ending ones.
 func (h Host) warnOfUnkept(ctx context.Context, end *ruleEnd, dids []client.DIDName) bool {
 	unkept, err := h.findUnkept(ctx, end, dids)
 	if err != nil {
@@ -85,14 +85,12 @@ func (h Host) warnOfUnkept(ctx context.Context, end *ruleEnd, dids []client.DIDN
 	if len(unkept) == 0 {
 		return false
 	}
-	files := filetree.Printable(locations.Quote(unkept[0]))
+
+	files := describeFiles(unkept[0], uint64(len(unkept)))
 	if len(unkept) == maxLastCopies {
-		files = fmt.Sprintf("%s and at least %d more files", files, len(unkept)-1)
-	} else if len(unkept) > 1 {
-		files = fmt.Sprintf("%s and %d more", files, len(unkept)-1)
+		files = fmt.Sprintf("%s and at least %d more files", describeFiles(unkept[0], 1), len(unkept)-1)
 	}
 	fmt.Fprintf(h.Err, "no original of %s remains, and no other rule applies, so movers may delete the last copies\n", files)
-	h.sayKept(ctx, unkept)
 	return true
 }
 
@@ -105,6 +103,8 @@ func (h Host) findUnkept(ctx context.Context, end *ruleEnd, dids []client.DIDNam
 	if err != nil {
 		return nil, err
 	}
+
+	trashes := trashSurvey{Plan: h.newPlan(), asked: map[string]bool{}}
 	var doubtful []client.Replicas
 	for f, err := range h.listWithKeepers(ctx, dids) {
 		switch {
@@ -112,7 +112,13 @@ func (h Host) findUnkept(ctx context.Context, end *ruleEnd, dids []client.DIDNam
 			return nil, err
 		case len(unkept) == maxLastCopies, len(unkept)+len(doubtful) == 0 && end.leavesSibling(&f):
 			return unkept, nil
-		case len(f.States) == 0, folders.hasOriginal(&f, named):
+		}
+
+		isProtected, err := trashes.protectGoodCopy(ctx, &f, folders)
+		switch {
+		case err != nil:
+			return nil, err
+		case isProtected, len(f.States) == 0, folders.hasOriginal(&f, named):
 		case !end.leavesRule(&f) && !end.leavesOriginal(&f) && !end.leavesLastCopy(&f):
 			doubtful = append(doubtful, f)
 		}
@@ -124,6 +130,33 @@ func (h Host) findUnkept(ctx context.Context, end *ruleEnd, dids []client.DIDNam
 		}
 	}
 	return folders.appendImpermanent(ctx, unkept, doubtful)
+}
+
+// trashSurvey asks once for each RSE how its trash treats last copies.
+type trashSurvey struct {
+	*Plan
+	asked map[string]bool
+}
+
+// protectGoodCopy reports whether a file has a good copy at an RSE that keeps last copies. An original is left to
+// hasOriginal, because its owner can remove it without a mover.
+func (s trashSurvey) protectGoodCopy(ctx context.Context, f *client.Replicas, folders *Plan) (bool, error) {
+	for rse, verdict := range f.Verdicts {
+		if verdict != client.VerdictGood || folders.IsInPlace(rse) {
+			continue
+		}
+
+		if !s.asked[rse] {
+			s.asked[rse] = true
+			if err := s.surveyTrash(ctx, rse); err != nil {
+				return false, err
+			}
+		}
+		if s.keepsLastCopies[rse] {
+			return true, nil
+		}
+	}
+	return false, nil
 }
 
 func (h Host) listWithKeepers(ctx context.Context, dids []client.DIDName) iter.Seq2[client.Replicas, error] {

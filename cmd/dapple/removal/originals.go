@@ -62,23 +62,22 @@ func (p *Plan) restoreOriginals(ctx context.Context) (failures error) {
 	return failures
 }
 
-// WarnOfLastCopies prints a line for each file of which no original outlives the removal.
-func (p *Plan) WarnOfLastCopies() {
+// WarnOfLastCopies prints a line for each file of which no original outlives Delete.
+func (p *Plan) WarnOfLastCopies(ctx context.Context) {
 	named, _ := p.namedFolders() // Locate has reported an error
+	fates := map[string]string{}
 	for i := range p.Files {
-		f, fate := &p.Files[i], "and no trash keeps a copy"
+		f := &p.Files[i]
 		if p.hasOriginal(f, named) {
 			continue
 		}
-		for rse, state := range f.States {
-			if state == "AVAILABLE" && p.TrashDays[rse] > 0 {
-				fate = "so its last copies expire with the trash"
-			}
+
+		rses := availableAt(f)
+		key := strings.Join(rses, " ")
+		if fates[key] == "" {
+			fates[key] = p.fateOfDeleted(ctx, "its", rses)
 		}
-		if rses := p.keepingRSEs(*f); rses != "" {
-			fate = "so its last copies stay in the trash of " + rses + " until you run dapple trash empty"
-		}
-		fmt.Fprintf(p.Err, "no original of %s remains, %s\n", locations.Quote(f.Scope+":"+f.Name), fate)
+		fmt.Fprintf(p.Err, "no original of %s remains, %s\n", locations.Quote(f.Scope+":"+f.Name), fates[key])
 	}
 }
 
@@ -92,7 +91,7 @@ func (p *Plan) warnOfRollBack() {
 			continue
 		}
 		until := "and only until it expires on " + p.TrashExpiry(slices.Collect(maps.Keys(f.States)))
-		if p.keepingRSEs(*f) != "" {
+		if p.keepsLastCopyOf(f) {
 			until = "until you run dapple trash empty"
 		}
 		fmt.Fprintf(p.Err, "warning: no original has the present content of %s, so only the trash will have it, %s\n",

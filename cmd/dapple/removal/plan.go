@@ -6,6 +6,7 @@
 // rollback.go returns files to earlier content, and reinstate.go undoes a withdrawal.
 // originals.go is the only code that moves an original: it puts restored content in its place.
 // last_copies.go warns before the end of a rule or a collection gives up the last copies of files.
+// collections.go says which files a deliberate deletion of collections gives up, and which stay.
 package removal
 
 import (
@@ -45,8 +46,9 @@ type Plan struct {
 	TrashDays map[string]float64
 
 	places map[string]*locations.Place
-	// keepsLastCopies holds the RSEs whose trash keeps a last copy until a person empties it.
-	keepsLastCopies map[string]bool
+	// keepsLastCopies holds the RSEs whose trash keeps last copies. keepsDeleted holds those that also keep the last copy of
+	// a deliberately deleted file.
+	keepsLastCopies, keepsDeleted map[string]bool
 	// originals lists the files by RSE, for RSEs that are a user's existing folder whose files were registered
 	// where they lie. copies does the same for all other RSEs. members lists the files by dataset.
 	copies, originals map[string][]client.DIDName
@@ -83,7 +85,8 @@ func newRefusal(kind *client.Error, cause string) error {
 
 func (h Host) newPlan() *Plan {
 	p := &Plan{Host: h, Unreached: map[string]error{}, TrashDays: map[string]float64{}, places: map[string]*locations.Place{}}
-	p.copies, p.originals, p.keepsLastCopies = map[string][]client.DIDName{}, map[string][]client.DIDName{}, map[string]bool{}
+	p.copies, p.originals = map[string][]client.DIDName{}, map[string][]client.DIDName{}
+	p.keepsLastCopies, p.keepsDeleted = map[string]bool{}, map[string]bool{}
 	return p
 }
 
@@ -127,8 +130,8 @@ func (p *Plan) surveyRSEs(ctx context.Context) error {
 		if p.places[rse] = &place; attributes[locations.InPlace] == true {
 			p.originals[rse] = p.copies[rse]
 			delete(p.copies, rse)
-		} else if usage, err := p.API.TrashUsageAt(ctx, rse); err == nil && usage != nil {
-			p.TrashDays[rse], p.keepsLastCopies[rse] = usage.Days, usage.KeepsLastCopies
+		} else if err := p.surveyTrash(ctx, rse); err != nil {
+			return err
 		}
 		if place.Folder == "" {
 			continue
@@ -174,8 +177,7 @@ func (h Host) checkUnlocked(ctx context.Context, collection, file client.DIDName
 			return err
 		}
 		if rule.Locked {
-			return Refusal("%s:%s is in %s:%s, which has a locked rule. To unlock it: dapple rule update %s --no-locked",
-				file.Scope, file.Name, collection.Scope, collection.Name, rule.ID)
+			return Refusal("%s:%s is in %s:%s, which has a locked rule. %s", file.Scope, file.Name, collection.Scope, collection.Name, h.AdviseUnlock(ctx, &rule))
 		}
 	}
 	return nil
@@ -201,7 +203,7 @@ func (h Host) prepareChange(ctx context.Context, files []client.DIDName) (*Plan,
 				return nil, err
 			}
 			if p.rules = append(p.rules, rule); rule.Locked {
-				return nil, Refusal("%s:%s has a locked rule. To unlock it: dapple rule update %s --no-locked", file.Scope, file.Name, rule.ID)
+				return nil, Refusal("%s:%s has a locked rule. %s", file.Scope, file.Name, h.AdviseUnlock(ctx, &rule))
 			}
 		}
 	}
@@ -214,8 +216,12 @@ func (p *Plan) checkAllowed(ctx context.Context) error {
 		needs = append(needs, []string{"delete_replicas", rse})
 	}
 	for rse := range p.copies {
-		if !p.places[rse].Deletable {
+		switch {
+		case p.places[rse].Deletable:
+		case p.May(ctx, "update_rse", rse):
 			return Refusal("movers may not delete the copies at %s. To allow that: dapple rse update %[1]s --delete", rse)
+		default:
+			return Refusal("movers may not delete the copies at %s. An administrator can allow that", rse)
 		}
 	}
 	if len(p.copies) > 0 {
@@ -228,8 +234,10 @@ func (p *Plan) checkAllowed(ctx context.Context) error {
 			return err
 		case dataset.Monotonic:
 			return Refusal("%s is monotonic, so no file can leave it", text)
-		case !dataset.Open:
+		case !dataset.Open && p.May(ctx, "reopen", text):
 			return Refusal("%s is closed. To open it: dapple did reopen %s", text, locations.Quote(text))
+		case !dataset.Open:
+			return Refusal("%s is closed", text)
 		}
 		needs = append(needs, []string{"detach_dids", text})
 	}

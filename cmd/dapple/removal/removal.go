@@ -26,29 +26,45 @@ const (
 // Remove removes the files of a plan that Prepare has made. It moves the copies in local folders that this process
 // can access to the trash itself, and returns the RSEs whose copies are left for movers to delete. After a failure,
 // the removal of the same files can be repeated.
-func (p *Plan) Remove(ctx context.Context) (left []string, err error) {
+func (p *Plan) Remove(ctx context.Context) (left []string, err error) { return p.remove(ctx, false) }
+
+// Delete is Remove for files that the user has asked to delete. Only Delete lets their last copies expire from a trash
+// that keeps last copies by default.
+func (p *Plan) Delete(ctx context.Context) (left []string, err error) { return p.remove(ctx, true) }
+
+func (p *Plan) remove(ctx context.Context, isDeliberate bool) (left []string, err error) {
 	local := slices.DeleteFunc(slices.Sorted(maps.Keys(p.copies)), func(rse string) bool { return !slices.Contains(p.Folders, p.places[rse].Folder) })
 	if err := p.releaseLocks(ctx); err != nil {
 		return nil, err
 	}
-	if err := DropRecords(ctx, p.API, p.originals); err != nil {
+	if err := dropRecords(ctx, p.API, p.originals, isDeliberate); err != nil {
 		return nil, err
 	}
-	if err := p.markObsolete(ctx, p.copies); err != nil {
+	if err := p.markObsolete(ctx, p.copies, isDeliberate); err != nil {
 		return nil, err
 	}
 	if _, err := p.runMover(ctx, local); err != nil {
 		return nil, err
 	}
+
 	left, err = p.findCopies(ctx)
 	for i := 0; i < len(p.Files) && err == nil && len(left) == 0; i++ {
-		// A lost file has no replica to delete, so only expiry can remove it from the catalogue.
-		file, lost := NameOf(&p.Files[i]), false
-		if lost, err = locations.HasAvailability(ctx, p.API, file, "LOST"); lost {
-			err = p.API.SetLifetime(ctx, file, new(time.Duration))
-		}
+		err = p.expireIfLost(ctx, NameOf(&p.Files[i]), isDeliberate)
 	}
 	return left, err
+}
+
+// expireIfLost ends the lifetime of a lost file. It has no replica to delete, so only expiry can remove it from the catalogue.
+func (p *Plan) expireIfLost(ctx context.Context, file client.DIDName, isDeliberate bool) error {
+	isLost, err := locations.HasAvailability(ctx, p.API, file, "LOST")
+	switch {
+	case !isLost:
+		return err
+	case isDeliberate:
+		return p.API.DeleteCollections(ctx, []client.DIDName{file}, 0)
+	default:
+		return p.API.SetLifetime(ctx, file, new(time.Duration))
+	}
 }
 
 // Withdraw prepares files for new content, following a plan that PrepareReplacement has made. It sets their
@@ -68,7 +84,7 @@ func (p *Plan) withdraw(ctx context.Context, interrupted func() error) error {
 
 	// Mark the originals (the user's own files, registered where they lie) for deletion, and not only their copies.
 	// Otherwise the catalogue would protect the last good copy of each file from deletion.
-	if err := errors.Join(p.markObsolete(ctx, p.originals), p.markObsolete(ctx, p.copies)); err != nil {
+	if err := errors.Join(p.markObsolete(ctx, p.originals, false), p.markObsolete(ctx, p.copies, false)); err != nil {
 		return err
 	}
 	return p.trashAll(ctx, interrupted)
@@ -135,20 +151,33 @@ func whenUnlocked(request func() error) error {
 // DropRecords deletes replicas from the catalogue, and touches no stored file. files maps the name of each RSE to
 // the files whose replicas there are to be deleted.
 func DropRecords(ctx context.Context, api *client.Client, files map[string][]client.DIDName) error {
+	return dropRecords(ctx, api, files, false)
+}
+
+func dropRecords(ctx context.Context, api *client.Client, files map[string][]client.DIDName, isDeliberate bool) error {
 	return inBatches(files, func(rse string, some []client.DIDName) error {
-		return whenUnlocked(func() error { return api.DeleteReplicas(ctx, rse, some) })
+		body := stating(map[string]any{"rse": rse, "files": some}, isDeliberate)
+		return whenUnlocked(func() error { return api.Call(ctx, http.MethodDelete, []string{"replicas"}, body, nil) })
 	})
 }
 
-func (p *Plan) markObsolete(ctx context.Context, files map[string][]client.DIDName) error {
+// stating adds the statement of a deliberate deletion to the body of a request, if isDeliberate is set.
+func stating(body map[string]any, isDeliberate bool) map[string]any {
+	if isDeliberate {
+		body["deliberate"] = true
+	}
+	return body
+}
+
+func (p *Plan) markObsolete(ctx context.Context, files map[string][]client.DIDName, isDeliberate bool) error {
 	return inBatches(files, func(rse string, some []client.DIDName) error {
 		replicas := make([]map[string]string, len(some))
 		for i, file := range some {
 			replicas[i] = map[string]string{"rse": rse, "scope": file.Scope, "name": file.Name}
 		}
-		return whenUnlocked(func() error {
-			return p.API.Call(ctx, http.MethodPost, []string{"replicas", "tombstone"}, map[string]any{"replicas": replicas}, nil)
-		})
+
+		body := stating(map[string]any{"replicas": replicas}, isDeliberate)
+		return whenUnlocked(func() error { return p.API.Call(ctx, http.MethodPost, []string{"replicas", "tombstone"}, body, nil) })
 	})
 }
 

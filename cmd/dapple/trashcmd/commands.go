@@ -55,10 +55,14 @@ func printEntries(s *cli.Streams, f *cli.Format, entries iter.Seq2[client.TrashE
 		cli.Col("EXPIRES", func(e *entry) string { return cli.Moment(&e.ExpiresAt) }),
 		cli.Col("STATE", func(e *entry) string { return e.State }),
 		cli.Col("REASON", func(e *entry) string {
-			if e.Error != "" {
-				return e.Reason + "; last error: " + e.Error
+			reason := e.Reason
+			if e.Deliberate {
+				reason += "; deleted deliberately"
 			}
-			return e.Reason
+			if e.Error != "" {
+				reason += "; last error: " + e.Error
+			}
+			return reason
 		}),
 	)
 }

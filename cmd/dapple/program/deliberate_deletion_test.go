@@ -1,0 +1,104 @@
+//go:build !windows
+
+package program
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/node"
+)
+
+// newWithShortTrash returns a laboratory with a default RSE in the folder disk, whose trash expires within microseconds.
+// The ordinary account joe has uploaded the folder data as joe:out.
+func newWithShortTrash(t *testing.T, files map[string]string, options ...func(*node.Config)) (l *laboratory, asJoe string) {
+	t.Helper()
+	l = newLaboratory(t, files, options...)
+	password := writeFile(t, "joe's password")
+	for _, words := range []string{
+		"rse add DISK disk", "rse attribute DISK trash_days=0.0000000001", "account add joe", "scope add joe --owner joe",
+		"account quota joe DISK=unlimited", "account add-identity joe joe --new-password-file " + password,
+	} {
+		l.prints(words)
+	}
+
+	asJoe = " --user joe --password-file " + password + " --url " + l.urls[0]
+	l.prints("put data joe:out --rse DISK --folder " + l.top + asJoe)
+	return l, asJoe
+}
+
+// contentsAfterMovers runs movers until the trash has expired, and returns the contents of all files that remain on the disk.
+func (l *laboratory) contentsAfterMovers(flags ...string) []string {
+	l.t.Helper()
+	l.moveOnce(flags...)
+	l.moveOnce(flags...)
+	return slices.Sorted(maps.Values(l.disk("disk")))
+}
+
+func (l *laboratory) endRulesOf(name string) {
+	l.t.Helper()
+	for id := range strings.FieldsSeq(l.prints("rule list --did " + name + " -o {{.id}}")) {
+		require.NoError(l.t, l.rootClient().Call(l.t.Context(), "PUT", []string{"rules", id}, map[string]any{"options": map[string]int{"lifetime": 0}}, nil))
+	}
+}
+
+func TestOwnerFreesTheSpaceOfADeletedDataset(t *testing.T) {
+	l, asJoe := newWithShortTrash(t, map[string]string{"plain": "1", "ruled": "2", "shared": "3"})
+	l.write("more", map[string]string{"foreign": "4"})
+	for _, words := range []string{
+		"put more lab:more --rse DISK", "did attach joe:out lab:foreign" + asJoe, "did detach lab:more lab:foreign",
+		"rule add joe:ruled 1 DISK" + asJoe, "did add joe:other joe:shared" + asJoe,
+	} {
+		l.prints(words)
+	}
+	l.endRulesOf("joe:out")
+	require.Equal(t, []string{"1", "2", "3", "4"}, l.contentsAfterMovers())
+
+	code, _, said := l.run("did delete joe:out" + asJoe)
+
+	require.Zero(t, code, said)
+	require.Equal(t, "no original of joe:plain remains, so the last copies expire with the trash\n"+
+		"not deleted: 1 file (1 B), owned by another account\n"+
+		"not deleted: 1 file (1 B), in another dataset\n"+
+		"not deleted: 1 file (1 B), with a rule of its own: joe:ruled\n", said)
+	require.Equal(t, []string{"2", "3", "4"}, l.contentsAfterMovers())
+	require.Equal(t, []string{"2", "3", "4"}, l.contentsAfterMovers("--greedy"))
+	l.checkInvariants()
+}
+
+func TestDeletionSaysWhatTheTrashKeeps(t *testing.T) {
+	l, asJoe := newWithShortTrash(t, map[string]string{"a": "1"})
+	l.endRulesOf("joe:out")
+	l.moveOnce("--greedy")
+
+	l.fails(0, "not deleted: 1 file (1 B), already in the trash of DISK, and kept there until an administrator empties the trash\n", "did delete joe:out"+asJoe)
+	require.Equal(t, []string{"1"}, l.contentsAfterMovers())
+}
+
+func TestOnlyDeletingAFileDestroysIt(t *testing.T) {
+	l, _ := newWithShortTrash(t, map[string]string{"deleted": "1", "detached": "2", "expired": "3"})
+	l.saysNothingOfLastCopies("did detach joe:out joe:detached")
+	l.fails(0, "no original of joe:deleted remains, so its last copies expire with the trash", "did delete joe:deleted")
+	require.Contains(t, l.prints("trash list joe:deleted"), "deleted deliberately")
+	l.saysNothingOfLastCopies("did meta joe:out lifetime=0 --yes")
+
+	require.Equal(t, []string{"2", "3"}, l.contentsAfterMovers("--greedy"))
+}
+
+// The nodes omit the statement, which an older leader would refuse.
+func TestDeletionAtThePreviousLevel(t *testing.T) {
+	hold := func(cfg *node.Config) { cfg.FeatureLevel, cfg.HoldFeatureLevel = new(uint64(kv.Level19)), true }
+	l, asJoe := newWithShortTrash(t, map[string]string{"a": "1", "b": "2"}, hold)
+
+	l.prints("did delete joe:a")
+	require.NotContains(t, l.prints("trash list joe:a"), "deliberately")
+	l.fails(0, "no original of joe:b "+lastCopiesWarning, "did delete joe:out"+asJoe)
+
+	require.Empty(t, l.contentsAfterMovers())
+	l.checkInvariants()
+}

@@ -1,0 +1,115 @@
+package removal
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/dustin/go-humanize"
+
+	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
+	"github.com/dapple-catalogue/dapple/internal/filetree"
+)
+
+// ExplainDeletion says what the deliberate deletion of collections will do to their files. It reports whether the deletion
+// gives up last copies.
+func (h Host) ExplainDeletion(ctx context.Context, collections []client.DIDName) (bool, error) {
+	if len(collections) == 0 {
+		return false, nil
+	}
+	hasWarned := h.WarnOfLeaving(ctx, collections, collections)
+
+	level, _, err := h.API.FeatureLevel(ctx)
+	if err != nil {
+		return false, err
+	}
+	if level < client.LevelDeliberateDeletion {
+		return hasWarned, nil
+	}
+
+	preview, err := h.API.PreviewDeletion(ctx, collections)
+	if err != nil {
+		return false, err
+	}
+	if err := h.warnOfDeleted(ctx, &preview.Deleted, hasWarned); err != nil {
+		return false, err
+	}
+	h.countStaying(ctx, &preview)
+	return hasWarned || preview.Deleted.Files > 0, nil
+}
+
+// warnOfDeleted says what becomes of the last copies of the files that a deletion marks. hasWarned is set if a warning has
+// covered the RSEs that keep no last copies.
+func (h Host) warnOfDeleted(ctx context.Context, deleted *client.PreviewedFiles, hasWarned bool) error {
+	if deleted.Files == 0 {
+		return nil
+	}
+
+	p := h.newPlan()
+	for _, rse := range deleted.RSEs {
+		if err := p.surveyTrash(ctx, rse); err != nil {
+			return err
+		}
+	}
+	if hasWarned && len(p.keepsLastCopies) == 0 {
+		return nil
+	}
+
+	fmt.Fprintf(h.Err, "no original of %s remains, %s\n", describeFiles(deleted.Names[0], deleted.Files), p.fateOfDeleted(ctx, "the", deleted.RSEs))
+	return nil
+}
+
+// countStaying prints a line for each reason for which files outlast their deleted collections.
+func (h Host) countStaying(ctx context.Context, preview *client.DeletionPreview) {
+	for _, staying := range []struct {
+		group  *client.PreviewedFiles
+		reason string
+	}{
+		{&preview.Foreign, "owned by another account"},
+		{&preview.Shared, "in another dataset"},
+		{&preview.Permanent, "with an original or a permanent replica"},
+		{&preview.Special, "archive or withdrawn"},
+		{&preview.Cached, "in a dataset with purge_replicas=false"},
+	} {
+		if staying.group.Files > 0 {
+			fmt.Fprintf(h.Err, "not deleted: %s, %s\n", countFiles(staying.group), staying.reason)
+		}
+	}
+
+	if ruled := &preview.OwnRules; ruled.Files > 0 {
+		fmt.Fprintf(h.Err, "not deleted: %s, with a rule of its own: %s\n", countFiles(ruled), listFiles(ruled))
+	}
+	if trashed := &preview.Trashed; trashed.Files > 0 {
+		fmt.Fprintf(h.Err, "not deleted: %s, already in the trash of %s, and kept there %s\n",
+			countFiles(trashed), strings.Join(trashed.RSEs, ", "), h.untilEmptied(ctx, trashed.RSEs))
+	}
+	if preview.Collections > 0 {
+		fmt.Fprintf(h.Err, "not deleted: the datasets and containers in a deleted container (%d), and their files\n", preview.Collections)
+	}
+}
+
+func countFiles(group *client.PreviewedFiles) string {
+	if group.Files == 1 {
+		return "1 file (" + humanize.Bytes(group.Bytes) + ")"
+	}
+	return fmt.Sprintf("%d files (%s)", group.Files, humanize.Bytes(group.Bytes))
+}
+
+func listFiles(group *client.PreviewedFiles) string {
+	var names []string
+	for _, name := range group.Names {
+		names = append(names, filetree.Printable(locations.Quote(name)))
+	}
+
+	list := strings.Join(names, " ")
+	if unnamed := group.Files - uint64(len(names)); unnamed > 0 {
+		return fmt.Sprintf("%s and %d more", list, unnamed)
+	}
+	return list
+}
+
+// describeFiles names the first of some files, given as SCOPE:NAME, and counts the others.
+func describeFiles(first string, count uint64) string {
+	return listFiles(&client.PreviewedFiles{Files: count, Names: []string{first}})
+}

@@ -26,7 +26,7 @@ func jobCommands(t testing.TB) []command.Command {
 		}),
 		as(t, command.TypeReportTransfers, &command.ReportTransfers{Reports: done()}),
 		as(t, command.TypeAddReplicas, &command.AddReplicas{Rse: "FAR", Files: []*command.NewFile{{Scope: "s", Name: "cached", Bytes: 5, Tombstone: 1}}}),
-		as(t, command.TypeLeaseDeletions, &command.LeaseDeletions{RseExpression: "FAR", Limit: 1, Seconds: 60}),
+		as(t, command.TypeLeaseDeletions, &command.LeaseDeletions{RseExpression: "FAR", Limit: 1, Seconds: 60, KeepsLastCopies: true}),
 		reportDeleted(t, 0),
 	}
 }

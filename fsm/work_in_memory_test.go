@@ -138,7 +138,7 @@ func TestBurstWithinAnEntryIsCutShort(t *testing.T) {
 		"many ancestors":     as(t, command.TypeAttachDIDs, chain("new", files[0])),
 		"closing":            as(t, command.TypeSetDIDStatus, &command.SetDIDStatus{Scope: "s", Name: "wide"}),
 		"rule":               as(t, command.TypeAddRules, ruleOn("wide")),
-		"lease":              as(t, command.TypeLeaseDeletions, &command.LeaseDeletions{Limit: 1}),
+		"lease":              as(t, command.TypeLeaseDeletions, &command.LeaseDeletions{Limit: 1, KeepsLastCopies: true}),
 	} {
 		ofRoot := c
 		c.Issuer = "eve"

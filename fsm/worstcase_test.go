@@ -262,7 +262,7 @@ func worstOfMuch() map[string]worstCase {
 			s.do(command.TypeAddReplicas, add)
 			require.Equal(s.t, command.CodeOK, s.as("", command.TypeNoteAccess, read).Code)
 			s.do(command.TypeSetRSEAttribute, &command.SetRSEAttribute{Rse: "ONE", Key: "greedyDeletion", Value: "true"})
-			return command.TypeLeaseDeletions, &command.LeaseDeletions{Limit: 1000, Seconds: 60}, 1000
+			return command.TypeLeaseDeletions, &command.LeaseDeletions{Limit: 1000, Seconds: 60, KeepsLastCopies: true}, 1000
 		},
 		"an RSE with reports": func(s *worstStore) (command.Type, proto.Message, int) {
 			s.inBatches(20_000, func(i int) command.Command {

@@ -56,7 +56,7 @@ func worstOfLeases() map[string]worstCase {
 				s.do(command.TypeDeclareSuspicious, suspicious)
 			}
 			s.do(command.TypeSetTombstones, obsolete)
-			return command.TypeLeaseDeletions, &command.LeaseDeletions{Limit: 1000, Seconds: 60}, 1000
+			return command.TypeLeaseDeletions, &command.LeaseDeletions{Limit: 1000, Seconds: 60, KeepsLastCopies: true}, 1000
 		},
 		"copies with very many sources": func(s *worstStore) (command.Type, proto.Message, int) {
 			const files, sources = 300, 300

@@ -81,7 +81,7 @@ func TestReapersGetDeletions(t *testing.T) {
 	ts := moverServer(t)
 	ts.Do("POST", "/replicas", `{"rse": "ONE", "files": [{"scope": "s", "name": "old", "bytes": 7, "adler32": "0a0b0c0d"}]}`).Want(t, 201, "")
 	ts.Do("POST", "/replicas/tombstone", `{"replicas": [{"scope": "s", "name": "old", "rse": "ONE"}]}`).Want(t, 201, "")
-	jobs := leased(t, ts, "/deletions/lease", `{"rse_expression": "ONE"}`)
+	jobs := leased(t, ts, "/deletions/lease", `{"rse_expression": "ONE", "keeps_last_copies": true}`)
 	require.Len(t, jobs, 1)
 	require.Equal(t, "old", jobs[0]["name"])
 	require.Equal(t, "0a0b0c0d", jobs[0]["adler32"])

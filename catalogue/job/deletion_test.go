@@ -29,6 +29,13 @@ func (s *store) obsolete(element string, names ...string) {
 
 func (s *store) doomed(c *command.LeaseDeletions) []*command.Job {
 	s.t.Helper()
+	c.KeepsLastCopies = true
+	return s.doomedForEarlierMover(c)
+}
+
+// doomedForEarlierMover is doomed for a mover that does not know keep_last_copies.
+func (s *store) doomedForEarlierMover(c *command.LeaseDeletions) []*command.Job {
+	s.t.Helper()
 	c.Limit, c.Seconds = max(c.Limit, 1), 60
 	return s.jobs(done(s, job.LeaseDeletions, c))
 }
@@ -203,7 +210,7 @@ func TestReplicasThatStayHideNoOthers(t *testing.T) {
 	done(s, catalogue.UpdateReplicaStates, stay)
 	lease := func() *command.Leased {
 		leased := &command.Leased{}
-		require.NoError(t, proto.Unmarshal(done(s, job.LeaseDeletions, &command.LeaseDeletions{Limit: 10, Seconds: 60}), leased))
+		require.NoError(t, proto.Unmarshal(done(s, job.LeaseDeletions, &command.LeaseDeletions{Limit: 10, Seconds: 60, KeepsLastCopies: true}), leased))
 		return leased
 	}
 	first := lease()

@@ -15,6 +15,11 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
+// newCacheStore returns a store whose RSE HERE is scratch space, and so evicts last copies too.
+func newCacheStore(t *testing.T, files ...string) *store {
+	return newStore(t, files...).scratch("HERE")
+}
+
 // cache registers replicas of 10 bytes that no rule locks, the first one read longest ago.
 func (s *store) cache(element string, names ...string) {
 	s.t.Helper()
@@ -54,7 +59,7 @@ func (s *store) room() []string {
 }
 
 func TestLeastRecentlyReadGoFirst(t *testing.T) {
-	s := newStore(t, "locked", "registered")
+	s := newCacheStore(t, "locked", "registered")
 	s.cache("HERE", "a", "b", "c", "d", "e", "f")
 	s.cache("THERE", "x")
 	s.limit("MinFreeSpace", 100)
@@ -74,7 +79,7 @@ func TestLeastRecentlyReadGoFirst(t *testing.T) {
 }
 
 func TestWhatWasDeletedCountsAsFree(t *testing.T) {
-	s := newStore(t)
+	s := newCacheStore(t)
 	s.cache("HERE", "a", "b", "c", "d", "e", "f", "g", "h")
 	s.limit("MinFreeSpace", 100)
 	s.say(900, 80)
@@ -99,7 +104,7 @@ func TestWhatWasDeletedCountsAsFree(t *testing.T) {
 
 // The storage was asked before some files were deleted, and says so later.
 func TestReportOfAnEarlierTime(t *testing.T) {
-	s := newStore(t)
+	s := newCacheStore(t)
 	s.cache("HERE", "a", "b", "c", "d", "e")
 	s.limit("MinFreeSpace", 100)
 	s.say(900, 80)
@@ -112,7 +117,7 @@ func TestReportOfAnEarlierTime(t *testing.T) {
 
 // Figures that cannot be true delete nothing.
 func TestNonsenseDeletesNothing(t *testing.T) {
-	s := newStore(t)
+	s := newCacheStore(t)
 	s.cache("HERE", "a", "b", "c", "d", "e")
 	s.limit("MinFreeSpace", 100)
 	report := func(source string, free *uint64) {
@@ -140,7 +145,7 @@ func TestNonsenseDeletesNothing(t *testing.T) {
 }
 
 func TestGreedyDeletionKeepsNoCache(t *testing.T) {
-	s := newStore(t, "registered")
+	s := newCacheStore(t, "registered")
 	s.cache("HERE", "a", "b")
 	done(s, rse.SetAttribute, &command.SetRSEAttribute{Rse: "HERE", Key: "greedyDeletion", Value: "True"})
 	done(s, rse.SetAttribute, &command.SetRSEAttribute{Rse: "HERE", Key: "tombstone_delay", Value: "60"})
@@ -152,7 +157,7 @@ func TestGreedyDeletionKeepsNoCache(t *testing.T) {
 }
 
 func TestEarlierLevelsKeepNoSpaceFree(t *testing.T) {
-	s := newStore(t)
+	s := newCacheStore(t)
 	s.cache("HERE", "a")
 	kv.PutFeatureLevel(s.tx, kv.Level8)
 	s.limit("MinFreeSpace", 100)
@@ -168,7 +173,7 @@ func TestRoomIsMadeInOrder(t *testing.T) {
 		used  int64
 	}
 	const count = 600
-	s, chance := newStore(t), rand.New(rand.NewPCG(1, 2))
+	s, chance := newCacheStore(t), rand.New(rand.NewPCG(1, 2))
 	all, add := []file{}, &command.AddReplicas{Rse: "HERE"}
 	for i := range count {
 		f := file{fmt.Sprintf("f%04d", i), 1 + chance.Uint64N(100), s.now - 100_000 + chance.Int64N(200)}
@@ -210,7 +215,7 @@ func TestRoomIsMadeInOrder(t *testing.T) {
 
 // Replicas in their grace time do not hold up the others, however many they are.
 func TestGraceDoesNotDelayOthers(t *testing.T) {
-	s := newStore(t)
+	s := newCacheStore(t)
 	s.cache("HERE", "old")
 	s.now += 100 * second
 	files := make([]string, 2100)

@@ -13,7 +13,7 @@ import (
 
 // newScratchStore is newOpenStore with an RSE that holds 100 bytes, and is to keep 50 free.
 func newScratchStore(t *testing.T) *store {
-	s := newOpenStore(t, true)
+	s := newOpenStore(t, true).scratch(openRSE)
 	done(s, rse.SetLimit, &command.SetRSELimit{Rse: openRSE, Name: rse.LimitTotal, Value: 100})
 	done(s, rse.SetLimit, &command.SetRSELimit{Rse: openRSE, Name: rse.LimitMinFree, Value: 50})
 	return s
@@ -59,7 +59,7 @@ func TestUnreadReplicaEvictsNoCache(t *testing.T) {
 }
 
 func TestSearchForUnreadReplicasSpansCommands(t *testing.T) {
-	s := newOpenStore(t, true)
+	s := newOpenStore(t, true).scratch(openRSE)
 	cached := &command.AddReplicas{Rse: openRSE}
 	for i := range 2500 {
 		cached.Files = append(cached.Files, &command.NewFile{Scope: "s", Name: fmt.Sprint(i), Bytes: 10, Tombstone: s.now})

@@ -154,7 +154,7 @@ func TestSearchesForOtherCopiesHideNoReplicas(t *testing.T) {
 	s.obsolete("HERE", append(files, "z")...)
 	lease := func() *command.Leased {
 		leased := &command.Leased{}
-		require.NoError(t, proto.Unmarshal(done(s, job.LeaseDeletions, &command.LeaseDeletions{Limit: 10, Seconds: 60}), leased))
+		require.NoError(t, proto.Unmarshal(done(s, job.LeaseDeletions, &command.LeaseDeletions{Limit: 10, Seconds: 60, KeepsLastCopies: true}), leased))
 		return leased
 	}
 	first := lease()
@@ -272,6 +272,7 @@ func (s *store) deleteSome(rt *rapid.T, files []string) {
 		had[file], _ = s.standing(file)
 	}
 	c := &command.LeaseDeletions{Greedy: rapid.Bool().Draw(rt, "greedy"), Limit: uint32(rapid.IntRange(1, 4).Draw(rt, "limit")), Seconds: 60}
+	c.KeepsLastCopies = true
 	jobs := s.jobs(done(s, job.LeaseDeletions, c))
 	for _, file := range files {
 		good, kept := s.standing(file)

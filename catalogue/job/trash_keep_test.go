@@ -75,15 +75,16 @@ func TestKeepLastCopiesNeedsLevel14(t *testing.T) {
 
 func TestEarlierMoversDestroyNothingWhereLastCopiesAreKept(t *testing.T) {
 	s, id := newKeepingStore(t, "b")
-	require.Empty(t, s.leaseTrash(s.now).Ids)
+	earlier := &command.LeaseTrash{Limit: 100, Seconds: 60, Purge: true, MoverTime: s.now}
+	require.Empty(t, s.trashJobs(done(s, job.LeaseTrash, earlier)).Ids)
 	done(s, job.EmptyTrash, &command.EmptyTrash{Ids: []uint64{id}})
-	require.Empty(t, s.leaseTrash(s.now).Ids)
+	require.Empty(t, s.trashJobs(done(s, job.LeaseTrash, earlier)).Ids)
 	require.Nil(t, s.termsOf(s.leaseAsKeeper(10)), "a person has emptied it")
 
 	s.mark("HERE", rse.AttributeTrashDays, "0")
 	s.obsolete("HERE", "b")
-	require.Empty(t, s.doomed(&command.LeaseDeletions{}))
-	jobs := s.doomed(&command.LeaseDeletions{Mover: &command.Mover{Schemes: []string{"davs"}, Sha256: true}})
+	require.Empty(t, s.doomedForEarlierMover(&command.LeaseDeletions{}))
+	jobs := s.doomedForEarlierMover(&command.LeaseDeletions{Mover: &command.Mover{Schemes: []string{"davs"}, Sha256: true}})
 	deletions, err := job.GuardedDeletions(s.tx, jobs, nil)
 	require.NoError(t, err)
 	require.False(t, deletions[0].Purge)
@@ -133,6 +134,10 @@ func TestOnlyAProtectedReplicaReplacesAnEntry(t *testing.T) {
 	type steps []func(*store)
 	locked := func(s *store) { s.keep("a", &command.RuleOptions{RseExpression: "THERE"}) }
 	keeps := func(s *store) { s.mark("THERE", rse.AttributeKeepLastCopies, "true") }
+	scratch := func(s *store) { s.scratch("THERE") }
+	volatile := func(s *store) {
+		done(s, rse.Update, &command.UpdateRSE{Name: "THERE", Settings: &command.RSESettings{Volatile: new(true)}})
+	}
 	folder := func(s *store) { s.mark("THERE", "in_place", "true") }
 	suspect := func(s *store) { s.suspect("a", "THERE", "wrong") }
 	noDeletions := func(s *store) {
@@ -141,28 +146,41 @@ func TestOnlyAProtectedReplicaReplacesAnEntry(t *testing.T) {
 	withdrawn := func(s *store) {
 		done(s, catalogue.SetMetadata, &command.SetMetadata{Dids: []*command.DIDMetadata{{Scope: "s", Name: "a", Set: map[string]string{"availability": `"WITHDRAWN"`}}}})
 	}
+
+	// The columns say whether the copy at THERE counts if HERE has keep_last_copies=true, no attribute, and false.
 	for name, c := range map[string]struct {
-		steps                   steps
-		counts, countsElsewhere bool
+		steps                      steps
+		atTrue, atDefault, atFalse bool
 	}{
-		"cached":                {nil, false, false},
-		"rule":                  {steps{locked}, false, true},
-		"keeps":                 {steps{keeps}, true, true},
-		"suspect":               {steps{keeps, locked, suspect}, false, false},
-		"withdrawn":             {steps{keeps, withdrawn}, false, false},
-		"no deletions":          {steps{noDeletions}, false, false},
-		"folder":                {steps{folder, noDeletions}, true, true},
-		"folder with deletions": {steps{folder}, false, false},
+		"scratch":               {steps{scratch}, false, false, false},
+		"rule at scratch":       {steps{scratch, locked}, false, false, true},
+		"default":               {nil, false, true, true},
+		"keeps":                 {steps{keeps}, true, true, true},
+		"volatile":              {steps{volatile}, false, false, false},
+		"volatile that keeps":   {steps{volatile, keeps}, false, false, false},
+		"volatile folder":       {steps{volatile, folder, noDeletions}, false, false, false},
+		"suspect":               {steps{keeps, locked, suspect}, false, false, false},
+		"withdrawn":             {steps{keeps, withdrawn}, false, false, false},
+		"no deletions":          {steps{scratch, noDeletions}, false, false, false},
+		"folder":                {steps{scratch, folder, noDeletions}, true, true, true},
+		"folder with deletions": {steps{scratch, folder}, false, false, false},
 	} {
 		s, id := newKeepingStore(t)
 		s.cache("THERE", "a")
 		for _, step := range c.steps {
 			step(s)
 		}
-		require.Equal(t, c.counts, !s.mayBeLastCopy(s.timedView(), id), name)
-		require.Equal(t, c.counts, len(s.termsOf(s.leaseAsKeeper(10)).Copies) == 1, name)
-		s.mark("HERE", rse.AttributeKeepLastCopies, "false")
-		require.Equal(t, c.countsElsewhere, !s.mayBeLastCopy(s.timedView(), id), name)
+
+		require.Equal(t, c.atTrue, !s.mayBeLastCopy(s.timedView(), id), name)
+		leased := s.leaseAsKeeper(10)
+		require.Equal(t, c.atTrue, len(s.termsOf(leased).Copies) == 1, name)
+
+		done(s, rse.DeleteAttribute, &command.DeleteRSEAttribute{Rse: "HERE", Key: rse.AttributeKeepLastCopies})
+		require.Equal(t, c.atDefault, !s.mayBeLastCopy(s.timedView(), id), name)
+		require.Equal(t, c.atDefault, len(s.termsOf(leased).Copies) == 1, name)
+
+		s.scratch("HERE")
+		require.Equal(t, c.atFalse, !s.mayBeLastCopy(s.timedView(), id), name)
 	}
 }
 
@@ -299,7 +317,7 @@ func TestKeptEntriesDelayNoOtherDeletion(t *testing.T) {
 
 func TestPresentNameIsFoundAmongTheOwnersFiles(t *testing.T) {
 	for _, owner := range []string{"root", "joe"} {
-		s := newTrashStore(t, "a")
+		s := newTrashStore(t, "a").scratch("HERE", "THERE")
 		done(s, catalogue.AddReplicas, &command.AddReplicas{Rse: "THERE", Files: []*command.NewFile{{Scope: "s", Name: "a", Bytes: 10}}})
 		s.trashFile("a") // before the rename, so without a GUID
 		done(s, account.SetAttribute, &command.SetAccountAttribute{Account: "joe", Key: "admin", Value: "true"})

@@ -66,7 +66,17 @@ func (s *store) trashFile(name string) uint64 {
 
 func (s *store) leaseTrash(moverTime int64) *command.TrashJobs {
 	s.t.Helper()
-	return s.trashJobs(done(s, job.LeaseTrash, &command.LeaseTrash{Limit: 100, Seconds: 60, Purge: true, MoverTime: moverTime}))
+	c := &command.LeaseTrash{Limit: 100, Seconds: 60, Purge: true, MoverTime: moverTime, KeepsLastCopies: true}
+	return s.trashJobs(done(s, job.LeaseTrash, c))
+}
+
+// scratch makes RSEs scratch space, which keeps no last copies.
+func (s *store) scratch(elements ...string) *store {
+	s.t.Helper()
+	for _, element := range elements {
+		s.mark(element, rse.AttributeKeepLastCopies, "false")
+	}
+	return s
 }
 
 func (s *store) restore(ids ...uint64) {
@@ -209,7 +219,7 @@ func TestEntryOfACrashedMoverIsLookedFor(t *testing.T) {
 }
 
 func TestTrashCountsAsAboutToBeFreed(t *testing.T) {
-	s := newTrashStore(t)
+	s := newTrashStore(t).scratch("HERE")
 	for i := range 6 {
 		done(s, catalogue.AddReplicas, &command.AddReplicas{Rse: "HERE", Files: []*command.NewFile{{Scope: "s", Name: fmt.Sprint(i), Bytes: 10, Tombstone: s.now}}})
 	}
@@ -280,7 +290,7 @@ func TestNothingIsHeldAtLevel9(t *testing.T) {
 
 // The purge of an expired entry fails at first. Before the next attempt, the file loses its other copy.
 func TestEachLeaseOfAPurgeIsGuarded(t *testing.T) {
-	s := newTrashStore(t, "a")
+	s := newTrashStore(t, "a").scratch("HERE")
 	done(s, catalogue.AddReplicas, &command.AddReplicas{Rse: "THERE", Files: []*command.NewFile{{Scope: "s", Name: "a", Bytes: 10}}})
 	id := s.trashFile("a")
 	s.now += 8 * day
@@ -295,7 +305,7 @@ func TestEachLeaseOfAPurgeIsGuarded(t *testing.T) {
 
 // No supported server reports its free space.
 func TestTrashYieldsToTheLimitOfTheRSE(t *testing.T) {
-	s := newTrashStore(t, "a", "b", "c")
+	s := newTrashStore(t, "a", "b", "c").scratch("HERE")
 	ids := []uint64{s.trashFile("a"), s.trashFile("b"), s.trashFile("c")}
 	s.limit("MaxSpaceAvailable", 40)
 	s.limit("MinFreeSpace", 25)
@@ -328,7 +338,7 @@ func TestTrashIsNotEmptiedWhereNoMoverDeletes(t *testing.T) {
 
 func TestPurgeNeedsAMarkerThatWasSeenWithinTheHour(t *testing.T) {
 	const marker = "0123456789abcdef0123456789abcdef"
-	s := newTrashStore(t, "a", "b")
+	s := newTrashStore(t, "a", "b").scratch("HERE")
 	report := func(name, id string, missing bool) {
 		done(s, job.ReportTrash, &command.ReportTrash{Markers: []*command.MarkerReport{{Rse: name, Id: id, Missing: missing}}})
 	}
@@ -360,7 +370,7 @@ func TestPurgeNeedsAMarkerThatWasSeenWithinTheHour(t *testing.T) {
 
 // A replica that was not available may have had the intact file. One that a mover has read after the loss did not.
 func TestPurgeKeepsWhatWasTrashedBeforeTheFileWasLost(t *testing.T) {
-	s := newTrashStore(t, "a")
+	s := newTrashStore(t, "a").scratch("HERE")
 	done(s, catalogue.AddReplicas, &command.AddReplicas{Rse: "THERE", Files: []*command.NewFile{{Scope: "s", Name: "a", Bytes: 10}}})
 	done(s, catalogue.SetSetting, &command.SetSetting{Setting: &command.Setting{Name: catalogue.SettingLostGrace, Value: "0s"}})
 	done(s, catalogue.UpdateReplicaStates, &command.UpdateReplicaStates{

@@ -22,7 +22,7 @@ func (s *store) leaseDeletions(greedy bool) (doomed []string) {
 	s.revision += 1_000_000
 	s.now += 1000
 	answer, err := job.LeaseDeletions(s.tx, kv.Stamp{Revision: s.revision, Time: s.now, Issuer: "root"}, &command.LeaseDeletions{
-		Limit: 100, Seconds: 60, Greedy: greedy,
+		Limit: 100, Seconds: 60, Greedy: greedy, KeepsLastCopies: true,
 	})
 	require.NoError(s.t, err)
 	require.NoError(s.t, invariants.Check(s.tx))

@@ -112,7 +112,7 @@ func answered[C any, A proto.Message](s *store, run func(changes.Tx, kv.Stamp, C
 // reaped returns the RSEs at which a greedy mover may delete now.
 func (s *store) reaped() (at []string) {
 	s.t.Helper()
-	for _, j := range answered(s, job.LeaseDeletions, &command.LeaseDeletions{Greedy: true}, &command.Leased{}).Jobs {
+	for _, j := range answered(s, job.LeaseDeletions, &command.LeaseDeletions{Greedy: true, KeepsLastCopies: true}, &command.Leased{}).Jobs {
 		at = append(at, j.Rse)
 	}
 	return at

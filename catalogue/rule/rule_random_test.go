@@ -225,7 +225,7 @@ func (c *chaos) copy() {
 }
 
 func (c *chaos) reap() {
-	for _, job := range leased(c, job.LeaseDeletions, &command.LeaseDeletions{Limit: 2, Seconds: 1, Greedy: c.yes("greedy")}) {
+	for _, job := range leased(c, job.LeaseDeletions, &command.LeaseDeletions{Limit: 2, Seconds: 1, Greedy: c.yes("greedy"), KeepsLastCopies: true}) {
 		require.Empty(c.T, c.replica(job.Name, job.Rse).Locks)
 		c.deletions = append(c.deletions, job)
 	}

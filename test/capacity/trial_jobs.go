@@ -9,7 +9,7 @@ import (
 )
 
 // mostJobs is the body of the largest lease.
-const mostJobs = `{"limit":1000,"seconds":3600,"greedy":true}`
+const mostJobs = `{"limit":1000,"seconds":3600,"greedy":true,"keeps_last_copies":true}`
 
 // lease waits for jobs, and keeps their names.
 func (t *trial) lease(ctx context.Context, route string) error {

@@ -132,7 +132,7 @@ func (s *site) fillTrash() {
 			Lease       uint64
 		}
 	}
-	require.NoError(s.T, json.Unmarshal([]byte(s.run(`POST /deletions/lease {"greedy": true}`)), &leased))
+	require.NoError(s.T, json.Unmarshal([]byte(s.run(`POST /deletions/lease {"greedy": true, "keeps_last_copies": true}`)), &leased))
 	assert.NotEmpty(s.T, leased.Jobs)
 	for _, j := range leased.Jobs {
 		job := fmt.Sprintf(`"rse": "STORE", "scope": %q, "name": %q, "lease": %d`, j.Scope, j.Name, j.Lease)

@@ -7,9 +7,10 @@ import (
 	"net/http"
 )
 
-// reap does what Rucio's reaper did before a step: it reports all replicas as deleted that must go.
+// reap does what Rucio's reaper did before a step: it reports all replicas as deleted that must go. A story has no
+// stored files, so it can destroy no last copy.
 func (p *Player) reap(ctx context.Context) error {
-	got, err := p.asRoot(ctx, http.MethodPost, "/deletions/lease", map[string]any{"limit": 1000})
+	got, err := p.asRoot(ctx, http.MethodPost, "/deletions/lease", map[string]any{"limit": 1000, "keeps_last_copies": true})
 	if err != nil {
 		return err
 	}

@@ -133,7 +133,7 @@ func (w *readWorld) trashFiles(files []object) {
 		f["rse"] = "DISK"
 	}
 	w.must("root", "POST", "/replicas/tombstone", object{"replicas": files})
-	jobs, err := w.root.LeaseDeletions(w.t.Context(), client.Lease{RSEExpression: "DISK", Limit: len(files), Seconds: 3600})
+	jobs, err := w.root.LeaseDeletions(w.t.Context(), client.Lease{RSEExpression: "DISK", Limit: len(files), Seconds: 3600, KeepsLastCopies: true})
 	require.NoError(w.t, err)
 	require.Len(w.t, jobs, len(files))
 	var group errgroup.Group

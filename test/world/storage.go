@@ -138,7 +138,7 @@ func (m *mover) delete() {
 	ctx, cancel := deadline(leaseSeconds * time.Second)
 	defer cancel()
 	until := time.Now().Add(leaseSeconds * time.Second)
-	jobs, err := m.LeaseDeletions(ctx, client.Lease{Limit: 5, Seconds: leaseSeconds})
+	jobs, err := m.LeaseDeletions(ctx, client.Lease{Limit: 5, Seconds: leaseSeconds, KeepsLastCopies: true})
 	if err != nil {
 		m.world.expectNoRefusal(err)
 		return

@@ -304,7 +304,7 @@ func TestReplicaThatAMoverDeletesEndsNoRule(t *testing.T) {
 	target, ctx := newSite(t), t.Context()
 	fill(t, target)
 	require.NoError(t, target.UpdateStates(ctx, "TAPE", []client.NewState{{Scope: "data", Name: "a", State: "B"}}))
-	jobs, err := target.LeaseDeletions(ctx, client.Lease{Limit: 1, Seconds: 600})
+	jobs, err := target.LeaseDeletions(ctx, client.Lease{Limit: 1, Seconds: 600, KeepsLastCopies: true})
 	require.NoError(t, err)
 	require.Len(t, jobs, 1)
 	require.NoError(t, (&fileCopier{&run{target: target}}).removeReplica(ctx, did("a"), "TAPE"))

@@ -140,7 +140,7 @@ func TestMessagesOfRulesAndCopies(t *testing.T) {
 	var doomed []client.DeletionJob
 	require.Eventually(t, func() (ok bool) {
 		var err error
-		doomed, err = s.LeaseDeletions(ctx, client.Lease{Limit: 1, Seconds: 60})
+		doomed, err = s.LeaseDeletions(ctx, client.Lease{Limit: 1, Seconds: 60, KeepsLastCopies: true})
 		return err == nil && len(doomed) == 1
 	}, patience, 50*time.Millisecond)
 	s.addDatasets("later") // once that is told, the replica has been looked up

@@ -97,7 +97,7 @@ func TestLargeEmptiedTrashIsForgottenInParts(t *testing.T) {
 		require.NoError(t, trash.Put(s.tx, e))
 	}
 	remove := func() ([]byte, error) {
-		return job.DeleteRSE(s.tx, kv.Stamp{Issuer: "root", Revision: s.revision + 1}, here)
+		return job.DeleteRSE(s.tx, kv.Stamp{Issuer: "root", Revision: s.revision + 1, Time: s.now + 1}, here)
 	}
 
 	put(1, trash.TaskNone)

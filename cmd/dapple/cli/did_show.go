@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/keeping"
 )
 
 // didCmd groups the commands for data identifiers: files, datasets and containers.
@@ -115,6 +116,12 @@ func (c factsFlag) readFacts(ctx context.Context, s *Streams, api *client.Client
 	}
 	if err == nil && q.RSE != "" {
 		err = facts.readTrash(ctx, api, q.RSE)
+	}
+
+	// Scripts parse piped text, so it mentions the trash only for an RSE with keep_last_copies=true.
+	isPiped := !counts && !f.ForPrograms()
+	if isPiped && keeping.ProtectionOf(facts.Trash) != keeping.UntilEmptied {
+		facts.Trash = nil
 	}
 	return facts.lines(ofFile, Moment), err
 }

@@ -27,7 +27,7 @@ type rseAddCmd struct {
 	Type             string   `env:"-" default:"DISK" enum:"DISK,TAPE" help:"DISK or TAPE."`
 	NonDeterministic bool     `env:"-" help:"Files keep the path with which they are registered. By default, the path is computed from the file's name."`
 	Volatile         bool     `env:"-" help:"The RSE may delete files by itself, as a cache does."`
-	KeepLastCopies   *bool    `env:"-" negatable:"" help:"By default, a last copy stays in the trash unless somebody has deleted its file. With this flag, it stays until you empty it. The form with --no- is for scratch space and caches (docs/reference/copies.md#the-guarantee)."`
+	KeepLastCopies   *bool    `env:"-" negatable:"" help:"By default, a last copy stays in the trash unless a user has deleted its file. With this flag, it stays until you empty it. The form with --no- is for scratch space and caches (docs/reference/copies.md#the-guarantee)."`
 	Protocol         []string `env:"-" sep:"none" help:"Where clients reach the RSE. Without it, files there have no PFN." placeholder:"SCHEME://HOST:PORT/PREFIX"`
 	JSON             bool     `name:"json" env:"-" help:"Print the RSE as JSON."`
 	RSE              string   `arg:"" name:"rse" help:"Name of the new RSE."`

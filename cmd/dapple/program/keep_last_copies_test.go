@@ -41,7 +41,7 @@ func TestRSEAddStoresOnlyAChosenProtection(t *testing.T) {
 		attributes, err := l.rootClient().RSEAttributes(t.Context(), rse)
 		require.NoError(t, err)
 		require.Equal(t, c.stored, attributes["keep_last_copies"], c.words)
-		require.Contains(t, l.prints("rse show "+rse), "last copies: "+c.shown, c.words)
+		require.Contains(t, l.prints("rse show --verification "+rse), "last copies: "+c.shown, c.words)
 	}
 
 	l.fails(cli.ExitUsage, "does not go with --volatile", "rse add E --volatile --keep-last-copies")

@@ -3,12 +3,19 @@
 package program
 
 import (
+	"maps"
 	"net/http"
 	"os"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/catalogue/limit"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
+	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
 
 // newWithOldDisk returns a laboratory whose only file, lab:a, is at the default RSE OLD, where no rule keeps it. Each RSE
@@ -74,4 +81,30 @@ func TestDrainReliesOnNoScratchSpace(t *testing.T) {
 
 	l.makeVolatile("SCRATCH")
 	l.expect(drain, exitFailure, "the last good copies of 1 files, such as lab:a")
+}
+
+func TestDeadRSEWithALargeTrashGoes(t *testing.T) {
+	testrun.OnlyLong(t)
+	files := map[string]string{}
+	for i := range limit.MaxForgotten + 1 {
+		files[strconv.Itoa(i)] = "1"
+	}
+	l := newLaboratory(t, files)
+	for _, words := range []string{"add data lab:all", "rse attribute DATA --delete in_place", "rse update DATA --delete"} {
+		l.prints(words)
+	}
+	for part := range slices.Chunk(slices.Collect(maps.Keys(files)), 1000) {
+		var replicas []map[string]string
+		for _, name := range part {
+			replicas = append(replicas, map[string]string{"scope": "lab", "name": name, "rse": "DATA"})
+		}
+		require.NoError(t, l.rootClient().Call(t.Context(), http.MethodPost, []string{"replicas", "tombstone"}, map[string]any{"replicas": replicas}, nil))
+	}
+	l.prints("mover --once --named-folders")
+	l.expect("rse delete DATA", cli.ExitNotFound, "10001 files in its trash")
+
+	require.NoError(t, os.RemoveAll("data"))
+	l.prints("trash empty --rse DATA --yes")
+	l.prints("rse delete DATA")
+	l.fails(cli.ExitNotFound, "DATA", "rse show DATA")
 }

@@ -29,7 +29,7 @@ var setupActions = map[string]Action{
 			},
 			{
 				Name: "keep", Label: "Keep last copies", Choices: []string{"default", "yes", "no"}, Default: "default",
-				Help: "By default, a last copy stays in the trash unless somebody has deleted its file. " +
+				Help: "By default, a last copy stays in the trash unless a user has deleted its file. " +
 					"With Yes, it stays until you empty it. Choose No for scratch space and caches.",
 			},
 		},

@@ -166,7 +166,7 @@ exit 0`,
 $ rm data/a; try lacks rse mark DATA
 dapple: ... lacks 1 of the 3 files of DATA, ...
 exit 8
-$ dapple rse attribute DISK2 trash_days=0; dapple rule update $RULE --lifetime 0s; while [ -e backup/lab/b -o -e backup/lab/sub/c ]; do dapple mover --once --greedy --folder backup > said 2>&1; done; disk backup
+$ dapple rse attribute DISK2 trash_days=0 keep_last_copies=false; dapple rule update $RULE --lifetime 0s; while [ -e backup/lab/b -o -e backup/lab/sub/c ]; do dapple mover --once --greedy --folder backup > said 2>&1; done; disk backup
 no original of lab:a remains, and no other rule applies, so movers may delete the last copies
 a:A`,
 

@@ -167,10 +167,7 @@ func freshHost(s *Streams, api *client.Client) removal.Host {
 // confirmLastCopies says what becomes of the collections' files, and asks on a terminal if last copies are given up. A
 // script has asked for the deletion, so it gets only the warning.
 func (d *didDeleteCmd) confirmLastCopies(ctx context.Context, s *Streams, host removal.Host, collections []client.DIDName) error {
-	givesUp, err := host.ExplainDeletion(ctx, collections)
-	if err != nil {
-		return err
-	}
+	givesUp := host.ExplainDeletion(ctx, collections)
 	if !givesUp || d.Yes || !isTerminal(s.Err) {
 		return nil
 	}

@@ -89,6 +89,9 @@ func TestRuleDeleteCountsAPermanentReplica(t *testing.T) {
 	l, rule := newWithKeepingDisk(t)
 	l.prints("rse attribute DATA --delete in_place")
 	l.prints("rse update DATA --delete")
+	for _, scratch := range []string{"DATA", "KEEP"} { // only scratch space needs the warning
+		l.prints("rse attribute " + scratch + " keep_last_copies=false")
+	}
 	l.saysNothingOfLastCopies("rule delete " + rule)
 	l.prints("rule add lab:a 1 DATA --lifetime 1d") // this rule gives the replica up at its end
 	l.fails(0, "no original of lab:a "+lastCopiesWarning, "rule delete "+rule)

@@ -66,6 +66,7 @@ func TestWarningsRelyOnNoDatasetOfAnotherTeam(t *testing.T) {
 	require.NotContains(t, said, "warning")
 
 	l.prints("replica delete NEAR red:f")
+	l.prints("rse attribute FAR keep_last_copies=false") // only scratch space needs the warning
 	l.fails(0, "no original of red:f "+lastCopiesWarning, "did delete red:own --yes")
 }
 

@@ -80,7 +80,8 @@ func TestKeptSpaceIsVisible(t *testing.T) {
 	require.NotContains(t, l.prints("rse show DISK2"), "less than a tenth")
 
 	require.NoError(t, os.Remove("data/spare"))
-	l.fails(0, "the last copies at DISK2 will stay in the trash until you run dapple trash empty", "did delete lab:all")
+	l.prints("replica delete DATA lab:spare")
+	l.fails(0, "so the last copies stay in the trash of DISK2 until you run dapple trash empty", "did delete lab:all")
 }
 
 func (l *laboratory) metrics() string {

@@ -109,6 +109,9 @@ func newWithApplication(t *testing.T) *laboratory {
 
 func TestWarningsKnowTheOriginalOfAnApplication(t *testing.T) {
 	l := newWithApplication(t)
+	for _, scratch := range []string{"MAIN", "SPARE"} { // only scratch space needs the warnings
+		l.prints("rse attribute " + scratch + " keep_last_copies=false")
+	}
 	l.prints("did add app:set app:f")
 	rule := strings.TrimSpace(l.prints("rule add app:set 2 MAIN|SPARE --wait"))
 	l.saysNothingOfLastCopies("rule delete " + rule)

@@ -20,12 +20,13 @@ import (
 
 const lastCopiesWarning = "remains, and no other rule applies, so movers may delete the last copies"
 
-// newWithoutOriginals returns a laboratory whose files gone/a and gone/b are only at DISK2, and the rule that keeps them.
+// newWithoutOriginals returns a laboratory whose files gone/a and gone/b are only at the scratch space DISK2, and
+// the rule that keeps them.
 func newWithoutOriginals(t *testing.T) (l *laboratory, rule string) {
 	t.Helper()
 	l = newLaboratory(t, map[string]string{"gone/a": "1", "gone/b": "2", "here": "3"})
 	l.prints("add data lab:all")
-	l.prints("rse add DISK2 backup")
+	l.prints("rse add DISK2 backup --no-keep-last-copies")
 	rule = strings.TrimSpace(l.prints("rule add lab:all 1 DISK2 --wait"))
 	require.NoError(t, os.RemoveAll("data/gone"))
 	l.prints("replica delete DATA lab:gone/a") // the catalogue has not heard that gone/b is missing
@@ -55,7 +56,7 @@ func TestEveryWayToGiveUpLastCopiesWarns(t *testing.T) {
 	l.saysNothingOfLastCopies("did detach lab:all lab:here")
 
 	l.prints("did add lab:choice lab:gone/a")
-	l.saysNothingOfLastCopies("did delete lab:choice --after 7d") // it has no rule
+	l.saysNothingOfLastCopies("did delete lab:choice --after 7d") // it has no rule, and lab:all keeps its file
 	l.prints("rule add lab:choice 1 DISK2 --wait")
 	l.fails(0, both, "did delete lab:all --after 7d") // lab:choice ends too
 	l.prints("did meta lab:choice lifetime=null")
@@ -114,6 +115,7 @@ func TestDrainCountsAnEditAsALastCopy(t *testing.T) {
 
 func TestDamagedOriginalIsNoOriginal(t *testing.T) {
 	l := newBackedUp(t, map[string]string{"rotten": "1", "fine": "2"})
+	l.prints("rse attribute DISK2 keep_last_copies=false") // only scratch space needs the warning
 	l.saysNothingOfLastCopies("did meta lab:all lifetime=7d --yes")
 	l.write("data", map[string]string{"rotten": "X"})
 	l.expect("verify lab:all", exitFindings, "1 damaged")

@@ -13,19 +13,28 @@ import (
 )
 
 // ExplainDeletion says what the deliberate deletion of collections will do to their files. It reports whether the deletion
-// gives up last copies.
-func (h Host) ExplainDeletion(ctx context.Context, collections []client.DIDName) (bool, error) {
+// may give up last copies. A failure is only a warning: a confined account may delete a dataset that it cannot list.
+func (h Host) ExplainDeletion(ctx context.Context, collections []client.DIDName) bool {
 	if len(collections) == 0 {
-		return false, nil
+		return false
 	}
 	hasWarned := h.WarnOfLeaving(ctx, collections, collections)
 
+	marksFiles, err := h.explainMarks(ctx, collections, hasWarned)
+	if err != nil && !hasWarned {
+		return h.warnUnchecked(err)
+	}
+	return hasWarned || marksFiles
+}
+
+// explainMarks says which files the deletion marks, and which stay. It reports whether it marks any.
+func (h Host) explainMarks(ctx context.Context, collections []client.DIDName, hasWarned bool) (bool, error) {
 	level, _, err := h.API.FeatureLevel(ctx)
 	if err != nil {
 		return false, err
 	}
 	if level < client.LevelDeliberateDeletion {
-		return hasWarned, nil
+		return false, nil
 	}
 
 	preview, err := h.API.PreviewDeletion(ctx, collections)
@@ -35,8 +44,9 @@ func (h Host) ExplainDeletion(ctx context.Context, collections []client.DIDName)
 	if err := h.warnOfDeleted(ctx, &preview.Deleted, hasWarned); err != nil {
 		return false, err
 	}
+
 	h.countStaying(ctx, &preview)
-	return hasWarned || preview.Deleted.Files > 0, nil
+	return preview.Deleted.Files > 0, nil
 }
 
 // warnOfDeleted says what becomes of the last copies of the files that a deletion marks. hasWarned is set if a warning has

@@ -166,7 +166,8 @@ type TrashUsage struct {
 	// Days is the number of days for which new entries stay, or 0 if the trash is off.
 	Days float64 `json:"days"`
 	// Alarm is set while the storage reports too little free space, in which case files in the trash are deleted
-	// permanently before they expire. It is also set while last copies are kept, and under a tenth of the storage is free.
+	// permanently before they expire. It is also set while the RSE has last copies that no rule locks, and under a tenth of
+	// the storage is free. The text names the commands with which this account can free space.
 	Alarm string `json:"alarm"`
 	// KeepsLastCopies is set if the RSE keeps last copies, by default or by AttributeKeepLastCopies. KeptFiles and
 	// KeptBytes count the files that are due, and that movers have not purged for that reason.

@@ -122,3 +122,30 @@ type Verification struct {
 func (c *Client) Verification(ctx context.Context, q VerificationQuery) iter.Seq2[Verification, error] {
 	return streamLines[Verification](ctx, c, request{method: http.MethodGet, path: "/verification", query: q.queryParams()})
 }
+
+// AwaitedCopy is a replica whose verification lets a mover purge another copy from the trash.
+type AwaitedCopy struct {
+	DIDName
+	RSE string `json:"rse"`
+}
+
+// AwaitedCopies returns a page of the awaited copies at the RSEs of an expression, or at all RSEs, whose mover the account
+// is. cursor is empty for the first page, and next is empty after the last one. Any page can be empty.
+func (c *Client) AwaitedCopies(ctx context.Context, rseExpression, cursor string) (page []AwaitedCopy, next string, err error) {
+	query := url.Values{}
+	if rseExpression != "" {
+		query.Set("rse_expression", rseExpression)
+	}
+	if cursor != "" {
+		query.Set("cursor", cursor)
+	}
+
+	var answer struct {
+		Replicas []AwaitedCopy `json:"replicas"`
+		Next     string        `json:"next"`
+	}
+	if err := c.callJSON(ctx, request{method: http.MethodGet, path: "/verification/awaited", query: query}, &answer); err != nil {
+		return nil, "", err
+	}
+	return answer.Replicas, answer.Next, nil
+}

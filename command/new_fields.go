@@ -17,6 +17,7 @@ var omittedFields = fieldLevels{
 	"dapple.command.DeleteReplicas.deliberate": 20,
 	"dapple.command.SetMetadata.deliberate":    20,
 	"dapple.command.SetTombstones.deliberate":  20,
+	"dapple.command.TrashReport.awaits":        20,
 }
 
 // FieldFeatures returns the feature level from which every member knows a field of a command, or 0 if every member that

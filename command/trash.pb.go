@@ -287,6 +287,7 @@ type TrashReport struct {
 	Outcome       uint32                 `protobuf:"varint,3,opt,name=outcome,proto3" json:"outcome,omitempty"` // the letter of a JobOutcome
 	Reason        string                 `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`    // the reason for a failure
 	Missing       bool                   `protobuf:"varint,5,opt,name=missing,proto3" json:"missing,omitempty"` // the job is done, and has shown that the file never reached the trash
+	Awaits        uint32                 `protobuf:"varint,6,opt,name=awaits,proto3" json:"awaits,omitempty"`   // what the entry waits for if the report keeps it: a trash.Wait, which the node has found
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -354,6 +355,13 @@ func (x *TrashReport) GetMissing() bool {
 		return x.Missing
 	}
 	return false
+}
+
+func (x *TrashReport) GetAwaits() uint32 {
+	if x != nil {
+		return x.Awaits
+	}
+	return 0
 }
 
 // MarkerReport says whether the storage of an RSE has a marker file.
@@ -597,13 +605,14 @@ const file_trash_proto_rawDesc = "" +
 	"\tTrashJobs\x12\x10\n" +
 	"\x03ids\x18\x01 \x03(\x04R\x03ids\x12\x14\n" +
 	"\x05lease\x18\x02 \x01(\x04R\x05lease\x12\x14\n" +
-	"\x05until\x18\x03 \x01(\x03R\x05until\"\x85\x01\n" +
+	"\x05until\x18\x03 \x01(\x03R\x05until\"\x9d\x01\n" +
 	"\vTrashReport\x12\x14\n" +
 	"\x05entry\x18\x01 \x01(\x04R\x05entry\x12\x14\n" +
 	"\x05lease\x18\x02 \x01(\x04R\x05lease\x12\x18\n" +
 	"\aoutcome\x18\x03 \x01(\rR\aoutcome\x12\x16\n" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x18\n" +
-	"\amissing\x18\x05 \x01(\bR\amissing\"J\n" +
+	"\amissing\x18\x05 \x01(\bR\amissing\x12\x16\n" +
+	"\x06awaits\x18\x06 \x01(\rR\x06awaits\"J\n" +
 	"\fMarkerReport\x12\x10\n" +
 	"\x03rse\x18\x01 \x01(\tR\x03rse\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x18\n" +

@@ -33,7 +33,7 @@ var anyKeyRoutes = map[string]string{
 		/rules/:rule/neighbours /rules/:scope/*name/history /scopes /scopes/:account/scopes /scopes/owner /subscriptions
 		/subscriptions/:account /subscriptions/:account/:subscription /subscriptions/:account/:subscription/rules
 		/subscriptions/:account/:subscription/rules/states /subscriptions/:account/rules/states /subscriptions/id/:id
-		/subscriptions/name/:subscription /trash /trash/usage /verification /verification/unvouched`,
+		/subscriptions/name/:subscription /trash /trash/usage /verification /verification/awaited /verification/unvouched`,
 	"POST": `/auth/revoke /deletions/paths /dids/bulkfiles /dids/bulkmeta /locks/bulk_locks_for_dids /replicas/datasets_bulk /replicas/dids
 		/replicas/exists /replicas/getdidsfromreplicas /replicas/list /dids/deletion_preview`,
 }

@@ -276,6 +276,7 @@ var roleRows = []roleRow{
 	{"POST", "/replicas/verified", "/replicas/verified", `{"rse": "DISK", "files": [{"scope": "own", "name": "f", "bytes": 1}]}`, adminsOnly, ownRoute + "as the lease"},
 	{"GET", "/completeness", "/completeness?scope=own&name=set", "", anyAccount, ownRoute + "as the lists of replicas"},
 	{"GET", "/verification", "/verification?rse=DISK", "", anyAccount, ownRoute + "as the lists of replicas"},
+	{"GET", "/verification/awaited", "/verification/awaited", "", adminsOnly, ownRoute + "it is work for movers"},
 	{"GET", "/verification/unvouched", "/verification/unvouched?rse=DISK", "", anyAccount, ownRoute + "as the lists of replicas"},
 	{"POST", "/replicas/damaged", "/replicas/damaged", `{"rse": "DISK", "scope": "own", "name": "f", "reason": "x"}`, adminsOnly, ownRoute + "as the lease"},
 	{"GET", "/rules/:rule/history", "/rules/" + roleRule + "/history", "", anyAccount, noPermission},

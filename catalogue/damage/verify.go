@@ -37,6 +37,9 @@ func Verify(tx changes.Tx, at kv.Stamp, c *command.VerifyReplicas) ([]byte, erro
 		}
 		reason := "there is no such replica"
 		if found {
+			if err := r.Replica.KeepArrivalCheck(tx, element); err != nil {
+				return nil, err
+			}
 			reading := &custody.Reading{Checksums: custody.ChecksumsIn(read), Compared: f.GetCompared()}
 			if err := reading.NoteOrigin(tx, at.Issuer, element.ID, r.File()); err != nil {
 				return nil, err

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
@@ -18,6 +19,30 @@ func (r *Replica) IsSource() bool { return r.State == command.StateAvailable && 
 // IsProven reports whether copies may be made from the replica, and a mover has verified it. For a file that an
 // untrusted account registered, a matching adler32 alone is not enough, because that checksum can be forged.
 func (r *Replica) IsProven() bool { return r.IsSource() && r.Verified != 0 && !r.Adopted }
+
+// WasCheckedOnArrival reports whether a mover compared the checksum of a replica on a tape when it arrived, and nothing
+// has revoked that since. For an arrival below feature level 20, only the time of the verification shows that.
+func (r *Replica) WasCheckedOnArrival() bool {
+	return r.Verified != 0 && (r.ArrivedIntact || r.Verified == r.WrittenAt())
+}
+
+// KeepArrivalCheck preserves the result of WasCheckedOnArrival, since feature level 20. Call it before a later read of
+// the replica at element changes Verified.
+func (r *Replica) KeepArrivalCheck(v kv.View, element *rse.RSE) error {
+	records, err := RecordsArrivalChecks(v, element)
+	if records {
+		r.ArrivedIntact = r.WasCheckedOnArrival()
+	}
+	return err
+}
+
+// RecordsArrivalChecks reports whether the replicas at an RSE have the field ArrivedIntact.
+func RecordsArrivalChecks(v kv.View, element *rse.RSE) (bool, error) {
+	if element.Type != rse.TypeTape {
+		return false, nil
+	}
+	return kv.Reached(v, kv.Level20)
+}
 
 // Vouch marks the replica as confirmed by a trusted account. It clears the fields that say that an untrusted account
 // has supplied the replica: Claimant, Adopted and Offered.
@@ -48,6 +73,9 @@ func (r *Replica) custodyFlags() (flags uint64) {
 	}
 	if r.Verified != 0 {
 		flags |= replicaVerified
+	}
+	if r.Verified != 0 && r.ArrivedIntact {
+		flags |= replicaArrivedIntact
 	}
 	if r.Adopted {
 		flags |= replicaAdopted
@@ -104,6 +132,7 @@ func readCustody(r *kv.RecordReader, v *Replica, flags uint64) {
 	if flags&replicaVerified != 0 {
 		v.Verified = v.Created + r.Varint()
 	}
+	v.ArrivedIntact = flags&replicaArrivedIntact != 0
 	if v.Borrowed {
 		v.Returns = r.Varint()
 	}

@@ -92,10 +92,31 @@ func (a arrivals) write(tx changes.Tx, at kv.Stamp) error {
 				return err
 			}
 			edits.Verify(r, reading)
+			if err := noteArrivalCheck(tx, one.element, r, reading); err != nil {
+				return err
+			}
 		}
 		if err := edits.Write(tx); err != nil {
 			return err
 		}
+	}
+	return nil
+}
+
+// noteArrivalCheck records whether a copy to a tape was compared with a checksum of its file. A purge may rely on that
+// alone, so without it the new replica is not verified.
+func noteArrivalCheck(v kv.View, element *rse.RSE, r catalogue.EditedReplica, reading *custody.Reading) error {
+	records, err := did.RecordsArrivalChecks(v, element)
+	if err != nil {
+		return err
+	}
+	if !records {
+		return nil
+	}
+
+	r.Replica.ArrivedIntact = reading.SharesKindWith(r.File())
+	if !r.Replica.ArrivedIntact {
+		r.Replica.Verified = 0
 	}
 	return nil
 }
@@ -146,6 +167,7 @@ func readingOf(v kv.View, at kv.Stamp, report *command.JobReport, r catalogue.Ed
 	}
 	mover, err := account.MayMove(v, at.Issuer, source)
 	if mover {
+		err = from.KeepArrivalCheck(v, source)
 		from.Verified = at.Time
 	}
 	return reading, err

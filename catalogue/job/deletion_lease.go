@@ -122,6 +122,9 @@ type deletionLease struct {
 	shared goneReplicas
 	// freed is the number of bytes that the deletions in this lease will free, by RSE id.
 	freed map[uint32]uint64
+	// unverifiable is the number of bytes that the current RSE may still evict although only a person's verification would
+	// release them. Such files hold back only each other, because that verification may never come.
+	unverifiable uint64
 }
 
 func deletionCursorKey(element *rse.RSE, mustGo bool) []byte {

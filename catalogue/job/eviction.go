@@ -46,6 +46,7 @@ func (l *deletionLease) leaseCached(element *rse.RSE, greedy bool) error {
 			return err
 		}
 		l.eviction, missing = command.DeletedForSpace, space.Deletable()
+		l.unverifiable = space.DeletableUnread() - min(space.DeletableUnread(), space.AwaitsVerify)
 		if err := l.evictUnread(element, space.DeletableUnread()); err != nil {
 			return err
 		}
@@ -177,46 +178,76 @@ func (l *deletionLease) evictCached(element *rse.RSE, one cachedReplica) (freed 
 	if grace := element.TombstoneDelay(); grace > 0 && one.Replica.Updated+grace*1_000_000 > l.now {
 		return 0, nil
 	}
-	frees, err := l.mayFreeSpace(element, one)
+
+	purge, err := l.foreseePurge(element, one)
 	if err != nil {
 		return 0, err
 	}
-	if !frees {
+	isHeldBack := purge == purgeAfterVerify && l.unverifiable == 0
+	if purge == purgeNever || isHeldBack {
 		return 0, nil
 	}
+
 	taken, err := l.leaseReplica(element, one.file, one.EditedReplica)
 	if !taken {
 		return 0, err
 	}
+	if purge == purgeAfterVerify {
+		l.unverifiable -= min(l.unverifiable, one.File().Bytes)
+	}
 	return one.File().Bytes, nil
 }
 
-// mayFreeSpace returns false if a replica that is evicted for space would stay in the trash as a last copy.
-func (l *deletionLease) mayFreeSpace(element *rse.RSE, one cachedReplica) (bool, error) {
+// purgeOutlook says when a mover could purge an evicted replica.
+type purgeOutlook int
+
+const (
+	purgeNever       purgeOutlook = iota // it would stay in the trash as a last copy
+	purgeAfterVerify                     // a person must first verify a copy on a tape; only since feature level 20
+	purgeSoon
+)
+
+// foreseePurge returns the outlook of a replica that is evicted for space.
+func (l *deletionLease) foreseePurge(element *rse.RSE, one cachedReplica) (purgeOutlook, error) {
 	spares, err := element.EvictsNoLastCopies(l.v)
 	if err != nil {
-		return false, err
+		return purgeNever, err
 	}
 	if !spares || isGreedy(element) || !one.Replica.IsPresent() {
-		return true, nil
+		return purgeSoon, nil
 	}
-	for i := range one.File().Replicas {
-		other := &one.File().Replicas[i]
-		if other == one.Replica {
+	return foreseePurge(&l.copies, element, one.file, one.File())
+}
+
+// foreseePurge returns the outlook of a file's replica at an RSE that keeps last copies.
+func foreseePurge(search *did.CopySearch, element *rse.RSE, ref kv.Ref, d *did.DID) (purgeOutlook, error) {
+	outlook := purgeNever
+	for i := range d.Replicas {
+		other := &d.Replicas[i]
+		if other.RSE == element.ID {
 			continue
 		}
-		counts, err := l.copies.IsGood(one.file, other)
+		counts, err := search.IsGood(ref, other)
 		if counts {
-			counts, err = element.ReliesOn(l.v, other.RSE)
+			counts, err = element.ReliesOn(search.View, other.RSE)
 		}
 		if err != nil {
-			return false, err
+			return purgeNever, err
 		}
-		if counts {
-			return true, nil
+		if !counts {
+			continue
 		}
+
+		manual, err := kv.Reached(search.View, kv.Level20)
+		if manual {
+			manual, err = needsManualVerification(search.View, element, other)
+		}
+		if !manual {
+			return purgeSoon, err
+		}
+		outlook = purgeAfterVerify
 	}
-	return false, nil
+	return outlook, nil
 }
 
 // postponeEviction delays the eviction of cached replicas that were read after their last lock was removed.

@@ -14,7 +14,7 @@ import (
 // This file finds the replicas that could replace a file in the trash of an RSE that keeps last copies. It only reads.
 // Apply uses only searchLastingCopies, for the deletion of an RSE, so a change to that search needs a feature level.
 
-// retryLooks is the maximum number of kept entries that a node examines for new evidence when a mover asks for jobs.
+// retryLooks is the maximum number of kept entries of each kind that a node examines for new evidence when a mover asks for jobs.
 const retryLooks = 500
 
 // trashedCopy is a trash entry with the records that say which file it is a copy of.
@@ -85,15 +85,23 @@ func (c *trashedCopy) mayEqualFile(onTape bool) bool {
 	return !onTape || c.trustsChecksums() && sums.HasStrongKindOf(c.file.DID) && !c.was.Replicas[0].Changed
 }
 
-// findLastingCopies returns the good and lasting replicas whose recorded content may replace the trashed copy. A
-// withdrawn file has none, because it is not yet known which content it will have.
+// mayBeReplaced reports whether the recorded content of c.file may take the place of the trashed copy at an RSE. That of
+// a withdrawn file may not, because it is not yet known which content it will have.
+func (c *trashedCopy) mayBeReplaced(element *rse.RSE) bool {
+	if c.file == nil || c.file.Withdrawn {
+		return false
+	}
+	return c.isSuperseded() || c.mayEqualFile(element.Type == rse.TypeTape)
+}
+
+// findLastingCopies returns the good and lasting replicas whose recorded content may replace the trashed copy.
 func (c *trashedCopy) findLastingCopies(v kv.View, element *rse.RSE) ([]*did.Replica, error) {
 	return c.searchLastingCopies(&did.CopySearch{View: v, Since: c.Deleted, Trusts: did.Unsuspected, Looks: otherLooks}, element)
 }
 
 // searchLastingCopies is findLastingCopies within the budget of a search.
 func (c *trashedCopy) searchLastingCopies(search *did.CopySearch, element *rse.RSE) (found []*did.Replica, _ error) {
-	if c.file == nil || c.file.Withdrawn || !c.isSuperseded() && !c.mayEqualFile(element.Type == rse.TypeTape) {
+	if !c.mayBeReplaced(element) {
 		return nil, nil
 	}
 	for i := 0; i < len(c.file.Replicas) && len(found) < maxOthers; i++ {
@@ -149,12 +157,20 @@ func (c *trashedCopy) describeLasting(v kv.View, element *rse.RSE) (*Remaining, 
 		return nil, err
 	}
 	remaining.KeepsLastCopies, remaining.Superseded, remaining.OnTape = true, c.isSuperseded(), element.Type == rse.TypeTape
+
+	protection, err := element.Protection(v)
 	for i, r := range copies {
-		// The arrival of a copy marks it and its source as verified, although nobody has run a verify or scrub.
-		byArrival := slices.ContainsFunc(c.file.Replicas, func(other did.Replica) bool { return other.WrittenAt() == r.Verified })
-		remaining.Copies[i].Verified = c.trustsChecksums() && r.Verified >= c.Expires() && r.Verified > r.WrittenAt() && !byArrival
+		isChecked := c.isVerifiedSinceDue(r) || (remaining.Copies[i].Tape && countsByArrival(protection, r))
+		remaining.Copies[i].Verified = c.trustsChecksums() && isChecked
 	}
-	return remaining, nil
+	return remaining, err
+}
+
+// isVerifiedSinceDue reports whether a verify or a scrub has read the replica r since the trashed copy became due.
+func (c *trashedCopy) isVerifiedSinceDue(r *did.Replica) bool {
+	// The arrival of a copy marks it and its source as verified too.
+	byArrival := slices.ContainsFunc(c.file.Replicas, func(other did.Replica) bool { return other.WrittenAt() == r.Verified })
+	return r.Verified >= c.Expires() && r.Verified > r.WrittenAt() && !byArrival
 }
 
 // MayBeLastCopy reports whether a purge of a trash entry may destroy the last copy of its content: the catalogue knows
@@ -172,18 +188,31 @@ func MayBeLastCopy(v kv.View, e *trash.Entry, element *rse.RSE) (bool, error) {
 }
 
 // FindRetries returns the ids of kept entries at some RSEs that need not wait for the end of their pause: a lasting
-// copy has arrived or was verified since the last attempt, or the RSE no longer keeps last copies.
+// copy has arrived or was verified since the last attempt, the entry waits for something else than it has recorded, or
+// the RSE no longer keeps last copies. Entries that await a verification come first, so that no last copies hide them.
 func FindRetries(v kv.View, elements []*rse.RSE) (ids []uint64, _ error) {
+	if len(elements) == 0 {
+		return nil, nil
+	}
+	for _, awaiting := range [...]bool{true, false} {
+		found, err := findRetriesOfKind(v, elements, awaiting)
+		if err != nil {
+			return nil, err
+		}
+		ids = append(ids, found...)
+	}
+	return ids[:min(len(ids), retryLooks)], nil
+}
+
+func findRetriesOfKind(v kv.View, elements []*rse.RSE, awaiting bool) (ids []uint64, _ error) {
 	revision, now, err := kv.Clock(v)
 	if err != nil {
 		return nil, err
 	}
-	if len(elements) == 0 {
-		return nil, nil
-	}
+
 	looks := retryLooks
 	for _, element := range rotateRSEs(kv.Stamp{Revision: revision}, elements) {
-		for e, err := range trash.Kept(v, element.ID, now+1, now+oneDay) {
+		for e, err := range trash.KeptOfKind(v, element.ID, awaiting, now+1, now+oneDay) {
 			if err != nil {
 				return nil, err
 			}
@@ -208,10 +237,22 @@ func hasNewEvidence(v kv.View, e *trash.Entry, element *rse.RSE) (bool, error) {
 	if !e.NeedsOtherCopy(protection) {
 		return true, nil
 	}
+
 	c, err := loadTrashedCopy(v, e, quickSearch)
 	if err != nil {
 		return false, err
 	}
 	copies, err := c.findLastingCopies(v, element)
-	return slices.ContainsFunc(copies, func(r *did.Replica) bool { return max(r.Created, r.Verified) > e.Tried }), err
+	if err != nil {
+		return false, err
+	}
+	if slices.ContainsFunc(copies, func(r *did.Replica) bool { return max(r.Created, r.Verified) > e.Tried }) {
+		return true, nil
+	}
+
+	if e.Waits() == trash.AwaitsOther { // only the mover knows that reason
+		return false, nil
+	}
+	wait, err := c.findWait(v, element, copies)
+	return wait != e.Waits(), err
 }

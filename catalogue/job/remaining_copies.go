@@ -30,7 +30,8 @@ type Remaining struct {
 type RemainingCopy struct {
 	transfer.Source
 	Tape bool
-	// Verified is set, with KeepsLastCopies, if the copy was read in full since the trash entry became due.
+	// Verified is set, with KeepsLastCopies, if the copy was read in full since the trash entry became due, or is on a
+	// tape and counts by the check at its arrival.
 	Verified bool
 	// Marked is set if the copy's RSE has a marker.
 	Marked bool

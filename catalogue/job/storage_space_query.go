@@ -20,7 +20,7 @@ type Storage struct {
 const maxStorages = 1000
 
 // DueStorages returns the storages that are due for a free space query, among the RSEs of an expression
-// or, if it is empty, all RSEs. Only RSEs with a minimum free space, or whose trash may keep last copies, are ever due.
+// or, if it is empty, all RSEs. Only RSEs with a minimum free space, or that may keep unlocked last copies, are ever due.
 func DueStorages(v kv.View, expression string) ([]Storage, error) {
 	elements, err := jobRSEs(v, kv.Stamp{}, expression)
 	if err != nil {
@@ -40,7 +40,7 @@ func dueStoragesAmong(v kv.View, elements []*rse.RSE) ([]Storage, error) {
 		if err != nil {
 			return nil, err
 		}
-		keeping, err := element.IsDueForKeptCopies(v, now)
+		keeping, err := isDueForAlarm(v, element, now)
 		if err != nil {
 			return nil, err
 		}

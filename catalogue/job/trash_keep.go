@@ -8,6 +8,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/catalogue/trash"
+	"github.com/dapple-catalogue/dapple/command"
 )
 
 // At an RSE that keeps last copies, apply only schedules purges. It leases every due entry, the node that responds
@@ -22,9 +23,18 @@ const (
 )
 
 // keepEntry ends an attempt to purge an entry, and doubles the pause before the next one.
-func keepEntry(e *trash.Entry, now int64, reason string) {
+func keepEntry(e *trash.Entry, now int64, reason string, awaits trash.Wait) {
+	e.Awaits = awaits
 	e.Pause = min(max(2*e.Pause, deletionRetryDelay), oneDay)
 	e.Task, e.Lease, e.Until, e.Error = trash.TaskNone, 0, now+e.Pause, reason
+}
+
+// reportedWait returns what the entry of a report waits for.
+func reportedWait(report *command.TrashReport, level uint64) trash.Wait {
+	if level < kv.Level20 || report.Awaits > uint32(trash.AwaitsOther) {
+		return trash.AwaitsCopy
+	}
+	return trash.Wait(report.Awaits)
 }
 
 // leaseAttempt leases a due entry at an RSE that keeps last copies, for long enough to read two copies. It reports
@@ -39,7 +49,7 @@ func (l *trashLease) leaseAttempt(e *trash.Entry) (bool, error) {
 			return false, err
 		}
 		if found && awaitsNewCopy(e, d) {
-			keepEntry(e, l.now, awaitedReason)
+			keepEntry(e, l.now, awaitedReason, trash.AwaitsCopy)
 			l.changed = append(l.changed, e)
 			return false, nil
 		}
@@ -100,8 +110,17 @@ func (l *trashLease) leaseKept(elements []*rse.RSE, retry []uint64) error {
 			return err
 		}
 	}
+
+	level20, err := kv.Reached(l.tx, kv.Level20)
+	if err != nil {
+		return err
+	}
 	for _, element := range elements {
-		if err := l.forEachReachable(element, trash.Kept(l.tx, element.ID, 0, l.now), l.leaseExpired); err != nil {
+		due := trash.KeptOfKind(l.tx, element.ID, false, 0, l.now)
+		if level20 {
+			due = trash.Kept(l.tx, element.ID, 0, l.now)
+		}
+		if err := l.forEachReachable(element, due, l.leaseExpired); err != nil {
 			return err
 		}
 	}

@@ -311,7 +311,7 @@ func endTrashLease(tx changes.Tx, at kv.Stamp, e *trash.Entry, report *command.T
 	case outcome == command.JobFailed && e.Task == trash.TaskRestore:
 		abandonRestore(e, level, at.Time, shortenReason(report.Reason))
 	case outcome == command.JobFailed && e.Task == trash.TaskExpire && e.Tried != 0:
-		keepEntry(e, at.Time, shortenReason(report.Reason))
+		keepEntry(e, at.Time, shortenReason(report.Reason), reportedWait(report, level))
 	case outcome == command.JobFailed:
 		e.Until, e.Error = at.Time+deletionRetryDelay, shortenReason(report.Reason)
 		if level >= kv.Level12 && e.Task == trash.TaskExpire { // the file stays, so its bytes must not count as about to be freed

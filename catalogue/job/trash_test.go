@@ -43,7 +43,13 @@ func (s *store) reportTrash(jobs *command.TrashJobs, outcome command.JobOutcome)
 	s.t.Helper()
 	c := &command.ReportTrash{}
 	for _, id := range jobs.Ids {
-		c.Reports = append(c.Reports, &command.TrashReport{Entry: id, Lease: jobs.Lease, Outcome: uint32(outcome), Reason: "refused"})
+		report := &command.TrashReport{Entry: id, Lease: jobs.Lease, Outcome: uint32(outcome), Reason: "refused"}
+		if e := s.entry(id); e != nil && outcome == command.JobFailed { // as a node does
+			wait, err := job.WaitOf(s.timedView(), e)
+			require.NoError(s.t, err)
+			report.Awaits = uint32(wait)
+		}
+		c.Reports = append(c.Reports, report)
 	}
 	done(s, job.ReportTrash, c)
 }

@@ -144,6 +144,8 @@ type Space struct {
 	Free  uint64
 	// Total is the size of the storage in bytes, or 0 if it is unknown.
 	Total uint64
+	// AwaitsMover and AwaitsVerify are those of TrashSize. Free counts them as used.
+	AwaitsMover, AwaitsVerify uint64
 	// claimed is the part of the used space, in bytes, that was subtracted from Free for replicas that unprivileged
 	// accounts have registered and no mover has verified. Their files may not exist.
 	claimed uint64
@@ -170,12 +172,12 @@ func (s *Space) Lack() (bytes int64, keeps bool) {
 }
 
 // Deletable returns how many bytes to evict to reach MinFree. It is 0 if the storage's total size is at most MinFree,
-// because no deletion could free that much.
+// because no deletion could free that much. Evicted files that await a mover's verification count as freed.
 func (s *Space) Deletable() uint64 {
 	if s.Total > 0 && s.Total <= s.MinFree {
 		return 0
 	}
-	return s.Missing()
+	return saturatingSubtract(s.Missing(), s.AwaitsMover)
 }
 
 // DeletableUnread returns how many bytes of unverified replicas to evict to reach MinFree. These are replicas that
@@ -240,6 +242,7 @@ func measureSpace(v kv.View, rse uint32, now int64, forPurge bool) (s Space, err
 			return s, err
 		}
 		staying = saturatingAdd(staying, trash.KeptBytes)
+		s.AwaitsMover, s.AwaitsVerify = trash.AwaitsMover, trash.AwaitsVerify
 	}
 	r, found, err := getSpaceReport(v, rse)
 	if err != nil {

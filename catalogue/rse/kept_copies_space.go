@@ -4,17 +4,10 @@ import "github.com/dapple-catalogue/dapple/catalogue/kv"
 
 // This file only informs movers and operators. No command reads it.
 
-// IsFilledByKeptCopies reports whether the trash of an RSE keeps last copies while less than a tenth of its storage, or
-// of its LimitTotal, is free. It trusts the storage's last report however old that is, because a mover may run only
-// once per day, and adjusts it for the files that were added and purged since.
-func IsFilledByKeptCopies(v kv.View, rse uint32) (bool, error) {
-	size, err := TrashSizeOf(v, rse)
-	if err != nil {
-		return false, err
-	}
-	if size.KeptFiles == 0 {
-		return false, nil
-	}
+// IsNearlyFull reports whether less than a tenth of the storage of an RSE, or of its LimitTotal, is free. It trusts the
+// storage's last report however old that is, because a mover may run only once per day, and adjusts it for the files
+// that were added and purged since.
+func IsNearlyFull(v kv.View, rse uint32) (bool, error) {
 	stored, err := StoredBytes(v, rse)
 	if err != nil {
 		return false, err
@@ -45,19 +38,8 @@ func (r *RSE) LacksSpaceForLastCopies(v kv.View, now int64) (bool, error) {
 	return lack > 0, err
 }
 
-// IsDueForKeptCopies reports whether a mover should query the free space of an RSE for IsFilledByKeptCopies.
-func (r *RSE) IsDueForKeptCopies(v kv.View, now int64) (bool, error) {
-	keeps, err := r.KeepsLastCopies(v)
-	if err != nil {
-		return false, err
-	}
-	if !keeps {
-		return false, nil
-	}
-	size, err := TrashSizeOf(v, r.ID)
-	if err != nil {
-		return false, err
-	}
-	last, _, err := getSpaceReport(v, r.ID)
-	return size.Files > 0 && now-last.Reported >= measureInterval, err
+// WasJustMeasured reports whether the storage of an RSE has reported its space so recently that no mover need query it.
+func WasJustMeasured(v kv.View, rse uint32, now int64) (bool, error) {
+	last, _, err := getSpaceReport(v, rse)
+	return now-last.Reported < measureInterval, err
 }

@@ -55,6 +55,9 @@ type TrashSize struct {
 	// KeptFiles and KeptBytes count the files that are due, and that a mover has not purged because the RSE keeps last
 	// copies. They are no part of Purging.
 	KeptFiles, KeptBytes uint64
+	// AwaitsMover and AwaitsVerify are the parts of KeptBytes that wait for a mover, or for a person, to verify another
+	// copy. Both are 0 below feature level 20.
+	AwaitsMover, AwaitsVerify uint64
 }
 
 const (
@@ -63,6 +66,8 @@ const (
 	trashSizeFormatOutdated = 2
 	// trashSizeFormatKept appends KeptFiles and KeptBytes to that format. It is used only if a file is kept.
 	trashSizeFormatKept = 3
+	// trashSizeFormatAwaits appends AwaitsMover and AwaitsVerify to that format. It is used only if one is set.
+	trashSizeFormatAwaits = 4
 )
 
 // TrashSizeOf returns the size of the trash of an RSE.
@@ -76,13 +81,16 @@ func TrashSizeOf(v kv.View, rse uint32) (TrashSize, error) {
 	if err != nil || !found {
 		return TrashSize{}, err
 	}
-	r := kv.NewRecordReader(b, trashSizeFormatKept)
+	r := kv.NewRecordReader(b, trashSizeFormatAwaits)
 	s := TrashSize{Files: r.Uvarint(), Bytes: r.Uvarint(), Purging: r.Uvarint()}
 	if r.Err() == nil && b[0] >= trashSizeFormatOutdated {
 		s.Outdated, s.CountedBelow = r.Uvarint(), r.Uvarint()
 	}
-	if r.Err() == nil && b[0] == trashSizeFormatKept {
+	if r.Err() == nil && b[0] >= trashSizeFormatKept {
 		s.KeptFiles, s.KeptBytes = r.Uvarint(), r.Uvarint()
+	}
+	if r.Err() == nil && b[0] >= trashSizeFormatAwaits {
+		s.AwaitsMover, s.AwaitsVerify = r.Uvarint(), r.Uvarint()
 	}
 	return s, kv.RecordError(r.Done(), "size of the trash of", "an RSE")
 }
@@ -104,6 +112,10 @@ func PutTrashSize(tx kv.Writer, rse uint32, s TrashSize) {
 		b[0] = trashSizeFormatKept
 		b = binary.AppendUvarint(binary.AppendUvarint(b, s.KeptFiles), s.KeptBytes)
 	}
+	if s.AwaitsMover != 0 || s.AwaitsVerify != 0 {
+		b[0] = trashSizeFormatAwaits
+		b = binary.AppendUvarint(binary.AppendUvarint(b, s.AwaitsMover), s.AwaitsVerify)
+	}
 	tx.Put(key, b)
 }
 
@@ -118,9 +130,9 @@ func checkNoTrash(v kv.View, r *RSE) error {
 }
 
 // TrashExcess returns how many more bytes must be purged from the trash of an RSE to restore its minimum free space
-// (LimitMinFree). excess omits the files whose purge is already due or running. short reports whether the RSE is below
-// that minimum now, so it can be true while excess is 0. Below feature level 11, only the storage's own report of its space
-// counts, and not LimitTotal.
+// (LimitMinFree). excess omits the files whose purge is already due or running, or awaits a mover's verification. short
+// reports whether the RSE is below that minimum now, so it can be true while excess is 0. Below feature level 11, only the
+// storage's own report of its space counts, and not LimitTotal.
 func TrashExcess(v kv.View, rse uint32, now int64) (excess uint64, short bool, err error) {
 	size, err := TrashSizeOf(v, rse)
 	if err != nil || size.Bytes == 0 {
@@ -138,7 +150,7 @@ func TrashExcess(v kv.View, rse uint32, now int64) (excess uint64, short bool, e
 	}
 	space.Free = saturatingSubtract(space.Free, size.Bytes)
 	lack := space.Deletable()
-	return saturatingSubtract(min(lack, size.Bytes), size.Purging), lack > 0, err
+	return saturatingSubtract(min(lack, size.Bytes), size.Purging+size.AwaitsMover), lack > 0, err
 }
 
 // reportedSpace returns the free space that decides about purges at feature level 10. It must read the same records as

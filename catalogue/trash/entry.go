@@ -70,6 +70,8 @@ type Entry struct {
 	Tried, Pause int64
 	// Deliberate is set, since feature level 20, if an account has stated that it deletes the entry's file.
 	Deliberate bool
+	// Awaits says, since feature level 20, what a kept entry waits for. Read it with Waits.
+	Awaits Wait
 }
 
 const (
@@ -79,7 +81,7 @@ const (
 	// entryFormatKept appends SupersededCopyOf, Tried and Pause to that format. It is used only for entries that
 	// have one.
 	entryFormatKept = 3
-	// entryFormatDeliberate has the same fields, and stands for Entry.Deliberate.
+	// entryFormatDeliberate appends Deliberate and Awaits to that format. It is used only for entries that have one.
 	entryFormatDeliberate = 4
 )
 
@@ -87,7 +89,7 @@ const (
 func AppendEntry(b []byte, e *Entry) []byte {
 	format := byte(entryFormat)
 	switch {
-	case e.Deliberate:
+	case e.Deliberate || e.Waits() != AwaitsCopy:
 		format = entryFormatDeliberate
 	case e.SupersededCopyOf != 0 || e.Tried != 0 || e.Pause != 0:
 		format = entryFormatKept
@@ -111,6 +113,9 @@ func AppendEntry(b []byte, e *Entry) []byte {
 	if format >= entryFormatKept {
 		b = binary.AppendVarint(binary.AppendVarint(binary.AppendVarint(b, e.SupersededCopyOf), e.Tried), e.Pause)
 	}
+	if format >= entryFormatDeliberate {
+		b = append(kv.AppendBool(b, e.Deliberate), byte(e.Waits()))
+	}
 	return b
 }
 
@@ -127,7 +132,9 @@ func ParseEntry(id uint64, b []byte) (*Entry, error) {
 	}
 	if r.Err() == nil && b[0] >= entryFormatKept {
 		e.SupersededCopyOf, e.Tried, e.Pause = r.Varint(), r.Varint(), r.Varint()
-		e.Deliberate = b[0] == entryFormatDeliberate
+	}
+	if r.Err() == nil && b[0] >= entryFormatDeliberate {
+		e.Deliberate, e.Awaits = r.Bool(), Wait(r.Byte())
 	}
 	if err := r.Done(); err != nil {
 		return nil, fmt.Errorf("entry %d of the trash: %w", id, err)
@@ -230,6 +237,12 @@ func (e *Entry) Count(size *rse.TrashSize, n int64) {
 		size.KeptBytes += uint64(n) * e.Bytes
 	case e.IsPurging():
 		size.Purging += uint64(n) * e.Bytes
+	}
+	if e.Waits() == AwaitsMover {
+		size.AwaitsMover += uint64(n) * e.Bytes
+	}
+	if e.Waits() == AwaitsVerify {
+		size.AwaitsVerify += uint64(n) * e.Bytes
 	}
 	if e.IsOutdatedAtPath() && e.ID < size.CountedBelow {
 		size.Outdated += uint64(n)

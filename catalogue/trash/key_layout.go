@@ -15,6 +15,9 @@ func duePrefix(element uint32, purge bool) []byte {
 // keptPrefix is the range of kept entries in the index by due time. It follows the two ranges of duePrefix.
 func keptPrefix(element uint32) []byte { return append(kv.IDKey(kv.TableTrashDue, element), 2) }
 
+// awaitingPrefix is the range of the kept entries that await a verification, which keptPrefix omits.
+func awaitingPrefix(element uint32) []byte { return append(kv.IDKey(kv.TableTrashDue, element), 3) }
+
 func namePrefix(file kv.Ref) []byte { return kv.AppendRef0([]byte{kv.TableTrashName}, file) }
 
 func pathPrefix(element uint32, path string) []byte {
@@ -41,6 +44,9 @@ func (e *Entry) IndexKeys() [4][]byte {
 	byDue := duePrefix(e.RSE, e.Task == TaskNone || e.IsPurging())
 	if e.IsKept() {
 		byDue = keptPrefix(e.RSE)
+	}
+	if e.AwaitsVerification() {
+		byDue = awaitingPrefix(e.RSE)
 	}
 	return [...][]byte{
 		kv.AppendNumber(kv.IDKey(kv.TableTrashAge, e.RSE), e.ID),

@@ -124,9 +124,9 @@ func NotYetDue(v kv.View, element uint32, now int64) iter.Seq2[*Entry, error] {
 	return entriesInRange(v, kv.AppendNumber(duePrefix(element, true), uint64(now+1)), keptPrefix(element))
 }
 
-// Kept returns the kept entries at an RSE whose pause or lease ends between two log times, both included. Due omits them.
-func Kept(v kv.View, element uint32, from, to int64) iter.Seq2[*Entry, error] {
-	return entriesInRange(v, kv.AppendNumber(keptPrefix(element), uint64(from)), kv.AppendNumber(keptPrefix(element), uint64(to+1)))
+// Unkept returns the entries at an RSE that wait for their expiry or their purge, and that no mover has kept.
+func Unkept(v kv.View, element uint32) iter.Seq2[*Entry, error] {
+	return entriesInRange(v, duePrefix(element, true), keptPrefix(element))
 }
 
 // RestoringBytes returns the total size of the replicas that movers are restoring at an RSE at a log time, keyed

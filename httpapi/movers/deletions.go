@@ -126,6 +126,12 @@ func leaseDeletions(req *edge.Request) {
 		c.Mover = &command.Mover{}
 	}
 	proposeLease(req, command.TypeLeaseDeletions, c, func(v state.View, jobs []*command.Job) (any, error) {
+		if len(jobs) == 0 {
+			if err := job.CheckWithheldDeletions(v, req.Issuer(), c); err != nil {
+				return nil, err
+			}
+		}
+
 		deletions, err := job.GuardedDeletions(v, jobs, c.Mover)
 		all := make([]deletionResponse, len(deletions))
 		for i := range deletions {

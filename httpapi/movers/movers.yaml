@@ -99,7 +99,7 @@ paths:
                 limit: *limit
                 seconds: *seconds
                 mover: *mover
-                keeps_last_copies: {type: boolean, default: false, description: 'The mover destroys nothing at an RSE that keeps last copies. Without this field or `mover.sha256`, it gets no deletions there.'}
+                keeps_last_copies: {type: boolean, default: false, description: 'The mover destroys nothing at an RSE that keeps last copies. Without this field or `mover.sha256`, it gets no deletions there. If it then gets no job while a deletion is due at an RSE that keeps last copies by default, the response is 409.'}
                 greedy: {type: boolean, default: false, description: Also leases replicas that could stay as a cache while there is free space.}
       responses:
         '200':
@@ -127,7 +127,7 @@ paths:
     get:
       tags: [movers]
       summary: List the storage systems whose free space a mover should measure.
-      description: Lists the RSEs that no mover has measured within the last minute, if they have the limit `MinFreeSpace`, or the attribute `keep_last_copies` and files
+      description: Lists the RSEs that no mover has measured within the last minute, if they have the limit `MinFreeSpace`, or keep last copies and have unlocked replicas or files
         in their trash. Report each result with `PUT /rses/{rse}/usage` and the source `storage`. Include the value `stored` from this list.
       parameters:
         - {name: markers, in: query, schema: {type: boolean}, description: 'Instead, list all RSEs with the state of their marker files. Does not go with `rse_expression`.'}

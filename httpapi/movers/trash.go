@@ -3,10 +3,6 @@ package movers
 import (
 	"time"
 
-	"fmt"
-
-	"github.com/dustin/go-humanize"
-
 	"github.com/dapple-catalogue/dapple/catalogue/job"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
@@ -133,6 +129,11 @@ func listTrash(req *edge.Request) {
 				answer.SupersededBy, err = job.SupersededBy(v, e)
 			}
 			if err == nil {
+				var reason string
+				reason, err = explainEntry(v, req.Issuer(), e, filter.rses[e.RSE])
+				answer.Error = rucio.TextOrNil(reason)
+			}
+			if err == nil {
 				protection := filter.rses[e.RSE].ProtectionAt(level)
 				answer.GivenUp = e.IsGivenUp(protection, time.Now().UnixMicro())
 				answer.NeedsOtherCopy = e.NeedsOtherCopy(protection) && !answer.GivenUp
@@ -163,11 +164,12 @@ type trashUsage struct {
 
 // listTrashUsage handles GET /trash/usage.
 func listTrashUsage(req *edge.Request) {
-	req.ReadJSON(func(v state.View) (any, error) { return trashUsages(v, req.Query("rse")) })
+	req.ReadJSON(func(v state.View) (any, error) { return trashUsages(v, req.Issuer(), req.Query("rse")) })
 }
 
-// trashUsages returns the RSEs that have an alarm or files in their trash, or only the named RSE in any case.
-func trashUsages(v kv.View, only string) ([]trashUsage, error) {
+// trashUsages returns the RSEs that have an alarm or files in their trash, or only the named RSE in any case. The
+// texts of the alarms are for the account issuer.
+func trashUsages(v kv.View, issuer, only string) ([]trashUsage, error) {
 	_, now, err := kv.Clock(v)
 	if err == nil && only != "" {
 		_, err = rse.GetShared(v, only)
@@ -176,6 +178,7 @@ func trashUsages(v kv.View, only string) ([]trashUsage, error) {
 		return nil, err
 	}
 	all := []trashUsage{}
+	var alarms []raisedAlarm
 	for element, err := range rse.AllShared(v) {
 		if err != nil {
 			return nil, err
@@ -194,44 +197,16 @@ func trashUsages(v kv.View, only string) ([]trashUsage, error) {
 		}
 		usage.KeepsLastCopies, usage.KeepsByDefault = protection != rse.Unprotected, protection == rse.UntilDeleted
 
-		alarm, err := trashAlarm(v, element, &size, now)
+		alarm, err := job.SpaceAlarmOf(v, element, now)
 		if err != nil {
 			return nil, err
 		}
-		usage.Alarm = rucio.TextOrNil(alarm)
-		if only != "" || size.Files > 0 || alarm != "" {
+		if alarm.IsRaised() {
+			alarms = append(alarms, raisedAlarm{alarm, element, len(all)})
+		}
+		if only != "" || size.Files > 0 || alarm.IsRaised() {
 			all = append(all, usage)
 		}
 	}
-	return all, nil
-}
-
-// trashAlarm returns the text of the alarm of an RSE whose trash or last copies occupy space that it needs, or "".
-func trashAlarm(v kv.View, element *rse.RSE, size *rse.TrashSize, now int64) (string, error) {
-	_, short, err := rse.TrashExcess(v, element.ID, now)
-	if err != nil {
-		return "", err
-	}
-	filled, err := rse.IsFilledByKeptCopies(v, element.ID)
-	if err != nil {
-		return "", err
-	}
-	lacks, err := element.LacksSpaceForLastCopies(v, now)
-	if err != nil {
-		return "", err
-	}
-	kept := fmt.Sprintf("its trash keeps %s of last copies; add space, or destroy them with dapple trash empty", humanize.Bytes(size.KeptBytes))
-	switch {
-	case filled:
-		return fmt.Sprintf("less than a tenth of the storage of %s is free, and %s", element.Name, kept), nil
-	case short && size.KeptFiles > 0:
-		return fmt.Sprintf("the storage of %s has less free space than its limit %s, and %s", element.Name, rse.LimitMinFree, kept), nil
-	case lacks:
-		return fmt.Sprintf("the storage of %s has less free space than its limit %s, and movers evict no last copies there; "+
-			"add space, or copy files to another RSE that keeps last copies", element.Name, rse.LimitMinFree), nil
-	case short:
-		return fmt.Sprintf("the storage of %s has less free space than its limit %s: movers purge the oldest files of its trash "+
-			"before they expire, but none in its first 24 hours; to free the space now, run dapple trash empty, which destroys last copies too", element.Name, rse.LimitMinFree), nil
-	}
-	return "", nil
+	return all, describeAlarms(v, issuer, now, alarms, all)
 }

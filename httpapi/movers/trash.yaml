@@ -145,7 +145,7 @@ paths:
                 rse_expression: {type: string, description: An RSE expression. The default is all RSEs.}
                 limit: {type: integer, minimum: 0, default: 100, description: 'The maximum number of entries. One lease has at most 1,000, of which at most 50 are restores.'}
                 purge: {type: boolean, default: false, description: Also lease files to delete.}
-                keeps_last_copies: {type: boolean, default: false, description: 'The mover obeys `remaining.keep_last_copies`. Other movers get no purge at an RSE that keeps last copies.'}
+                keeps_last_copies: {type: boolean, default: false, description: 'The mover obeys `remaining.keep_last_copies`. Other movers get no purge at an RSE that keeps last copies. If they get no job while a purge is due at an RSE that keeps last copies by default, the response is 409.'}
                 mover_time: *moverTime
                 seconds: *seconds
                 mover: *mover
@@ -188,6 +188,7 @@ paths:
                       reason: {type: string, description: 'Why the job failed or, for a new entry, why its file was not purged at once. The first 250 bytes are stored.'}
                       missing: {type: boolean, description: 'The file of a `MOVING` entry never reached the trash, so the catalogue removes the entry.'}
                       unmoved: {type: boolean, description: 'The storage cannot move the file of a new entry, so the file stays at its path until it is purged. For a restore: the path has equal content, so the file stays in the trash until it is emptied.'}
+                      irreplaceable: {type: boolean, description: 'The mover has kept the file for a reason that no verification of another copy removes, such as different content. The entry then holds back no eviction.'}
                 markers:
                   type: array
                   maxItems: 100
@@ -262,7 +263,7 @@ components:
         rule_id: {type: [string, 'null'], description: The last rule that locked the replica.}
         replica: {type: boolean, description: 'If true, a restore registers the replica again. Otherwise it only moves the file back.'}
         state: {type: string, enum: [MOVING, KEPT, RESTORING, PURGING]}
-        error: {type: [string, 'null'], description: 'Why the last restore or purge failed, or why a file that is due stays.'}
+        error: {type: [string, 'null'], description: 'Why the last restore or purge failed, or why a file that is due stays. In a list, it also says what would release a kept file, with the commands that you may run.'}
         last_copy: {type: boolean, description: 'Only in a list: the file may be the last copy of its content. A mover has kept it, or no good replica replaces it at an RSE that protects last copies as well as its own, or in a catalogued folder without deletions. If its own RSE keeps no last copies, any good replica without a tombstone counts too.'}
         needs_other_copy: {type: boolean, description: 'Only in a list: the file expires only if a mover has read another copy, because its RSE keeps last copies.'}
         given_up: {type: boolean, description: 'Only in a list: an account has emptied the entry, or its deliberate deletion has expired. The RSE does not keep it as a last copy.'}
@@ -301,7 +302,7 @@ components:
               rse: {type: string}
               pfns: {type: array, items: {type: string}, description: All URLs at which the copy can be read.}
               tape: {type: boolean, description: 'The RSE is a tape, so the mover must not read the content.'}
-              verified: {type: boolean, description: 'The copy was read in full since the purge became due. That counts if the mover cannot read it.'}
+              verified: {type: boolean, description: 'The copy was read in full since the purge became due. That counts if the mover cannot read it. At an RSE that keeps last copies by default, it is also set for a tape whose copy was checked on arrival.'}
               marked: {type: boolean, description: The RSE has a marker.}
     TrashUsage:
       type: object
@@ -315,4 +316,4 @@ components:
         keeps_by_default: {type: boolean, description: 'Present if the RSE keeps last copies by default. The last copy of a file that was deleted deliberately then expires.'}
         kept_files: {type: integer, description: 'The files that are due, and that movers have not purged because the RSE keeps last copies. Absent if there are none.'}
         kept_bytes: {type: integer, description: The size of these files.}
-        alarm: {type: [string, 'null'], description: 'Set while the RSE has too little free space, or keeps last copies and has under a tenth free.'}
+        alarm: {type: [string, 'null'], description: 'Set while the RSE has too little free space, or has last copies without a rule and under a tenth free. It says how much space they take, and what frees it. Only movers of the RSE and accounts that may empty its trash see the names of their owners.'}

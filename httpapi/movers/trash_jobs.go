@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 	"net/http"
+	"slices"
 	"time"
 
 	"google.golang.org/protobuf/proto"
@@ -215,6 +216,12 @@ func leaseTrash(req *edge.Request) {
 		return
 	}
 	proposeTrash(req, command.TypeLeaseTrash, c, func(v state.View, leased *command.TrashJobs) (any, error) {
+		if len(leased.Ids) == 0 {
+			if err := job.CheckWithheldPurges(v, req.Issuer(), c); err != nil {
+				return nil, err
+			}
+		}
+
 		jobs, err := job.TrashJobs(v, leased, c.Mover)
 		if err != nil {
 			return nil, err
@@ -227,7 +234,7 @@ func leaseTrash(req *edge.Request) {
 			all[i].Lease, all[i].PFNs, all[i].TrashPFNs = j.Lease, append([]string{}, j.PFNs...), append([]string{}, j.TrashPFNs...)
 			all[i].Remaining, all[i].ExtraSeconds = newRemainingResponse(j.Remaining), (j.Until-leased.Until)/time.Second.Microseconds()
 		}
-		usages, err := trashUsages(v, "")
+		usages, err := trashUsages(v, req.Issuer(), "")
 		alarms := []trashUsage{}
 		for _, usage := range usages {
 			if usage.Alarm != nil {
@@ -263,6 +270,8 @@ type trashReportItem struct {
 	Reason  string  `json:"reason"`
 	Missing bool    `json:"missing"`
 	Unmoved bool    `json:"unmoved"`
+	// Irreplaceable is set if the mover has kept the file for a reason that no verification of another copy removes.
+	Irreplaceable bool `json:"irreplaceable"`
 }
 
 // markerItem is a mover's report that it found, or did not find, the marker file that identifies an RSE's storage.
@@ -287,6 +296,9 @@ func reportTrash(req *edge.Request) {
 		c.Reports = append(c.Reports, &command.TrashReport{
 			Entry: *item.ID, Lease: *item.Lease, Outcome: uint32(outcome), Reason: item.Reason, Missing: item.Missing,
 		})
+		if item.Irreplaceable {
+			c.Reports[len(c.Reports)-1].Awaits = uint32(trash.AwaitsOther)
+		}
 		if item.Unmoved {
 			c.Unmoved = append(c.Unmoved, *item.ID)
 		}
@@ -298,5 +310,53 @@ func reportTrash(req *edge.Request) {
 			c.Markers = append(c.Markers, &command.MarkerReport{Rse: item.RSE, Id: item.ID, Missing: item.Missing})
 		}
 	}
+	if body.Err == nil && !addWaits(req, c) {
+		return
+	}
 	req.ProposeEmpty(command.TypeReportTrash, c)
+}
+
+// addWaits says, in a mover's reports, what each kept entry waits for. If this node lags, job.FindRetries corrects that.
+// It returns false if it has responded with an error.
+func addWaits(req *edge.Request, c *command.ReportTrash) bool {
+	mayWait := func(r *command.TrashReport) bool {
+		return command.JobOutcome(r.Outcome) == command.JobFailed && r.Awaits == 0
+	}
+	if !slices.ContainsFunc(c.Reports, mayWait) {
+		return true
+	}
+
+	v, ok := req.View()
+	if !ok {
+		return false
+	}
+	defer v.Close()
+	if rse.AuthorizeMover(v, req.Issuer(), "report files of the trash") != nil { // apply gives the refusal
+		return true
+	}
+
+	for _, report := range c.Reports {
+		if !mayWait(report) {
+			continue
+		}
+		if err := addWait(v, report); err != nil {
+			req.Fail(err)
+			return false
+		}
+	}
+	return true
+}
+
+func addWait(v kv.View, report *command.TrashReport) error {
+	e, err := trash.Load(v, report.Entry)
+	if err != nil {
+		return err
+	}
+	if e == nil || e.Tried == 0 {
+		return nil
+	}
+
+	wait, err := job.WaitOf(v, e)
+	report.Awaits = uint32(wait)
+	return err
 }

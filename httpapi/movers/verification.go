@@ -1,13 +1,16 @@
 package movers
 
 import (
+	"encoding/hex"
 	"net/http"
 
 	"google.golang.org/protobuf/proto"
 
 	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/catalogue/job"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/query"
+	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
@@ -19,6 +22,7 @@ func verificationRoutes() []edge.Route {
 		edge.Post("/replicas/verified", reportVerified).IfVersion(rucio.VersionInFiles),
 		edge.Get("/verification", listVerification).Long(),
 		edge.Get("/verification/unvouched", listUnvouched).Long(),
+		edge.Get("/verification/awaited", listAwaited).Long(),
 	}
 }
 
@@ -133,5 +137,36 @@ func listUnvouched(req *edge.Request) {
 			}
 		}
 		return nil
+	})
+}
+
+type awaitedReplica struct {
+	Scope string `json:"scope"`
+	Name  string `json:"name"`
+	RSE   string `json:"rse"`
+}
+
+// listAwaited handles GET /verification/awaited. It responds with a page of the replicas at the mover's RSEs whose
+// verification a purge awaits.
+func listAwaited(req *edge.Request) {
+	expression := req.Query("rse_expression")
+	cursor, err := hex.DecodeString(req.Query("cursor"))
+	if err != nil {
+		req.Fail(command.Errorf(command.CodeInvalidValue, "'cursor' must be the field 'next' of the previous page"))
+		return
+	}
+
+	req.ReadJSON(func(v state.View) (any, error) {
+		own, _, err := rse.OfMover(v, req.Issuer(), "list awaited verifications", expression)
+		if err != nil {
+			return nil, err
+		}
+
+		copies, next, err := job.AwaitedCopies(v, own, cursor)
+		replicas := make([]awaitedReplica, len(copies))
+		for i, c := range copies {
+			replicas[i] = awaitedReplica{c.Scope, c.Name, c.RSE}
+		}
+		return map[string]any{"replicas": replicas, "next": rucio.TextOrNil(hex.EncodeToString(next))}, err
 	})
 }

@@ -120,3 +120,31 @@ paths:
                   claimant: {type: string, description: The account that has registered the replica.}
                   version: {type: integer}
         <<: *refusals
+  /verification/awaited:
+    get:
+      tags: [movers]
+      summary: List the replicas whose verification lets a mover purge another copy from the trash.
+      description: A mover has kept these files in a trash, because it cannot read the listed copy. Read each copy, and report it with `POST /replicas/verified`.
+        The list has only the RSEs whose mover you are, and no tape. A page covers 200 trash entries, so it can be empty although more pages follow.
+      parameters:
+        - {name: rse_expression, in: query, schema: {type: string}, description: Selects the RSEs of the replicas. The default is all RSEs.}
+        - {name: cursor, in: query, schema: {type: string, pattern: '^([0-9a-fA-F]{2})*$'}, description: The field `next` of the previous page.}
+        - {$ref: '#/components/parameters/Consistency'}
+        - {$ref: '#/components/parameters/ConsistencyHeader'}
+        - {$ref: '#/components/parameters/MaxStale'}
+        - {$ref: '#/components/parameters/MaxStaleHeader'}
+        - {$ref: '#/components/parameters/MinIndex'}
+      responses:
+        '200':
+          description: A page of the replicas.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [replicas, next]
+                properties:
+                  replicas:
+                    type: array
+                    items: {type: object, required: [scope, name, rse], properties: {scope: {type: string}, name: {type: string}, rse: {type: string}}}
+                  next: {type: [string, 'null'], description: 'The cursor of the next page, or null after the last one.'}
+        <<: *refusals

@@ -6,6 +6,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/catalogue/job"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
@@ -118,24 +119,20 @@ func collectTrash(v state.View, r *rse.RSE, now int64, out chan<- prometheus.Met
 	if err != nil {
 		return err
 	}
-	lacks, err := r.LacksSpaceForLastCopies(v, now)
+	cause, err := job.SpaceAlarmOf(v, r, now)
 	if err != nil {
 		return err
 	}
-	if size.Files == 0 && !lacks {
+	if size.Files == 0 && !cause.IsRaised() {
 		return nil
 	}
-	_, short, err := rse.TrashExcess(v, r.ID, now)
-	if err != nil {
-		return err
-	}
-	filled, err := rse.IsFilledByKeptCopies(v, r.ID)
+
 	alarm := 0.0
-	if short || filled || lacks {
+	if cause.IsRaised() {
 		alarm = 1
 	}
 	out <- prometheus.MustNewConstMetric(sizeTrash, prometheus.GaugeValue, float64(size.Bytes), r.Name)
 	out <- prometheus.MustNewConstMetric(sizeKept, prometheus.GaugeValue, float64(size.KeptBytes), r.Name)
 	out <- prometheus.MustNewConstMetric(sizeTrashAlarm, prometheus.GaugeValue, alarm, r.Name)
-	return err
+	return nil
 }

@@ -88,7 +88,7 @@ func (c *copier) recordDisplaced(ctx context.Context, job *copyJob, file storage
 	}
 	entry, err := c.deleter.addTrash(ctx, trashRequest{Job: job.Job, Repair: true}, info)
 	if err == nil && entry.ID == 0 {
-		err = errors.New("it belongs to the trash, which is off: run dapple trash empty, or set trash_days")
+		err = errors.New("it belongs to the trash, which is off: an administrator must empty the trash, or set trash_days")
 	}
 	return entry, err
 }

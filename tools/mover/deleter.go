@@ -39,7 +39,8 @@ type deleter struct {
 	// extraLease is the time.Duration added to new leases of deletion jobs after a job has outlasted its lease, as
 	// can happen when a large file is moved to the trash by copying.
 	extraLease atomic.Int64
-	// mayBeDue is set once the mover has added a trash entry at an RSE that keeps last copies. It may be due at once.
+	// mayBeDue is set once the mover has added a trash entry at an RSE that keeps last copies, which may be due at once,
+	// or has verified a copy that an entry waits for.
 	mayBeDue atomic.Bool
 	// For progress reports, these count the files that were deleted, moved to the trash, restored from it and
 	// purged from it. abandoned counts the restores and the deletions of quarantined files that were given up.

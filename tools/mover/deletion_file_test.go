@@ -57,6 +57,21 @@ func (s *site) turnTrashOff(rse string) {
 	require.NoError(s.t, s.SetRSEAttribute(s.t.Context(), rse, "trash_days", "0"))
 }
 
+// makeScratch makes RSEs scratch space, which keeps no last copies.
+func (s *site) makeScratch(rses ...string) {
+	s.t.Helper()
+	for _, rse := range rses {
+		require.NoError(s.t, s.SetRSEAttribute(s.t.Context(), rse, client.AttributeKeepLastCopies, false))
+	}
+}
+
+// destroyAtOnce makes an RSE scratch space without a trash.
+func (s *site) destroyAtOnce(rse string) {
+	s.t.Helper()
+	s.makeScratch(rse)
+	s.turnTrashOff(rse)
+}
+
 // giveUp sets a tombstone.
 func (s *site) giveUp(rse string, file client.DIDName) {
 	s.t.Helper()
@@ -93,7 +108,7 @@ func TestDeletionOnlyRenames(t *testing.T) {
 		s := newSite(t)
 		one, two := s.folder("ONE"), s.folder("TWO")
 		if off {
-			s.turnTrashOff("ONE")
+			s.destroyAtOnce("ONE")
 		}
 		cases := map[string]struct {
 			change  func(target string)
@@ -176,7 +191,7 @@ func TestRepairKeepsWhatItReplaces(t *testing.T) {
 	require.ErrorIs(t, s.RestoreTrash(t.Context(), []uint64{entry.ID}), client.ErrConflict)
 
 	// Without a trash, only damage and partial copies are overwritten.
-	s.turnTrashOff("TWO")
+	s.destroyAtOnce("TWO")
 	for name, c := range map[string]struct {
 		copied     bool
 		text, want string
@@ -276,7 +291,7 @@ func TestQuarantinedFileThatIsRegisteredMeanwhileGoesBack(t *testing.T) {
 		return false
 	})
 	one := s.folder("ONE")
-	s.turnTrashOff("ONE")
+	s.destroyAtOnce("ONE")
 	s.cfg.Copy, s.cfg.Delete, s.cfg.Quarantined = false, false, time.Nanosecond
 	for name, age := range map[string]time.Duration{"late": -time.Hour, "dark": -time.Hour, "rewritten": time.Minute} {
 		overwrite(t, filepath.Join(one, "data", name), "content", age)

@@ -29,7 +29,7 @@ func TestTwinThatDiffersStays(t *testing.T) {
 	}))
 	t.Cleanup(redirector.Close)
 	s.addRSE("ONE", redirector.URL+"/")
-	s.turnTrashOff("ONE")
+	s.destroyAtOnce("ONE")
 	overwrite(t, filepath.Join(disks[1], "data", "same"), "content", -time.Hour)
 	overwrite(t, filepath.Join(disks[1], "data", "longer"), "other content", -time.Hour)
 	overwrite(t, filepath.Join(disks[1], "data", "edited"), "CONTENT", time.Minute)

@@ -62,6 +62,7 @@ func TestRoomIsMade(t *testing.T) {
 	s := newSite(t)
 	s.cfg.Parallel = 8
 	folder := s.folder("FULL")
+	s.makeScratch("FULL")
 	files := s.cache("FULL", folder, *roomFiles)
 	total := 0
 	for _, f := range files {

@@ -9,16 +9,21 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/storage"
 )
 
-// explainFull names the last copies in the trash of an RSE, if a job has failed there for lack of space. The advice
-// comes first, because the catalogue cuts off long reasons.
+// explainFull points to the last copies at an RSE, if a job has failed there for lack of space. Any account may read the
+// result, so it names no owner and no command that destroys files. The advice comes first, because the catalogue cuts
+// off long reasons.
 func (cfg *Config) explainFull(ctx context.Context, rse string, failure error) error {
 	if !storage.IsFull(failure) {
 		return failure
 	}
 	usage, _ := cfg.Client.TrashUsageAt(ctx, rse) // without it, the failure stands by itself
-	if usage == nil || usage.KeptFiles == 0 {
-		return failure
+	switch {
+	case usage == nil:
+	case usage.KeptFiles > 0:
+		return fmt.Errorf("%s is full, and its trash keeps %s of last copies; dapple trash list --rse %[1]s says what would release them: %[3]w",
+			rse, humanize.Bytes(usage.KeptBytes), failure)
+	case usage.Alarm != "":
+		return fmt.Errorf("%s is full; dapple rse show %[1]s says what frees space: %[2]w", rse, failure)
 	}
-	return fmt.Errorf("%s is full, and its trash keeps %s of last copies, which dapple trash empty --rse %[1]s destroys: %[3]w",
-		rse, humanize.Bytes(usage.KeptBytes), failure)
+	return failure
 }

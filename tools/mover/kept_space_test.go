@@ -41,6 +41,6 @@ func TestKeptCopiesExplainAFullStorage(t *testing.T) {
 	file := s.put("ONE", s.folder("ONE"), "new", "other")
 	s.want(file, "WEB")
 	s.run()
-	require.Contains(t, s.failure(file, "WEB"), "its trash keeps 7 B of last copies, which dapple trash empty --rse WEB destroys")
+	require.Contains(t, s.failure(file, "WEB"), "its trash keeps 7 B of last copies; dapple trash list --rse WEB says what would release them")
 	require.Equal(t, 1, strings.Count(s.failure(file, "WEB"), "WEB is full"))
 }

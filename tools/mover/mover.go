@@ -207,6 +207,14 @@ func (m *Mover) runAllWork(outer context.Context, stop func()) error {
 	if m.cfg.Copy || m.cfg.Scrub > 0 {
 		group.Go(func() error { m.scrubber.readClaims(ctx); return nil })
 	}
+	if m.cfg.servesSite() {
+		group.Go(func() error {
+			if m.scrubber.readAwaited(ctx) {
+				m.deleter.mayBeDue.Store(true)
+			}
+			return nil
+		})
+	}
 	if m.cfg.Scrub > 0 {
 		group.Go(func() error { return m.scrubber.scrubRepeatedly(ctx) })
 	}

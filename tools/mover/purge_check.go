@@ -33,17 +33,20 @@ type purgeCandidate struct {
 }
 
 // keptError says why checkPurge keeps a file. It wraps no cause, so that callers do not blame the file's own storage.
+// It advises no command: the node adds what would release the file, because it knows the reader's permissions.
 type keptError struct {
 	reason string
 	// fault is set if something is wrong with another copy. Otherwise keeping the file is no failure.
 	fault bool
+	// irreplaceable is set if no verification of another copy would allow the purge.
+	irreplaceable bool
 }
 
 func (e *keptError) Error() string { return "not purged: " + e.reason }
 
 var (
 	errTape     = errors.New("it is on a tape")
-	errArchived = &keptError{reason: "its store has archived it, so the mover cannot compare it with the other copy; to destroy it, run dapple trash empty"}
+	errArchived = &keptError{reason: "its store has archived it, so the mover cannot compare it with the other copy", irreplaceable: true}
 	// errUnique is the error for a file whose bytes differ from those of a right copy.
 	errUnique = errors.New("its content differs from the other copies")
 )
@@ -68,7 +71,7 @@ func (del *deleter) checkPurge(ctx context.Context, c *purgeCandidate) error {
 // if it cannot, by a verification since the candidate became due.
 func (del *deleter) requireReadCopy(ctx context.Context, c *purgeCandidate) error {
 	var (
-		faults []string
+		faults []error
 		unread []remainingCopy
 	)
 	for _, other := range c.others.Copies {
@@ -92,7 +95,7 @@ func (del *deleter) requireReadCopy(ctx context.Context, c *purgeCandidate) erro
 		case isOutOfReach(err):
 			unread = append(unread, other)
 		default:
-			faults = append(faults, fmt.Sprintf("%s:%s at %s: %v", c.others.Scope, c.others.Name, other.RSE, err))
+			faults = append(faults, fmt.Errorf("%s:%s at %s: %w", c.others.Scope, c.others.Name, other.RSE, err))
 		}
 	}
 	return del.requireVerifiedCopy(ctx, c, unread, faults)
@@ -114,13 +117,14 @@ func (del *deleter) checkReadable(ctx context.Context, c *purgeCandidate, other 
 
 // requireVerifiedCopy returns nil if one of the copies that the mover cannot read was verified since the candidate
 // became due. faults says what is wrong with the other copies.
-func (del *deleter) requireVerifiedCopy(ctx context.Context, c *purgeCandidate, unread []remainingCopy, faults []string) error {
+func (del *deleter) requireVerifiedCopy(ctx context.Context, c *purgeCandidate, unread []remainingCopy, faults []error) error {
 	for _, other := range unread {
 		if !other.Verified {
 			continue
 		}
 		if !del.isKnownApart(c, other) {
-			return &keptError{reason: "it still lies at its path, and the mover cannot tell it from the copy at " + other.RSE + ", which it cannot read"}
+			reason := "it still lies at its path, and the mover cannot tell it from the copy at " + other.RSE + ", which it cannot read"
+			return &keptError{reason: reason, irreplaceable: true}
 		}
 		if err := del.checkOwnContent(ctx, c); err != nil {
 			return err
@@ -129,17 +133,28 @@ func (del *deleter) requireVerifiedCopy(ctx context.Context, c *purgeCandidate, 
 	}
 	switch {
 	case len(faults) > 0:
-		return &keptError{"it may be the last intact copy: " + strings.Join(faults, "; "), true}
+		return &keptError{reason: "it may be the last intact copy: " + describeFaults(faults), fault: true, irreplaceable: len(unread) == 0 && areAllShared(faults)}
 	case len(unread) > 0:
-		name := c.others.Scope + ":" + c.others.Name
-		return &keptError{reason: fmt.Sprintf("the mover cannot read the copy at %s; run dapple verify --rses %[1]s %s", unread[0].RSE, name)}
+		return &keptError{reason: "the mover cannot read the copy at " + unread[0].RSE}
 	}
-	return &keptError{reason: "it may be the last copy, because no catalogued folder, and no RSE with keep_last_copies, has a good copy of it; " +
-		"restore it, or run dapple trash empty"}
+	return &keptError{reason: "it may be the last copy, because no good copy of it counts"}
+}
+
+func describeFaults(faults []error) string {
+	texts := make([]string, len(faults))
+	for i, fault := range faults {
+		texts[i] = fault.Error()
+	}
+	return strings.Join(texts, "; ")
+}
+
+// areAllShared reports whether each of the other copies has turned out to be the candidate itself.
+func areAllShared(faults []error) bool {
+	return !slices.ContainsFunc(faults, func(fault error) bool { return !errors.Is(fault, storage.ErrShared) })
 }
 
 func keepUnique() error {
-	return &keptError{reason: "it may be the last copy, because " + errUnique.Error() + "; restore it, or run dapple trash empty"}
+	return &keptError{reason: "it may be the last copy, because " + errUnique.Error(), irreplaceable: true}
 }
 
 // isKnownApart reports whether the candidate is another stored file than a copy that the mover cannot look at. A file

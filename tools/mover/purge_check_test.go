@@ -291,7 +291,7 @@ func TestOldNameIsNoCopyOfTheNewName(t *testing.T) {
 				r.URL.Path = strings.Replace(r.URL.Path, "/Day1", "/day1", 1)
 				return answerIf(c.full && (r.Method == "MOVE" || r.Method == http.MethodPut), w, http.StatusInsufficientStorage)
 			})
-			if s.turnTrashOff("WEB"); c.keeps {
+			if s.destroyAtOnce("WEB"); c.keeps {
 				s.keepLastCopies("WEB")
 			}
 			s.put("WEB", t.TempDir(), "Day1", "content")
@@ -346,7 +346,7 @@ func TestCopyOfAReplacedFileIsReadAtEveryRSE(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	one, two := s.folder("ONE"), s.folder("TWO")
-	s.turnTrashOff("ONE")
+	s.destroyAtOnce("ONE")
 	for _, name := range []string{"f", "g"} {
 		s.putWithSHA256("TWO", two, name, "earlier", "")
 		s.replace("TWO", two, name, "content")
@@ -387,7 +387,7 @@ func TestOutdatedCopyIsNotLeftBehindWhenItsRuleEnds(t *testing.T) {
 	require.Eventually(t, func() bool {
 		require.NoError(t, m.deleter.runTrashJobs(t.Context()))
 		entries := s.trash()
-		return len(entries) == 0 || entries[0].Error == errPathInUse.Error()
+		return len(entries) == 0 || strings.HasPrefix(entries[0].Error, errPathInUse.Error())
 	}, time.Minute, 100*time.Millisecond)
 	s.run()
 	require.Equal(t, []string{"first"}, storedContents(t, one))

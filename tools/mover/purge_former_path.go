@@ -11,8 +11,10 @@ import (
 // After a move to the trash, a server's cache may still serve the file under its former path. The trashed file would
 // then pass for its own other copy.
 
-var errMayBeCached = &keptError{reason: "it may be the last copy, because the equal file at its former path is not newer, and may come from a cache; " +
-	"if the server's disk has that file, run dapple trash empty"}
+var errMayBeCached = &keptError{
+	reason:        "it may be the last copy, because the equal file at its former path is not newer, and may come from a cache",
+	irreplaceable: true,
+}
 
 // dropCachedCopies removes from a job the remaining copies that may be the trashed file itself. users are the replicas
 // at its former path. It returns errMayBeCached if it has removed all copies.

@@ -12,8 +12,10 @@ import (
 // A replacement makes a trash entry without looking at the storage. So the file at the entry's path may be another
 // file, or the present content under a second name.
 
-var errOtherFile = &keptError{reason: "it may be the last copy, because the file at its path lacks the checksums of the earlier content; " +
-	"move that file away, or run dapple trash empty"}
+var errOtherFile = &keptError{
+	reason:        "it may be the last copy, because the file at its path lacks the checksums of the earlier content; move that file away",
+	irreplaceable: true,
+}
 
 // describeOutdated returns the size and checksums of an outdated copy that still lies at its path. It returns nil for
 // other entries, and for those without checksums.

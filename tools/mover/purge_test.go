@@ -44,6 +44,7 @@ func TestPurgeKeepsTheLastCopyOfAWantedFile(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	ctx, one, _ := t.Context(), s.folder("ONE"), s.folder("TWO")
+	s.makeScratch("ONE")
 	require.NoError(t, s.SetRSEAttribute(ctx, "ONE", "trash_days", "0.000000001"))
 	for _, name := range []string{"doubted", "good"} {
 		s.want(s.put("ONE", one, name, "content"), "TWO")
@@ -74,6 +75,7 @@ func TestEvictionFreesSpaceAtOnce(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	full, greedy, roomy := s.folder("FULL"), s.folder("GREEDY"), s.folder("ROOMY")
+	s.makeScratch("FULL", "GREEDY")
 	s.setLimit("FULL", "MaxSpaceAvailable", 1000)
 	s.setLimit("FULL", "MinFreeSpace", 999)
 	require.NoError(t, s.SetRSEAttribute(t.Context(), "GREEDY", "greedyDeletion", true))
@@ -186,7 +188,7 @@ func TestMultiStatusIsNoDeletion(t *testing.T) {
 		}
 		return r.Method == http.MethodDelete
 	})
-	s.turnTrashOff("WEB")
+	s.destroyAtOnce("WEB")
 	s.giveUp("WEB", s.put("WEB", web, "f", "content"))
 	require.Equal(t, Progress{Failed: 1}, s.run())
 }
@@ -224,7 +226,7 @@ func TestRepairDestroysNothingWhileDeletionsArePaused(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	one, folders := s.folder("ONE"), map[string]string{"TRASH": s.folder("TRASH"), "NONE": s.folder("NONE")}
-	s.turnTrashOff("NONE")
+	s.destroyAtOnce("NONE")
 	file := s.put("ONE", one, "f", "content")
 	s.want(file, "TRASH")
 	s.want(file, "NONE")

@@ -38,7 +38,8 @@ type remaining struct {
 type remainingCopy struct {
 	client.Source
 	Tape bool `json:"tape"`
-	// Verified is set if the copy was read in full since the purge became due, and Marked if its RSE has a marker.
+	// Verified is set if the copy was read in full since the purge became due, or counts by the check at its arrival on a
+	// tape. Marked is set if its RSE has a marker.
 	Verified bool `json:"verified"`
 	Marked   bool `json:"marked"`
 }
@@ -79,7 +80,7 @@ func (del *deleter) checkRemaining(ctx context.Context, c *purgeCandidate) error
 	if len(faults) < len(c.others.Copies) { // a copy is out of reach
 		return nil
 	}
-	return &keptError{"the file is still wanted, and the mover sees no other copy: " + cmp.Or(strings.Join(faults, "; "), "none is good"), len(faults) > 0}
+	return &keptError{reason: "the file is still wanted, and the mover sees no other copy: " + cmp.Or(strings.Join(faults, "; "), "none is good"), fault: len(faults) > 0}
 }
 
 // lookAtCopy returns another copy if it exists with the right size, and is not the candidate itself. It returns

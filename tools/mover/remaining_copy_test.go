@@ -22,7 +22,7 @@ func newPurgingSite(t *testing.T) (s *site, one string) {
 	t.Parallel()
 	s = newSite(t)
 	one, s.cfg.RSEExpression = s.folder("ONE"), "ONE"
-	s.turnTrashOff("ONE")
+	s.destroyAtOnce("ONE")
 	s.giveUp("ONE", s.put("ONE", one, "f", "content"))
 	return s, one
 }
@@ -154,7 +154,7 @@ func TestPurgeDoesNotCountItsOwnFileOnAFullServer(t *testing.T) {
 	file := s.put("TWO", web, "f", "content")
 	s.run() // writes the marker
 	s.put("WEB", web, "f", "content")
-	s.turnTrashOff("WEB")
+	s.destroyAtOnce("WEB")
 	s.giveUp("WEB", file)
 	s.requireKept(web, "the file is still wanted")
 }

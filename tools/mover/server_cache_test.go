@@ -135,5 +135,9 @@ func TestFormerPathCountsIfItIsNewerOrHasOtherContent(t *testing.T) {
 	}
 	s.cfg.KeepTrash = false
 	require.Zero(t, s.run().Failed)
-	require.Equal(t, map[string]string{"older": errMayBeCached.Error(), "same": errMayBeCached.Error()}, s.reasons())
+	reasons := s.reasons()
+	require.Len(t, reasons, 2)
+	for _, name := range []string{"older", "same"} {
+		require.Contains(t, reasons[name], errMayBeCached.Error())
+	}
 }

@@ -182,7 +182,7 @@ func TestDeletionUnderWayKeepsItsLease(t *testing.T) {
 	}})
 	s.addRSE("SLOW", server.URL+"/")
 	server.Put("/data/f", "content")
-	require.NoError(t, s.SetRSEAttribute(t.Context(), "SLOW", "trash_days", "0"))
+	s.destroyAtOnce("SLOW")
 	file := s.put("SLOW", t.TempDir(), "f", "content")
 	s.end(s.want(file, "SLOW"))
 	m, err := New(s.cfg)

@@ -80,6 +80,8 @@ type trashReport struct {
 	Missing bool `json:"missing,omitempty"`
 	// Unmoved is set if the file stays at its path until it is purged or, after a restore, stays in the trash.
 	Unmoved bool `json:"unmoved,omitempty"`
+	// Irreplaceable is set if the file is kept for a reason that no verification of another copy removes.
+	Irreplaceable bool `json:"irreplaceable,omitempty"`
 }
 
 // addTrash asks the catalogue for a trash entry before a file is moved to the trash, so that a crash leaves no
@@ -112,7 +114,7 @@ func (del *deleter) trashFile(ctx context.Context, entry trashEntry, file storag
 	case err == nil:
 		confirm()
 	case errors.Is(err, errUnmoved):
-		del.cfg.Logger.Warn("a deleted file stays at its path until it is purged; to free its space now, run dapple trash empty, which destroys last copies too",
+		del.cfg.Logger.Warn("a deleted file stays at its path until it is purged; to free its space now, an administrator can empty the trash, which destroys last copies too",
 			"pfn", pfn, "id", entry.ID, "reason", err)
 		if err := del.reportTrash(ctx, []trashReport{{ID: entry.ID, Lease: entry.Lease, Outcome: client.JobDone, Reason: entry.reason, Unmoved: true}}); err != nil {
 			return fmt.Errorf("the catalogue has not recorded that the file stays at its path: %s", err.Error())

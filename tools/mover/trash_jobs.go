@@ -41,6 +41,8 @@ type trashJob struct {
 	ExtraSeconds int `json:"extra_seconds"`
 	// outcome and reason, if set, are reported for a job that has neither failed nor purged its file.
 	outcome, reason string
+	// irreplaceable is that of the keptError with which the job has ended.
+	irreplaceable bool
 }
 
 // trashWork runs a mover's jobs on deleted files in the trash: confirming, restoring and purging them. In its
@@ -111,6 +113,7 @@ func (w *trashWork) runLeased(running context.Context, job *trashJob, end time.T
 	defer cancel()
 	err := w.adjustLease(size, end, w.runJob(ctx, job))
 	kept, _ := errors.AsType[*keptError](err)
+	job.irreplaceable = kept != nil && kept.irreplaceable
 	switch {
 	case kept != nil && !kept.fault:
 		job.outcome, job.reason = client.JobFailed, kept.Error()
@@ -150,7 +153,7 @@ func (w *trashWork) reportJobs(ctx context.Context, reports []client.JobReport) 
 				job := known.(*trashJob)
 				all = append(all, trashReport{
 					ID: job.ID, Lease: job.Lease, Outcome: cmp.Or(job.outcome, r.Outcome), Reason: cmp.Or(job.reason, r.Reason),
-					Missing: r.Outcome == client.JobDone && job.missing, Unmoved: job.leftInTrash,
+					Missing: r.Outcome == client.JobDone && job.missing, Unmoved: job.leftInTrash, Irreplaceable: job.irreplaceable,
 				})
 			}
 		}
@@ -269,7 +272,7 @@ func (w *trashWork) moveBack(ctx context.Context, f *trashedFile) error {
 // causeOutdated is the cause of the trash entry of a replaced file's earlier content.
 const causeOutdated = "outdated"
 
-var errPathInUse = &keptError{reason: "a replica that has not arrived has its path"}
+var errPathInUse = &keptError{reason: "a replica that has not arrived has its path", irreplaceable: true}
 
 // purgeEntry destroys the file of a trash entry, unless the file has been registered or written to since its
 // deletion, or may be a last copy.

@@ -78,7 +78,7 @@ func TestAccountsSeeTheirOwnTrash(t *testing.T) {
 	require.ErrorIs(t, err, client.ErrInvalid)
 	usages, err := ann.TrashUsages(ctx)
 	require.NoError(t, err)
-	require.Equal(t, []client.TrashUsage{{RSE: "ONE", Files: 1, Bytes: 7, Days: 7}}, usages)
+	require.Equal(t, []client.TrashUsage{{RSE: "ONE", Files: 1, Bytes: 7, Days: 7, KeepsLastCopies: true, KeepsByDefault: true}}, usages)
 }
 
 // account adds an ordinary account, and returns its client.

@@ -24,29 +24,17 @@ const (
 	// round's duration. Any account can add such replicas, so the pause limits this work: resting three times as long
 	// as it reads, the mover spends at most a quarter of its time on them.
 	claimRest = 3
-	// longestClaimPause is the maximum delay before a missing or wrong replica is read again. The pause
-	// doubles with each attempt.
-	longestClaimPause = 6 * time.Hour
 	// comparedCopies is the maximum number of a file's other replicas that the mover reads to verify a replica from
 	// an untrusted account, if the catalogue has no MD5 or SHA-256 for the file.
 	comparedCopies = 3
-	// rememberedClaims is the maximum number of unverified replicas from untrusted accounts that the mover keeps
-	// in memory.
-	rememberedClaims = 100_000
 )
-
-// claimPause is the backoff before the mover reads an unverified replica again, or any such replica at one RSE.
-type claimPause struct {
-	until  time.Time
-	length time.Duration
-}
 
 // claimReader verifies unvouched replicas, one at a time. These are replicas that an untrusted account has
 // registered and no mover has read.
 type claimReader struct {
 	*scrubber
-	// paused has the backoff of each replica that has failed. A key with only an RSE pauses all replicas at that RSE.
-	paused map[client.UnvouchedReplica]claimPause
+	// readPauses has the backoff of each replica that has failed. A key with only an RSE pauses all replicas at that RSE.
+	readPauses[client.UnvouchedReplica]
 	// cursors has, by RSE, the position at which the listing of its unvouched replicas continues.
 	cursors map[string]string
 }
@@ -54,7 +42,7 @@ type claimReader struct {
 // readClaims verifies the replicas that untrusted accounts have registered at the mover's RSEs, until the context
 // ends. With Config.Once, it tries each replica once.
 func (scr *scrubber) readClaims(ctx context.Context) {
-	r := claimReader{scr, map[client.UnvouchedReplica]claimPause{}, map[string]string{}}
+	r := claimReader{scr, newReadPauses[client.UnvouchedReplica](&scr.cfg), map[string]string{}}
 	for said := ""; ctx.Err() == nil; {
 		began := time.Now()
 		more, err := r.readRound(ctx)
@@ -75,19 +63,6 @@ func (scr *scrubber) readClaims(ctx context.Context) {
 	}
 }
 
-func (r *claimReader) isPaused(c client.UnvouchedReplica) bool {
-	pause, found := r.paused[c]
-	return found && (r.cfg.Once || time.Now().Before(pause.until))
-}
-
-func (r *claimReader) pauseClaim(c client.UnvouchedReplica) {
-	last, found := r.paused[c]
-	if found || len(r.paused) < rememberedClaims {
-		length := min(max(2*last.length, r.cfg.Idle), longestClaimPause)
-		r.paused[c] = claimPause{time.Now().Add(length), length}
-	}
-}
-
 // listClaimPage returns a page of the unvouched replicas at an RSE, or at all RSEs if rse is "".
 func (r *claimReader) listClaimPage(ctx context.Context, rse, after string, size int) (claims []client.UnvouchedReplica, next string, err error) {
 	claims, next, err = r.cfg.Client.UnvouchedReplicaPage(ctx, rse, after, size)
@@ -100,11 +75,7 @@ func (r *claimReader) readRound(ctx context.Context) (more bool, err error) {
 	if some, _, err := r.listClaimPage(ctx, "", "", 1); err != nil || len(some) == 0 {
 		return false, err
 	}
-	// Drop the backoffs that ended long ago. Their replicas are no longer waiting for verification, or they would
-	// have been read again and got a new backoff by now.
-	maps.DeleteFunc(r.paused, func(_ client.UnvouchedReplica, pause claimPause) bool {
-		return !r.cfg.Once && time.Since(pause.until) > longestClaimPause
-	})
+	r.forgetOldPauses()
 	rses, err := client.Collect(r.cfg.Client.ListRSEs(ctx, r.cfg.RSEExpression))
 	for i := 0; i < len(rses) && ctx.Err() == nil; i++ {
 		whole := client.UnvouchedReplica{RSE: rses[i].RSE}
@@ -112,7 +83,7 @@ func (r *claimReader) readRound(ctx context.Context) (more bool, err error) {
 			continue
 		}
 		if err := r.readPage(ctx, whole.RSE); err != nil && ctx.Err() == nil {
-			r.pauseClaim(whole)
+			r.pause(whole)
 			if !errors.Is(err, errNotRecorded) && !errors.Is(err, errElsewhere) {
 				r.cfg.Logger.Warn("unvouched replicas are not read; the mover tries again later", "rse", whole.RSE, "error", err)
 			}
@@ -120,7 +91,7 @@ func (r *claimReader) readRound(ctx context.Context) (more bool, err error) {
 		if r.cursors[whole.RSE] != "" {
 			more = true
 		} else if !r.isPaused(whole) {
-			r.paused[whole] = claimPause{until: time.Now().Add(r.cfg.Idle)}
+			r.paused[whole] = readPause{until: time.Now().Add(r.cfg.Idle)}
 		}
 	}
 	return more, err
@@ -135,7 +106,7 @@ func (r *claimReader) readPage(ctx context.Context, rse string) error {
 	for _, c := range claims {
 		if name := (client.DIDName{Scope: c.Scope, Name: c.Name}); c.State == "AVAILABLE" && !r.isPaused(c) {
 			due[name], names = c, append(names, name)
-			r.pauseClaim(c)
+			r.pause(c)
 		}
 	}
 	if len(names) == 0 {
@@ -262,12 +233,12 @@ func (scr *scrubber) findClaimedRSEs(ctx context.Context, file client.DIDName) (
 	return claimed, nil
 }
 
-// listClaims returns up to rememberedClaims replicas at an RSE that an untrusted account has registered and no
+// listClaims returns up to rememberedReads replicas at an RSE that an untrusted account has registered and no
 // mover has read.
 func (scr *scrubber) listClaims(ctx context.Context, rse string) (map[client.DIDName]bool, error) {
 	claims := map[client.DIDName]bool{}
 	for c, err := range scr.cfg.Client.UnvouchedReplicas(ctx, rse) {
-		if errors.Is(err, client.ErrDenied) || len(claims) == rememberedClaims {
+		if errors.Is(err, client.ErrDenied) || len(claims) == rememberedReads {
 			break
 		}
 		if err != nil {

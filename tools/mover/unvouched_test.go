@@ -139,10 +139,10 @@ func TestDestinationIsReadFirst(t *testing.T) {
 // A replica that keeps failing is tried ever more rarely, until it is registered again.
 func TestFailingClaimsArePaused(t *testing.T) {
 	t.Parallel()
-	r := claimReader{scrubber: &scrubber{worker: &worker{cfg: Config{Idle: time.Hour}}}, paused: map[client.UnvouchedReplica]claimPause{}}
+	r := newReadPauses[client.UnvouchedReplica](&Config{Idle: time.Hour})
 	c := client.UnvouchedReplica{Name: "f", Version: 1}
-	for _, want := range []time.Duration{time.Hour, 2 * time.Hour, 4 * time.Hour, longestClaimPause} {
-		r.pauseClaim(c)
+	for _, want := range []time.Duration{time.Hour, 2 * time.Hour, 4 * time.Hour, longestReadPause} {
+		r.pause(c)
 		require.True(t, r.isPaused(c))
 		require.Equal(t, want, r.paused[c].length)
 	}

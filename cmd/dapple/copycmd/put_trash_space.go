@@ -65,7 +65,7 @@ func (u *upload) checkTrashSize(ctx context.Context, left uint64) error {
 	}
 
 	if u.trash.bytes > bound {
-		return u.refuseForTrash(left)
+		return u.refuseForTrash(ctx, left)
 	}
 	return nil
 }
@@ -96,14 +96,33 @@ func (u *upload) sumTrash(ctx context.Context, bound uint64) (trashSum, error) {
 	return sum, nil
 }
 
-func (u *upload) refuseForTrash(left uint64) error {
-	selection := fmt.Sprintf("--rse %s --by %s", u.to.RSE.RSE, u.account)
-	advice := "wait until the trash expires, or ask an administrator"
-	if u.to.attributes[client.AttributeKeepLastCopies] == true {
-		advice = "last copies never expire there, so ask an administrator"
+func (u *upload) refuseForTrash(ctx context.Context, left uint64) error {
+	rse := u.to.RSE.RSE
+	usage, _ := u.api.TrashUsageAt(ctx, rse) // a confined account gets none
+
+	return cli.WithCode(cli.ExitDenied, fmt.Errorf("the upload would leave %s free at %s, and the trash of %s there exceeds its quota; "+
+		"see dapple trash list --rse %[2]s --by %[3]s; %s", humanize.Bytes(left), rse, u.account, adviseOnTrash(usage)))
+}
+
+// adviseOnTrash says how the trash of an RSE shrinks. usage may be nil.
+func adviseOnTrash(usage *client.TrashUsage) string {
+	const ask = "ask an administrator to add space or to empty the trash"
+	switch {
+	case usage == nil:
+		return "wait until the trash expires or, if it keeps last copies, " + ask
+	case !usage.KeepsLastCopies:
+		return "wait until the trash expires, or " + ask
 	}
 
-	return cli.WithCode(cli.ExitDenied, fmt.Errorf("the upload would leave %s free at %s, and the trash of %s there exceeds its quota: "+
-		"%s to add space, or to destroy the files with dapple trash empty %s; see dapple trash list %[5]s",
-		humanize.Bytes(left), u.to.RSE.RSE, u.account, advice, selection))
+	advice := "last copies never expire there, so " + ask
+	if usage.KeepsByDefault {
+		advice = "last copies expire there only after dapple did delete, so wait for those, or " + ask
+	}
+	switch {
+	case usage.Alarm != "":
+		return advice + "; " + usage.Alarm
+	case usage.KeptBytes > 0:
+		return advice + "; that trash keeps " + humanize.Bytes(usage.KeptBytes) + " of last copies"
+	}
+	return advice
 }

@@ -97,7 +97,8 @@ func TestPutListsTheTrashAtMostOnce(t *testing.T) {
 	hidesTotal.Store(false)
 	require.NoError(t, o.SetRSEAttribute(t.Context(), "FREE", client.AttributeKeepLastCopies, true))
 	said := put(cli.ExitDenied, 3, 1, 40)
-	require.Contains(t, said, "dapple trash empty --rse FREE --by app")
+	require.Contains(t, said, "last copies never expire there")
+	require.NotContains(t, said, "dapple trash empty")
 	require.NotContains(t, said, "wait until")
 }
 

@@ -63,7 +63,7 @@ func TestKeptSpaceIsVisible(t *testing.T) {
 	code, out, said := l.run("trash list")
 	require.Zero(t, code, said)
 	require.Contains(t, out, "not purged")
-	require.Equal(t, "1 file (950 B) may be a last copy\nDISK2 keeps 1 file (950 B) as last copies, until you restore them or run dapple trash empty\n", said)
+	require.Equal(t, "1 file (950 B) may be a last copy\nDISK2 keeps 1 file (950 B) as last copies; the error of each entry says what would release it\n", said)
 	require.Contains(t, l.prints("rse show DISK2"), "last copies: kept until the trash is emptied; has 1 files, 950 B\n")
 	require.Contains(t, l.metrics(), `dapple_catalogue_trash_kept_bytes{rse="DISK2"} 950`)
 

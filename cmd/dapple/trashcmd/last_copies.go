@@ -58,7 +58,7 @@ func (l *lastCopies) printKeptSpace(ctx context.Context, api *client.Client, w i
 	usages, _ := api.TrashUsages(ctx) // the list is complete without them
 	for _, u := range usages {
 		if l.rses[u.RSE] && u.KeptFiles > 0 {
-			fmt.Fprintf(w, "%s keeps %s (%s) as last copies, until you restore them or run dapple trash empty\n",
+			fmt.Fprintf(w, "%s keeps %s (%s) as last copies; the error of each entry says what would release it\n",
 				u.RSE, formatFiles(int(u.KeptFiles)), humanize.Bytes(u.KeptBytes))
 		}
 	}

@@ -8,11 +8,12 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/catalogue/rseattr"
 )
 
 const (
 	// attributePerHour is the RSE attribute that limits how many of its replicas are automatically declared bad per hour.
-	attributePerHour = "damaged_per_hour"
+	attributePerHour = rseattr.DamagedPerHour
 	defaultPerHour   = 100
 )
 

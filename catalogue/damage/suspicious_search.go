@@ -11,6 +11,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/catalogue/rseattr"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
@@ -18,7 +19,7 @@ const (
 	// recoveryExpression selects the RSEs whose suspicious replicas are declared bad, as in Rucio's replica-recoverer.
 	recoveryExpression = "enable_suspicious_file_recovery=true"
 	// attributeReports is the RSE attribute with the number of reports after which a replica is declared bad.
-	attributeReports = "suspicious_file_nattempts"
+	attributeReports = rseattr.SuspiciousReports
 	defaultReports   = 5
 	// searchLooks is the maximum number of declarations (reports that a replica is bad or suspicious) that one call
 	// of Search.Next examines.

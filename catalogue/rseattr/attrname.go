@@ -1,7 +1,5 @@
 package rseattr
 
-import "strings"
-
 // This file spells the attributes that guard data, for the catalogue and its tools alike. A misspelt attribute
 // would silently turn a guard off.
 
@@ -21,15 +19,6 @@ const (
 	// ApplicationFolder, followed by an account's name, holds that application's folder.
 	ApplicationFolder = "application_folder."
 )
-
-// IsOwn reports whether an attribute of an RSE is one that Dapple reads, and Rucio does not.
-func IsOwn(key string) bool {
-	switch key {
-	case InPlace, InPlaceFor, KeepLastCopies, TrashDays, StorageMarker, StorageAway, DamagedPerHour, SuspiciousReports, MoverAccounts, ApplicationAccounts:
-		return true
-	}
-	return strings.HasPrefix(key, ApplicationFolder)
-}
 
 // ReadGrant is the prefix of the attributes that let a confined account read a scope. The scope follows it.
 const ReadGrant = "read."

@@ -191,7 +191,7 @@ func TestUndoDoesNotDestroyTheAcceptedContent(t *testing.T) {
 	l.writeAt("data/f", "accepted", time.Minute)
 	l.prints("add data lab:all --accept --yes")
 	l.prints("rule wait lab:all")
-	l.prints("rse attribute DISK2 trash_days=0")
+	l.prints("rse attribute DISK2 trash_days=0 keep_last_copies=false")
 	l.fails(cli.ExitConflict, "no trash would have the present content of lab:f", "trash restore --replace lab:f")
 	require.Equal(t, map[string]string{"f": "accepted"}, l.stored("backup/lab"))
 }

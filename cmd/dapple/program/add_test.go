@@ -315,7 +315,7 @@ func TestAddedFilesAreNeverDeleted(t *testing.T) {
 	require.Equal(t, "two", now["rotten"])
 	require.Contains(t, slices.Collect(maps.Values(now)), "TWO", "the trash has what the repair has replaced")
 
-	l.prints("rse attribute DATA trash_days=0")
+	l.prints("rse attribute DATA trash_days=0 keep_last_copies=false")
 	l.write("data", map[string]string{"kept": "ONE"})
 	l.prints("replica bad DATA lab:kept --reason rot")
 	now = l.disk("data")

@@ -14,7 +14,7 @@ import (
 
 func TestAdviceForExpiredContentWorks(t *testing.T) {
 	l := newWithVersions(t)
-	l.prints("rse attribute OUT trash_days=0.00001")
+	l.prints("rse attribute OUT trash_days=0.00001 keep_last_copies=false")
 	l.putVersion("lab:all", "right", "1")
 	l.putVersion("lab:all", "wrong", "2")
 	require.NoError(t, os.Remove("out/"+l.pathWith("out", "wrong")))

@@ -248,12 +248,12 @@ func TestNewFileLeavesTheHoldOnItsName(t *testing.T) {
 	s.prints("did delete lab:f --yes")
 	s.prints("trash restore --wait lab:f")
 	s.outliveTrash()
-	require.Equal(t, []string{"another file", "new f"}, s.contents("main"))
+	require.Equal(t, []string{"another file", "new f", "old f"}, s.contents("main"))
 
 	s.prints("trash restore --replace lab:f")
 	s.outliveTrash()
 	require.Equal(t, map[string]string{"f": "new f"}, s.served("lab:f"))
-	require.Equal(t, []string{"another file", "new f"}, s.contents("main"), "a namesake ends no hold")
+	require.Equal(t, []string{"another file", "new f", "old f"}, s.contents("main"), "a namesake ends no hold")
 
 	s.prints("trash empty lab:f --yes")
 	s.moveOnce()
@@ -317,7 +317,7 @@ func TestRepeatedRollbackFinishes(t *testing.T) {
 	s.outliveTrash()
 	s.requireServes(map[string]string{"f": "old f"})
 	require.Equal(t, []string{"f"}, s.names("lab:later"))
-	require.Equal(t, []string{"old f"}, s.contents("main"), "the displaced content expires")
+	require.Equal(t, []string{"new f", "old f"}, s.contents("main"), "a rollback deletes no content")
 }
 
 func TestRefusedFileDoesNotStopTheUndo(t *testing.T) {

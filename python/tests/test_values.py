@@ -72,8 +72,6 @@ def test_lifetime_needs_its_argument(app, scope):
     calls = {
         "new": lambda **more: app.register(scope, [NewFile("x", 1), NewFile("new", 1, meta=meta)], rse="DISK", **more),
         "set": lambda **more: app.set_meta(scope, "set", meta, **more),
-        "old": lambda **more: app.replace(scope, NewFile("old", 2, adler32="00020001", meta=meta), rse="DISK",
-                                          if_version=version, **more),
     }
     for name, call in calls.items():
         before = list(app.files(scope))
@@ -87,6 +85,8 @@ def test_lifetime_needs_its_argument(app, scope):
         app.set_meta(scope, name, {"lifetime": None})
         assert not app.request("GET", f"/dids/{scope}/{name}/meta").data["expired_at"]
 
+    with pytest.raises(ValueError, match=f"{scope}:old .*allow_lifetime"):
+        app.replace(scope, NewFile("old", 2, md5="b" * 32, meta=meta), rse="DISK", if_version=version)
     with pytest.raises(ValueError, match=f"{scope}:v1 .*allow_lifetime"):
         app.publish(scope, "v1", ["set"], rse="DISK", meta=meta)
     with pytest.raises(ValueError, match=f"{scope}:y .*allow_lifetime"):

@@ -32,6 +32,10 @@ var textMatches = map[string]struct {
 	"catalogue/confine.showRuleError":          {1, "httpapi.TestTeamSeesEachCauseThatApplyStores"},
 	"catalogue/confine.hasBareName":            {3, "httpapi.TestRefusalWithABareNameIsWithheld"},
 	"catalogue/confine.namesHiddenRule":        {1, "httpapi.TestRefusalHelpsUnlessItNamesAnotherScope"},
+	"catalogue/job.hasBadFile":                 {2, "cmd/dapple/program.TestPauseWithholdsOnlyTheCopiesThatReplaceAFile"},
+
+	// Old movers send only the text.
+	"httpapi/edge.refusalDuringPause": {1, "cmd/dapple/program.TestPauseHoldsForAMoverOfThePreviousRelease"},
 
 	// Old nodes send only the text.
 	"client.needsUpgrade":           {1, "client.TestRefusalForTheLevelAsksForAnUpgrade"},

@@ -3,18 +3,24 @@
 package program
 
 import (
+	"crypto/md5"
+	"fmt"
 	"net/http"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/node"
+	"github.com/dapple-catalogue/dapple/test/compat"
 	"github.com/dapple-catalogue/dapple/test/kit/testcluster"
 	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
@@ -26,9 +32,9 @@ const (
 )
 
 // newMirrored returns a laboratory in which the RSEs A and B each have the files f and g of the dataset lab:all.
-func newMirrored(t *testing.T) *laboratory {
+func newMirrored(t *testing.T, options ...func(*node.Config)) *laboratory {
 	t.Helper()
-	l := newLaboratory(t, map[string]string{"f": "old f", "g": "old g"})
+	l := newLaboratory(t, map[string]string{"f": "old f", "g": "old g"}, options...)
 	for _, words := range []string{"rse add A a", "rse add B b", "put data lab:all --rse A", "rule add lab:all 1 B", moveAtBoth} {
 		l.prints(words)
 	}
@@ -60,7 +66,8 @@ func TestScrubOfARestoredClusterKeepsNewerContent(t *testing.T) {
 	before := l.disk("b")
 	l.startRestored()
 
-	l.run(moveAtBoth + " --scrub 1ms")
+	_, _, log := l.run(moveAtBoth + " --scrub-every 1ms")
+	require.Contains(t, log, "movers declare no replica bad")
 	l.run("verify lab:all --folder a --folder b")
 	l.run(moveAtBoth)
 
@@ -127,6 +134,71 @@ func TestPauseRefusesTheDeclarationsOfMovers(t *testing.T) {
 	l.prints(resumeDeletions)
 	l.run(check)
 	require.NotEmpty(t, append(l.declared("B"), l.declared("R")...))
+}
+
+func TestPauseHoldsForAMoverOfThePreviousRelease(t *testing.T) {
+	testrun.Slow(t)
+	previous := compat.PreviousProgram(t)
+	for _, level := range []uint64{kv.PreviousFeatureLevel, kv.NewestFeatureLevel} {
+		t.Run(fmt.Sprint("level ", level), func(t *testing.T) {
+			l := newMirrored(t, func(cfg *node.Config) { cfg.FeatureLevel = &level })
+			move := func(flags string) string {
+				// The exit code tells of the findings, and of the refused storage check.
+				log, _ := exec.CommandContext(t.Context(), previous, strings.Fields(moveAtBoth+" --folder c "+flags)...).CombinedOutput()
+				return string(log)
+			}
+			f, g := l.pathWith("b", "old f"), l.pathWith("b", "old g")
+			l.prints("put data/f lab:more --prefix more --rse A")
+			l.prints(pauseDeletions)
+
+			// The mover finds other content, a person declares a replica bad, and a new copy is due.
+			l.writeAt("b/"+f, "new f", -time.Hour)
+			l.writeAt("b/"+g, "new g", -time.Hour)
+			l.prints("replica bad B lab:g --reason rotten")
+			l.prints("rse add C c")
+			l.prints("rule add lab:more 1 C")
+			before := l.disk("b")
+
+			require.Contains(t, move("--scrub-every 1ms"), "movers declare no replica bad")
+			l.run("verify lab:all --folder a --folder b")
+			require.Contains(t, move("--check-every 1h --max-lost 2"), "movers check no storage")
+
+			require.Equal(t, before, l.disk("b"))
+			require.Equal(t, []string{"g"}, l.declared("B"))
+			require.Contains(t, l.declared("S"), "f")
+			require.Len(t, l.disk("c"), 1)
+
+			l.prints(resumeDeletions)
+			move("")
+			move("")
+			require.Equal(t, "old f", l.disk("b")[f])
+		})
+	}
+}
+
+func TestPauseKeepsAnOutdatedCopyAtItsPath(t *testing.T) {
+	l := newMirrored(t)
+	ctx, api, path, before := t.Context(), l.rootClient(), l.pathWith("b", "old f"), l.disk("b")
+	l.prints(pauseDeletions)
+
+	listed, err := client.Collect(api.ListReplicas(ctx, client.ReplicaQuery{DIDs: []client.DIDName{{Scope: "lab", Name: "f"}}, Versions: true}))
+	require.NoError(t, err)
+	l.write("a", map[string]string{path: "newer f"})
+	require.NoError(t, api.AddReplicas(ctx, "A", []client.NewFile{{
+		Scope: "lab", Name: "f", Bytes: 7, MD5: fmt.Sprintf("%x", md5.Sum([]byte("newer f"))), Replace: true, IfVersion: listed[0].Versions["A"],
+	}}))
+
+	l.prints(moveAtBoth)
+	require.Equal(t, before, l.disk("b"))
+	var shown string
+	for id := range strings.FieldsSeq(l.prints("rule list -o {{.id}}")) {
+		shown += l.prints("rule show " + id)
+	}
+	require.Contains(t, shown, "deletions are paused")
+
+	l.prints(resumeDeletions)
+	l.prints(moveAtBoth)
+	require.Equal(t, "newer f", l.disk("b")[path])
 }
 
 func TestRestoredClusterResumesOnlyAfterAConfirmation(t *testing.T) {

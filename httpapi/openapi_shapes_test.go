@@ -153,7 +153,7 @@ func (p bodyPlace) samples() (all []any) {
 
 // refusedForMeaning matches the refusals that depend on the catalogue or on the content of a text, not on the shape.
 var refusedForMeaning = regexp.MustCompile(`does not match the expected PFNs|a new protocol needs 'impl'|needs a valid client certificate|belongs to no protocol|` +
-	`accounts.root: (READER|CONFINED)`)
+	`accounts.root: (READER|CONFINED)|deliberate deletion of .* needs a lifetime`)
 
 // Each example is varied at each place of its schema. If the server calls a body malformed, the schema must refuse it too.
 func TestAllowedShapesAreAccepted(t *testing.T) {

@@ -67,6 +67,18 @@
   request: &datasets {dids: [*dataset]}
   response: {scope: example, name: run1.root, bytes: 1000, adler32: 0cc737eb, guid: 5D41402ABC4B2A76B9719D911017C592, events: null, parent_scope: example,
       parent_name: run}
+- operation: previewDeletion
+  request: *datasets
+  response:
+    foreign: &noFiles {files: 0, bytes: 0, names: [], rses: []}
+    shared: *noFiles
+    own_rules: *noFiles
+    permanent: {files: 1, bytes: 1000, names: ['example:run1.root'], rses: [EXAMPLE_A, EXAMPLE_B]}
+    special: *noFiles
+    cached: *noFiles
+    deleted: *noFiles
+    trashed: *noFiles
+    collections: 0
 - operation: listParents
   parameters: *file
   response: {scope: example, name: run, type: DATASET}

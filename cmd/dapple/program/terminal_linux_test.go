@@ -55,12 +55,15 @@ func TestTerminalSaysWhatWasDone(t *testing.T) {
 		{"account add jdoe", "added the account jdoe; to let someone log in to it: dapple account identity jdoe USER"},
 		{"rule list --owner jdo", "dapple: there is no account jdo; did you mean jdoe?"},
 		{"account limit jdoe DISK 5 TB", "jdoe may use 5 TB at DISK"},
-		{"did delete s:d", "deleted s:d; dapple did restore brings datasets and containers back"},
+		{"did delete s:d", "not deleted: 1 file (1.0 GB), with an original or a permanent replica\r\n" +
+			"deleted s:d; dapple did restore brings datasets and containers back"},
 	} {
 		require.Zero(t, run(t.Context(), strings.Fields(step.words), terminal, terminal), step.words)
-		line, err := screen.ReadString('\n')
-		require.NoError(t, err, step.words)
-		require.Equal(t, step.says+"\r\n", line)
+		for expected := range strings.Lines(step.says + "\r\n") {
+			line, err := screen.ReadString('\n')
+			require.NoError(t, err, step.words)
+			require.Equal(t, expected, line)
+		}
 	}
 	code, out, problem := u.run("did restore s:d")
 	require.Zero(t, code)

@@ -10,6 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/catalogue/trash"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 // A mover reports only why it has kept a file. The node adds what would release the file, because it knows the present
@@ -109,7 +110,8 @@ func (r *trashReader) describeVerification(e *trash.Entry, reason *job.KeptReaso
 
 	verifies, err := account.MayMove(r.v, r.Name, at)
 	if verifies {
-		return []string{release, fmt.Sprintf("to verify it now, run dapple verify --rses %s %s:%s", at.Name, reason.Name.Scope, reason.Name.Name)}, err
+		file := shell.Quote(reason.Name.Scope + ":" + reason.Name.Name)
+		return []string{release, fmt.Sprintf("to verify it now, run dapple verify --rses %s %s", at.Name, file)}, err
 	}
 	return []string{release, "an administrator can verify it now"}, err
 }

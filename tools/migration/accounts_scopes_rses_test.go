@@ -28,7 +28,7 @@ func newSource(t *testing.T, answer string) *client.Client {
 // A Rucio may have attributes without a value, which the target would refuse in each run.
 func TestAttributesWithoutValue(t *testing.T) {
 	t.Parallel()
-	attributes, err := listRSEAttributes(t.Context(), nil, newSource(t, `{"DISK": true, "tier": 1, "none": null}`), "DISK")
+	attributes, err := listRSEAttributes(t.Context(), &run{}, newSource(t, `{"DISK": true, "tier": 1, "none": null}`), "DISK")
 	require.NoError(t, err)
 	attributes = slices.DeleteFunc(attributes, func(a reference) bool { return a.implied || a.leftOut != "" })
 	require.Len(t, attributes, 1)

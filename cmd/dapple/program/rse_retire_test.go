@@ -84,7 +84,7 @@ func TestDrainReliesOnNoScratchSpace(t *testing.T) {
 }
 
 func TestDeadRSEWithALargeTrashGoes(t *testing.T) {
-	testrun.OnlyLong(t)
+	testrun.Slow(t)
 	files := map[string]string{}
 	for i := range limit.MaxForgotten + 1 {
 		files[strconv.Itoa(i)] = "1"

@@ -4,14 +4,20 @@
 // movers and commands, most of which run as real processes (commands_test.go). Every fifth seed has a mover of the previous release, and
 // every seventh one has exFAT disks, which ignore case. Mounts need root; without it, the runs leave them out.
 //
-// In every third seed, some RSEs have keep_last_copies=true. TestLastCopies has such RSEs in every seed, and plays scenes
+// The seeds take turns with the usual value of keep_last_copies: not set, false (scratch space), and true. In some, one disk has
+// another value. TestLastCopies has a cache and two RSEs that keep last copies, by default or by the attribute. It plays scenes
 // (scenes_test.go): renames, free, other accounts' rules, unknown files, a cache, a server that ignores case, restored snapshots and
-// old catalogues. At these RSEs, a second oracle (guarantee_test.go) uses only the disks and the test's record of its own acts.
+// old catalogues. Wherever last copies are kept, a second oracle (guarantee_test.go) uses only the disks and the test's record of its acts.
 // Each history has a last phase (last_phase_test.go): all lifetimes pass, all storage evicts what it may, and all trash falls due.
 //
 // TestPutReplace runs dapple put --replace, and movers work between its requests. With -runs or DAPPLE_LONG, a mover of the previous release takes part.
 //
-// In TestUpkeep, two teams replace and delete files. Every seed runs check with the quarantine, restores by name, a rollback and
+// TestUpkeep has only default RSEs. Its property is that no mover or command destroys the last good copy of a file that nobody has
+// deleted or replaced (the checks guarantee and deposit). Copies rot, also after rule move, and files lose their rules in each way
+// that deletes no file (unwanted_test.go). In the end, all rules end, and every RSE evicts greedily. Conversely, no copy of a
+// file outlasts dapple did delete and the trash's time (deliberate_test.go).
+//
+// Meanwhile, two teams replace and delete files. Every seed runs check with the quarantine, restores by name, a rollback and
 // free (upkeep_test.go). It also has a rollback beside a mover and a killed one (rollback_test.go), and a put of files that a mover
 // is deleting (put_beside_mover_test.go). After restores and rollbacks, all rules of the file end (protection_test.go).
 // With -runs or DAPPLE_LONG, a mover of the previous release takes part in every third seed.
@@ -21,8 +27,8 @@
 // The oracle (ledger_test.go, purge_test.go, damage_test.go) reads the disks and keeps its own record of who wants which content.
 // A run fails with one of these checks:
 //
-//	guarantee  a stored file is gone without trash empty, and no other one has the same bytes or the file's latest content
-//	deposit    after the last phase, a content that a keeping RSE once had is on none, and in no catalogued folder
+//	guarantee  a stored file is gone without trash empty or, at a default RSE, did delete, and no other one has its bytes or the file's latest content
+//	deposit    after the last phase, a content that a keeping RSE once had is on none with as much protection, and in no catalogued folder
 //	removal    a mover has removed content from a disk, and none of the three reasons for a purge applied
 //	loss       a purge other than that of trash empty has taken the last copy of a wanted file
 //	edit       a mover has destroyed an owner's edit without an order to replace or delete it, and without the trash
@@ -38,7 +44,7 @@
 //	harness    a request that must succeed has failed, or a mover does not end
 //
 // The check guarantee exempts only temporary files, and an unreadable copy that was lost after its verification.
-// The check deposit exempts new content, and a last kept copy that the test has emptied from the trash, damaged or freed.
+// The check deposit exempts new content, and a last kept copy that the test has emptied from the trash, deleted, damaged or freed.
 // The check removal has no excuse. The check loss has the limits that the manual states: a purge can rely on a damaged copy that
 // has the right size, or at which its mover cannot look. Both excuses end when a command has shown the damage, or when the catalogue
 // stops calling the replica available. For a lost disk with a marker, they end after 25 hours. Both checks exempt an old mover's

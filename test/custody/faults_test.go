@@ -151,12 +151,14 @@ func (r *run) rot() {
 func (r *run) rotAt(place string) string {
 	info, err := os.Stat(r.onDisk(place))
 	r.must(err)
-	data := "~" + r.onDisks[place][1:]
+	data := rotten(r.onDisks[place])
 	r.supersede(data, r.onDisks[place])
 	r.note("%s rots: it is now %q", place, data)
 	r.write(place, data, info.ModTime())
 	return data
 }
+
+func rotten(data string) string { return "~" + data[1:] }
 
 func (r *run) vanish() {
 	f, place := r.someCopy()

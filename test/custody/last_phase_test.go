@@ -81,7 +81,7 @@ func (r *run) checkDeposits(d *deposits) {
 	for _, data := range slices.Sorted(maps.Keys(d.deposited)) {
 		fate := r.fateOf(d, data)
 		if fate == "" {
-			r.fail("deposit", "%q was on a disk with keep_last_copies=%s, and is now only at %v", data, d.least.attribute(), r.holders(data))
+			r.fail("deposit", "%q was on a disk with keep_last_copies=%q, and is now only at %v", data, d.least.attribute(), r.holders(data))
 		}
 		r.count("last phase: "+fate, 1)
 	}
@@ -91,7 +91,7 @@ func (r *run) checkDeposits(d *deposits) {
 // if that has reached a keeping disk too.
 func (r *run) fateOf(d *deposits, data string) string {
 	switch {
-	case d.present[data]:
+	case d.present[data], r.isCatalogued(data):
 		return "still kept"
 	case d.forfeited[data] != "":
 		return "gone by " + d.forfeited[data]

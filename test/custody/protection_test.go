@@ -20,19 +20,14 @@ func (u *upkeep) thenEndRules(step func(*result)) func(*result) {
 	}
 }
 
-// endRules ends all rules of a file, and lets movers evict greedily. The file must stay outside the trash, so
-// keep_last_copies cannot hide a loss. The team then adds its rule at the RSE out again.
+// endRules ends all rules of a file, and lets movers evict greedily. The file must not only survive, but stay
+// outside the trash. The team then adds its rule at the RSE out again.
 func (u *upkeep) endRules(f *result) {
 	u.moveAll()
-	for _, name := range []string{f.dataset(), resultName} {
-		for rule, err := range u.clients[root].RulesOf(u.t.Context(), client.DIDName{Scope: f.team, Name: name}) {
-			u.must(err)
-			u.mustSend(root, "PUT /rules/{}", object{"options": object{"lifetime": 0}}, rule.ID)
-		}
-	}
+	u.endRulesOf(f.team, f.dataset(), false)
+	u.endRulesOf(f.team, resultName, false)
 	f.hasCopy = false
 
-	u.wait()
 	u.moveAll()
 	u.moveAll() // a copy on which the deletion of another has relied can go only now
 	if found := u.versionOf(f); found != f.present {

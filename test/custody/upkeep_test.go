@@ -17,16 +17,19 @@ import (
 )
 
 // upkeep is a run in which two teams replace their outputs, while root checks the storage, restores files and frees originals.
+// An ordinary account abandons and deletes datasets. No RSE has the attribute keep_last_copies.
 type upkeep struct {
 	rewriter
-	out, backup *rse
-	results     []*result
-	originals   []*original
-	inputs      []input
+	out, backup, archive *rse
+	results              []*result
+	originals            []*original
+	inputs               []input
 	// unknown has the places of the stored files that neither a replica nor a trash entry has.
 	unknown map[string]bool
 	// earlier has the time from which a place of the RSE out has held an outdated copy.
 	earlier map[string]time.Time
+	// expiries has the time by which each content of a deleted file must have left the disks.
+	expiries map[string]time.Time
 	// killed is set once a mover may have left a copy that it has not reported.
 	killed bool
 }
@@ -52,10 +55,15 @@ func (f *result) String() string { return f.team + ":" + resultName }
 
 func (f *result) dataset() string { return fmt.Sprint("outputs", f.datasets) }
 
+// upkeepSteps is the number of steps in a seed of TestUpkeep.
+const upkeepSteps = 22
+
 func TestUpkeep(t *testing.T) {
 	start, runs, released := newCommandTemplate(t), cmp.Or(*runsFlag, 2), programOfLastRelease(t)
 	total := playSeeds(t, start, runs, func(r *run) {
-		u := &upkeep{rewriter: rewriter{pipeline: pipeline{run: r}}, unknown: map[string]bool{}, earlier: map[string]time.Time{}}
+		u := &upkeep{
+			rewriter: rewriter{pipeline: pipeline{run: r}}, unknown: map[string]bool{}, earlier: map[string]time.Time{}, expiries: map[string]time.Time{},
+		}
 		if r.seed%3 == 1 {
 			u.released = released
 		}
@@ -65,6 +73,7 @@ func TestUpkeep(t *testing.T) {
 		"upkeep: checks beside outdated copies", "upkeep: restores by name", "upkeep: attempts to free",
 		"upkeep: rollbacks beside a mover", "upkeep: killed rollbacks", "upkeep: uploads beside a deletion",
 		"upkeep: rollbacks of an overwrite", "upkeep: files that have outlived their rules",
+		"upkeep: rotten copies", "upkeep: abandoned datasets", "upkeep: deleted files that have left the disks",
 	} {
 		if !t.Failed() {
 			require.GreaterOrEqual(t, total[what], runs, what)
@@ -78,14 +87,14 @@ func (u *upkeep) play() {
 	actions := []func(*result){
 		u.replace, u.replace, u.replace, u.replace, u.toggleCopy, u.toggleCopy, u.moveFiles, u.moveFiles, u.passDays,
 		u.checkStorage, deleteAndRestore, deleteAndRestore, rollBack, u.freeOriginal, u.endForeignDataset,
-		killRollback, u.putBesideDeletion,
+		killRollback, u.putBesideDeletion, u.abandonBatch, u.abandonBatch, u.deleteOwnDataset, u.rotResult,
 	}
 	// Every seed has each of the commands, at a random step.
 	plan := []func(*result){
 		u.checkStorage, deleteAndRestore, rollBack, u.freeOriginal, u.thenEndRules(u.rollBackBesideMovers), killRollback,
-		u.putBesideDeletion, u.rollBackOverwrite,
+		u.putBesideDeletion, u.rollBackOverwrite, u.moveBatch, u.abandonBatch, u.deleteOwnDataset, u.deleteAsRoot,
 	}
-	for len(plan) < steps/4 {
+	for len(plan) < upkeepSteps {
 		plan = append(plan, pick(u.run, actions...))
 	}
 	u.rand.Shuffle(len(plan), func(i, j int) { plan[i], plan[j] = plan[j], plan[i] })
@@ -98,15 +107,25 @@ func (u *upkeep) play() {
 		u.advance(u.rand.IntN(12))
 		u.checkDisks()
 	}
+	u.finish()
+}
+
+// finish checks that the files stay available while the trash expires. Then one team's file is deleted, and all rules end.
+func (u *upkeep) finish() {
 	u.begin(steps)
 	for _, f := range u.results {
 		u.endForeignDataset(f)
 		u.endRules(f)
 	}
-	for range 3 {
+	for range 2 {
 		u.passDays(nil)
 		u.checkDisks()
 	}
+
+	u.deleteForGood(pick(u.run, u.results...))
+	u.endAllRules()
+	u.playLastPhase()
+	u.checkExpiries()
 }
 
 func (u *upkeep) buildSite() {
@@ -121,12 +140,26 @@ func (u *upkeep) buildSite() {
 	for _, e := range u.homes {
 		u.must(u.clients[root].SetRSEAttribute(u.t.Context(), e.name, "application_accounts", optics+","+genomes))
 	}
+
+	u.addHome(&disk{name: "c", trashDays: 7}, "hash")
+	u.archive = u.homes[2]
+	if u.oneIn(2) {
+		u.makeShortOfSpace(u.archive)
+	}
+
 	u.scan()
 	for _, team := range []string{optics, genomes} {
 		f := &result{team: team}
 		u.results = append(u.results, f)
 		u.put(f, u.newData("out"))
 	}
+}
+
+// makeShortOfSpace leaves an RSE room for one byte.
+func (u *upkeep) makeShortOfSpace(e *rse) {
+	u.crowded[e] = true
+	u.must(u.clients[root].SetRSELimit(u.t.Context(), e.name, "MaxSpaceAvailable", 1<<20))
+	u.must(u.clients[root].SetRSELimit(u.t.Context(), e.name, "MinFreeSpace", 1<<20-1))
 }
 
 // command runs dapple as an account, while the running movers work between its requests.
@@ -138,7 +171,12 @@ func (u *upkeep) command(account string, args ...string) (said string, ok bool) 
 func (u *upkeep) commandWith(meanwhile func(call), account string, args ...string) (said string, ok bool) {
 	u.observe()
 	u.scan()
-	cmd := u.newCommand(root, append(args, "--account", account)...)
+
+	user := account
+	if otherTeam(account) != "" { // the teams log in with root's identity
+		user = root
+	}
+	cmd := u.newCommand(user, append(args, "--account", account)...)
 	said = u.serveProgramWith(cmd, meanwhile)
 	code := cmd.ProcessState.ExitCode()
 	u.note("%s: dapple %s -> %d %.1500s", account, strings.Join(args, " "), code, said)
@@ -180,9 +218,11 @@ func (u *upkeep) put(f *result, data string) {
 	if said, ok := u.command(f.team, "put", source, f.team+":"+f.dataset(), "--name", resultName, "--replace", "--rse", u.out.name, "--meta", "write="+next.write); !ok {
 		u.fail("harness", "put --replace of %s fails: %s", f, said)
 	}
-	if f.place != "" && f.present.data != data {
+	if len(replicas) > 0 && f.present.data != data {
 		u.count("replaced", 1)
-		u.earlier[f.place] = began
+		if f.place != "" {
+			u.earlier[f.place] = began
+		}
 		for _, place := range u.copies(f.present.data) {
 			// A copy that has stayed outdated keeps its time, even if its content was written and replaced again.
 			if u.outdated[place].IsZero() || place == replicas[u.backup] {
@@ -295,6 +335,7 @@ func (u *upkeep) moveAll() {
 func (u *upkeep) passDays(*result) {
 	u.skip(4 * day)
 	u.moveAll()
+	u.checkExpiries()
 }
 
 // checkStorage has root check an RSE beside outdated copies, and quarantine its dark files. Root also quarantines an

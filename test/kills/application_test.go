@@ -3,9 +3,8 @@
 package kills
 
 import (
-	"crypto/md5"
-	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -22,16 +21,23 @@ const (
 	asApplication = " --user " + application
 )
 
-func (s *site) addApplication() {
+// addOwner adds an account that owns the scope, and has quota at MAIN and BACKUP.
+func (s *site) addOwner(account, kind string) {
 	ctx := s.t.Context()
-	require.NoError(s.t, s.api.AddAccount(ctx, application, "SERVICE", ""))
-	require.NoError(s.t, s.api.AddIdentity(ctx, application, client.Identity{Identity: application, Type: "USERPASS"}, testcluster.Password))
-	require.NoError(s.t, s.api.AddPathScope(ctx, application, scope))
+	require.NoError(s.t, s.api.AddAccount(ctx, account, kind, ""))
+	require.NoError(s.t, s.api.AddIdentity(ctx, account, client.Identity{Identity: account, Type: "USERPASS"}, testcluster.Password))
+	require.NoError(s.t, s.api.AddPathScope(ctx, account, scope))
 
 	for _, rse := range []string{mainRSE, backupRSE} {
-		require.NoError(s.t, s.api.SetRSEAttribute(ctx, rse, "application_folder."+application, "/"))
-		require.NoError(s.t, s.api.SetRSEAttribute(ctx, rse, "application_accounts", application))
-		require.NoError(s.t, s.api.SetAccountLimit(ctx, application, rse, -1))
+		require.NoError(s.t, s.api.SetAccountLimit(ctx, account, rse, -1))
+	}
+}
+
+func (s *site) addApplication() {
+	s.addOwner(application, "SERVICE")
+	for _, rse := range []string{mainRSE, backupRSE} {
+		require.NoError(s.t, s.api.SetRSEAttribute(s.t.Context(), rse, "application_folder."+application, "/"))
+		require.NoError(s.t, s.api.SetRSEAttribute(s.t.Context(), rse, "application_accounts", application))
 	}
 }
 
@@ -76,7 +82,7 @@ func (s *site) overwrite(api *client.Client) {
 }
 
 func describeFile(pfn, content string) client.NewFile {
-	return client.NewFile{Scope: scope, Name: "f", PFN: pfn, Bytes: uint64(len(content)), MD5: fmt.Sprintf("%x", md5.Sum([]byte(content)))}
+	return client.NewFile{Scope: scope, Name: "f", PFN: pfn, Bytes: uint64(len(content)), MD5: md5Of(content)}
 }
 
 func (s *site) listFile() client.Replicas {
@@ -86,6 +92,15 @@ func (s *site) listFile() client.Replicas {
 	require.NoError(s.t, err)
 	require.Len(s.t, listed, 1)
 	return listed[0]
+}
+
+// isLocked reports whether a rule locks the file at an RSE.
+func (s *site) isLocked(rse string) bool {
+	s.t.Helper()
+	listed, err := client.Collect(s.api.ListReplicas(s.t.Context(), client.ReplicaQuery{DIDs: []client.DIDName{did("f")}, Keepers: true}))
+	require.NoError(s.t, err)
+	require.Len(s.t, listed, 1)
+	return slices.ContainsFunc(listed[0].Keepers.Rules, func(rule client.KeepingRule) bool { return slices.Contains(rule.RSEs, rse) })
 }
 
 // storedPath returns the local path of a PFN, also if that is on nginx.

@@ -31,7 +31,7 @@ var withoutRow = map[string][]string{
 		"did meta", "did detach", "replica state", "replica delete", "replica bad", "replica suspicious",
 		"rule update", "rule move", "rule deny", "rule delete", "rse delete", "rse mark", "verify", "check",
 	},
-	"the user gives the content up":             {"did delete", "trash empty"},
+	"the user gives the content up":             {"trash empty"},
 	"it changes only records of its own making": {"bench", "migrate"},
 	"test/custody kills it":                     {"mover"},
 }

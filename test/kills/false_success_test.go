@@ -28,7 +28,7 @@ func newSlowSite(t *testing.T) *site {
 // mustFail runs a command that has to fail, and to print some texts.
 func (s *site) mustFail(words string, texts ...string) {
 	s.t.Helper()
-	outcome := s.run(*programFlag, words, nil)
+	outcome := s.run(s.program, words, nil)
 	require.NotZero(s.t, outcome.code, "dapple %s; the disks have %v", words, s.readDisks())
 	for _, text := range texts {
 		require.Contains(s.t, outcome.output, text)
@@ -50,7 +50,8 @@ func TestPurgedEntryIsNotRestored(t *testing.T) {
 	s.beforeFirst("/trash/lease", func() {
 		s.must("put source lab:all --rse BACKUP")
 		s.runMover()
-		s.expireTrash()
+		s.must("trash empty lab:f --yes")
+		s.runMover()
 	})
 
 	s.mustFail("trash restore --wait --rse MAIN lab:f", "has left the trash")
@@ -148,7 +149,7 @@ func TestDrainFailsForAWithdrawnFile(t *testing.T) {
 			s.must("rse update BACKUP --no-write")
 			withMover := row{needsMover: true}
 
-			outcome := withMover.run(s, *programFlag, drain, nil)
+			outcome := withMover.run(s, s.program, drain, nil)
 			require.NotZero(t, outcome.code)
 			require.Contains(t, outcome.output, "dapple trash restore --wait lab:f")
 			require.Contains(t, outcome.output, "dapple trash empty")
@@ -172,7 +173,7 @@ func TestPutDoesNotTrustAFileThatIsBeingPurged(t *testing.T) {
 	s.must("trash empty lab:f --yes")
 
 	var leased struct{ Jobs []struct{ ID, Lease uint64 } }
-	s.post("trash/lease", map[string]any{"limit": 1, "purge": true, "mover_time": time.Now().UnixMicro()}, &leased)
+	s.post("trash/lease", map[string]any{"limit": 1, "purge": true, "keeps_last_copies": true, "mover_time": time.Now().UnixMicro()}, &leased)
 	require.Len(t, leased.Jobs, 1)
 	s.mustFail(put, "a mover is purging")
 
@@ -184,7 +185,7 @@ func TestPutDoesNotTrustAFileThatIsBeingPurged(t *testing.T) {
 
 // trashWithoutMoving does what a mover does with the next deletion if the storage is too full to move the file.
 func (s *site) trashWithoutMoving() {
-	jobs, err := s.api.LeaseDeletions(s.t.Context(), client.Lease{Limit: 1})
+	jobs, err := s.api.LeaseDeletions(s.t.Context(), client.Lease{Limit: 1, KeepsLastCopies: true})
 	require.NoError(s.t, err)
 	require.Len(s.t, jobs, 1)
 	job := jobs[0]
@@ -202,11 +203,13 @@ func (s *site) post(route string, body, response any) {
 	require.NoError(s.t, s.api.Call(s.t.Context(), http.MethodPost, strings.Split(route, "/"), body, response))
 }
 
-// The present content is missing on the disk, so the earlier content has stayed after its expiry.
+// The present content is missing on the disk, so the earlier content has stayed after its expiry. Only at scratch space
+// could a mover purge it during the rollback.
 func TestRollbackDoesNotExposeTheEarlierContent(t *testing.T) {
 	s := newSlowSite(t)
 	r := rollback("", replaced, "lab:f", "")
 	r.scene(s)
+	require.NoError(t, s.api.SetRSEAttribute(t.Context(), mainRSE, "keep_last_copies", "false"))
 	require.NoError(t, os.Remove(s.storedPath(s.listFile().RSEs[mainRSE][0])))
 	s.expireTrash()
 	require.True(t, s.isStored(oldContent))

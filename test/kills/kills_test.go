@@ -74,9 +74,16 @@ func (r *row) runToEnd(s *site) []string {
 	s.expireTrash()
 	s.await(func() error { return r.checkExpired(s) })
 	require.NoError(s.t, r.checkOutcome(s, r.finished))
-	r.checkProtection(s, r.finished)
+
+	content := r.checkLastCopy(s, r.finished)
+	if r.displaced != "" {
+		s.requireStored(r.displaced)
+	}
 	if r.eviction != unchecked {
-		s.checkEviction(r.finished)
+		s.requireEvicted(content)
+	}
+	if r.isProtected && !s.hasCataloguedFolder() { // did delete leaves the originals there
+		s.checkDeletion(r.finished.name, content)
 	}
 
 	if *allFlag {
@@ -103,6 +110,12 @@ func (r *row) killAndRecover(s *site, write string) {
 		require.False(s.t, isProtected, "LOST: no RSE has one of %q; the disks have %v", r.survivors, s.readDisks())
 		return
 	}
+
+	isUnstated := r.statedBy != "" && !w.mayHavePassed(r.statedBy)
+	if isUnstated && s.checkUnknown("f") == nil { // movers have evicted the detached file, so nobody can delete it any more
+		s.requireStored(oldContent)
+		s.must("trash empty lab:f --yes")
+	}
 	r.recover(s)
 }
 
@@ -114,7 +127,7 @@ func (r *row) recover(s *site) {
 	}
 
 	before := r.checkOutcome(s, want)
-	outcome := r.run(s, *programFlag, cmp.Or(r.recovery, r.command), nil)
+	outcome := r.run(s, s.program, cmp.Or(r.recovery, r.command), nil)
 	if outcome.code != 0 {
 		require.NoError(s.t, before, "the manual's command has failed; the disks have %v", s.readDisks())
 	}
@@ -123,16 +136,20 @@ func (r *row) recover(s *site) {
 	s.runMover()
 	s.expireTrash()
 	require.NoError(s.t, r.checkOutcome(s, want), "after the next expiry, the disks have %v", s.readDisks())
-	r.checkProtection(s, want)
+	if r.statedBy != "" {
+		require.NoError(s.t, r.checkExpired(s), "the disks have %v", s.readDisks())
+	}
+
+	content := r.checkLastCopy(s, want)
 	if r.eviction == afterEveryRun {
-		s.checkEviction(want)
+		s.requireEvicted(content)
 	}
 }
 
 // runUpTo runs the row's command, and stops it at a write, unless that is "".
 func (r *row) runUpTo(s *site, write string) (*watch, result) {
 	w := &watch{stopAt: write, started: make(chan *os.Process, 1), counts: map[string]int{}}
-	return w, r.run(s, *programFlag, r.command, w)
+	return w, r.run(s, s.program, r.command, w)
 }
 
 // run runs a command, beside a mover if it needs one. On a server, only a rollback restores files by itself.

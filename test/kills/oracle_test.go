@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"os"
 	"path"
 	"path/filepath"
@@ -39,15 +38,57 @@ func (s *site) readDisks() map[string]string {
 	return found
 }
 
-// isStored reports whether an RSE has one of the contents, in its trash or outside.
-func (s *site) isStored(contents ...string) bool {
-	for content := range maps.Values(s.readDisks()) {
+// placesOf returns the sorted paths of the stored files that have one of the contents, in a trash or outside.
+func (s *site) placesOf(contents ...string) (places []string) {
+	for place, content := range s.readDisks() {
 		if slices.Contains(contents, content) {
-			return true
+			places = append(places, place)
 		}
 	}
-	return false
+	slices.Sort(places)
+	return places
 }
+
+// holdersOf returns the RSE of each stored file with some content.
+func (s *site) holdersOf(content string) (rses []string) {
+	for _, place := range s.placesOf(content) {
+		folder, _, _ := strings.Cut(place, "/")
+		rses = append(rses, strings.ToUpper(folder))
+	}
+	return rses
+}
+
+func isInTrash(place string) bool { return strings.Contains(place, "/.dapple-trash/") }
+
+// copiesOf is placesOf without the trash.
+func (s *site) copiesOf(contents ...string) []string {
+	return slices.DeleteFunc(s.placesOf(contents...), isInTrash)
+}
+
+// isStored reports whether an RSE has one of the contents, in its trash or outside.
+func (s *site) isStored(contents ...string) bool { return len(s.placesOf(contents...)) > 0 }
+
+// requireStored fails if the last good copy of one of the contents was destroyed.
+func (s *site) requireStored(contents ...string) {
+	s.t.Helper()
+	for _, content := range contents {
+		require.True(s.t, s.isStored(content), "LOST: no RSE has %q; the disks have %v", content, s.readDisks())
+	}
+}
+
+// contentOf returns the one of a file's possible contents that the catalogue describes.
+func (s *site) contentOf(f usable) string {
+	s.t.Helper()
+	listed, err := client.Collect(s.api.ListReplicas(s.t.Context(), client.ReplicaQuery{DIDs: []client.DIDName{did(f.name)}}))
+	require.NoError(s.t, err)
+	require.Len(s.t, listed, 1)
+
+	i := slices.IndexFunc(f.contents, func(content string) bool { return md5Of(content) == listed[0].MD5 })
+	require.GreaterOrEqual(s.t, i, 0, "%s has none of %q", f.name, f.contents)
+	return f.contents[i]
+}
+
+func md5Of(content string) string { return fmt.Sprintf("%x", md5.Sum([]byte(content))) }
 
 // usable describes a file that its users can work with.
 type usable struct {
@@ -58,6 +99,8 @@ type usable struct {
 	at, notAt []string
 	datasets  []string
 	hasColour bool
+	// mayBeRotten is set if the test has let copies of the first content rot, which the catalogue cannot know.
+	mayBeRotten bool
 }
 
 func did(name string) client.DIDName { return client.DIDName{Scope: scope, Name: name} }
@@ -87,10 +130,13 @@ func (s *site) checkReplicas(want usable, f *client.Replicas) error {
 		folder := strings.ToLower(rse)
 		_, below, _ := strings.Cut(strings.TrimPrefix(f.RSEs[rse][0], "file://localhost"+s.top), "/"+folder+"/")
 		content := disks[path.Join(folder, below)]
+		if want.mayBeRotten && content == rotten(want.contents[0]) {
+			continue
+		}
 		if !slices.Contains(want.contents, content) {
 			return fmt.Errorf("%s is available at %s with %q instead of one of %q", f.Name, rse, content, want.contents)
 		}
-		if fmt.Sprintf("%x", md5.Sum([]byte(content))) != f.MD5 {
+		if md5Of(content) != f.MD5 {
 			return fmt.Errorf("%s is available at %s with %q, and the catalogue has other content", f.Name, rse, content)
 		}
 	}

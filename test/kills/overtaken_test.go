@@ -63,7 +63,7 @@ func TestRuleOvertakesRestore(t *testing.T) {
 				s.copyWithoutRestores(func() error { return s.checkUsable(bothCopies) })
 				s.runMover()
 			})
-			outcome := s.run(*programFlag, r.recovery, nil)
+			outcome := s.run(s.program, r.recovery, nil)
 			require.Zero(t, outcome.code)
 			require.Contains(t, outcome.output, "has another copy of lab:f by now")
 
@@ -97,7 +97,7 @@ func TestCopyWaitsForTheUndo(t *testing.T) {
 	s.must(r.recovery)
 	require.Len(t, s.readDisks(), len(original), "the file was copied, and not restored")
 
-	r.checkProtection(s, annotated(onlyNew))
+	r.checkLastCopy(s, annotated(onlyNew))
 }
 
 // withdrawOriginal leaves the file as a rollback does that is killed after it has marked the replica at MAIN.
@@ -117,7 +117,7 @@ func TestNamesakeIsNotTheRestoredFile(t *testing.T) {
 	s.killBeforeRestore()
 	s.must("put source lab:all --rse BACKUP")
 
-	outcome := s.run(*programFlag, "trash restore --wait --rse BACKUP lab:f", nil)
+	outcome := s.run(s.program, "trash restore --wait --rse BACKUP lab:f", nil)
 	require.NotZero(t, outcome.code)
 	require.Contains(t, outcome.output, "is not restored: the name lab:f")
 }
@@ -159,4 +159,19 @@ func (w withoutTrashJobs) RoundTrip(r *http.Request) (*http.Response, error) {
 	empty := httptest.NewRecorder()
 	_, err := empty.WriteString(`{"jobs": []}`)
 	return empty.Result(), err
+}
+
+// A greedy mover evicts the file after the command has detached it, and before the command states the deletion.
+func TestOvertakenDeletionReportsNoSuccess(t *testing.T) {
+	s := newSlowSite(t)
+	uploadedAndCopied(s)
+	s.beforeFirst("/replicas/tombstone", func() { s.await(func() error { return s.checkUnknown("f") }) })
+
+	s.mustFail("did delete lab:f")
+	s.expireTrash()
+	s.requireStored(oldContent)
+
+	s.must("trash empty lab:f --yes")
+	s.runMover()
+	require.Empty(t, s.placesOf(oldContent))
 }

@@ -41,30 +41,52 @@ func (s *site) listRules() []client.Rule {
 	return rules
 }
 
-// checkScene fails unless the row says rightly whether its file outlives its rules if the command never runs.
+// checkScene fails unless the row says rightly whether its file stays outside the trash if the command never runs.
 func (r *row) checkScene(s *site) {
 	r.scene(s)
 	s.endRulesAndEvict()
-	require.Equal(s.t, r.isProtected, s.isStored(r.survivors...), "whether the file outlives its rules; the disks have %v", s.readDisks())
+
+	present := r.survivors
+	if r.displaced != "" { // the other survivor is outdated, and may lie at its path
+		present = []string{r.displaced}
+	}
+	require.Equal(s.t, r.isProtected, len(s.copiesOf(present...)) > 0, "whether the file outlives its rules; the disks have %v", s.readDisks())
 }
 
-// checkProtection fails if the file would have outlived its rules before the command, and no longer does.
-func (r *row) checkProtection(s *site, want usable) {
+// checkLastCopy lets all but one of a file's copies rot, ends all rules, and evicts. The good copy must survive, if only in
+// the trash. It returns the file's content.
+func (r *row) checkLastCopy(s *site, want usable) string {
 	s.t.Helper()
-	if !r.isProtected {
-		return
+	content := s.contentOf(want)
+	for _, place := range s.copiesOf(content)[1:] { // BACKUP comes first, and its copy is the one that movers evict
+		s.rot(place)
 	}
 
 	s.endRulesAndEvict()
-	want.at = nil
-	require.NoError(s.t, s.checkUsable(want), "the file has not outlived its rules; the disks have %v", s.readDisks())
+	s.requireStored(content, bystanderContent)
+
+	if r.isProtected {
+		want.at, want.contents, want.mayBeRotten = nil, []string{content}, true
+		require.NoError(s.t, s.checkUsable(want), "the file has not outlived its rules; the disks have %v", s.readDisks())
+	}
+	return content
 }
 
-// checkEviction fails if the file outlives its rules.
-func (s *site) checkEviction(want usable) {
+// requireEvicted fails if a content has outlived its rules outside the trash.
+func (s *site) requireEvicted(content string) {
 	s.t.Helper()
-	s.endRulesAndEvict()
-	require.False(s.t, s.isStored(want.contents...), "the file has outlived its rules; the disks have %v", s.readDisks())
+	require.Empty(s.t, s.copiesOf(content, rotten(content)), "the file has outlived its rules")
+}
+
+// checkDeletion deletes a file deliberately, and fails if a copy of its content outlasts the trash's time.
+func (s *site) checkDeletion(name, content string) {
+	s.t.Helper()
+	s.must("did delete --yes lab:" + name)
+	s.runMover()
+	s.expireTrash()
+
+	require.Empty(s.t, s.placesOf(content, rotten(content)), "the deleted file has outlasted the trash's time")
+	s.requireStored(bystanderContent)
 }
 
 // registerAndCopy gives the file a replica at MAIN that no rule locks, and a copy at BACKUP under an account's rule.
@@ -135,13 +157,19 @@ func restoreSubstitute(s *site) {
 func TestSpaceOfARolledBackFileCanBeFreed(t *testing.T) {
 	for name, giveUp := range map[string]func(*site){
 		"did delete": func(s *site) { s.must("did delete lab:f --yes") },
-		"tombstone":  func(s *site) { s.setTombstone(backupRSE) },
+		"tombstone": func(s *site) {
+			s.setTombstone(backupRSE)
+			s.runMover()
+			s.expireTrash()
+			s.requireStored(oldContent) // a tombstone deletes no file
+			s.must("trash empty lab:f --yes")
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newSlowSite(t)
 			overwritten(s)
 			s.must("trash restore --replace lab:f")
-			require.Contains(t, s.run(*programFlag, "rule list --keeps lab:f", nil).output, "the file outlives its rules")
+			require.Contains(t, s.run(s.program, "rule list --keeps lab:f", nil).output, "the file outlives its rules")
 			s.endRulesAndEvict()
 			require.NoError(t, s.checkUsable(annotated(onlyOld, backupRSE).without(mainRSE)))
 
@@ -154,14 +182,16 @@ func TestSpaceOfARolledBackFileCanBeFreed(t *testing.T) {
 }
 
 // The rollback marks the file, and free gives up its permanent replica.
-func TestFreedFileExpiresAfterARollback(t *testing.T) {
+func TestFreedFileIsEvictedAfterARollback(t *testing.T) {
 	s := newSlowSite(t)
 	accepted(s)
 	s.must("trash restore --replace lab:f")
 	s.awaitBackup("f", oldContent)
 	s.must("free rses/data/f --yes")
 
-	s.checkEviction(annotated(onlyOld))
+	s.endRulesAndEvict()
+	s.requireEvicted(oldContent)
+	s.requireStored(oldContent)
 }
 
 func TestWarningsKnowTheMark(t *testing.T) {
@@ -171,14 +201,14 @@ func TestWarningsKnowTheMark(t *testing.T) {
 	s.must("rule wait lab:all")
 
 	end := "rule update " + s.listRules()[0].ID + " --lifetime 30d"
-	outcome := s.run(*programFlag, end, nil)
+	outcome := s.run(s.program, end, nil)
 	require.Zero(t, outcome.code)
 	require.NotContains(t, outcome.output, "movers may delete the last copies")
 
 	s.must("rse add ELSEWHERE " + s.newFolder("ELSEWHERE"))
 	s.must("rse update BACKUP --no-write")
 	withMover := row{needsMover: true}
-	outcome = withMover.run(s, *programFlag, "rse drain BACKUP --to ELSEWHERE --interval 100ms", nil)
+	outcome = withMover.run(s, s.program, "rse drain BACKUP --to ELSEWHERE --interval 100ms", nil)
 	require.NotZero(t, outcome.code)
 	require.Contains(t, outcome.output, "only BACKUP keeps 1 files for good")
 }

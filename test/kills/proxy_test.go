@@ -25,7 +25,7 @@ const (
 // HEAD counts as a write.
 var readsByPost = []string{
 	"/replicas/list", "/replicas/exists", "/replicas/datasets_bulk", "/dids/bulkmeta", "/dids/bulkfiles", "/deletions/paths",
-	"/locks/bulk_locks_for_dids",
+	"/locks/bulk_locks_for_dids", "/dids/deletion_preview",
 }
 
 // proxy stands between the commands and the node. It records the writes of one command, and stops that command at one of them.
@@ -63,6 +63,14 @@ func (w *watch) nameWrite(r *http.Request) string {
 }
 
 const ruleIDLength = 32
+
+// mayHavePassed reports whether the node has received a write, or may have because it has raced with a signal.
+func (w *watch) mayHavePassed(write string) bool {
+	if *stopFlag == interrupt {
+		return slices.Contains(w.writes, write)
+	}
+	return slices.Contains(w.passed, write)
+}
 
 func isWrite(r *http.Request) bool {
 	return r.Method != http.MethodGet && r.Method != http.MethodHead && !slices.Contains(readsByPost, r.URL.Path)

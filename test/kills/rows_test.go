@@ -29,6 +29,11 @@ type row struct {
 	mayBeUndone bool
 	// expires is content that must leave the disks after a complete run, and oldName a name that must leave the catalogue.
 	expires, oldName string
+	// displaced is content that a complete run takes from the file, and that must stay because nobody has deleted it.
+	displaced string
+	// statedBy is set if the command deletes f deliberately, and names the write that completes this statement. The
+	// content must then expire after the recovery too.
+	statedBy string
 
 	// deletesReplica is set if the command is meant to remove the replica that outlives the rules. isProtected is set if
 	// the file outlives its rules before the command.
@@ -36,7 +41,7 @@ type row struct {
 	eviction                    eviction
 }
 
-// eviction says after which runs a row's file must leave the disks once its rules have ended.
+// eviction says after which runs a row's file must go to the trash once its rules have ended.
 type eviction int
 
 const (
@@ -51,6 +56,8 @@ var (
 	oldOrNew         = []string{oldContent, newContent}
 	onlySameSize     = []string{sameSizeContent}
 )
+
+var bystander = usable{name: "bystander", contents: []string{bystanderContent}, datasets: []string{"all"}}
 
 // annotated describes the file f with its metadata and both datasets.
 func annotated(contents []string, at ...string) usable {
@@ -68,10 +75,17 @@ func (u usable) named(name string) usable {
 }
 
 // rollback returns a row whose recovery selects the file by a name or a pattern.
-func rollback(name string, scene func(*site), selection, expires string) row {
+func rollback(name string, scene func(*site), selection, displaced string) row {
 	return row{
 		name: name, scene: scene, command: "trash restore --replace lab:f", recovery: "trash restore --wait " + selection,
-		survivors: oldOrNew, finished: annotated(onlyOld), mayBeUndone: true, expires: expires,
+		survivors: oldOrNew, finished: annotated(onlyOld), mayBeUndone: true, displaced: displaced,
+	}
+}
+
+// deletion returns a row whose command deletes f, so that only the bystander remains.
+func deletion(name string, scene func(*site), command, statedBy string) row {
+	return row{
+		name: name, scene: scene, command: command, finished: bystander, oldName: "f", expires: oldContent, statedBy: statedBy, deletesReplica: true,
 	}
 }
 
@@ -90,7 +104,7 @@ func (r row) extra() row {
 	return r
 }
 
-// The file of rollbackOfTwoCopies need not expire: a restored replica that fills one for which a rule waits is permanent.
+// The file of rollbackOfTwoCopies need not go to the trash: a restored replica that fills one for which a rule waits is permanent.
 var (
 	rollbackOfTwoCopies    = rollback("rollback of two copies", replacedAndCopied, "lab:f", newContent)
 	rollbackForApplication = rollback("rollback of an application's two copies", replacedByApplication, "lab:f", newContent).protected()
@@ -102,7 +116,7 @@ var rollbacks = []row{
 	rollbackForApplication.extra(),
 	{
 		name: "rollback of an overwritten file", scene: overwritten, command: "trash restore --replace lab:f", recovery: "trash restore --wait lab:f",
-		survivors: []string{oldContent, sameSizeContent}, finished: annotated(onlyOld), mayBeUndone: true, expires: sameSizeContent,
+		survivors: []string{oldContent, sameSizeContent}, finished: annotated(onlyOld), mayBeUndone: true, displaced: sameSizeContent,
 		isProtected: true,
 	},
 	rollback("rollback of an accepted edit", accepted, "lab:f", "").protected(), // the edit stays aside in the catalogued folder
@@ -159,11 +173,12 @@ var rows = slices.Concat(rollbacks, []row{
 		name: "rse drain", scene: closedForWriting, command: "rse drain MAIN --to BACKUP --interval 100ms", needsMover: true,
 		survivors: onlyOld, finished: annotated(onlyOld, backupRSE), eviction: afterEveryRun,
 	},
+	deletion("did delete of a file", uploadedAndCopied, "did delete lab:f", "POST.replicas.tombstone.2"),
+	deletion("did delete of a dataset", ownedByUser, "did delete lab:doomed"+asUser, "POST.dids.bulkdidsmeta.1"),
 })
 
 // checkOutcome returns an error unless the row's file is as wanted, and the bystander is intact.
 func (r *row) checkOutcome(s *site, want usable) error {
-	bystander := usable{name: "bystander", contents: []string{bystanderContent}, datasets: []string{"all"}}
 	err := errors.Join(s.checkUsable(want), s.checkUsable(bystander))
 	if r.oldName != "" {
 		err = errors.Join(err, s.checkUnknown(r.oldName))

@@ -17,6 +17,10 @@ const (
 	scope  = "lab"
 	colour = "green"
 
+	// user is an ordinary account.
+	user   = "ann"
+	asUser = " --user " + user
+
 	oldContent       = "the old content"
 	newContent       = "the content that is new"
 	sameSizeContent  = "the new content" // as long as oldContent
@@ -24,6 +28,8 @@ const (
 
 	// mainRSE takes uploads, dataRSE is a catalogued folder, and backupRSE gets the copies of rules.
 	mainRSE, dataRSE, backupRSE = "MAIN", "DATA", "BACKUP"
+	// cacheRSE is volatile.
+	cacheRSE = "CACHE"
 )
 
 // bothDatasets has the dataset that a command names, and one that it does not know of.
@@ -100,6 +106,20 @@ func deleted(s *site) {
 	s.await(func() error { return s.checkUnknown("f") })
 }
 
+// ownedByUser has the files of an ordinary account in the dataset doomed, at two RSEs. Only the bystander is in another one too.
+func ownedByUser(s *site) {
+	s.addBackup()
+	s.addPlainRSE(mainRSE, "")
+	s.addOwner(user, "USER")
+	s.writeFiles("source")
+
+	s.must("put source lab:doomed --rse MAIN" + asUser)
+	s.must("did add lab:all lab:bystander" + asUser)
+	s.addRule(user, "all", mainRSE)
+	s.addRule(user, "doomed", backupRSE)
+	s.awaitBackup("f", oldContent)
+}
+
 // catalogued has the only copy of the file in the catalogued folder.
 func catalogued(s *site) {
 	s.writeFiles("rses/data")
@@ -144,7 +164,7 @@ func removedFromFolder(s *site) {
 func renamed(s *site) {
 	cataloguedAndCopied(s)
 	require.NoError(s.t, os.Rename(s.path("rses/data/f"), s.path("rses/data/g")))
-	s.run(*programFlag, "add rses/data lab:all", nil) // its exit code reports that f is missing
+	s.run(s.program, "add rses/data lab:all", nil) // its exit code reports that f is missing
 	s.awaitBackup("g", oldContent)
 }
 

@@ -50,6 +50,8 @@ type site struct {
 	setting
 	t   *testing.T
 	top string
+	// program runs the commands, and password is that of root.
+	program, password string
 	// api goes to the node, and the commands go to front, which serves proxy.
 	api   *client.Client
 	front *httptest.Server
@@ -61,33 +63,45 @@ type site struct {
 
 func newSite(t *testing.T, in setting) *site {
 	t.Helper()
+	s := newEmptySite(t, in)
+	s.connect(testcluster.Start(t, 1, s.configure).URLs()[0])
+	return s
+}
+
+// newEmptySite returns a site that has no node yet.
+func newEmptySite(t *testing.T, in setting) *site {
+	t.Helper()
 	top, err := filepath.EvalSymlinks(t.TempDir())
 	require.NoError(t, err)
-	s := &site{setting: in, t: t, top: top}
+	s := &site{setting: in, t: t, top: top, program: *programFlag, password: testcluster.Password}
 	require.NoError(t, os.Mkdir(s.path("rses"), 0o755))
 	if in.onNginx {
 		s.webRoot = teststorage.StartNginx(t, s.path("rses"), "")
 	}
+	return s
+}
 
+// connect lets the test and the commands reach a node.
+func (s *site) connect(nodeURL string) {
+	s.t.Helper()
 	var toNode http.RoundTripper = &s.clock
-	if in.level != 0 {
+	if s.level != 0 {
 		toNode = hideOldLevel{toNode}
 	}
 
-	urls := testcluster.Start(t, 1, s.configure).URLs()
-	s.api, err = client.New(client.Config{URLs: urls, User: testcluster.User, Password: testcluster.Password, Account: "root", Transport: toNode})
-	require.NoError(t, err)
-	t.Cleanup(s.clock.toNode.CloseIdleConnections)
+	var err error
+	s.api, err = client.New(client.Config{URLs: []string{nodeURL}, User: testcluster.User, Password: s.password, Account: "root", Transport: toNode})
+	require.NoError(s.t, err)
+	s.t.Cleanup(s.clock.toNode.CloseIdleConnections)
 
-	address, err := url.Parse(urls[0])
-	require.NoError(t, err)
+	address, err := url.Parse(nodeURL)
+	require.NoError(s.t, err)
 	forward := testproxy.To(address)
 	forward.Transport = toNode
 	forward.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, slog.LevelError) // a killed command leaves requests unfinished
 	s.proxy = &proxy{node: forward}
 	s.front = httptest.NewServer(s.proxy)
-	t.Cleanup(s.front.Close)
-	return s
+	s.t.Cleanup(s.front.Close)
 }
 
 func (s *site) configure(cfg *node.Config) {
@@ -110,6 +124,20 @@ func (s *site) write(name, content string, fromNow time.Duration) {
 	require.NoError(s.t, os.Chtimes(s.path(name), time.Time{}, time.Now().Add(fromNow)))
 }
 
+// rot changes the first byte of a stored file, and leaves its size and time.
+func (s *site) rot(place string) {
+	s.t.Helper()
+	name := s.path("rses/" + place)
+	info, err := os.Stat(name)
+	require.NoError(s.t, err)
+
+	require.NoError(s.t, os.WriteFile(name, []byte(rotten(s.readDisks()[place])), 0o644))
+	require.NoError(s.t, os.Chtimes(name, time.Time{}, info.ModTime()))
+	s.t.Logf("%s rots", place)
+}
+
+func rotten(content string) string { return "~" + content[1:] }
+
 // newFolder makes an empty folder for an RSE, and returns its path, or its URL on nginx.
 func (s *site) newFolder(rse string) string {
 	s.t.Helper()
@@ -119,6 +147,11 @@ func (s *site) newFolder(rse string) string {
 		return s.webRoot + folder
 	}
 	return s.path("rses/" + folder)
+}
+
+func (s *site) hasCataloguedFolder() bool {
+	_, err := os.Stat(s.path("rses/data"))
+	return err == nil
 }
 
 func (s *site) addBackup() {
@@ -141,7 +174,7 @@ func (s *site) addMain() {
 	s.makeGreedy(mainRSE)
 }
 
-// makeGreedy lets movers evict each replica that no rule locks, without the trash.
+// makeGreedy lets movers evict each replica that no rule locks, and purge it at once if they may.
 func (s *site) makeGreedy(rse string) {
 	s.t.Helper()
 	require.NoError(s.t, s.api.SetRSEAttribute(s.t.Context(), rse, "greedyDeletion", "true"))
@@ -162,7 +195,7 @@ func (s *site) run(program, words string, w *watch) result {
 	var output bytes.Buffer
 	cmd := exec.CommandContext(ctx, program, strings.Fields(words)...)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = s.top, &output, &output
-	cmd.Env = environ.Dapple("DAPPLE_URL="+s.front.URL, "DAPPLE_USER="+testcluster.User, "DAPPLE_PASSWORD="+testcluster.Password,
+	cmd.Env = environ.Dapple("DAPPLE_URL="+s.front.URL, "DAPPLE_USER="+testcluster.User, "DAPPLE_PASSWORD="+s.password,
 		"XDG_CONFIG_HOME="+s.path("config"), "XDG_CACHE_HOME="+s.path("cache"), "GOMAXPROCS=1")
 
 	if w != nil {
@@ -182,10 +215,10 @@ func (s *site) run(program, words string, w *watch) result {
 	return r
 }
 
-// must runs a command of today's program that has to succeed.
+// must runs a command that has to succeed.
 func (s *site) must(words string) {
 	s.t.Helper()
-	require.Zero(s.t, s.run(*programFlag, words, nil).code, "dapple %s", words)
+	require.Zero(s.t, s.run(s.program, words, nil).code, "dapple %s", words)
 }
 
 // runMover lets a mover do all that is due, with greedy deletion. Its jobs may fail, because the oracle judges the outcome.
@@ -217,11 +250,16 @@ func (s *site) endLeases() {
 	s.runMover()
 }
 
-// expireTrash lets the default of trash_days pass, and runs a mover.
-func (s *site) expireTrash() {
+// passTimeOfTrash lets the default of trash_days pass.
+func (s *site) passTimeOfTrash() {
 	s.t.Helper()
 	s.pass(4 * day)
 	s.pass(4 * day)
+}
+
+func (s *site) expireTrash() {
+	s.t.Helper()
+	s.passTimeOfTrash()
 	s.runMover()
 }
 

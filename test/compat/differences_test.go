@@ -25,6 +25,8 @@ var wanted = []*difference{
 	{release: "2344e2c", request: "GET /dids/data/.*", place: `.* gone: .*"past".*`, why: "the same, in lists"},
 	{release: "2344e2c", request: "GET /changes.*", place: `.* new: .*"name":"past".*`, why: "the same, as an event"},
 	{request: "GET /rses/.*/usage/history", place: `.* new: .*"source":"rucio".*`, why: "what the catalogue counts has a history, as in Rucio"},
+	{request: "GET /trash/usage", place: `.* new: {"alarm":"the storage of DISK .* evict no last copies .*"files":0,.*`, why: "DISK is full, and keeps last copies by default"},
+	{request: "GET /trash/usage", place: `.* (gone|new): {"alarm":null,"bytes":2584,"days":3650,"files":2,.*"rse":"STORE"}`, why: "the same line, with new fields"},
 }
 
 func isWanted(r release, a Answer, place string) bool {

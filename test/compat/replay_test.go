@@ -1,6 +1,7 @@
 package compat
 
 import (
+	"net/http"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -31,9 +32,34 @@ func TestBehavesAsThePreviousRelease(t *testing.T) {
 			require.NoError(t, err)
 			defer stop()
 			for _, before := range readOutcomes(t, script) {
+				p.takeUpgradeSteps(t, before.Step)
 				p.repeat(t, before)
 			}
 		})
+	}
+}
+
+// upgradeSteps has, by recorded step, what the changelog asks of a program that takes this step.
+var upgradeSteps = map[string][]string{
+	// A deleter that uses no trash gets jobs only at scratch space.
+	`lease = POST /deletions/lease {"rse_expression": "DOOMED", "limit": 5}`: {
+		`POST /rses/DOOMED/attr/keep_last_copies {"value": false}`,
+	},
+	`vary POST /deletions/lease {"rse_expression": "VARIED", "limit": 1, "seconds": 60, "greedy": false}`: {
+		`POST /rses/ONE/attr/keep_last_copies {"value": false}`,
+		`POST /rses/TWO/attr/keep_last_copies {"value": false}`,
+	},
+	// An RSE whose trash has a last copy cannot be deleted.
+	`DELETE /rses/OLD`: {`$ dapple trash empty --rse OLD --yes`},
+}
+
+// takeUpgradeSteps plays the upgrade steps for a recorded step. Each must succeed.
+func (p *player) takeUpgradeSteps(t *testing.T, recorded string) {
+	t.Helper()
+	for _, step := range upgradeSteps[recorded] {
+		outcome, err := p.play(t.Context(), step)
+		require.NoError(t, err, step)
+		require.Contains(t, []int{0, http.StatusCreated}, outcome.Status, "%s\n%s", step, outcome.stderr)
 	}
 }
 

@@ -354,6 +354,9 @@
 - operation: setClusterSetting
   parameters: {setting: lost-grace}
   request: {value: 48h}
+- operation: resetClusterSetting
+  parameters: {setting: pause-deletions}
+  request: {original_ended: true}
 - operation: updateProtocolByScheme
   parameters: {rse: EXAMPLE_C, scheme: root}
   request: *priority

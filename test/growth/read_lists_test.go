@@ -81,7 +81,7 @@ var wideReads = map[string]string{
 
 	"GET /dids/{scope}/dids/search?type=file&name=*z0": noIndex, "GET /dids/{scope}/dids/search?project=none": noIndex,
 	"GET /rules?activity=Debug": noIndex, "GET /ui/search?q=none&whole=true": noIndex,
-	"dapple did list s --where project=none": noIndex,
+	"dapple did list s --where project=none": noIndex, "POST /dids/deletion_preview " + smallDIDs: noIndex,
 }
 
 // notMeasured are the read routes and the commands that the test does not run, with the reason.

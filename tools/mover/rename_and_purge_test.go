@@ -133,8 +133,8 @@ func TestOnlyThePurgeDestroysFiles(t *testing.T) {
 		// These change their own probe and cache.
 		"removal.isWritable: Remove", "addcmd.openStamps: Truncate",
 
-		// This request goes to the catalogue, and removes a tombstone.
-		"removal.cancelDeletion: MethodPut",
+		// These requests go to the catalogue, and remove a tombstone or the records of originals.
+		"removal.cancelDeletion: MethodPut", "removal.dropRecords: MethodDelete",
 	}, found)
 }
 

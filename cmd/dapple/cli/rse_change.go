@@ -27,7 +27,8 @@ type rseAddCmd struct {
 	Type             string   `env:"-" default:"DISK" enum:"DISK,TAPE" help:"DISK or TAPE."`
 	NonDeterministic bool     `env:"-" help:"Files keep the path with which they are registered. By default, the path is computed from the file's name."`
 	Volatile         bool     `env:"-" help:"The RSE may delete files by itself, as a cache does."`
-	KeepLastCopies   *bool    `env:"-" negatable:"" help:"By default, a last copy stays in the trash unless a user has deleted its file. With this flag, it stays until you empty it. The form with --no- is for scratch space and caches (docs/reference/copies.md#the-guarantee)."`
+	KeepLastCopies   bool     `env:"-" xor:"keep" help:"Keep even the last copy of a deleted file in the trash until you empty it. By default, only the last copies of files that no user has deleted stay (docs/reference/copies.md#the-guarantee)."`
+	NoKeepLastCopies bool     `env:"-" xor:"keep" help:"Let movers destroy last copies, as scratch space and caches need."`
 	Protocol         []string `env:"-" sep:"none" help:"Where clients reach the RSE. Without it, files there have no PFN." placeholder:"SCHEME://HOST:PORT/PREFIX"`
 	JSON             bool     `name:"json" env:"-" help:"Print the RSE as JSON."`
 	RSE              string   `arg:"" name:"rse" help:"Name of the new RSE."`
@@ -36,8 +37,7 @@ type rseAddCmd struct {
 
 // Run adds the RSE and then its protocols.
 func (a *rseAddCmd) Run(ctx context.Context, s *Streams) error {
-	asksToKeep := a.KeepLastCopies != nil && *a.KeepLastCopies
-	if asksToKeep && a.Volatile {
+	if a.KeepLastCopies && a.Volatile {
 		return usageError("--keep-last-copies does not go with --volatile, because such an RSE deletes files by itself")
 	}
 	if a.Location != nil {
@@ -123,10 +123,9 @@ func (a *rseAddCmd) suggestName(err error) error {
 	}
 	meant := "dapple rse add " + name + " " + locations.Quote(location)
 	switch {
-	case a.KeepLastCopies == nil:
-	case *a.KeepLastCopies:
+	case a.KeepLastCopies:
 		meant += " --keep-last-copies"
-	default:
+	case a.NoKeepLastCopies:
 		meant += " --no-keep-last-copies"
 	}
 	return explainError(&rewordedError{fmt.Sprintf("%s; did you mean: %s", explainError(err), meant), err})

@@ -13,15 +13,15 @@ import (
 
 // setKeeping gives the added RSE the attribute keep_last_copies, if a flag asks for it.
 func (a *rseAddCmd) setKeeping(ctx context.Context, s *Streams, api *client.Client) error {
-	if a.KeepLastCopies == nil {
+	if !a.KeepLastCopies && !a.NoKeepLastCopies {
 		return nil
 	}
 
 	// With a path or URL, the RSE may have existed before.
 	defer watchProtection(ctx, s, api, a.RSE)()
-	if err := api.SetRSEAttribute(ctx, a.RSE, client.AttributeKeepLastCopies, *a.KeepLastCopies); err != nil {
+	if err := api.SetRSEAttribute(ctx, a.RSE, client.AttributeKeepLastCopies, a.KeepLastCopies); err != nil {
 		return fmt.Errorf("%s exists, but an administrator must still run dapple rse attribute %[1]s %s=%t: %w",
-			a.RSE, client.AttributeKeepLastCopies, *a.KeepLastCopies, err)
+			a.RSE, client.AttributeKeepLastCopies, a.KeepLastCopies, err)
 	}
 	return nil
 }

@@ -30,6 +30,7 @@ func TestRSEAddStoresOnlyAChosenProtection(t *testing.T) {
 		{"B b --no-keep-last-copies --json", notKept, false},
 		{"C --protocol davs://se.example.org:443/c", byDefault, nil},
 		{"D --protocol davs://se.example.org:443/d --keep-last-copies", untilEmptied, true},
+		{"UNSAID --keep-last-copies=false", byDefault, nil},
 		{"SCRATCH --no-keep-last-copies", notKept, false},
 		{"CACHE --volatile", notKept, nil},
 	} {
@@ -44,6 +45,7 @@ func TestRSEAddStoresOnlyAChosenProtection(t *testing.T) {
 		require.Contains(t, l.prints("rse show --verification "+rse), "last copies: "+c.shown, c.words)
 	}
 
+	l.fails(cli.ExitUsage, "can't be used together", "rse add E e --keep-last-copies --no-keep-last-copies")
 	l.fails(cli.ExitUsage, "does not go with --volatile", "rse add E --volatile --keep-last-copies")
 	l.fails(cli.ExitFailure, "dapple rse add E e --keep-last-copies", "rse add e e --keep-last-copies")
 	l.fails(cli.ExitFailure, "dapple rse add E e --no-keep-last-copies", "rse add e e --no-keep-last-copies")

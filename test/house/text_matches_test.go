@@ -28,7 +28,7 @@ var textMatches = map[string]struct {
 	"cmd/dapple/localcopies.foundEqualContent": {1, "cmd/dapple/program.TestRestoreOntoEqualContentHoldsTheEntry"},
 	"cmd/dapple/trashcmd.mayBeDue":             {1, "cmd/dapple/program.TestAdviceForExpiredContentWorks"},
 	"httpapi/movers.factsOfKept":               {2, "tools/mover.TestOwnerGetsNoAdviceFromAnOlderMover"},
-	"httpapi/edge.adviceFor":                   {4, "httpapi.TestAdviceFollowsTheRefusalsOfApply"},
+	"httpapi/edge.adviceFor":                   {5, "httpapi.TestAdviceFollowsTheRefusalsOfApply"},
 	"catalogue/confine.showRuleError":          {1, "httpapi.TestTeamSeesEachCauseThatApplyStores"},
 	"catalogue/confine.hasBareName":            {3, "httpapi.TestRefusalWithABareNameIsWithheld"},
 	"catalogue/confine.namesHiddenRule":        {1, "httpapi.TestRefusalHelpsUnlessItNamesAnotherScope"},

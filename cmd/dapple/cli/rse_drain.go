@@ -29,7 +29,7 @@ type rseDrainCmd struct {
 	To       string   `env:"-" help:"RSEs to move copies to if their rule's own expression matches too few other RSEs." placeholder:"EXPRESSION" predictor:"rse"`
 	Rate     int64    `env:"-" help:"Start moving at most this many files per hour. By default, only the number of files in transit is limited." placeholder:"FILES"`
 	Interval Duration `env:"-" default:"30s" help:"How often to check the progress of the copies."`
-	DryRun   bool     `env:"-" help:"Only show which rules would move where, and which cannot."`
+	DryRun   bool     `env:"-" help:"Only show which rules would move where, which cannot, and whether the trash has last copies. Replicas without a rule are not examined."`
 	RSE      string   `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
 
 	Storage storageflags.Flags `embed:"" prefix:"storage-"`
@@ -120,9 +120,13 @@ func (d *drain) run(ctx context.Context) error {
 	}
 	for said := ""; ; {
 		moving, waiting, err := d.startMoves(ctx)
-		if err != nil || d.DryRun {
+		if err != nil {
 			return err
 		}
+		if d.DryRun {
+			return d.warnOfTrash(ctx)
+		}
+
 		files, bytes, err := d.countLocked(ctx)
 		if err != nil {
 			return err
@@ -338,8 +342,8 @@ func (d *drain) reportOutcome(ctx context.Context, files int64) error {
 			d.RSE, left.unkept, left.unkeptFile)
 	}
 	if trash.lastCopies > 0 {
-		return fmt.Errorf("no rule needs %s, but its trash keeps %d files as last copies, such as entry %d. Restore those that you need, and give them a rule at another RSE. "+
-			"Then give up the others with dapple trash empty --rse %[1]s, and run this command again", d.RSE, trash.lastCopies, trash.lastCopy)
+		return fmt.Errorf("no rule needs %s, but its trash keeps %s as last copies, such as entry %d. Restore those that you need, and give them a rule at another RSE. "+
+			"Then give up the others with dapple trash empty --rse %[1]s, and run this command again", d.RSE, FormatNumber(int64(trash.lastCopies), "file/files"), trash.lastCopy)
 	}
 	return d.reportUnneeded(ctx, others)
 }
@@ -360,13 +364,16 @@ func (d *drain) surveyTrash(ctx context.Context, usage *client.TrashUsage, other
 		return found, nil
 	}
 
-	fmt.Fprintf(d.progress, "the trash of %s has %d files, which may have no other copy: see dapple trash list --rse %[1]s\n", d.RSE, usage.Files)
+	var wanted int64
 	withdrawn := &withdrawnCheck{drain: d, others: others}
 	for e, err := range d.api.ListTrash(ctx, client.TrashQuery{RSEExpression: d.RSE}) {
 		if err != nil {
 			return nil, err
 		}
 
+		if !e.GivenUp {
+			wanted++
+		}
 		// An entry is also being purged while a mover only looks for another copy.
 		if d.keepsLastCopies && e.LastCopy && !e.GivenUp {
 			found.lastCopies, found.lastCopy = found.lastCopies+1, e.ID
@@ -384,7 +391,33 @@ func (d *drain) surveyTrash(ctx context.Context, usage *client.TrashUsage, other
 			}
 		}
 	}
+
+	if wanted > 0 {
+		fmt.Fprintf(d.progress, "the trash of %s has %s, which may have no other copy: see dapple trash list --rse %[1]s\n", d.RSE, FormatNumber(wanted, "file/files"))
+	}
 	return found, withdrawn.finish(ctx)
+}
+
+// warnOfTrash warns if the drain would fail because of a last copy in the trash.
+func (d *drain) warnOfTrash(ctx context.Context) error {
+	protection, err := keeping.ProtectionAt(ctx, d.api, d.RSE)
+	if err != nil {
+		return err
+	}
+	if protection == keeping.Unprotected {
+		return nil
+	}
+
+	for e, err := range d.api.ListTrash(ctx, client.TrashQuery{RSEExpression: d.RSE}) {
+		if err != nil {
+			return err
+		}
+		if e.LastCopy && !e.GivenUp {
+			d.streams.printWarnings([]string{fmt.Sprintf("the drain fails while the trash of %s has last copies, such as entry %d", d.RSE, e.ID)})
+			return nil
+		}
+	}
+	return nil
 }
 
 // reportUnneeded says that the RSE may be switched off, and what the drain could not check.

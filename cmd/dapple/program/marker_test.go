@@ -248,9 +248,9 @@ func TestDrainFindsLastCopiesInTheTrash(t *testing.T) {
 	require.NoError(t, os.Rename("data", "away"))
 	l.expect("rse drain BACKUP", exitFailure, "the last good copies of 1 files, such as lab:a")
 	require.NoError(t, os.Rename("away", "data"))
-	l.expect("rse drain BACKUP", exitFailure, "its trash keeps 1 files as last copies")
+	l.expect("rse drain BACKUP", exitFailure, "its trash keeps 1 file as last copies")
 	l.prints("trash empty lab:deleted --yes")
 	l.expect("rse drain BACKUP", 0, "may be switched off")
 	l.expect("did delete lab:a", 0, "")
-	l.expect("rse drain BACKUP", exitFailure, "its trash keeps 1 files as last copies") // until the deletion expires
+	l.expect("rse drain BACKUP", exitFailure, "its trash keeps 1 file as last copies") // until the deletion expires
 }

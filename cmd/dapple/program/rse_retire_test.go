@@ -6,6 +6,7 @@ import (
 	"maps"
 	"net/http"
 	"os"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -50,12 +51,30 @@ func TestLastCopyInTheTrashKeepsItsRSE(t *testing.T) {
 	require.Len(t, l.disk("old"), 1)
 
 	l.prints("rse update OLD --no-write")
-	l.expect("rse drain OLD --to SPARE --interval 50ms", exitFailure, "its trash keeps 1 files as last copies")
+	l.expect("rse drain OLD --to SPARE --dry-run", 0, "the drain fails while the trash of OLD has last copies")
+	l.expect("rse drain OLD --to SPARE --interval 50ms", exitFailure, "its trash keeps 1 file as last copies")
 	require.ErrorContains(t, l.rootClient().DeleteRSE(t.Context(), "OLD"), "dapple trash empty")
 
 	require.NoError(t, os.RemoveAll("old")) // the disk dies
 	l.prints("trash empty --rse OLD --yes")
-	l.expect("rse drain OLD", 0, "OLD may be switched off")
+	said := l.complains("rse drain OLD")
+	require.Contains(t, said, "OLD may be switched off")
+	require.NotContains(t, said, "may have no other copy")
+	l.prints("rse delete OLD")
+}
+
+func TestClosedDeadRSEGoesByTheAdvisedSteps(t *testing.T) {
+	l := newWithOldDisk(t)
+	l.prints("mover --once --named-folders --greedy")
+	require.NoError(t, os.RemoveAll("old"))
+	l.prints("rse update OLD --no-write --no-read --no-delete")
+
+	code, _, said := l.run("rse delete OLD")
+	require.NotZero(t, code)
+
+	for _, step := range regexp.MustCompile("`dapple ([^`]+)`").FindAllStringSubmatch(said, -1) {
+		l.prints(strings.Replace(step[1], "trash empty", "trash empty --yes", 1))
+	}
 	l.prints("rse delete OLD")
 }
 

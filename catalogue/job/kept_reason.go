@@ -7,6 +7,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/catalogue/trash"
+	"github.com/dapple-catalogue/dapple/command"
 )
 
 // KeptReason has the facts from which a node tells an account what would release a kept entry.
@@ -17,6 +18,8 @@ type KeptReason struct {
 	// LacksCopy is set if no other copy counts. Uncounted is then an RSE whose good copy does not count, or nil.
 	LacksCopy bool
 	Uncounted *rse.RSE
+	// Damaged is an RSE whose copy does not count because it is bad or suspicious, or nil.
+	Damaged *rse.RSE
 }
 
 // ExplainKept returns why an entry at an RSE is kept. It prefers a copy that a mover can verify to one on a tape.
@@ -32,9 +35,13 @@ func ExplainKept(v kv.View, e *trash.Entry, element *rse.RSE) (reason KeptReason
 
 	if len(copies) == 0 {
 		reason.LacksCopy = true
-		if c.mayBeReplaced(element) {
-			reason.Uncounted, err = findUncounted(v, element, c.file.ref, c.file.DID)
+		if !c.mayBeReplaced(element) {
+			return reason, nil
 		}
+		if reason.Uncounted, err = findUncounted(v, element, c.file.ref, c.file.DID); err != nil {
+			return reason, err
+		}
+		reason.Damaged, err = findDamaged(v, c.file.ref, c.file.DID)
 		return reason, err
 	}
 	if e.Waits() == trash.AwaitsOther || !c.mayBeProvenByChecksums() {
@@ -71,6 +78,21 @@ func findUncounted(v kv.View, element *rse.RSE, ref kv.Ref, d *did.DID) (*rse.RS
 			return nil, err
 		}
 		if !counts {
+			return rse.SharedByID(v, r.RSE)
+		}
+	}
+	return nil, nil
+}
+
+// findDamaged returns an RSE that has a bad or suspicious copy of a file, or nil.
+func findDamaged(v kv.View, ref kv.Ref, d *did.DID) (*rse.RSE, error) {
+	for i := range d.Replicas[:min(len(d.Replicas), surveyCopyLooks)] {
+		r := &d.Replicas[i]
+		verdict, err := did.VerdictOn(v, ref, r)
+		if err != nil {
+			return nil, err
+		}
+		if verdict == did.Suspect || r.State == command.StateBad {
 			return rse.SharedByID(v, r.RSE)
 		}
 	}

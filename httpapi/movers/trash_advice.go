@@ -95,6 +95,8 @@ func (r *trashReader) describeRelease(e *trash.Entry) ([]string, error) {
 		return r.describeVerification(e, &reason)
 	case reason.Uncounted != nil:
 		return []string{describeUncounted(reason.Uncounted), r.describeCountedCopy()}, nil
+	case reason.Damaged != nil:
+		return []string{"the copy at " + reason.Damaged.Name + " is damaged or suspicious", r.describeCountedCopy()}, nil
 	case reason.LacksCopy && e.File.Name != "":
 		return []string{r.describeCountedCopy()}, nil
 	}
@@ -111,9 +113,19 @@ func (r *trashReader) describeVerification(e *trash.Entry, reason *job.KeptReaso
 	verifies, err := account.MayMove(r.v, r.Name, at)
 	if verifies {
 		file := shell.Quote(reason.Name.Scope + ":" + reason.Name.Name)
-		return []string{release, fmt.Sprintf("to verify it now, run dapple verify --rses %s %s", at.Name, file)}, err
+		return []string{release, fmt.Sprintf("to verify it now, run dapple verify --rses %s %s%s", at.Name, file, folderFlag(at))}, err
 	}
 	return []string{release, "an administrator can verify it now"}, err
+}
+
+// folderFlag returns the flag without which a command leaves the local folder of an RSE alone, or "" if it has none.
+func folderFlag(element *rse.RSE) string {
+	for _, protocol := range element.Protocols {
+		if protocol.Scheme == "file" {
+			return " --folder " + shell.Quote(protocol.Prefix)
+		}
+	}
+	return ""
 }
 
 // describeUncounted says why a good copy at an RSE does not count as the other copy.

@@ -135,7 +135,10 @@ func (r *trashReader) describeRemedies(alarm job.SpaceAlarm, space *job.LastCopy
 		clauses = append(clauses, "an owner frees unlocked replicas with dapple did delete DATASET, once the trash's days have passed")
 	}
 	if space.Unlocked > 0 && r.moves {
-		clauses = append(clauses, "its mover moves all unlocked replicas to the trash if you run it as dapple mover --once --no-copy --greedy --rses "+name)
+		clauses = append(clauses, "its mover moves all unlocked replicas to the trash if you run it as dapple mover --once --no-copy --greedy --rses "+name+folderFlag(r.element))
+	}
+	if space.Awaiting > 0 {
+		clauses = append(clauses, "the awaited verifications free their space without a loss")
 	}
 	if space.InTrash+space.Awaiting > 0 {
 		clauses = append(clauses, "dapple trash list --rse "+name+" says what would release each kept file")

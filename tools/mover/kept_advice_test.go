@@ -118,6 +118,20 @@ func TestKeptEntrySaysWhatWouldReleaseIt(t *testing.T) {
 	}
 }
 
+func TestKeptEntryNamesTheDamagedCopy(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	disk, other := s.folder("DISK"), s.folder("OTHER")
+	s.put("OTHER", other, "f", "content")
+	s.giveUp("DISK", s.put("DISK", disk, "f", "content"))
+	s.turnTrashOff("DISK")
+	store(t, other, "f", "rotten!", time.Now().Add(-time.Hour))
+
+	s.run()
+
+	require.Contains(t, s.errorFor(s.Client), "the copy at OTHER is damaged or suspicious")
+}
+
 func TestOwnerGetsNoAdviceFromAnOlderMover(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

@@ -118,10 +118,10 @@ func (c factsFlag) readFacts(ctx context.Context, s *Streams, api *client.Client
 		err = facts.readTrash(ctx, api, q.RSE)
 	}
 
-	// Scripts parse piped text, so it mentions the trash only for an RSE with keep_last_copies=true.
+	// Scripts parse piped text, so it has only the alarm of the trash, unless the RSE has keep_last_copies=true.
 	isPiped := !counts && !f.ForPrograms()
-	if isPiped && keeping.ProtectionOf(facts.Trash) != keeping.UntilEmptied {
-		facts.Trash = nil
+	if isPiped && facts.Trash != nil && keeping.ProtectionOf(facts.Trash) != keeping.UntilEmptied {
+		return []field{{"trash alarm", facts.Trash.Alarm}}, err
 	}
 	return facts.lines(ofFile, Moment), err
 }

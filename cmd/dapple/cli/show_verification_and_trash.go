@@ -94,11 +94,11 @@ func describeProtection(t *client.TrashUsage) string {
 		return "not kept"
 	}
 
-	until := "the trash is emptied"
+	size := humanize.Bytes(t.KeptBytes)
 	if t.KeepsByDefault {
-		until = "their files are deleted, or the trash is emptied"
+		return fmt.Sprintf("kept until their files are deleted, or the trash is emptied; %s (%s) past the trash's days", FormatNumber(int64(t.KeptFiles), "file/files"), size)
 	}
-	return fmt.Sprintf("kept until %s; has %d files, %s", until, t.KeptFiles, humanize.Bytes(t.KeptBytes))
+	return fmt.Sprintf("kept until the trash is emptied; has %d files, %s", t.KeptFiles, size)
 }
 
 func notesOf(sum *client.Verification, ofFile bool, moment func(*string) string) (notes []string) {

@@ -14,7 +14,7 @@ import (
 )
 
 // ErrTooManyRemovals is returned, wrapped, if more items are gone at the source than may be removed.
-var ErrTooManyRemovals = errors.New("too many items are gone at the source")
+var ErrTooManyRemovals = errors.New("items are gone at the source")
 
 // removalRank orders removals, so that an item is removed only after the items that refer to it.
 type removalRank int

@@ -88,7 +88,7 @@ func TestPauseWithholdsOnlyTheCopiesThatReplaceAFile(t *testing.T) {
 	require.ElementsMatch(t, []string{"f", "g"}, l.declared("B"))
 	l.prints("rse add C c")
 	l.prints("rule add lab:all 1 C")
-	l.prints(moveAtBoth + " --folder c")
+	l.expect(moveAtBoth+" --folder c", 0, "repairs wait while deletions are paused")
 
 	require.Equal(t, "bad f", l.disk("b")[damaged])
 	require.Equal(t, "old g", l.disk("b")[missing])

@@ -211,6 +211,17 @@ type moverSummary struct {
 		Lost   int64 `json:"lost"`
 		Dark   int64 `json:"dark"`
 	} `json:"check"`
+
+	// paused is set if copies wait while deletions are paused.
+	paused bool
+}
+
+// describeLikelyCause says why copies probably wait.
+func (s *moverSummary) describeLikelyCause() string {
+	if s.paused {
+		return "repairs wait while deletions are paused"
+	}
+	return "a file:// RSE needs --folder"
 }
 
 func newMoverSummary(work *mover.Mover, checks *checkTotals) *moverSummary {
@@ -230,6 +241,10 @@ func (s *moverSummary) countLeft(ctx context.Context, c *client.Client, work *mo
 		}
 		s.Waiting, s.Retrying = s.Waiting+at.Waiting, s.Retrying+at.Failed
 	}
+	if s.Waiting > 0 {
+		s.paused, _ = c.DeletionsPaused(ctx) // it only chooses a hint
+	}
+
 	reports, err := work.OpenReports(ctx)
 	s.NotGood = len(reports)
 	return err
@@ -306,7 +321,7 @@ func (m *moverCmd) printFindings(w io.Writer, s *moverSummary) {
 	if m.Once {
 		note(f.Unfinished, "RSEs were not read to the end; the log says why")
 		note(f.Unreached, "RSEs were not read, because this mover does not reach their files; a file:// RSE needs --folder")
-		note(int64(s.Waiting), "copies still wait: dapple rule show ID says why; a file:// RSE needs --folder")
+		note(int64(s.Waiting), "copies still wait: dapple rule show ID says why; "+s.describeLikelyCause())
 	}
 }
 

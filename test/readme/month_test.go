@@ -165,7 +165,7 @@ func TestTheMonth(t *testing.T) {
 		line{"rm backup/lab/notes.txt; " + runByCron + " | cat - nightly.log | grep -c '^missing: lab:notes.txt at DISK2\\|^exit 1'", "2\n"},
 		line{"dapple trash restore --replace lab:notes.txt --rse NAS > said 2>&1; dapple get lab:notes.txt old --rses NAS > said; cat old/notes.txt data/notes.txt", seq(3) + seq(3)},
 		line{"{ " + undoOfDeletion(t, string(page)) + "; } > said 2>&1; dapple get lab:all all > said; cat all/draft.txt", seq(3)},
-		line{"dapple did delete lab:all; while dapple did show lab:all > said 2>&1; do sleep 0.1; done; " + runByCron + " | tail -n 2", "no original of lab:day1/a.csv ...\nnot deleted: ... with an original or a permanent replica\nlab:all has no rule\nexit 1\n"})
+		line{"dapple did delete lab:all; while dapple did show lab:all > said 2>&1; do sleep 0.1; done; " + runByCron + " | tail -n 2", "no original of lab:day1/a.csv ...\nnot deleted: ... with an original or a permanent replica: ...\nlab:all has no rule\nexit 1\n"})
 
 	for i, printed := range play(t, program, []string{"", serveWebDAV(t, nas)}, lines) {
 		checkPrinted(t, lines[i], printed)

@@ -100,6 +100,7 @@ func (d *didDeleteCmd) Run(ctx context.Context, s *Streams) error {
 			return err
 		}
 
+		host.WarnIfNotDeliberate(ctx)
 		if err := d.confirmLastCopies(ctx, s, host, clientNames(ending)); err != nil {
 			return err
 		}

@@ -104,7 +104,7 @@ func (m *didMetaCmd) convertAndConfirmLifetime(ctx context.Context, s *Streams, 
 	if found.Type == "FILE" {
 		s.printWarnings([]string{fmt.Sprintf("the file %s expires %s: %s", m.DID, units.FormatExpiry(seconds), FileExpiryEffect)})
 	} else {
-		s.printWarnings([]string{fmt.Sprintf("the %s %s will be deleted %s: its rules are removed, and movers may delete the copies that only these rules kept",
+		s.printWarnings([]string{fmt.Sprintf("the %s %s will be deleted %s: its rules are removed, and no longer keep its files",
 			strings.ToLower(found.Type), m.DID, units.FormatExpiry(seconds))})
 		collection := []client.DIDName{client.DIDName(m.DID)}
 		host.WarnOfLeaving(ctx, collection, collection)
@@ -116,7 +116,7 @@ func (m *didMetaCmd) convertAndConfirmLifetime(ctx context.Context, s *Streams, 
 }
 
 // FileExpiryEffect tells users what the end of a file's lifetime does.
-const FileExpiryEffect = "an expired file leaves its datasets, and loses its metadata and its own rules, so movers may delete the copies that only those rules kept. " +
+const FileExpiryEffect = "an expired file leaves its datasets, and loses its metadata and its own rules, so those rules no longer keep its copies. " +
 	"Copies without a rule stay registered: to delete them later, add a rule with lifetime and purge_replicas"
 
 // ConfirmLifetime asks whether to set the lifetime that the command has just described, and returns an error unless

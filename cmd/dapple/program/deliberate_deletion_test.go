@@ -4,6 +4,7 @@ package program
 
 import (
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -11,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
 	"github.com/dapple-catalogue/dapple/node"
 )
 
@@ -90,12 +92,56 @@ func TestOnlyDeletingAFileDestroysIt(t *testing.T) {
 	require.Equal(t, []string{"2", "3"}, l.contentsAfterMovers("--greedy"))
 }
 
+func TestOwnerLearnsHowToDeleteOneFile(t *testing.T) {
+	l, asJoe := newWithShortTrash(t, map[string]string{"a": "1", "b": "2"})
+
+	code, _, said := l.run("did delete joe:a" + asJoe)
+	require.Equal(t, cli.ExitDenied, code, said)
+
+	_, advice, _ := strings.Cut(said, "The owner of a file can")
+	names := strings.NewReplacer("NEW", "joe:bin", "DATASET", "joe:out", "FILE", "joe:a")
+	for _, step := range regexp.MustCompile(`dapple ([^;\n]+)`).FindAllStringSubmatch(advice, -1) {
+		l.prints(names.Replace(step[1]) + asJoe)
+	}
+	require.Equal(t, []string{"2"}, l.contentsAfterMovers())
+}
+
+func TestDeletionSaysWhoFreesARestoredFile(t *testing.T) {
+	l, asJoe := newWithShortTrash(t, map[string]string{"a": "1"})
+	l.prints("rse attribute DISK trash_days=1")
+	l.prints("did delete joe:out" + asJoe)
+	l.moveOnce()
+	l.prints("did restore joe:out --wait")
+	l.prints("rse attribute DISK trash_days=0.0000000001")
+
+	l.fails(0, "a permanent replica: joe:a; an administrator can delete such a file", "did delete joe:out --after 1d"+asJoe)
+	l.fails(0, "to delete such a file, run dapple did delete FILE", "did delete joe:out")
+	require.Equal(t, []string{"1"}, l.contentsAfterMovers("--greedy"))
+
+	l.prints("did delete joe:a")
+	require.Empty(t, l.contentsAfterMovers())
+}
+
+func TestAdviceOfAFullDiskWorksAsPrinted(t *testing.T) {
+	l, _ := newWithShortTrash(t, map[string]string{"a": strings.Repeat("1", 950)})
+	require.NotContains(t, l.prints("rse show DISK"), "trash alarm")
+	l.endRulesOf("joe:out")
+	l.moveOnce()
+	l.prints("rse limit DISK MaxSpaceAvailable=1000")
+
+	advised := regexp.MustCompile(`trash alarm: .* dapple (mover [^;]+)`).FindStringSubmatch(l.prints("rse show DISK"))
+	require.NotNil(t, advised)
+
+	l.prints(advised[1])
+	require.Contains(t, l.prints("trash list"), "joe:a")
+}
+
 // The nodes omit the statement, which an older leader would refuse.
 func TestDeletionAtThePreviousLevel(t *testing.T) {
 	hold := func(cfg *node.Config) { cfg.FeatureLevel, cfg.HoldFeatureLevel = new(uint64(kv.Level19)), true }
 	l, asJoe := newWithShortTrash(t, map[string]string{"a": "1", "b": "2"}, hold)
 
-	l.prints("did delete joe:a")
+	l.fails(0, "this deletion is not deliberate", "did delete joe:a")
 	require.NotContains(t, l.prints("trash list joe:a"), "deliberately")
 	l.fails(0, "no original of joe:b "+lastCopiesWarning, "did delete joe:out"+asJoe)
 

@@ -123,6 +123,15 @@ func TestDamagedOriginalIsNoOriginal(t *testing.T) {
 	l.fails(0, "no original of lab:rotten remains", "did delete lab:rotten")
 }
 
+func TestDamagedCopiesAtADefaultRSENeedNoWarning(t *testing.T) {
+	l := newBackedUp(t, map[string]string{"rotten": "1"})
+	l.write("data", map[string]string{"rotten": "X"})
+	l.write("backup/lab", map[string]string{"rotten": "X"})
+	l.expect("verify lab:all", exitFindings, "2 damaged")
+
+	l.saysNothingOfLastCopies("did delete lab:all --after 7d")
+}
+
 func TestRuleOfAnAdministratorSilencesTheWarning(t *testing.T) {
 	l, rule := newWithoutOriginals(t)
 	for _, words := range []string{"account add ann", "account quota ann DISK2=unlimited", "rule add lab:all 1 DISK2 --owner ann --wait"} {

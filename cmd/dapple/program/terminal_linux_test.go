@@ -55,7 +55,7 @@ func TestTerminalSaysWhatWasDone(t *testing.T) {
 		{"account add jdoe", "added the account jdoe; to let someone log in to it: dapple account identity jdoe USER"},
 		{"rule list --owner jdo", "dapple: there is no account jdo; did you mean jdoe?"},
 		{"account limit jdoe DISK 5 TB", "jdoe may use 5 TB at DISK"},
-		{"did delete s:d", "not deleted: 1 file (1.0 GB), with an original or a permanent replica\r\n" +
+		{"did delete s:d", "not deleted: 1 file (1.0 GB), with an original or a permanent replica: s:f; to delete such a file, run dapple did delete FILE\r\n" +
 			"deleted s:d; dapple did restore brings datasets and containers back"},
 	} {
 		require.Zero(t, run(t.Context(), strings.Fields(step.words), terminal, terminal), step.words)

@@ -2,6 +2,7 @@ package removal
 
 import (
 	"context"
+	"slices"
 
 	"github.com/dapple-catalogue/dapple/client"
 )
@@ -35,4 +36,40 @@ func (h Host) untilEmptied(ctx context.Context, rses []string) string {
 		}
 	}
 	return "until you run dapple trash empty"
+}
+
+// adviseInstead says how an account that may not delete the plan's files by their names gets rid of them.
+func (p *Plan) adviseInstead(account string) string {
+	switch {
+	case slices.Contains(p.applications, account):
+		return p.adviseApplication()
+	case len(p.originals) > 0, len(p.rules) > 0: // these files outlast their datasets
+		return "Ask an administrator to delete the file"
+	}
+
+	advice := "The owner of a file can instead delete it with a dataset: put it into a new one with dapple did add NEW FILE; "
+	if len(p.members) > 0 {
+		advice += "take it out of the others with dapple did detach DATASET FILE; "
+	}
+	return advice + "and run dapple did delete NEW"
+}
+
+// adviseApplication says how an application removes the plan's files, and no others. So it must not end a dataset's rule.
+func (p *Plan) adviseApplication() string {
+	advice := "An application can instead remove a file in steps: "
+	if len(p.members) > 0 {
+		advice += "take it out of its datasets with dapple did detach DATASET FILE; "
+	}
+	if len(p.rules) > 0 {
+		advice += "end the file's own rules, as in dapple rule update " + p.rules[0].ID + " --lifetime 1s; "
+	}
+	return advice + "unregister it at every RSE with dapple replica delete RSE FILE; and delete the stored files"
+}
+
+// adviseOnPermanent says who can delete the files that a permanent replica holds, and how.
+func (h Host) adviseOnPermanent(ctx context.Context) string {
+	if h.May(ctx, "set_tombstone") {
+		return "to delete such a file, run dapple did delete FILE"
+	}
+	return "an administrator can delete such a file"
 }

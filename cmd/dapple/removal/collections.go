@@ -27,6 +27,19 @@ func (h Host) ExplainDeletion(ctx context.Context, collections []client.DIDName)
 	return hasWarned || marksFiles
 }
 
+// WarnIfNotDeliberate says so if the cluster cannot record a deliberate deletion yet.
+func (h Host) WarnIfNotDeliberate(ctx context.Context) {
+	level, _, err := h.API.FeatureLevel(ctx)
+	if err != nil { // the requests of the deletion report that
+		return
+	}
+
+	if level < client.LevelDeliberateDeletion {
+		fmt.Fprintf(h.Err, "note: below feature level %d, this deletion is not deliberate: "+
+			"if the level rises before the trash has expired, its files can stay there until an administrator empties it\n", client.LevelDeliberateDeletion)
+	}
+}
+
 // explainMarks says which files the deletion marks, and which stay. It reports whether it marks any.
 func (h Host) explainMarks(ctx context.Context, collections []client.DIDName, hasWarned bool) (bool, error) {
 	level, _, err := h.API.FeatureLevel(ctx)
@@ -78,7 +91,6 @@ func (h Host) countStaying(ctx context.Context, preview *client.DeletionPreview)
 	}{
 		{&preview.Foreign, "owned by another account"},
 		{&preview.Shared, "in another dataset"},
-		{&preview.Permanent, "with an original or a permanent replica"},
 		{&preview.Special, "archive or withdrawn"},
 		{&preview.Cached, "in a dataset with purge_replicas=false"},
 	} {
@@ -87,8 +99,16 @@ func (h Host) countStaying(ctx context.Context, preview *client.DeletionPreview)
 		}
 	}
 
+	if permanent := &preview.Permanent; permanent.Files > 0 {
+		fmt.Fprintf(h.Err, "not deleted: %s, with an original or a permanent replica: %s; %s\n",
+			countFiles(permanent), describeFiles(permanent.Names[0], permanent.Files), h.adviseOnPermanent(ctx))
+	}
 	if ruled := &preview.OwnRules; ruled.Files > 0 {
-		fmt.Fprintf(h.Err, "not deleted: %s, with a rule of its own: %s\n", countFiles(ruled), listFiles(ruled))
+		reason := "with rules of their own"
+		if ruled.Files == 1 {
+			reason = "with a rule of its own"
+		}
+		fmt.Fprintf(h.Err, "not deleted: %s, %s: %s\n", countFiles(ruled), reason, listFiles(ruled))
 	}
 	if trashed := &preview.Trashed; trashed.Files > 0 {
 		fmt.Fprintf(h.Err, "not deleted: %s, already in the trash of %s, and kept there %s\n",

@@ -114,11 +114,11 @@ func (h Host) findUnkept(ctx context.Context, end *ruleEnd, dids []client.DIDNam
 			return unkept, nil
 		}
 
-		isProtected, err := trashes.protectGoodCopy(ctx, &f, folders)
+		isProtected, err := trashes.protect(ctx, &f, folders)
 		switch {
 		case err != nil:
 			return nil, err
-		case isProtected, len(f.States) == 0, folders.hasOriginal(&f, named):
+		case isProtected, folders.hasOriginal(&f, named):
 		case !end.leavesRule(&f) && !end.leavesOriginal(&f) && !end.leavesLastCopy(&f):
 			doubtful = append(doubtful, f)
 		}
@@ -138,11 +138,12 @@ type trashSurvey struct {
 	asked map[string]bool
 }
 
-// protectGoodCopy reports whether a file has a good copy at an RSE that keeps last copies. An original is left to
-// hasOriginal, because its owner can remove it without a mover.
-func (s trashSurvey) protectGoodCopy(ctx context.Context, f *client.Replicas, folders *Plan) (bool, error) {
-	for rse, verdict := range f.Verdicts {
-		if verdict != client.VerdictGood || folders.IsInPlace(rse) {
+// protect reports whether a file has a good copy at an RSE that keeps last copies, or no copy that movers may destroy. An
+// original is left to hasOriginal, because its owner can remove it without a mover.
+func (s trashSurvey) protect(ctx context.Context, f *client.Replicas, folders *Plan) (bool, error) {
+	isExposed := false
+	for rse := range f.States {
+		if folders.IsInPlace(rse) {
 			continue
 		}
 
@@ -152,11 +153,14 @@ func (s trashSurvey) protectGoodCopy(ctx context.Context, f *client.Replicas, fo
 				return false, err
 			}
 		}
-		if s.keepsLastCopies[rse] {
+		switch {
+		case !s.keepsLastCopies[rse]:
+			isExposed = true
+		case f.Verdicts[rse] == client.VerdictGood:
 			return true, nil
 		}
 	}
-	return false, nil
+	return !isExposed, nil
 }
 
 func (h Host) listWithKeepers(ctx context.Context, dids []client.DIDName) iter.Seq2[client.Replicas, error] {

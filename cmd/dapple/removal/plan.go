@@ -16,7 +16,9 @@ import (
 	"io"
 	"net/http"
 	"slices"
+	"strings"
 
+	"github.com/dapple-catalogue/dapple/catalogue/rseattr"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
 )
@@ -46,6 +48,8 @@ type Plan struct {
 	TrashDays map[string]float64
 
 	places map[string]*locations.Place
+	// applications lists the accounts that are applications at any of the RSEs.
+	applications []string
 	// keepsLastCopies holds the RSEs whose trash keeps last copies. keepsDeleted holds those that also keep the last copy of
 	// a deliberately deleted file.
 	keepsLastCopies, keepsDeleted map[string]bool
@@ -127,6 +131,9 @@ func (p *Plan) surveyRSEs(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
+		applications, _ := attributes[rseattr.ApplicationAccounts].(string)
+		p.applications = append(p.applications, strings.Split(applications, ",")...)
+
 		if p.places[rse] = &place; attributes[locations.InPlace] == true {
 			p.originals[rse] = p.copies[rse]
 			delete(p.copies, rse)
@@ -251,24 +258,12 @@ func (p *Plan) checkAllowed(ctx context.Context) error {
 		} else if !may.Allowed {
 			cause := fmt.Sprintf("your account lacks the permission %s, which needs '%s' (see dapple account may)", need[0], may.Permission)
 			if need[0] != "detach_dids" {
-				cause += ". " + p.adviseApplication()
+				cause += ". " + p.adviseInstead(me.Account)
 			}
 			return newRefusal(&client.Error{Status: http.StatusUnauthorized, Class: "AccessDenied"}, cause)
 		}
 	}
 	return nil
-}
-
-// adviseApplication says how an application removes the plan's files, and no others. So it must not end a dataset's rule.
-func (p *Plan) adviseApplication() string {
-	advice := "An application can instead remove a file in steps: "
-	if len(p.members) > 0 {
-		advice += "take it out of its datasets with dapple did detach DATASET FILE; "
-	}
-	if len(p.rules) > 0 {
-		advice += "end the file's own rules, as in dapple rule update " + p.rules[0].ID + " --lifetime 1s; "
-	}
-	return advice + "unregister it at every RSE with dapple replica delete RSE FILE; and delete the stored files"
 }
 
 // PrepareReplacement returns the plan for replacing the content of files (Plan.Withdraw or Plan.RollBack). It

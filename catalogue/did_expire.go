@@ -228,6 +228,15 @@ func (w *didWork) removeCollection(ref kv.Ref, d *did.DID) error {
 		did.Put(w.tx, ref, d)
 		return nil
 	}
+
+	whole, err := w.releaseTrashed(ref, d)
+	if err != nil {
+		return err
+	}
+	if !whole {
+		did.Put(w.tx, ref, d)
+		return nil
+	}
 	return w.finishRemoval(ref, d)
 }
 

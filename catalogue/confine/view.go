@@ -39,9 +39,12 @@ var policies = func() (p [256]policy) {
 			kv.TableAPIKey,
 		},
 		candidate: {kv.TableMetadataIndex, kv.TableIndexQueue, kv.TableRSEFile, kv.TableRSERun},
-		inScope:   {kv.TableScopeID, kv.TableDID, kv.TableMetadata, kv.TableCollection, kv.TableDIDRule, kv.TableTrashName, kv.TableEnded, kv.TableTransfer},
-		downward:  {kv.TableAttachment, kv.TableConstituent, kv.TableLostChild, kv.TableEndedChild},
-		upward:    {kv.TableParent, kv.TableArchive},
+		inScope: {
+			kv.TableScopeID, kv.TableDID, kv.TableMetadata, kv.TableCollection, kv.TableDIDRule, kv.TableTrashName, kv.TableTrashDataset,
+			kv.TableEnded, kv.TableTransfer,
+		},
+		downward: {kv.TableAttachment, kv.TableConstituent, kv.TableLostChild, kv.TableEndedChild},
+		upward:   {kv.TableParent, kv.TableArchive},
 		listed: {
 			kv.TableScope, kv.TableAccountScope, kv.TableEnding, kv.TableBadReplica, kv.TableBadState, kv.TableRule, kv.TableRuleID,
 			kv.TableRuleIndex, kv.TableRSERule, kv.TableDatasetLock, kv.TableTrash, kv.TableTrashAge, kv.TableTrashSearch, kv.TableTrashSnapshot,

@@ -63,16 +63,24 @@ func (d *Deleter) HoldOn(v kv.View, ref kv.Ref, file *did.DID, isShared bool) (H
 	if err != nil {
 		return 0, err
 	}
-	isCatalogued, err := isInCataloguedFolder(v, file)
-	if err != nil {
-		return 0, err
-	}
 
 	switch {
 	case !administers:
 		return HeldByOwner, nil
 	case isShared:
 		return HeldByDataset, nil
+	}
+	return HoldOfFile(v, file)
+}
+
+// HoldOfFile returns what holds a file, whoever deletes its datasets.
+func HoldOfFile(v kv.View, file *did.DID) (Hold, error) {
+	isCatalogued, err := isInCataloguedFolder(v, file)
+	if err != nil {
+		return 0, err
+	}
+
+	switch {
 	case file.Ruled:
 		return HeldByOwnRule, nil
 	case isCatalogued, file.Lasting, HasPermanentReplica(file):

@@ -18,6 +18,9 @@ type Attachment struct {
 	created int64
 }
 
+// FileAttachedAt returns the attachment of a file at a log time.
+func FileAttachedAt(created int64) Attachment { return Attachment{command.TypeFile, created} }
+
 // Created returns the log time at which the DID was attached, in microseconds.
 func (a Attachment) Created() int64 { return a.created }
 

@@ -53,3 +53,19 @@ func (c *invariants) checkDeliberateIndex(key, value []byte) {
 	require(e.Deliberate, "entry %d is not marked as deleted", e.ID)
 	requireAmong([][]byte{e.DeliberateKey()}, kv.TableTrashDeliberate, key, value)
 }
+
+// checkFormerDatasets checks that the datasets that an entry remembers exist, so that none is taken for a later one with its name.
+func (c *invariants) checkFormerDatasets(e *trash.Entry) {
+	for _, key := range e.FormerDatasetKeys() {
+		c.requireValue(key, nil, "the index of former datasets")
+	}
+
+	for _, ref := range e.FormerDatasets {
+		dataset, exists := mustGet2(did.Load(c.v, ref))
+		require(exists && dataset.Type == command.TypeDataset, "it remembers %d:%s, which is no dataset", ref.Scope, ref.Name)
+	}
+}
+
+func (c *invariants) checkFormerDatasetIndex(key, value []byte) {
+	requireAmong(c.trashEntryOf(key).FormerDatasetKeys(), kv.TableTrashDataset, key, value)
+}

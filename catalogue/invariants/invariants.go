@@ -133,6 +133,7 @@ func Check(v kv.View) error {
 		{kv.TableTrashPath, c.trashIndexCheck(kv.TableTrashPath)},
 		{kv.TableTrashWithdrawn, c.checkWithdrawnIndex},
 		{kv.TableTrashDeliberate, c.checkDeliberateIndex},
+		{kv.TableTrashDataset, c.checkFormerDatasetIndex},
 		{kv.TableTrashSearch, c.trashIndexCheck(kv.TableTrashSearch)},
 		{kv.TableTrashSize, c.checkTrashSize},
 		{kv.TableTrashSnapshot, c.checkTrashSnapshot},

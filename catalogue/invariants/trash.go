@@ -34,6 +34,7 @@ func (c *invariants) checkTrashEntry(key, value []byte) {
 		c.requireValue(e.WithdrawnKey(), nil, "the index of withdrawn files")
 	}
 	c.checkDeliberateEntry(e)
+	c.checkFormerDatasets(e)
 	_, found := mustGet2(c.v.Get(trash.SnapshotKey(id)))
 	require(found == e.IsReplica(), "it has a snapshot: %t, and was a replica: %t", found, e.IsReplica())
 	if found {

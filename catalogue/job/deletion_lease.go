@@ -48,10 +48,6 @@ func LeaseDeletions(tx changes.Tx, at kv.Stamp, c *command.LeaseDeletions) ([]by
 	if err != nil {
 		return nil, err
 	}
-	expiring, err := newExpiringDatasets(tx, level, at.Time)
-	if err != nil {
-		return nil, err
-	}
 	// Movers before 0.4.0 destroy files on their own authority. Only those from 0.6.0 on, which compare SHA-256, can be
 	// told from them.
 	if !c.KeepsLastCopies && !mover.SHA256 {
@@ -61,8 +57,8 @@ func LeaseDeletions(tx changes.Tx, at kv.Stamp, c *command.LeaseDeletions) ([]by
 		mover: mover, v: tx, now: at.Time, level9: level9, pending: pending, edits: catalogue.NewReplicaEdits(tx, at), names: kv.ScopeNames{},
 		shared: newGoneReplicas(), limit: jobLimit(c.Limit), looks: deletionLooks, leased: newLease(at, c.Seconds),
 		freed: map[uint32]uint64{}, level10: level >= kv.Level10, level11: level >= kv.Level11, level18: level >= kv.Level18,
-		level19: level >= kv.Level19, expiring: expiring,
-		copies: did.CopySearch{View: tx, Now: at.Time, Trusts: did.Unsuspected, Looks: otherLooks},
+		level19: level >= kv.Level19,
+		copies:  did.CopySearch{View: tx, Now: at.Time, Trusts: did.Unsuspected, Looks: otherLooks},
 	}
 	for _, element := range elements {
 		if err := l.leaseAtRSE(element, true); err != nil {
@@ -115,7 +111,6 @@ type deletionLease struct {
 	level19          bool // nor deleted in catalogued folders
 	pending          *rule.PendingLocks
 	unmet            unmetRules
-	expiring         expiringDatasets
 	places           []storedCursor
 	// shared holds the replicas that are removed only from the catalogue, because their stored file also belongs to
 	// another replica.
@@ -209,14 +204,6 @@ func (l *deletionLease) leaseReplica(element *rse.RSE, file kv.Ref, r catalogue.
 	if l.mayBeEdit(element, r) {
 		return false, nil
 	}
-	awaitsMark, err := l.expiring.contain(file, r.File())
-	if err != nil {
-		return false, err
-	}
-	if awaitsMark {
-		return false, nil
-	}
-
 	if stays, err := l.mustStay(file, r); err != nil || stays {
 		return false, err
 	}

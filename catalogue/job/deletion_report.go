@@ -84,10 +84,15 @@ func (g *goneReplicas) add(job *command.Job) {
 
 // deleteAll removes the collected replicas from the catalogue.
 func (g *goneReplicas) deleteAll(tx changes.Tx, at kv.Stamp) error {
+	departures, err := g.findDepartures(tx)
+	if err != nil {
+		return err
+	}
+
 	for _, deletion := range g.byRSE {
 		if err := catalogue.DeleteReaped(tx, at, deletion); err != nil {
 			return err
 		}
 	}
-	return nil
+	return recordDepartures(tx, departures)
 }

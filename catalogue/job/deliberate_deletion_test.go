@@ -204,7 +204,7 @@ func TestStrangersDatasetDeletesNoFile(t *testing.T) {
 	require.Empty(t, s.purgeAfter(30*day))
 }
 
-func TestMoversWaitForTheExpiryOfALargeDataset(t *testing.T) {
+func TestMoversMayOvertakeTheExpiryOfALargeDataset(t *testing.T) {
 	var files []string
 	for i := range 9 {
 		files = append(files, fmt.Sprint("f", i))

@@ -31,8 +31,8 @@ type FileGroup struct {
 type DeletionPreview struct {
 	// ByHold groups the files of the datasets. The deletion marks those under custody.NotHeld.
 	ByHold map[custody.Hold]*FileGroup
-	// Trashed has the files that have left the datasets for a trash that keeps them. Only the scopes of the datasets are
-	// searched for them.
+	// Trashed has the files that have left the datasets for a trash that keeps them, and that the deletion does not mark.
+	// Only the scopes of the datasets are searched for them.
 	Trashed FileGroup
 	// Collections counts the datasets and containers that only leave a deleted container.
 	Collections uint64
@@ -75,6 +75,9 @@ func PreviewDeletion(v kv.View, issuer string, names []did.FullName) (*DeletionP
 
 	for _, ref := range collections {
 		if err := s.countChildren(ref); err != nil {
+			return nil, err
+		}
+		if err := s.countDeparted(ref); err != nil {
 			return nil, err
 		}
 	}
@@ -137,10 +140,7 @@ func (s *deletionSurvey) countFile(ref kv.Ref, isSpared bool) error {
 	if hold == custody.NotHeld && isSpared {
 		hold = custody.HeldAsCache
 	}
-	if s.ByHold[hold] == nil {
-		s.ByHold[hold] = &FileGroup{}
-	}
-	return s.addFile(s.ByHold[hold], ref, file)
+	return s.addFile(s.group(hold), ref, file)
 }
 
 func (s *deletionSurvey) addFile(group *FileGroup, ref kv.Ref, file *did.DID) error {
@@ -164,7 +164,62 @@ func (s *deletionSurvey) addFile(group *FileGroup, ref kv.Ref, file *did.DID) er
 	return err
 }
 
-// countTrashed fills Trashed. No index leads from a dataset to the entries of its former files.
+// countDeparted counts the files that have left a dataset for the trash, and that its deletion marks there.
+func (s *deletionSurvey) countDeparted(dataset kv.Ref) error {
+	spares, err := custody.SparesReplicas(s.v, dataset, s.named[dataset])
+	if err != nil {
+		return err
+	}
+	if spares {
+		return nil
+	}
+
+	for e, err := range trash.FormerlyIn(s.v, dataset) {
+		if err != nil {
+			return err
+		}
+		isMarked, err := s.marksEntry(e)
+		if err != nil {
+			return err
+		}
+		if !isMarked {
+			continue
+		}
+
+		s.counted[e.File] = true
+		file := &did.DID{Bytes: e.Bytes, Replicas: []did.Replica{{RSE: e.RSE}}}
+		if err := s.addFile(s.group(custody.NotHeld), e.File, file); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// marksEntry reports whether the deletion marks an entry that remembers a named dataset, and whose file is not counted yet.
+func (s *deletionSurvey) marksEntry(e *trash.Entry) (bool, error) {
+	isKept := func(dataset kv.Ref) bool { return s.named[dataset] == nil }
+	if s.counted[e.File] || e.Task == trash.TaskPurge || slices.ContainsFunc(e.FormerDatasets, isKept) {
+		return false, nil
+	}
+
+	_, isNameTaken, err := did.Load(s.v, e.File)
+	if err != nil {
+		return false, err
+	}
+	if isNameTaken {
+		return false, nil
+	}
+	return s.deleter.Administers(s.v, e.File, e.Owner)
+}
+
+func (s *deletionSurvey) group(hold custody.Hold) *FileGroup {
+	if s.ByHold[hold] == nil {
+		s.ByHold[hold] = &FileGroup{}
+	}
+	return s.ByHold[hold]
+}
+
+// countTrashed fills Trashed. No index leads from a dataset to the entries that do not remember it.
 func (s *deletionSurvey) countTrashed(collections []kv.Ref) error {
 	looks, searched := previewTrashLooks, map[uint32]bool{}
 	for _, collection := range collections {
@@ -181,7 +236,7 @@ func (s *deletionSurvey) countTrashed(collections []kv.Ref) error {
 			if looks--; looks < 0 {
 				return nil
 			}
-			if e.File == last {
+			if e.File == last || s.counted[e.File] {
 				continue
 			}
 

@@ -249,6 +249,9 @@ func UnmarkRestored(tx changes.Tx, e *Entry) error {
 	if err := UnmarkNamed(tx, e.File); err != nil {
 		return err
 	}
+	if err := forgetDatasets(tx, e); err != nil {
+		return err
+	}
 
 	hasMarks, err := hasMarkedEntries(tx, e.File)
 	if err != nil {

@@ -72,6 +72,9 @@ type Entry struct {
 	Deliberate bool
 	// Awaits says, since feature level 20, what a kept entry waits for. Read it with Waits.
 	Awaits Wait
+	// FormerDatasets has, since feature level 20, the datasets that the file has left with its last replica, and that
+	// still exist.
+	FormerDatasets []kv.Ref
 }
 
 const (
@@ -81,7 +84,8 @@ const (
 	// entryFormatKept appends SupersededCopyOf, Tried and Pause to that format. It is used only for entries that
 	// have one.
 	entryFormatKept = 3
-	// entryFormatDeliberate appends Deliberate and Awaits to that format. It is used only for entries that have one.
+	// entryFormatDeliberate appends Deliberate, Awaits and FormerDatasets to that format. It is used only for entries that
+	// have one.
 	entryFormatDeliberate = 4
 )
 
@@ -89,7 +93,7 @@ const (
 func AppendEntry(b []byte, e *Entry) []byte {
 	format := byte(entryFormat)
 	switch {
-	case e.Deliberate || e.Waits() != AwaitsCopy:
+	case e.Deliberate || e.Waits() != AwaitsCopy || len(e.FormerDatasets) > 0:
 		format = entryFormatDeliberate
 	case e.SupersededCopyOf != 0 || e.Tried != 0 || e.Pause != 0:
 		format = entryFormatKept
@@ -115,6 +119,7 @@ func AppendEntry(b []byte, e *Entry) []byte {
 	}
 	if format >= entryFormatDeliberate {
 		b = append(kv.AppendBool(b, e.Deliberate), byte(e.Waits()))
+		b = appendRefs(b, e.FormerDatasets)
 	}
 	return b
 }
@@ -135,6 +140,7 @@ func ParseEntry(id uint64, b []byte) (*Entry, error) {
 	}
 	if r.Err() == nil && b[0] >= entryFormatDeliberate {
 		e.Deliberate, e.Awaits = r.Bool(), Wait(r.Byte())
+		e.FormerDatasets = readRefs(r)
 	}
 	if err := r.Done(); err != nil {
 		return nil, fmt.Errorf("entry %d of the trash: %w", id, err)
@@ -298,6 +304,7 @@ func Replace(tx kv.Writer, was, e *Entry) {
 	}
 	indexWithdrawn(tx, was, e)
 	indexDeliberate(tx, was, e)
+	indexFormerDatasets(tx, was, e)
 	tx.Put(Key(e.ID), AppendEntry(nil, e))
 }
 
@@ -315,6 +322,7 @@ func Delete(tx kv.Writer, e *Entry) error {
 	}
 	indexWithdrawn(tx, e, nil)
 	indexDeliberate(tx, e, nil)
+	indexFormerDatasets(tx, e, nil)
 	tx.Delete(SnapshotKey(e.ID))
 	tx.Delete(Key(e.ID))
 	return e.changeSearchKeys(tx, tx.Delete)

@@ -60,11 +60,22 @@ func AppendSnapshot(b []byte, s *Snapshot) []byte {
 	}
 	b = kv.AppendString(append(b, format), string(did.AppendRecord(nil, s.DID)))
 	b = kv.AppendString(b, string(did.AppendMetadata(nil, s.Meta)))
-	b = binary.AppendUvarint(b, uint64(len(s.Datasets)))
-	for _, dataset := range s.Datasets {
-		b = kv.AppendString(binary.AppendUvarint(b, uint64(dataset.Scope)), dataset.Name)
+	return appendRefs(b, s.Datasets)
+}
+
+func appendRefs(b []byte, refs []kv.Ref) []byte {
+	b = binary.AppendUvarint(b, uint64(len(refs)))
+	for _, ref := range refs {
+		b = kv.AppendString(binary.AppendUvarint(b, uint64(ref.Scope)), ref.Name)
 	}
 	return b
+}
+
+func readRefs(r *kv.RecordReader) (refs []kv.Ref) {
+	for range r.Count(2) {
+		refs = append(refs, kv.Ref{Scope: r.Uint32(), Name: r.Text()})
+	}
+	return refs
 }
 
 // ParseSnapshot decodes the saved catalogue data of a file in the trash.
@@ -72,9 +83,7 @@ func ParseSnapshot(b []byte) (s *Snapshot, err error) {
 	r := kv.NewRecordReader(b, snapshotFormatExempt)
 	record, meta := r.Take(r.Uvarint()), r.Take(r.Uvarint())
 	s = &Snapshot{Exempt: len(b) > 0 && b[0] == snapshotFormatExempt}
-	for range r.Count(2) {
-		s.Datasets = append(s.Datasets, kv.Ref{Scope: r.Uint32(), Name: r.Text()})
-	}
+	s.Datasets = readRefs(r)
 	if err = r.Done(); err == nil {
 		s.DID, err = did.ParseRecord(record)
 	}
@@ -109,24 +118,30 @@ const maxEntriesPerFile = 100
 // attaches it again. attached is the log time at which the file was attached, which distinguishes it from other
 // files that had the same name. AddDataset returns the number of bytes of snapshots that it has read.
 func AddDataset(tx kv.Writer, file, dataset kv.Ref, attached int64) (read int, err error) {
-	var ids []uint64
+	var entries []*Entry
 	looks := maxEntriesPerFile
 	for e, err := range Named(tx, file, 0) {
 		if err != nil {
 			return 0, err
 		}
 		if e.IsReplica() && e.Deleted >= attached {
-			ids = append(ids, e.ID)
+			entries = append(entries, e)
 		}
 		if looks--; looks == 0 {
 			break
 		}
 	}
-	for _, id := range ids {
-		s, err := LoadSnapshot(tx, id)
+	for _, e := range entries {
+		s, err := LoadSnapshot(tx, e.ID)
 		if err != nil {
 			return 0, err
 		}
+		if s.DID.Created <= attached {
+			if err := rememberRestored(tx, e, dataset); err != nil {
+				return 0, err
+			}
+		}
+
 		// A snapshot lists at most MaxDatasets datasets. If the list is full, only a dataset in the file's own scope
 		// may displace another, because any account can attach the file to datasets in other scopes.
 		adds := s.DID.Created <= attached && !slices.Contains(s.Datasets, dataset) && (len(s.Datasets) < MaxDatasets || dataset.Scope == file.Scope)
@@ -135,7 +150,7 @@ func AddDataset(tx kv.Writer, file, dataset kv.Ref, attached int64) (read int, e
 		}
 		record := AppendSnapshot(nil, s)
 		if read += len(record); adds {
-			tx.Put(SnapshotKey(id), record)
+			tx.Put(SnapshotKey(e.ID), record)
 		}
 	}
 	return read, nil

@@ -68,8 +68,8 @@ components:
         - `permanent` files have an original or a permanent replica, or outlive their rules.
         - `special` files are archives, or are withdrawn.
         - `cached` files are in a dataset with the metadata `purge_replicas=false`.
-        - `deleted` files go to the trash, and expire there.
-        - `trashed` files have already left the datasets for a trash that keeps them. The node examines up to 10,000 entries in the datasets' scopes.
+        - `deleted` files go to the trash, or are there already, and expire.
+        - `trashed` files have already left the datasets for a trash that keeps them, and stay there. The node examines up to 10,000 entries in the datasets' scopes.
       properties:
         foreign: {$ref: '#/components/schemas/PreviewedFiles'}
         shared: {$ref: '#/components/schemas/PreviewedFiles'}

@@ -157,8 +157,14 @@ func (r *trashReader) describeDestruction(e *trash.Entry) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	isRestorable := e.IsReplica() && !e.IsEarlierContent()
-	if owns && isRestorable && r.protection == rse.UntilDeleted {
+	if !owns || r.protection != rse.UntilDeleted {
+		return []string{onlyAdministrators}, nil
+	}
+
+	if len(e.FormerDatasets) > 0 {
+		return []string{"to destroy it, delete the datasets that it has left with dapple did delete, or ask an administrator"}, nil
+	}
+	if e.IsReplica() && !e.IsEarlierContent() {
 		return []string{"to destroy it, restore it and delete a dataset that holds it with dapple did delete, or ask an administrator"}, nil
 	}
 	return []string{onlyAdministrators}, nil

@@ -73,13 +73,17 @@ func TestOwnerFreesTheSpaceOfADeletedDataset(t *testing.T) {
 	l.checkInvariants()
 }
 
-func TestDeletionSaysWhatTheTrashKeeps(t *testing.T) {
+func TestDeletionReachesTheFilesInTheTrash(t *testing.T) {
 	l, asJoe := newWithShortTrash(t, map[string]string{"a": "1"})
 	l.endRulesOf("joe:out")
 	l.moveOnce("--greedy")
 
-	l.fails(0, "not deleted: 1 file (1 B), already in the trash of DISK, and kept there until an administrator empties the trash\n", "did delete joe:out"+asJoe)
 	require.Equal(t, []string{"1"}, l.contentsAfterMovers())
+	require.Contains(t, l.prints("trash list -o {{.error}}"+asJoe), "delete the datasets that it has left")
+
+	l.fails(0, "the last copies expire with the trash", "did delete joe:out"+asJoe)
+	require.Empty(t, l.contentsAfterMovers())
+	l.checkInvariants()
 }
 
 func TestOnlyDeletingAFileDestroysIt(t *testing.T) {

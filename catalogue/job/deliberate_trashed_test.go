@@ -44,10 +44,10 @@ func TestDeletedDatasetTakesItsFilesInTheTrash(t *testing.T) {
 func TestTrashedFileGoesWithItsLastDataset(t *testing.T) {
 	s := newDatasetStore(t, "a")
 	s.addCollection("s", "other", command.TypeDataset, "a")
-	s.abandon()
+	entry := s.abandon()[0]
 
 	s.deleteCollections("set")
-	require.Empty(t, s.purgeAfter(8*day))
+	require.False(t, s.entry(entry).Deliberate)
 
 	s.restoreCollection("set")
 	s.deleteCollections("other")

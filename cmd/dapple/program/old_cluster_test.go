@@ -102,7 +102,7 @@ func TestCommandAsksForTheLevelOnce(t *testing.T) {
 		}
 	})
 
-	for _, words := range []string{"rse add A a", "put data lab:all --rse A", "did delete lab:f", "trash restore lab:f"} {
+	for _, words := range []string{"rse add A a", "put data lab:all --rse A", "did detach lab:all lab:f", "did attach lab:all lab:f"} {
 		l.prints(words)
 		assert.EqualValues(t, 1, questions.Swap(0), words)
 	}

@@ -73,8 +73,9 @@ func converge(t *testing.T, rucio *client.Client, round int, writes *atomic.Int6
 	for before := writes.Load(); writes.Load() == before; { // a copy may take less time than a write
 		report, err := migration.Copy(writing, cfg)
 		require.NoError(t, err, "writes: %v", context.Cause(writing))
-		require.Len(t, report.Hints, 1)
+		require.Len(t, report.Hints, 2)
 		require.Contains(t, report.Hints[0], "/config/dapple/empty_list_for_unknown_dids")
+		require.Contains(t, report.Hints[1], "NONDET may be scratch space or a cache")
 		t.Logf("copy beside writes: %+v", report)
 	}
 	close(enough)

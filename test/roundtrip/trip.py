@@ -69,7 +69,7 @@ class Trip:
         for way, cluster in clusters.items():
             self.rucio.forget()
             origin = [self.rucio.database] if way == DATABASE else [self.rucio.url, "--from-user", USER, "--from-password-file", cluster.password]
-            report = Report(cluster.command("migrate", "--json", "--rate", 0, "--from", *origin))
+            report = Report(cluster.command("migrate", "--json", "--rate", 0, "--max-delete", 1000, "--from", *origin))
             target = self.read(cluster)
             # Nothing writes to Rucio during the copy, so the command must reach exit code 0.
             faults = [*exit_code(report, 0), *compare.moved_in(source, target, report, way == DATABASE),
@@ -119,8 +119,8 @@ class Trip:
 
     def copy_back(self, cluster: Dapple, *flags: str) -> Report:
         self.rucio.forget()
-        return Report(cluster.command("migrate", "--json", "--rate", 0, *flags, "--from", cluster.url, "--from-user", USER,
-                                      "--from-password-file", cluster.password, url=self.rucio.url))
+        return Report(cluster.command("migrate", "--json", "--rate", 0, "--max-delete", 1000, *flags, "--from", cluster.url,
+                                      "--from-user", USER, "--from-password-file", cluster.password, url=self.rucio.url))
 
     def go_back(self, cluster: Dapple, before: Catalogue, copied: Catalogue) -> None:
         self.rucio.sql("UPDATE replicas SET tombstone = created_at WHERE name = %s", HIDDEN)

@@ -19,6 +19,9 @@ import (
 // withheld replaces the stored texts of failures, which can name any file.
 const withheld = "a failure; an administrator can see its cause"
 
+// withheldKept replaces a mover's reason for keeping a file in the trash. The node adds what would release the file.
+const withheldKept = trash.KeptPrefix + ": it may be the last copy"
+
 // show returns a row's value without the names of other scopes, or false if the whole row belongs to another scope.
 func (v *View) show(key, value []byte) (_ []byte, shown bool, err error) {
 	switch key[0] {
@@ -122,7 +125,10 @@ func (v *View) showTrash(value []byte) ([]byte, bool, error) {
 	if err != nil {
 		return nil, false, err
 	}
-	if e.Error != "" {
+	switch {
+	case e.IsKept() && e.Waits() != trash.AwaitsOther: // that one may be a failed restore
+		e.Error = withheldKept
+	case e.Error != "":
 		e.Error = withheld
 	}
 	return trash.AppendEntry(nil, e), v.ids[e.File.Scope], nil

@@ -172,6 +172,9 @@ func (e *Entry) IsOutdatedAtPath() bool {
 // IsPurging reports whether movers are due to delete the file now.
 func (e *Entry) IsPurging() bool { return e.Task == TaskPurge || e.Task == TaskExpire }
 
+// KeptPrefix begins the Error of an entry that a purge has spared, as opposed to one whose purge has failed.
+const KeptPrefix = "not purged"
+
 // IsKept reports whether the file is due, and a mover has not purged it because its RSE keeps last copies.
 func (e *Entry) IsKept() bool { return e.Pause != 0 }
 

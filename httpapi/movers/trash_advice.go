@@ -77,7 +77,7 @@ func explainEntry(v kv.View, issuer string, e *trash.Entry, element *rse.RSE) (s
 // factsOfKept returns the clauses of the reason for which a purge has kept a file, or nil for another error. It omits the
 // commands that some stored reasons advise to every reader.
 func factsOfKept(reason string) []string {
-	if !strings.HasPrefix(reason, "not purged") {
+	if !strings.HasPrefix(reason, trash.KeptPrefix) {
 		return nil
 	}
 	return slices.DeleteFunc(strings.Split(reason, "; "), func(clause string) bool { return strings.Contains(clause, "run dapple ") })

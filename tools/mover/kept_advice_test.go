@@ -132,6 +132,21 @@ func TestKeptEntryNamesTheDamagedCopy(t *testing.T) {
 	require.Contains(t, s.errorFor(s.Client), "the copy at OTHER is damaged or suspicious")
 }
 
+func TestConfinedOwnerLearnsWhatWouldReleaseAKeptEntry(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	disk := s.folder("X_SCRATCHDISK")
+	ann, file := s.accountOfType("ann", client.AccountConfined), client.DIDName{Scope: "ann", Name: "f"}
+	require.NoError(t, s.AddScope(t.Context(), "ann", "ann"))
+	s.turnTrashOff("X_SCRATCHDISK")
+	s.putUnlocked(s.Client, "X_SCRATCHDISK", disk, file, "content", time.Hour)
+	s.giveUp("X_SCRATCHDISK", file)
+	s.run()
+
+	require.Contains(t, s.errorFor(ann), "a good copy at an RSE that keeps last copies would release it")
+	require.NotContains(t, s.errorFor(ann), "no good copy of it counts", "a mover's own words can name any file")
+}
+
 func TestOwnerGetsNoAdviceFromAnOlderMover(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)

@@ -84,8 +84,13 @@ func TestAccountsSeeTheirOwnTrash(t *testing.T) {
 // account adds an ordinary account, and returns its client.
 func (s *site) account(name string) *client.Client {
 	s.t.Helper()
+	return s.accountOfType(name, "USER")
+}
+
+func (s *site) accountOfType(name, kind string) *client.Client {
+	s.t.Helper()
 	ctx := s.t.Context()
-	require.NoError(s.t, s.Call(ctx, http.MethodPost, []string{"accounts", name}, map[string]string{"type": "USER", "email": "a@b.example"}, nil))
+	require.NoError(s.t, s.Call(ctx, http.MethodPost, []string{"accounts", name}, map[string]string{"type": kind, "email": "a@b.example"}, nil))
 	identity := map[string]string{"identity": name, "authtype": "USERPASS", "email": "a@b.example", "password": "a long password"}
 	require.NoError(s.t, s.Call(ctx, http.MethodPost, []string{"accounts", name, "identities"}, identity, nil))
 	c, err := client.New(client.Config{URLs: s.urls, User: name, Password: "a long password", Account: name})

@@ -47,8 +47,8 @@ type DeletionPreview struct {
 	Cached PreviewedFiles `json:"cached"`
 	// Deleted files go to the trash, and expire there.
 	Deleted PreviewedFiles `json:"deleted"`
-	// Trashed files have left the datasets for a trash that keeps them. The node examines up to 10,000 trash entries in
-	// the scopes of the datasets.
+	// Trashed files have left the datasets for a trash that keeps them. Only those that you may restore count. The node
+	// examines up to 10,000 trash entries in the scopes of the datasets.
 	Trashed PreviewedFiles `json:"trashed"`
 	// Collections counts the datasets and containers that only leave a deleted container, and keep their files.
 	Collections uint64 `json:"collections"`

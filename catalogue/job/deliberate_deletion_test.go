@@ -12,6 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/job"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/query"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/catalogue/rule"
 	"github.com/dapple-catalogue/dapple/catalogue/txtest"
@@ -202,6 +203,23 @@ func TestStrangersDatasetDeletesNoFile(t *testing.T) {
 
 	require.Len(t, s.discardAll(true), 1)
 	require.Empty(t, s.purgeAfter(30*day))
+}
+
+func TestPreviewNamesOnlyTrashedFilesThatTheAccountMayList(t *testing.T) {
+	s := newDatasetStore(t, "a")
+	s.endRule(1)
+	require.Len(t, s.discardAll(true), 1)
+
+	for issuer, files := range map[string]int{"root": 1, "joe": 0} {
+		preview, err := query.PreviewDeletion(s.tx, issuer, []did.FullName{{Scope: "s", Name: "set"}})
+		require.NoError(t, err)
+
+		named := len(preview.Trashed.Names)
+		for _, group := range preview.ByHold {
+			named += len(group.Names)
+		}
+		require.Equal(t, files, named, issuer)
+	}
 }
 
 func TestMoversMayOvertakeTheExpiryOfALargeDataset(t *testing.T) {

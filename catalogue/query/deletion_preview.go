@@ -32,7 +32,7 @@ type DeletionPreview struct {
 	// ByHold groups the files of the datasets. The deletion marks those under custody.NotHeld.
 	ByHold map[custody.Hold]*FileGroup
 	// Trashed has the files that have left the datasets for a trash that keeps them, and that the deletion does not mark.
-	// Only the scopes of the datasets are searched for them.
+	// Only the scopes of the datasets are searched for them, and only the entries that the account may restore count.
 	Trashed FileGroup
 	// Collections counts the datasets and containers that only leave a deleted container.
 	Collections uint64
@@ -41,6 +41,7 @@ type DeletionPreview struct {
 type deletionSurvey struct {
 	DeletionPreview
 	v       kv.View
+	issuer  *account.Account
 	deleter *custody.Deleter
 	scopes  kv.ScopeNames
 	// named has the records of the collections that are to be deleted.
@@ -55,7 +56,7 @@ func PreviewDeletion(v kv.View, issuer string, names []did.FullName) (*DeletionP
 	if err != nil {
 		return nil, err
 	}
-	s := deletionSurvey{v: v, scopes: kv.ScopeNames{}, named: map[kv.Ref]*did.DID{}, counted: map[kv.Ref]bool{}}
+	s := deletionSurvey{v: v, issuer: deleting, scopes: kv.ScopeNames{}, named: map[kv.Ref]*did.DID{}, counted: map[kv.Ref]bool{}}
 	s.ByHold = map[custody.Hold]*FileGroup{}
 	if s.deleter, err = custody.NewDeleter(v, deleting.ID); err != nil {
 		return nil, err
@@ -271,6 +272,14 @@ func (s *deletionSurvey) formerMember(e *trash.Entry) (*did.DID, error) {
 		return nil, nil
 	}
 
+	isVisible, err := s.maySee(e, element)
+	if err != nil {
+		return nil, err
+	}
+	if !isVisible {
+		return nil, nil
+	}
+
 	_, exists, err := did.Load(s.v, e.File)
 	if err != nil {
 		return nil, err
@@ -288,4 +297,16 @@ func (s *deletionSurvey) formerMember(e *trash.Entry) (*did.DID, error) {
 		return nil, nil
 	}
 	return snapshot.DID, nil
+}
+
+// maySee reports whether the account owns the file of an entry, or manages the trash of its RSE.
+func (s *deletionSurvey) maySee(e *trash.Entry, element *rse.RSE) (bool, error) {
+	owns, err := e.IsOwnedBy(s.v, s.issuer)
+	if err != nil {
+		return false, err
+	}
+	if owns {
+		return true, nil
+	}
+	return trash.Manages(s.v, s.issuer.Name, element)
 }

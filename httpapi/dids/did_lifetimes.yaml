@@ -69,7 +69,7 @@ components:
         - `special` files are archives, or are withdrawn.
         - `cached` files are in a dataset with the metadata `purge_replicas=false`.
         - `deleted` files go to the trash, or are there already, and expire.
-        - `trashed` files have already left the datasets for a trash that keeps them, and stay there. The node examines up to 10,000 entries in the datasets' scopes.
+        - `trashed` files have already left the datasets for a trash that keeps them, and stay there. Only those that you may restore count. The node examines up to 10,000 entries in the datasets' scopes.
       properties:
         foreign: {$ref: '#/components/schemas/PreviewedFiles'}
         shared: {$ref: '#/components/schemas/PreviewedFiles'}

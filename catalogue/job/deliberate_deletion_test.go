@@ -135,6 +135,24 @@ func TestDeletedDatasetExpiresAfterItsFullTime(t *testing.T) {
 	}
 }
 
+func TestFailedPurgeOfADeletedFileWaitsAlsoOnAFullDisk(t *testing.T) {
+	s := newDatasetStore(t, "a", "b")
+	s.deleteCollections("set")
+	ids := s.discardAll(false)
+	s.now += 2 * day
+	s.limit(rse.LimitTotal, 20)
+	s.limit(rse.LimitMinFree, 5)
+
+	for _, id := range ids {
+		leased := s.leaseAsKeeper(100)
+		require.Equal(t, []uint64{id}, leased.Ids)
+		s.reportTrash(leased, command.JobFailed)
+	}
+
+	require.Empty(t, s.purgeAfter(0))
+	require.Equal(t, []string{"a"}, s.purgeAfter(day))
+}
+
 func TestOnlyAStatedDeletionExpires(t *testing.T) {
 	for name, end := range map[string]func(*store){
 		"plain lifetime": func(s *store) { done(s, catalogue.SetMetadata, lifetimeOf("s", "set", 0, false)) },

@@ -75,8 +75,12 @@ func (l *trashLease) attemptForSpace(element *rse.RSE, excess uint64) error {
 			young++
 			return young < maxJobs, nil
 		}
+
 		lease := l.leaseAttempt
 		if !e.NeedsOtherCopy(l.protection[e.RSE]) {
+			if e.Until > l.now { // its purge has failed, and the entry is not kept
+				return true, nil
+			}
 			lease = l.leasePurge
 		}
 		taken, err := lease(e)

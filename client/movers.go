@@ -101,6 +101,9 @@ type JobReport struct {
 	MD5     string `json:"md5,omitempty"`
 	// SHA256 is the checksum of a finished copy, if the job has one. The catalogue only compares it.
 	SHA256 string `json:"sha256,omitempty"`
+	// Confirmed is set if the storage has confirmed one of these checksums, or the copy was read back. Otherwise a copy to a
+	// tape's server replaces no other copy until it is verified.
+	Confirmed bool `json:"confirmed,omitempty"`
 }
 
 // The outcomes of a job. JobReturned means that the job was not attempted, so another mover can

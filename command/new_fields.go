@@ -15,6 +15,7 @@ var newFields = fieldLevels{}
 // the command if it is the leader. So nodes omit the field below its level.
 var omittedFields = fieldLevels{
 	"dapple.command.DeleteReplicas.deliberate": 20,
+	"dapple.command.JobReport.confirmed":       20,
 	"dapple.command.SetMetadata.deliberate":    20,
 	"dapple.command.SetTombstones.deliberate":  20,
 	"dapple.command.TrashReport.awaits":        20,

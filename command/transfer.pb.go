@@ -101,9 +101,11 @@ type JobReport struct {
 	Source  string                 `protobuf:"bytes,4,opt,name=source,proto3" json:"source,omitempty"`    // the RSE that a copy came from, if the mover names it
 	Cause   uint32                 `protobuf:"varint,5,opt,name=cause,proto3" json:"cause,omitempty"`     // the FailureCause of a failure
 	// The checksums of the file that a completed copy wrote or found at the destination, in hexadecimal digits.
-	Adler32       string `protobuf:"bytes,6,opt,name=adler32,proto3" json:"adler32,omitempty"`
-	Md5           string `protobuf:"bytes,7,opt,name=md5,proto3" json:"md5,omitempty"`
-	Sha256        string `protobuf:"bytes,8,opt,name=sha256,proto3" json:"sha256,omitempty"`
+	Adler32 string `protobuf:"bytes,6,opt,name=adler32,proto3" json:"adler32,omitempty"`
+	Md5     string `protobuf:"bytes,7,opt,name=md5,proto3" json:"md5,omitempty"`
+	Sha256  string `protobuf:"bytes,8,opt,name=sha256,proto3" json:"sha256,omitempty"`
+	// Since feature level 20: the checksums are known to be those of the stored file, and not only of the data that was sent.
+	Confirmed     bool `protobuf:"varint,9,opt,name=confirmed,proto3" json:"confirmed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -192,6 +194,13 @@ func (x *JobReport) GetSha256() string {
 		return x.Sha256
 	}
 	return ""
+}
+
+func (x *JobReport) GetConfirmed() bool {
+	if x != nil {
+		return x.Confirmed
+	}
+	return false
 }
 
 // Mover lists the protocols, servers and local folders that a mover can access.
@@ -640,7 +649,7 @@ const file_transfer_proto_rawDesc = "" +
 	"\x05scope\x18\x01 \x01(\tR\x05scope\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x10\n" +
 	"\x03rse\x18\x03 \x01(\tR\x03rse\x12\x14\n" +
-	"\x05lease\x18\x04 \x01(\x04R\x05lease\"\xd6\x01\n" +
+	"\x05lease\x18\x04 \x01(\x04R\x05lease\"\xf4\x01\n" +
 	"\tJobReport\x12%\n" +
 	"\x03job\x18\x01 \x01(\v2\x13.dapple.command.JobR\x03job\x12\x18\n" +
 	"\aoutcome\x18\x02 \x01(\rR\aoutcome\x12\x16\n" +
@@ -649,7 +658,8 @@ const file_transfer_proto_rawDesc = "" +
 	"\x05cause\x18\x05 \x01(\rR\x05cause\x12\x18\n" +
 	"\aadler32\x18\x06 \x01(\tR\aadler32\x12\x10\n" +
 	"\x03md5\x18\a \x01(\tR\x03md5\x12\x16\n" +
-	"\x06sha256\x18\b \x01(\tR\x06sha256\"\x96\x01\n" +
+	"\x06sha256\x18\b \x01(\tR\x06sha256\x12\x1c\n" +
+	"\tconfirmed\x18\t \x01(\bR\tconfirmed\"\x96\x01\n" +
 	"\x05Mover\x12\x18\n" +
 	"\aschemes\x18\x01 \x03(\tR\aschemes\x12\x14\n" +
 	"\x05hosts\x18\x02 \x03(\tR\x05hosts\x12\x18\n" +

@@ -51,8 +51,8 @@ type Replica struct {
 	// feature level 10. It is 0 if no mover has, or if the verification has been revoked since, for example because
 	// the replica was declared bad.
 	Verified int64
-	// ArrivedIntact is set, since feature level 20, for a replica on a tape whose checksum a mover compared when it
-	// arrived. It is stored only while Verified is set. Read it with WasCheckedOnArrival.
+	// ArrivedIntact is set, since feature level 20, for a replica on a tape whose own checksum a mover compared when
+	// it arrived. It is stored only while Verified is set. Read it with WasCheckedOnArrival.
 	ArrivedIntact bool
 	// Written is the log time at which the file arrived at the RSE. It is 0 if that time equals Updated. WrittenAt
 	// returns the time in both cases.

@@ -2,6 +2,7 @@ package did
 
 import (
 	"encoding/binary"
+	"slices"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
@@ -20,10 +21,19 @@ func (r *Replica) IsSource() bool { return r.State == command.StateAvailable && 
 // untrusted account registered, a matching adler32 alone is not enough, because that checksum can be forged.
 func (r *Replica) IsProven() bool { return r.IsSource() && r.Verified != 0 && !r.Adopted }
 
-// WasCheckedOnArrival reports whether a mover compared the checksum of a replica on a tape when it arrived, and nothing
-// has revoked that since. For an arrival below feature level 20, only the time of the verification shows that.
-func (r *Replica) WasCheckedOnArrival() bool {
-	return r.Verified != 0 && (r.ArrivedIntact || r.Verified == r.WrittenAt())
+// WasCheckedOnArrival reports whether a mover compared the own checksum of a replica on the tape element when it arrived,
+// and nothing has revoked that since. For an arrival below feature level 20, only the time of the verification shows that.
+func (r *Replica) WasCheckedOnArrival(element *rse.RSE) bool {
+	if r.Verified == 0 {
+		return false
+	}
+	return r.ArrivedIntact || (r.Verified == r.WrittenAt() && IsWrittenByMovers(element))
+}
+
+// IsWrittenByMovers reports whether an RSE has only folders, so that a mover's checksums are those of the bytes that it has
+// stored. A server may store other bytes than it has got, and report no checksum.
+func IsWrittenByMovers(element *rse.RSE) bool {
+	return !slices.ContainsFunc(element.Protocols, func(p rse.Protocol) bool { return p.Scheme != "file" })
 }
 
 // KeepArrivalCheck preserves the result of WasCheckedOnArrival, since feature level 20. Call it before a later read of
@@ -31,7 +41,7 @@ func (r *Replica) WasCheckedOnArrival() bool {
 func (r *Replica) KeepArrivalCheck(v kv.View, element *rse.RSE) error {
 	records, err := RecordsArrivalChecks(v, element)
 	if records {
-		r.ArrivedIntact = r.WasCheckedOnArrival()
+		r.ArrivedIntact = r.WasCheckedOnArrival(element)
 	}
 	return err
 }

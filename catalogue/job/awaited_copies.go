@@ -91,12 +91,13 @@ func needsManualVerification(v kv.View, purgedAt *rse.RSE, r *did.Replica) (bool
 	}
 
 	protection, err := purgedAt.Protection(v)
-	return !countsByArrival(protection, r), err
+	return !countsByArrival(protection, element, r), err
 }
 
-// countsByArrival reports whether the replica r on a tape needs no verification for a purge at an RSE with a protection.
-func countsByArrival(protection rse.Protection, r *did.Replica) bool {
-	return protection == rse.UntilDeleted && r.WasCheckedOnArrival()
+// countsByArrival reports whether the replica r at element is on a tape, and needs no verification for a purge at an RSE
+// with a protection.
+func countsByArrival(protection rse.Protection, element *rse.RSE, r *did.Replica) bool {
+	return protection == rse.UntilDeleted && element.Type == rse.TypeTape && r.WasCheckedOnArrival(element)
 }
 
 // AwaitedCopy is a replica whose verification lets a mover purge another copy from the trash.

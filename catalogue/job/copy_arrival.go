@@ -92,7 +92,7 @@ func (a arrivals) write(tx changes.Tx, at kv.Stamp) error {
 				return err
 			}
 			edits.Verify(r, reading)
-			if err := noteArrivalCheck(tx, one.element, r, reading); err != nil {
+			if err := noteArrivalCheck(tx, one.element, r, report); err != nil {
 				return err
 			}
 		}
@@ -103,9 +103,9 @@ func (a arrivals) write(tx changes.Tx, at kv.Stamp) error {
 	return nil
 }
 
-// noteArrivalCheck records whether a copy to a tape was compared with a checksum of its file. A purge may rely on that
-// alone, so without it the new replica is not verified.
-func noteArrivalCheck(v kv.View, element *rse.RSE, r catalogue.EditedReplica, reading *custody.Reading) error {
+// noteArrivalCheck records whether the own checksum of a copy on a tape was compared with its file's. A purge may rely on
+// that alone, so without it the new replica is not verified.
+func noteArrivalCheck(v kv.View, element *rse.RSE, r catalogue.EditedReplica, report *command.JobReport) error {
 	records, err := did.RecordsArrivalChecks(v, element)
 	if err != nil {
 		return err
@@ -114,7 +114,8 @@ func noteArrivalCheck(v kv.View, element *rse.RSE, r catalogue.EditedReplica, re
 		return nil
 	}
 
-	r.Replica.ArrivedIntact = reading.SharesKindWith(r.File())
+	isOwnChecksum := report.Confirmed || did.IsWrittenByMovers(element)
+	r.Replica.ArrivedIntact = isOwnChecksum && checksumsOf(report).SharesKindWith(r.File())
 	if !r.Replica.ArrivedIntact {
 		r.Replica.Verified = 0
 	}

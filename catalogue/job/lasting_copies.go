@@ -159,11 +159,18 @@ func (c *trashedCopy) describeLasting(v kv.View, element *rse.RSE) (*Remaining, 
 	remaining.KeepsLastCopies, remaining.Superseded, remaining.OnTape = true, c.isSuperseded(), element.Type == rse.TypeTape
 
 	protection, err := element.Protection(v)
+	if err != nil {
+		return nil, err
+	}
 	for i, r := range copies {
-		isChecked := c.isVerifiedSinceDue(r) || (remaining.Copies[i].Tape && countsByArrival(protection, r))
+		other, err := rse.SharedByID(v, r.RSE)
+		if err != nil {
+			return nil, err
+		}
+		isChecked := c.isVerifiedSinceDue(r) || countsByArrival(protection, other, r)
 		remaining.Copies[i].Verified = c.trustsChecksums() && isChecked
 	}
-	return remaining, err
+	return remaining, nil
 }
 
 // isVerifiedSinceDue reports whether a verify or a scrub has read the replica r since the trashed copy became due.

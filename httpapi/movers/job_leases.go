@@ -157,6 +157,8 @@ type reportItem struct {
 	Adler32 string `json:"adler32"`
 	MD5     string `json:"md5"`
 	SHA256  string `json:"sha256"`
+
+	Confirmed bool `json:"confirmed"`
 }
 
 // readReports parses the reports in the request body. Parse errors are kept in the request, and
@@ -185,6 +187,6 @@ func (r *reportItem) parseReport() (*command.JobReport, error) {
 	}
 	return &command.JobReport{
 		Job: job, Outcome: uint32(outcome), Reason: r.Reason, Source: r.Source, Cause: uint32(command.ParseFailureCause(r.Cause)),
-		Adler32: r.Adler32, Md5: r.MD5, Sha256: r.SHA256,
+		Adler32: r.Adler32, Md5: r.MD5, Sha256: r.SHA256, Confirmed: r.Confirmed,
 	}, nil
 }

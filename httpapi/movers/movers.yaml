@@ -255,6 +255,7 @@ components:
         adler32: {type: string, description: 'The Adler-32 of a finished copy. If the catalogue lacks this checksum or `md5`, it stores the reported one if `source` has the oldest replica and the account is a mover there.'}
         md5: {type: string}
         sha256: {type: string, description: 'The SHA-256 of a finished copy. The catalogue compares it, but never stores it. If the file has only this checksum, a report without it counts as a failure.'}
+        confirmed: {type: boolean, description: 'The storage has confirmed a reported checksum, or the mover has read the copy back. Otherwise a copy to a tape''s server replaces no other copy until it is verified.'}
     Deletion:
       type: object
       required: [scope, name, rse, lease, bytes, adler32, md5, pfns]

@@ -11,6 +11,7 @@ import (
 	"path"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -82,6 +83,9 @@ type Content struct {
 	Progress func(bytes int64) error
 	// Compare reads a file to its end, and returns ErrDamaged if it differs from this content.
 	Compare func(io.Reader) error
+	// Unconfirmed, if not nil, is set by a Write to a WebDAV server that has compared only the size of the stored file, because
+	// the server reports no checksum.
+	Unconfirmed *atomic.Bool
 	// Mine reports whether this mover is still assigned to write the file. If not, another mover may have written the
 	// file, and it must not be deleted.
 	Mine func(ctx context.Context) bool
@@ -105,6 +109,12 @@ type Content struct {
 	// duplicate is set if the source file stays in place until its copy is verified. Deleting a broken copy then
 	// loses no data, so Write may delete it instead of having the callback Displace move it aside.
 	duplicate bool
+}
+
+func (c *Content) noteConfirmation(isConfirmed bool) {
+	if c.Unconfirmed != nil {
+		c.Unconfirmed.Store(!isConfirmed)
+	}
 }
 
 // Replicas finds files by their PFNs: in folders of this host by file://, by HTTP and WebDAV, and in object stores.

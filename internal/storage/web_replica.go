@@ -91,6 +91,9 @@ func drainResponse(response *http.Response, err error) error {
 // file for which the server reports no checksum.
 func (r *webReplica) checkUpload(ctx context.Context, c *Content, prove bool) error {
 	said, proven, err := r.compareHeaders(ctx, c)
+	if proven {
+		c.noteConfirmation(true)
+	}
 	if err == nil && said == "" && prove && !proven {
 		said = "has no known checksum"
 	}
@@ -112,6 +115,8 @@ func (r *webReplica) checkUpload(ctx context.Context, c *Content, prove bool) er
 	if err != nil {
 		return fmt.Errorf("%s %s: %w", r.url.Redacted(), said, err)
 	}
+
+	c.noteConfirmation(true)
 	return nil
 }
 

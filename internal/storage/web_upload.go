@@ -22,6 +22,8 @@ func (r *webReplica) Write(ctx context.Context, c Content) error {
 	if err := r.checkName(ctx); err != nil {
 		return err
 	}
+
+	c.noteConfirmation(false)
 	var refusal error // of the upload under a temporary name
 	if r.isRenamable() && !r.failures.isBackingOff(r.renameFailureKey()) {
 		err := r.writeBeside(ctx, &c, false, func(part *webReplica) error {
@@ -31,6 +33,8 @@ func (r *webReplica) Write(ctx context.Context, c Content) error {
 		if !errors.Is(err, errNotRenamed) {
 			return err
 		}
+		c.noteConfirmation(false)
+
 		// The failed upload under a temporary name may have taken hours. Before writing to the final name, check
 		// that the file has not been assigned to another mover since.
 		if !c.Mine(ctx) {

@@ -3,6 +3,7 @@ package mover
 import (
 	"context"
 	"fmt"
+	"io"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -84,18 +85,26 @@ func (s *site) farSite() (folder string) {
 	return folder
 }
 
-// tape adds the RSE TAPE. The counter has the reads of its files.
+// tape adds the RSE TAPE, whose server reports checksums. The counter has the reads of its files.
 func (s *site) tape() (folder string, reads *atomic.Int64) {
 	s.t.Helper()
 	reads = new(atomic.Int64)
-	folder = s.guardedFolder("TAPE", func(_ http.ResponseWriter, r *http.Request) bool {
+	folder = s.guardedFolder("TAPE", func(w http.ResponseWriter, r *http.Request) bool {
+		if content, err := os.ReadFile(filepath.Join(folder, r.URL.Path)); err == nil {
+			w.Header().Set("Digest", "adler32="+checksumsOf(string(content)).Adler32)
+		}
 		if r.Method == http.MethodGet && slices.Contains(bufferFiles, filepath.Base(r.URL.Path)) {
 			reads.Add(1)
 		}
 		return false
 	})
-	require.NoError(s.t, s.Call(s.t.Context(), http.MethodPut, []string{"rses", "TAPE"}, map[string]string{"rse_type": "TAPE"}, nil))
+	s.makeTape("TAPE")
 	return folder, reads
+}
+
+func (s *site) makeTape(rse string) {
+	s.t.Helper()
+	require.NoError(s.t, s.Call(s.t.Context(), http.MethodPut, []string{"rses", rse}, map[string]string{"rse_type": "TAPE"}, nil))
 }
 
 // archive lets a mover copy files to TAPE.
@@ -214,6 +223,48 @@ func TestTapeCopyCountsIfItWasCheckedOnArrival(t *testing.T) {
 	}
 }
 
+func TestTapeCopyWhoseOwnChecksumIsUnknownDoesNotCount(t *testing.T) {
+	s, buffer := newBuffer(t)
+	s.guardedFolder("TAPE", func(_ http.ResponseWriter, r *http.Request) bool {
+		if r.Method == http.MethodPut && r.ContentLength == int64(len(bufferContent("f0"))) {
+			_, _ = io.Copy(io.Discard, r.Body)
+			r.Body = io.NopCloser(strings.NewReader("damaged f0"))
+		}
+		return false
+	})
+	s.makeTape("TAPE")
+	s.archive("f0")
+	s.lackOneFile()
+
+	s.runWith(s.cfg, 3)
+	requireBuffer(t, buffer, []string{"f0"}, nil)
+}
+
+// A mover of an earlier release reports the checksums of what it has sent. Only in a folder, they are those of the copy.
+func TestUnconfirmedCopyCountsOnlyInAFolder(t *testing.T) {
+	for _, isFolder := range []bool{true, false} {
+		t.Run(fmt.Sprint("folder ", isFolder), func(t *testing.T) {
+			s, buffer := newBuffer(t)
+			var tape string
+			if isFolder {
+				tape = s.folder("TAPE")
+				s.makeTape("TAPE")
+			} else {
+				tape, _ = s.tape()
+			}
+			s.archiveUnconfirmed(tape, func(name string) string { return checksumsOf(bufferContent(name)).Adler32 })
+			s.lackOneFile()
+
+			s.runWith(s.cfg, 3)
+			if isFolder {
+				requireBuffer(t, buffer, nil, []string{"f0"})
+			} else {
+				requireBuffer(t, buffer, []string{"f0"}, nil)
+			}
+		})
+	}
+}
+
 // stageFromTape copies a file from TAPE to a scratch RSE, whose copy does not count.
 func (s *site) stageFromTape(name string) {
 	s.t.Helper()
@@ -236,7 +287,7 @@ func TestDiskBeforeATapeEvictsOnlyItsShortfall(t *testing.T) {
 				s.keepLastCopies("TAPE")
 				s.archive(bufferFiles...)
 			case "unchecked":
-				s.archiveWithoutChecksums(tape)
+				s.archiveUnconfirmed(tape, func(string) string { return "" })
 			default:
 				for _, name := range bufferFiles {
 					s.put("TAPE", tape, name, bufferContent(name))
@@ -260,8 +311,8 @@ func TestDiskBeforeATapeEvictsOnlyItsShortfall(t *testing.T) {
 	}
 }
 
-// archiveWithoutChecksums copies the files of BUF to TAPE, as a program does that compares no checksum.
-func (s *site) archiveWithoutChecksums(tape string) {
+// archiveUnconfirmed copies the files of BUF to TAPE, as a program does that asks the storage for no checksum.
+func (s *site) archiveUnconfirmed(tape string, reportedAdler32 func(name string) string) {
 	s.t.Helper()
 	for _, name := range bufferFiles {
 		s.want(clientName(name), "TAPE")
@@ -272,7 +323,8 @@ func (s *site) archiveWithoutChecksums(tape string) {
 	require.NoError(s.t, err)
 	require.Len(s.t, jobs, len(bufferFiles))
 	for _, job := range jobs {
-		require.NoError(s.t, s.ReportCopies(s.t.Context(), []client.JobReport{{Job: job.Job, Outcome: client.JobDone, Source: "BUF"}}))
+		report := client.JobReport{Job: job.Job, Outcome: client.JobDone, Source: "BUF", Adler32: reportedAdler32(job.Name)}
+		require.NoError(s.t, s.ReportCopies(s.t.Context(), []client.JobReport{report}))
 	}
 }
 

@@ -63,6 +63,8 @@ type copyJob struct {
 	md5OfSource bool
 	// compared are the checksums that the transfer has compared.
 	compared checksum.Sums
+	// unconfirmed is set if these are only known to be the checksums of the data that the mover has sent.
+	unconfirmed atomic.Bool
 	// atSource is set while the transfer waits for data from its source. If the transfer stalls, this tells whether
 	// the source or the destination is at fault.
 	atSource atomic.Bool
@@ -254,7 +256,7 @@ func (c *copier) writeFile(ctx context.Context, from, to storage.Replica, write 
 	compare := func(r io.Reader) error { return compareFile(r, &job.DeletionJob, moved) }
 	content := storage.Content{
 		Size: int64(job.Bytes), Adler32: job.Adler32, From: from, Open: open, Progress: progress, Compare: compare, Mine: mine,
-		Displace: c.newDisplacer(job, from, moved), Resumable: c.cfg.Resumable, SyncLater: true,
+		Displace: c.newDisplacer(job, from, moved), Resumable: c.cfg.Resumable, SyncLater: true, Unconfirmed: &job.unconfirmed,
 	}
 	err := c.awaitWork(ctx, func() error { return write(ctx, content) }, from, to)
 	if errors.Is(err, errHanging) {

@@ -156,4 +156,5 @@ func (job *copyJob) addChecksums(report *client.JobReport) {
 		sums = toReported(job.compared)
 	}
 	report.Adler32, report.MD5, report.SHA256 = sums.Adler32, sums.MD5, sums.SHA256
+	report.Confirmed = !job.unconfirmed.Load()
 }

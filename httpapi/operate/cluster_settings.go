@@ -10,7 +10,6 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
-	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 )
 
@@ -71,19 +70,30 @@ func setSetting(req *edge.Request) {
 		body.Check(command.Errorf(command.CodeInvalidValue,
 			"the value of a setting must not be empty; DELETE resets it to its default"))
 	}
-	changeSetting(req, body, value)
-}
-
-// resetSetting resets a setting to its default.
-func resetSetting(req *edge.Request) { changeSetting(req, req.OptionalFields(), "") }
-
-func changeSetting(req *edge.Request, body *rucio.Fields, value string) {
 	originalEnded := body.OptionalBool("original_ended", false)
 	if body.Err != nil {
 		req.Fail(body.Err)
 		return
 	}
 
+	changeSetting(req, value, originalEnded)
+}
+
+// resetSetting resets a setting to its default.
+func resetSetting(req *edge.Request) {
+	body := req.OptionalFields()
+	body.Err = nil // some clients send a body that is no object, such as null, which confirms nothing
+
+	originalEnded := body.OptionalBool("original_ended", false)
+	if body.Err != nil {
+		req.Fail(body.Err)
+		return
+	}
+
+	changeSetting(req, "", originalEnded)
+}
+
+func changeSetting(req *edge.Request, value string, originalEnded bool) {
 	setting := &command.Setting{Name: req.Param("setting"), Value: value}
 	if err := catalogue.ValidateSetting(setting.Name, value); err != nil {
 		req.Fail(err)

@@ -133,7 +133,7 @@ func TestOnlyKeysWithoutEffectAreNamed(t *testing.T) {
 	require.Equal(t, []string{
 		"addReplicas rules", "addReplicas type", "addRules ignore_account_limit", "addRules type", "attachDIDs pfn", "attachDIDsInBulk pfn",
 		"checkReplicasExist type", "declareBad pfns", "declareSuspiciousReplicas force", "declareSuspiciousReplicas replicas",
-		"detachDIDs type", "listFilesInBulk type", "resurrectDIDs type", "setMetadataInBulk recursive",
+		"detachDIDs type", "listFilesInBulk type", "previewDeletion type", "resurrectDIDs type", "setMetadataInBulk recursive",
 		"updateReplicaStates bytes", "updateReplicaStates meta", "updateReplicaStates path", "updateReplicaStates pfn",
 	}, slices.Compact(named), "the described keys that have no effect in the examples")
 }

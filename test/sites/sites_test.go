@@ -63,6 +63,7 @@ func (w *world) fill(s *site, cached []client.DIDName) {
 		}
 	}
 	missing := len(cached) / 2
+	require.NoError(w.t, w.SetRSEAttribute(ctx, s.rse, client.AttributeKeepLastCopies, false)) // the cached files have no other copy
 	require.NoError(w.t, w.SetRSELimit(ctx, s.rse, "MaxSpaceAvailable", used))
 	require.NoError(w.t, w.SetRSELimit(ctx, s.rse, "MinFreeSpace", int64(missing*each)))
 	left := func() int {

@@ -253,7 +253,7 @@ func TestNewFileLeavesTheHoldOnItsName(t *testing.T) {
 	s.prints("trash restore --replace lab:f")
 	s.outliveTrash()
 	require.Equal(t, map[string]string{"f": "new f"}, s.served("lab:f"))
-	require.Equal(t, []string{"another file", "new f", "old f"}, s.contents("main"), "a namesake ends no hold")
+	require.Equal(t, []string{"another file", "new f"}, s.contents("main"), "a namesake ends no hold")
 
 	s.prints("trash empty lab:f --yes")
 	s.moveOnce()

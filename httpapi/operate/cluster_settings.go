@@ -81,9 +81,13 @@ func setSetting(req *edge.Request) {
 
 // resetSetting resets a setting to its default.
 func resetSetting(req *edge.Request) {
-	body := req.OptionalFields()
-	body.Err = nil // some clients send a body that is no object, such as null, which confirms nothing
+	// Only the end of a pause has a body. For other settings, clients may send one that is no object, such as null.
+	if req.Param("setting") != kv.SettingPauseDeletions {
+		changeSetting(req, "", false)
+		return
+	}
 
+	body := req.OptionalFields()
 	originalEnded := body.OptionalBool("original_ended", false)
 	if body.Err != nil {
 		req.Fail(body.Err)

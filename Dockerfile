@@ -1,5 +1,5 @@
 # The image has the static binary with its licenses, root certificates, and two folders that its user may write.
-ARG GO_IMAGE=golang:1.26
+ARG GO_IMAGE=golang:1.27
 FROM ${GO_IMAGE} AS build
 WORKDIR /src
 COPY . .

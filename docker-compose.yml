@@ -4,7 +4,7 @@
 
 # There is no restart policy, because most exit codes of a node need an operator.
 x-node: &node
-  build: {context: ., args: {GO_IMAGE: "${GO_IMAGE:-golang:1.26}"}}
+  build: {context: ., args: {GO_IMAGE: "${GO_IMAGE:-golang:1.27}"}}
   read_only: true
   tmpfs: /tmp
   cap_drop: [ALL]

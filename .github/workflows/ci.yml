@@ -34,7 +34,7 @@ jobs:
           fetch-depth: 0 # checks build earlier commits
       - uses: actions/setup-go@v6
         with:
-          go-version: 1.26.x
+          go-version: 1.27.x
           check-latest: true
       - name: let git work in a folder of another user
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
@@ -55,7 +55,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version: 1.26.x
+          go-version: 1.27.x
           check-latest: true
       - run: scripts/check-compose
       - run: scripts/check-maintenance
@@ -69,7 +69,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version: 1.26.x
+          go-version: 1.27.x
           check-latest: true
       - run: scripts/fuzz 10s
 
@@ -82,7 +82,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version: 1.26.x
+          go-version: 1.27.x
           check-latest: true
       - run: go run golang.org/x/vuln/cmd/govulncheck@v1.10.0 ./cmd/dapple
 

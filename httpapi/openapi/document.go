@@ -6,7 +6,7 @@ import (
 	"io/fs"
 	"regexp"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 )
 
 // busyResponse matches the line of a 503 response in the OpenAPI YAML files. When the API description is built, a

@@ -4,10 +4,9 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/yuin/goldmark"
-	"github.com/yuin/goldmark/ast"
-	"github.com/yuin/goldmark/extension"
-	"github.com/yuin/goldmark/text"
+	"github.com/yuin/goldmark/v2/ast"
+	"github.com/yuin/goldmark/v2/extension"
+	"github.com/yuin/goldmark/v2/parser"
 )
 
 // sentence is a sentence of a page, without markup. A star stands for code or an address.
@@ -17,7 +16,7 @@ type sentence struct {
 }
 
 var (
-	markdownParser = goldmark.New(goldmark.WithExtensions(extension.GFM)).Parser()
+	markdownParser = parser.New(parser.WithExtensions(extension.GFMParser))
 	sentenceEnd    = regexp.MustCompile(`[.!?]["'’”)*]*\s+`)
 	abbreviation   = regexp.MustCompile(`(?i)\b(e\.g|i\.e|vs|cf)$`)
 	htmlMarkup     = regexp.MustCompile(`(?s)<!--.*?-->|<[^>]*>`)
@@ -30,7 +29,7 @@ func sentencesOf(markdown string) (sentences []sentence) {
 	var visit func(block ast.Node)
 	visit = func(block ast.Node) {
 		if prose := proseOf(block, source); prose != "" {
-			line := 1 + strings.Count(markdown[:block.Lines().At(0).Start], "\n")
+			line := 1 + strings.Count(markdown[:block.Pos()], "\n")
 			sentences = append(sentences, splitSentences(prose, line)...)
 			return
 		}
@@ -38,22 +37,21 @@ func sentencesOf(markdown string) (sentences []sentence) {
 			visit(child)
 		}
 	}
-	visit(markdownParser.Parse(text.NewReader(source)))
+	visit(markdownParser.Parse(source))
 
 	return sentences
 }
 
 // proseOf returns the text of a block. It is empty for code, and for a block of other blocks.
 func proseOf(block ast.Node, source []byte) string {
-	if block.Kind() == ast.KindHTMLBlock {
-		html := block.(*ast.HTMLBlock)
-		if html.HTMLBlockType != ast.HTMLBlockType6 && html.HTMLBlockType != ast.HTMLBlockType7 { // a comment, a script or code
+	if html, isHTML := block.(*ast.HTMLBlock); isHTML {
+		if html.HTMLBlockKind != ast.HTMLBlockKind6 && html.HTMLBlockKind != ast.HTMLBlockKind7 { // a comment, a script or code
 			return ""
 		}
-		return htmlMarkup.ReplaceAllString(string(block.Lines().Value(source)), " ")
+		return htmlMarkup.ReplaceAllString(html.Value.Str(source), " ")
 	}
 
-	if !block.HasChildren() || block.FirstChild().Type() != ast.TypeInline {
+	if _, hasText := block.FirstChild().(ast.InlineNode); !hasText {
 		return ""
 	}
 
@@ -67,7 +65,7 @@ func inlineText(parent ast.Node, source []byte) string {
 		case *ast.CodeSpan, *ast.AutoLink:
 			prose.WriteString("*")
 		case *ast.Text:
-			prose.Write(node.Value(source))
+			prose.WriteString(node.Value.Value(source))
 			if node.SoftLineBreak() || node.HardLineBreak() {
 				prose.WriteString("\n")
 			}

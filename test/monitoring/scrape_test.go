@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 )
 
 // step is the time between two samples, and between two evaluations. Prometheus takes older samples than 5 minutes for stale.

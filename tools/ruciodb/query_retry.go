@@ -7,7 +7,7 @@ import (
 	"net"
 	"time"
 
-	"github.com/cenkalti/backoff/v5"
+	"github.com/cenkalti/backoff/v7"
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 )
@@ -17,7 +17,7 @@ const retryTimeout = 4 * time.Minute
 
 // queryRows runs an SQL query on Rucio's database and returns its rows. It retries after transient errors.
 func queryRows[T any](ctx context.Context, d *Database, row pgx.RowToFunc[T], sql string, args ...any) ([]T, error) {
-	return backoff.Retry(ctx, func() ([]T, error) {
+	found, err := backoff.Retry(ctx, func() ([]T, error) {
 		rows, err := d.pool.Query(ctx, sql, args...)
 		if err != nil {
 			return nil, markPermanent(err)
@@ -25,6 +25,7 @@ func queryRows[T any](ctx context.Context, d *Database, row pgx.RowToFunc[T], sq
 		all, err := pgx.CollectRows(rows, row)
 		return all, markPermanent(err)
 	}, backoff.WithMaxElapsedTime(retryTimeout))
+	return found, backoff.LastError(err)
 }
 
 // markPermanent wraps an error that is not transient, so that it is not retried.

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/alecthomas/kong"
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 )
 
 // configFile is the value of --config: a YAML file whose keys are the names of the flags, for

@@ -2,12 +2,12 @@ package catalogue
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/catalogue/unicode15"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
@@ -102,7 +102,7 @@ func (k *ignoredKeys) addSkipped(v kv.View, at kv.Stamp, element *rse.RSE, f *co
 	i, there := d.Replica(element.ID)
 	k.add("rse", !there)
 	k.add("bytes", f.Bytes != d.Bytes)
-	k.add("adler32", f.Adler32 != "" && !strings.EqualFold(f.Adler32, d.Adler32))
+	k.add("adler32", f.Adler32 != "" && !unicode15.EqualFold(f.Adler32, d.Adler32))
 	k.add("pfn", !there && f.Pfn != "")
 	if there {
 		mismatch := checkURL(v, element, f, d.Replicas[i].Path)

@@ -7,6 +7,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/names"
+	"github.com/dapple-catalogue/dapple/catalogue/unicode15"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
@@ -58,7 +59,7 @@ func (m *MetadataValidator) appendEntries(entries []MetadataEntry, values map[st
 // checkMetadata checks one entry and converts it to the stored form.
 func checkMetadata(v kv.View, at kv.Stamp, t command.DIDType, e *MetadataEntry) error {
 	if e.Key == "" || len(e.Key) > names.MaxMetadataKey {
-		return command.Errorf(command.CodeInvalidMetadata, "metadata key %.40q is empty or longer than %d bytes", e.Key, names.MaxMetadataKey)
+		return command.Errorf(command.CodeInvalidMetadata, "metadata key %s is empty or longer than %d bytes", unicode15.Quote(e.Key, 40), names.MaxMetadataKey)
 	}
 	if strings.Contains(e.Key, ".") {
 		return command.Errorf(command.CodeInvalidMetadata, "Restricted character \".\" found in metadata key '%s'", e.Key)

@@ -6,6 +6,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/dapple-catalogue/dapple/catalogue/unicode15"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
@@ -112,7 +113,8 @@ func (s *Schema) CheckMetadata(values map[string]string) error {
 	if len(bad) == 0 {
 		return nil
 	}
-	return command.Errorf(command.CodeInvalidMetadata, "metadata key %.40q is no text of 1 to %d bytes without control characters", slices.Min(bad), MaxMetadataKey)
+	return command.Errorf(command.CodeInvalidMetadata, "metadata key %s is no text of 1 to %d bytes without control characters",
+		unicode15.Quote(slices.Min(bad), 40), MaxMetadataKey)
 }
 
 // CheckQuarantined refuses a quarantined file (one on a storage that is not a registered replica) with an invalid

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"regexp"
 	"sync"
-	"unicode"
 	"unicode/utf8"
 
+	"github.com/dapple-catalogue/dapple/catalogue/unicode15"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
@@ -59,7 +59,7 @@ func describeRune(r rune) string {
 		return "a space"
 	case r > ' ' && r <= '~':
 		return `the character "` + string(r) + `"`
-	case unicode.IsPrint(r) && !unicode.IsMark(r):
+	case unicode15.IsVisibleAlone(r):
 		return fmt.Sprintf(`the character "%c" (%U)`, r, r)
 	}
 	return fmt.Sprintf("the character %U", r)

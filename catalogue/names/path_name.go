@@ -7,6 +7,7 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/dapple-catalogue/dapple/catalogue/unicode15"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
@@ -17,7 +18,7 @@ const TrashFolder = ".dapple-trash"
 // relative path in UTF-8 that has only one spelling, stays inside its folder, and fits into every list and dump.
 func CheckPathName(name string) error {
 	if cause := whyNotAPath(name); cause != "" {
-		return command.Errorf(command.CodeInvalidObject, "Problem validating name: %.256q is no relative path of a file: %s", name, cause)
+		return command.Errorf(command.CodeInvalidObject, "Problem validating name: %s is no relative path of a file: %s", unicode15.Quote(name, 256), cause)
 	}
 	return nil
 }

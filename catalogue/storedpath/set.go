@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/catalogue/unicode15"
 )
 
 // Set is a set of stored files. For each location, it has the results of namedHost.
@@ -31,7 +32,7 @@ func (s Set) Add(element *rse.RSE, path string) bool {
 // namedHost returns the host of a file:// protocol, or "" if its folder may be on any host. Two hosts have their own
 // disks and movers, so one path is two files there. For other protocols it returns "", because a location has the host.
 func namedHost(p *rse.Protocol) string {
-	host := strings.ToLower(p.Host())
+	host := unicode15.ToLower(p.Host())
 	if !strings.EqualFold(p.Scheme, "file") || host == "localhost" || host == "127.0.0.1" {
 		return ""
 	}

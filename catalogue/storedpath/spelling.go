@@ -5,6 +5,8 @@ import (
 	"net/url"
 	"path"
 	"strings"
+
+	"github.com/dapple-catalogue/dapple/catalogue/unicode15"
 )
 
 // location is the server and path of a file or folder, normalized so that equivalent PFNs compare equal.
@@ -28,7 +30,7 @@ func locationOf(pfn string) location {
 		return p
 	}
 	u := url.URL{Host: address}
-	host, port := strings.TrimSuffix(strings.ToLower(u.Hostname()), "."), strings.TrimLeft(u.Port(), "0")
+	host, port := strings.TrimSuffix(unicode15.ToLower(u.Hostname()), "."), strings.TrimLeft(u.Port(), "0")
 	if host == "127.0.0.1" || host == "::1" {
 		host = "localhost"
 	}

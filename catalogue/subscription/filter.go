@@ -33,6 +33,10 @@ const splitRule = "split_rule"
 // did_type, in which other keys name metadata. Patterns match from the start of a text. An invalid filter is
 // CodeInvalidObject. level9 says whether the cluster has reached feature level 9.
 func ParseFilter(text string, level9 bool) (*Filter, error) {
+	return parseFilter(text, level9, compilePattern)
+}
+
+func parseFilter(text string, level9 bool, compile func(string) (pattern, error)) (*Filter, error) {
 	var fields map[string]json.RawMessage
 	if err := json.Unmarshal([]byte(text), &fields); err != nil || fields == nil {
 		return nil, command.Errorf(command.CodeInvalidObject, "filter should be a dict")
@@ -40,14 +44,14 @@ func ParseFilter(text string, level9 bool) (*Filter, error) {
 	f := &Filter{meta: map[string][]pattern{}, split: string(fields[splitRule]) == "true", level9: level9}
 	// Sort the keys, so that every node reports the same error for an invalid filter.
 	for _, key := range slices.Sorted(maps.Keys(fields)) {
-		if err := f.parseKey(key, fields[key]); err != nil {
+		if err := f.parseKey(key, fields[key], compile); err != nil {
 			return nil, err
 		}
 	}
 	return f, nil
 }
 
-func (f *Filter) parseKey(key string, raw json.RawMessage) error {
+func (f *Filter) parseKey(key string, raw json.RawMessage, compile func(string) (pattern, error)) error {
 	switch key {
 	case splitRule:
 		return nil
@@ -75,7 +79,7 @@ func (f *Filter) parseKey(key string, raw json.RawMessage) error {
 		if f.level9 {
 			value = normalizeBoolPattern(key, value)
 		}
-		if patterns[i], err = compilePattern(value); err != nil {
+		if patterns[i], err = compile(value); err != nil {
 			return command.Errorf(command.CodeInvalidObject, "'%s' of the filter has the pattern '%.64s', which cannot be understood: %v", key, value, err)
 		}
 	}

@@ -67,11 +67,7 @@ func (f *Filter) size() int {
 
 // checkPatternSize refuses a subscription filter whose regular expressions would compile to more instructions than
 // the cluster's limit pattern-size allows. It estimates their size without compiling them.
-func checkPatternSize(v kv.View, text string) error {
-	f, err := ParseFilter(text, true)
-	if err != nil {
-		return err
-	}
+func checkPatternSize(v kv.View, f *Filter) error {
 	most, err := share.PatternSize.In(v)
 	if err != nil {
 		return err

@@ -19,13 +19,13 @@ type branch struct {
 	size          int // total number of instructions in the branch's compiled regular expressions
 }
 
-// expression is a function that compiles a regular expression on its first call, and returns it. The delay lets a
-// pattern that is too large be refused before it is compiled.
-type expression func() *regexp.Regexp
+// expression reports whether a regular expression matches a text. It compiles the expression on its first call. The
+// delay lets a pattern that is too large be refused before it is compiled.
+type expression func(text string) bool
 
 // MatchString reports whether the pattern matches the beginning of a text.
 func (p pattern) MatchString(text string) bool {
-	matches := func(r expression) bool { return r().MatchString(text) }
+	matches := func(r expression) bool { return r(text) }
 	return slices.ContainsFunc(p, func(b branch) bool {
 		return !slices.ContainsFunc(b.must, func(r expression) bool { return !matches(r) }) && !slices.ContainsFunc(b.mustNot, matches)
 	})
@@ -61,7 +61,12 @@ func compileAnchored(text string) (_ expression, size int, err error) {
 	if err != nil {
 		return nil, 0, err
 	}
-	return sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(text) }), countInstructions(parsed), nil // text has been parsed, so MustCompile cannot panic
+
+	compiled := sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(text) }) // text has been parsed, so MustCompile cannot panic
+	highest := highestSpelled(text)
+	matches := func(value string) bool { return compiled().MatchString(withStandIns(value, highest)) }
+
+	return matches, countInstructions(parsed), nil
 }
 
 // leadingFlags are the flags of a whole pattern, such as (?i).

@@ -131,16 +131,30 @@ func (s *Subscription) applyOptions(v kv.View, at kv.Stamp, o *command.Subscript
 // is too large (since feature level 10).
 func (s *Subscription) checkFilter(v kv.View, isNew bool) error {
 	level, err := kv.FeatureLevel(v)
-	if err == nil && level >= kv.Level10 && isNew {
-		err = checkPatternSize(v, s.Filter)
-	}
 	if err != nil {
 		return err
 	}
+
 	level9 := level >= kv.Level9
-	if level9 && isNew {
+	if !isNew {
+		_, err = ParseFilter(s.Filter, level9)
+		return err
+	}
+
+	f, err := parseFilter(s.Filter, level9, compileNewPattern)
+	if err != nil {
+		return err
+	}
+
+	if level >= kv.Level10 {
+		if err := checkPatternSize(v, f); err != nil {
+			return err
+		}
+	}
+
+	if level9 {
 		return checkFilter(s.Filter)
 	}
-	_, err = ParseFilter(s.Filter, level9)
-	return err
+
+	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/catalogue/unicode15"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
@@ -121,12 +122,12 @@ func isBelow(name, folder string) bool {
 
 // mayUse reports whether the mover may use the server at an address, which may have a port.
 func (m *Mover) mayUse(address string) bool {
-	host := strings.ToLower(address)
+	host := unicode15.ToLower(address)
 	if i := strings.LastIndexByte(host, ':'); i > strings.LastIndexByte(host, ']') {
 		host = host[:i]
 	}
 	return len(m.Hosts) == 0 || slices.ContainsFunc(m.Hosts, func(one string) bool {
-		one = strings.TrimPrefix(strings.ToLower(one), ".")
+		one = strings.TrimPrefix(unicode15.ToLower(one), ".")
 		return host == one || strings.HasSuffix(host, "."+one)
 	})
 }

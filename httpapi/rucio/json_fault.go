@@ -3,8 +3,10 @@ package rucio
 import (
 	"bytes"
 	"encoding/json"
+	"encoding/json/jsontext"
 	"errors"
 	"fmt"
+	"io"
 	"unicode"
 	"unicode/utf8"
 )
@@ -33,12 +35,31 @@ func describeFault(text []byte) string {
 		return "the position of the error is unknown"
 	}
 
-	// A text that ends too early has the same offset as one whose last byte is wrong.
-	offset := int(syntax.Offset) - 1
+	// In a text that ends too early, the offset may be the start of the last token, and so 0.
+	if endsTooEarly(text) {
+		return faultAtEnd(text, len(text)-1)
+	}
+
+	// The offset lies behind the wrong character.
+	offset := max(int(syntax.Offset)-1, 0)
+	for !utf8.RuneStart(text[offset]) {
+		offset--
+	}
+
 	if offset == len(text)-1 {
-		return "the error is at the end, at " + describePosition(text, offset)
+		return faultAtEnd(text, offset)
 	}
 	return faultAt(text, offset)
+}
+
+// endsTooEarly reports whether a text ends before its first JSON value does. The decoder does not copy a bytes.Buffer.
+func endsTooEarly(text []byte) bool {
+	_, err := jsontext.NewDecoder(bytes.NewBuffer(text), json.DefaultOptionsV1()).ReadValue()
+	return errors.Is(err, io.ErrUnexpectedEOF)
+}
+
+func faultAtEnd(text []byte, offset int) string {
+	return "the error is at the end, at " + describePosition(text, offset)
 }
 
 // hasOnlyLetters reports whether a text has only letters. A position says nothing about such a text.

@@ -3,6 +3,8 @@ package importer
 import (
 	"bytes"
 	"encoding/json"
+	"encoding/json/jsontext"
+	jsonv2 "encoding/json/v2"
 	"errors"
 	"fmt"
 	"io"
@@ -54,12 +56,15 @@ type line struct {
 // sizeText is a size as a JSON number, or as a string in any form that a table may have, such as "6 B".
 type sizeText string
 
-// UnmarshalJSON decodes a number or a string.
-func (s *sizeText) UnmarshalJSON(b []byte) error {
-	if b[0] == '"' {
-		return json.Unmarshal(b, (*string)(s))
+// UnmarshalJSONFrom decodes a number or a string. It uses the line's decoder, so that an error names the key.
+func (s *sizeText) UnmarshalJSONFrom(decoder *jsontext.Decoder) error {
+	if decoder.PeekKind() != jsontext.KindNumber {
+		return jsonv2.UnmarshalDecode(decoder, (*string)(s))
 	}
-	return json.Unmarshal(b, (*json.Number)(s))
+
+	number, err := decoder.ReadValue()
+	*s = sizeText(number)
+	return err
 }
 
 type lineDataset struct {
@@ -78,10 +83,10 @@ type lineReplica struct {
 // linePFN holds the only detail of a PFN that the importer needs from a replica listing: its network domain.
 type linePFN struct{ Domain string }
 
-// UnmarshalJSON decodes the key "domain" (the PFN's network domain, such as "wan"), and ignores all other keys.
-func (p *linePFN) UnmarshalJSON(b []byte) error {
+// UnmarshalJSONFrom decodes the key "domain" (the PFN's network domain, such as "wan"), and ignores all other keys.
+func (p *linePFN) UnmarshalJSONFrom(decoder *jsontext.Decoder) error {
 	type lenient linePFN
-	return json.Unmarshal(b, (*lenient)(p))
+	return jsonv2.UnmarshalDecode(decoder, (*lenient)(p), jsonv2.RejectUnknownMembers(false))
 }
 
 // item is a parsed file to import, with its position in the input.
@@ -236,7 +241,7 @@ func (l *line) retryDecode(text []byte, err error) error {
 	if !errors.As(err, &wrong) {
 		return err
 	}
-	if wrong.Field == "dataset" && wrong.Value == "string" {
+	if strings.EqualFold(wrong.Field, "dataset") && wrong.Value == "string" {
 		*l = line{}
 		named := struct {
 			*line
@@ -247,7 +252,9 @@ func (l *line) retryDecode(text []byte, err error) error {
 			return err
 		}
 	}
-	return fmt.Errorf("%s cannot be a %s", wrong.Field, wrong.Value)
+
+	key := strings.ReplaceAll(wrong.Field, "~1", "/") // the decoder escapes the slashes of a PFN
+	return fmt.Errorf("%s cannot be a %s", key, wrong.Value)
 }
 
 // buildItem validates a decoded line and converts it to an item.

@@ -41,7 +41,7 @@ func TestParseRefuses(t *testing.T) {
 		`{"scope":"s","name":"n","replicas":[{"rse":"A"}]}`:              "bytes is required",
 		`{"scope":"s","name":"n","bytes":-1,"replicas":[{"rse":"A"}]}`:   `bytes: "-1" is not a size`,
 		`{"scope":"s","name":"n","bytes":true,"replicas":[{"rse":"A"}]}`: "bytes cannot be a bool",
-		`{"scope":"s","name":"n","bytes":1,"replicas":[{"rse":1}]}`:      "replicas.rse cannot be a number",
+		`{"scope":"s","name":"n","bytes":1,"replicas":[{"rse":1}]}`:      "replicas.0.rse cannot be a number",
 		`scope,name,bytes`: "neither a JSON object",
 		`{"scope":"s","name":"n","bytes":1,"replicas":[{"state":"A"}]}`:                      "needs an rse",
 		`{"scope":"s","name":"n","bytes":1,"replicas":[{"rse":"A","state":"LOST"}]}`:         `at A: no state "LOST"`,
@@ -109,4 +109,17 @@ func TestEndlessLine(t *testing.T) {
 	t.Parallel()
 	r := &importRun{sources: []Source{{Name: "in", Reader: strings.NewReader(strings.Repeat("x", 5<<20))}}}
 	require.ErrorContains(t, r.readSource(t.Context(), 0, func(*item, int) {}), "in:1: the line is longer")
+}
+
+func TestDatasetMayBeAStringUnderAKeyInAnyCase(t *testing.T) {
+	t.Parallel()
+	i, err := parseOptions{}.parseLine([]byte(`{"scope":"s","name":"n","bytes":1,"replicas":[{"rse":"A"}],"Dataset":"s:d"}`))
+	require.NoError(t, err)
+	require.Equal(t, []client.DIDName{{Scope: "s", Name: "d"}}, i.datasets)
+}
+
+func TestWrongTypeInAListingNamesItsKey(t *testing.T) {
+	t.Parallel()
+	_, err := parseOptions{}.parseLine([]byte(`{"scope":"s","name":"n","bytes":1,"pfns":{"p://1":1}}`))
+	require.ErrorContains(t, err, "pfns.p://1 cannot be a number")
 }

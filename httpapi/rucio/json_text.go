@@ -25,7 +25,7 @@ func AppendJSONString(b []byte, s string) []byte {
 		r, size := utf8.DecodeRuneInString(s[i:])
 		switch {
 		case r == utf8.RuneError && size == 1:
-			b = append(append(b, s[start:i]...), `\ufffd`...)
+			b = append(append(b, s[start:i]...), string(utf8.RuneError)...)
 			start = i + size
 		case r == '\u2028' || r == '\u2029':
 			// Escape U+2028 and U+2029, because some JavaScript parsers treat them as line ends.

@@ -36,11 +36,10 @@ func (o objectList) eachObject(name string, from *bufio.Reader, visit func(entry
 	if err == nil {
 		err = endArray(decoder)
 	}
-	switch {
-	case err == nil, errors.Is(err, io.EOF) && !o.inArray:
+
+	endsAfterObject := errors.Is(err, io.EOF) && !o.inArray
+	if err == nil || endsAfterObject {
 		return nil
-	case errors.Is(err, io.EOF):
-		err = errors.New("the array has no end")
 	}
 	return fmt.Errorf("%s: %w", at.formatIn(name), err)
 }

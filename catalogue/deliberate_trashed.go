@@ -60,16 +60,17 @@ func (w *didWork) releaseEntries(deleter *custody.Deleter, dataset kv.Ref, e *tr
 	}
 	w.left -= max(search.Work, 1)
 
-	others := slices.DeleteFunc(slices.Clone(e.FormerDatasets), func(other kv.Ref) bool { return other == dataset })
 	if !slices.ContainsFunc(entries, func(found *trash.Entry) bool { return found.ID == e.ID }) { // as after trash empty
-		return trash.RememberDatasets(w.tx, []*trash.Entry{e}, others)
+		entries = []*trash.Entry{e}
+		return trash.RememberDatasets(w.tx, entries, otherDatasets(entries, dataset))
 	}
+
+	others := otherDatasets(entries, dataset)
 	if err := trash.RememberDatasets(w.tx, entries, others); err != nil {
 		return err
 	}
 
-	// A restore of the dataset would take another file with this name for the trashed one.
-	_, isNameTaken, err := did.Load(w.tx, e.File)
+	isNameTaken, err := hasNamesake(w.tx, dataset, e.File)
 	if err != nil {
 		return err
 	}
@@ -89,4 +90,32 @@ func (w *didWork) releaseEntries(deleter *custody.Deleter, dataset kv.Ref, e *tr
 		return nil
 	}
 	return trash.Mark(w.tx, w.at.Time, entries)
+}
+
+// otherDatasets returns the datasets that any entry of a file remembers, except one. The restore of a dataset reaches only
+// some of the entries. It stops as soon as there are too many to remember.
+func otherDatasets(entries []*trash.Entry, except kv.Ref) (others []kv.Ref) {
+	for _, e := range entries {
+		for _, dataset := range e.FormerDatasets {
+			if dataset != except && !slices.Contains(others, dataset) {
+				others = append(others, dataset)
+			}
+		}
+		if len(others) > trash.MaxFormerDatasets {
+			break
+		}
+	}
+	return others
+}
+
+// hasNamesake reports whether the restore of an expired dataset would take another file for the trashed one with a name.
+// That file is in the catalogue, or the dataset has released it already.
+func hasNamesake(v kv.View, dataset, file kv.Ref) (bool, error) {
+	_, isReleased, err := v.Get(did.EndedChildKey(dataset, file))
+	if err != nil {
+		return false, err
+	}
+
+	_, isInCatalogue, err := did.Load(v, file)
+	return isReleased || isInCatalogue, err
 }

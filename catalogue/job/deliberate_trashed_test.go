@@ -111,3 +111,32 @@ func TestFileThatLeftAtLevel19StaysAndIsCounted(t *testing.T) {
 	s.deleteCollections("set")
 	require.Empty(t, s.purgeAfter(30*day))
 }
+
+// The file's oldest entry is from before it joined the restored dataset.
+func TestRestoredDatasetHoldsAllEntriesOfItsFile(t *testing.T) {
+	s, _ := newStoreWithKeptEntry(t)
+	s.addCollection("s", "other", command.TypeDataset, "a")
+	s.deleteCollections("other")
+	s.endRule(1)
+	require.Len(t, s.discardAll(true), 1)
+	s.restoreCollection("other")
+
+	s.deleteCollections("set")
+	require.Empty(t, s.purgeAfter(8*day))
+
+	s.deleteCollections("other")
+	require.Equal(t, []string{"a", "a"}, s.purgeAfter(8*day))
+}
+
+func TestRestoredDatasetProtectsBothFilesThatHadOneName(t *testing.T) {
+	s := newDatasetStore(t, "a")
+	s.abandon()
+	done(s, catalogue.AddReplicas, &command.AddReplicas{Rse: "HERE", Files: []*command.NewFile{{Scope: "s", Name: "a", Bytes: 10}}})
+	done(s, catalogue.AttachDIDs, attachmentOf("s", "set", "a"))
+	s.trashFile("a")
+
+	s.deleteCollections("set")
+	s.restoreCollection("set")
+
+	require.Empty(t, s.purgeAfter(30*day))
+}

@@ -379,3 +379,36 @@ func TestRestoredDatasetKeepsItsCachedReplicas(t *testing.T) {
 
 	require.Empty(t, s.discardAll(false))
 }
+
+// leaseAndDelete returns a store whose file a was deleted after a mover had leased the purge of its last copy.
+func leaseAndDelete(t *testing.T) (*store, *command.TrashJobs) {
+	s := newDatasetStore(t, "a")
+	s.abandon()
+	s.now += day
+	leased := s.leaseAsKeeper(100)
+	require.Len(t, leased.Ids, 1)
+
+	s.deleteCollections("set")
+	return s, leased
+}
+
+func TestDeletionBetweenALeaseAndItsResponseGetsItsFullTime(t *testing.T) {
+	s, leased := leaseAndDelete(t)
+
+	jobs, err := job.TrashJobs(s.timedView(), leased, nil)
+
+	require.NoError(t, err)
+	require.Empty(t, jobs)
+	require.Empty(t, s.purgeAfter(6*day))
+	require.Equal(t, []string{"a"}, s.purgeAfter(2*day))
+}
+
+func TestEntryThatIsDeletedDuringAnAttemptIsNotKept(t *testing.T) {
+	s, leased := leaseAndDelete(t)
+
+	s.reportTrash(leased, command.JobFailed)
+
+	require.Zero(t, s.trashSize().KeptFiles)
+	require.Empty(t, s.purgeAfter(6*day))
+	require.Equal(t, []string{"a"}, s.purgeAfter(2*day))
+}

@@ -99,6 +99,29 @@ func deletionTime(e *trash.Entry, element *rse.RSE) int64 {
 	return e.Deleted
 }
 
+// isPostponed reports whether a deliberate deletion has restarted the wait of an entry since its purge was leased, at an
+// RSE that keeps last copies. Not even a lack of space would make the entry due now.
+func isPostponed(v kv.View, e *trash.Entry, element *rse.RSE) (bool, error) {
+	if !e.Deliberate || e.Task != trash.TaskExpire {
+		return false, nil
+	}
+
+	_, now, err := kv.Clock(v)
+	if err != nil {
+		return false, err
+	}
+	isDue := now >= min(e.Expires(), deletionTime(e, element)+minTimeInTrash)
+	if isDue {
+		return false, nil
+	}
+	return element.KeepsLastCopies(v)
+}
+
+// cancelPurge lets an entry wait for its expiry, as if no mover had tried to purge it.
+func cancelPurge(e *trash.Entry) {
+	e.Task, e.Lease, e.Until, e.Tried, e.Pause, e.Error = trash.TaskNone, 0, 0, 0, 0, ""
+}
+
 // leaseKept leases the kept entries of RSEs whose pause is over. It first ends the pause of the entries in retry.
 func (l *trashLease) leaseKept(elements []*rse.RSE, retry []uint64) error {
 	for _, id := range retry[:min(len(retry), retryLooks)] {

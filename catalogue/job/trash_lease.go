@@ -181,7 +181,7 @@ func (l *trashLease) leaseUrgent(e *trash.Entry) (bool, error) {
 func (l *trashLease) leaseExpired(e *trash.Entry) (bool, error) {
 	// A deliberate deletion has given the entry a new time, after a mover had leased its purge.
 	if e.Deliberate && e.Task != trash.TaskPurge && l.now < e.Expires() {
-		e.Task, e.Lease, e.Until, e.Tried, e.Pause, e.Error = trash.TaskNone, 0, 0, 0, 0, ""
+		cancelPurge(e)
 		l.changed = append(l.changed, e)
 		return true, nil
 	}
@@ -312,6 +312,9 @@ func endTrashLease(tx changes.Tx, at kv.Stamp, e *trash.Entry, report *command.T
 		abandonRestore(e, level, at.Time, shortenReason(report.Reason))
 	case outcome == command.JobFailed && e.Task == trash.TaskExpire && e.Tried != 0:
 		keepEntry(e, at.Time, shortenReason(report.Reason), reportedWait(report, level))
+		if e.Deliberate && at.Time < e.Expires() { // a deletion has given the entry a new time during the attempt
+			cancelPurge(e)
+		}
 	case outcome == command.JobFailed:
 		e.Until, e.Error = at.Time+deletionRetryDelay, shortenReason(report.Reason)
 		if level >= kv.Level12 && e.Task == trash.TaskExpire { // the file stays, so its bytes must not count as about to be freed
@@ -418,7 +421,7 @@ type TrashJob struct {
 }
 
 // TrashJobs returns the trash entries that a mover has leased, with the URLs of their files. It omits entries that
-// no longer have that lease.
+// no longer have that lease, and purges that a deletion has postponed since.
 func TrashJobs(v kv.View, leased *command.TrashJobs, abilities *command.Mover) (all []TrashJob, err error) {
 	mover, err := transfer.NewMover(abilities, "")
 	if err != nil {
@@ -436,6 +439,15 @@ func TrashJobs(v kv.View, leased *command.TrashJobs, abilities *command.Mover) (
 		if job.RSE, err = rse.SharedByID(v, e.RSE); err != nil {
 			return nil, err
 		}
+
+		postponed, err := isPostponed(v, e, job.RSE)
+		if err != nil {
+			return nil, err
+		}
+		if postponed {
+			continue
+		}
+
 		job.TrashPFNs, job.PFNs = trashPFNs(e, job.RSE, mover)
 		if job.Remaining, err = findRemaining(v, e, job.RSE); err != nil {
 			return nil, err

@@ -37,7 +37,7 @@ func (w *didWork) releaseTrashed(ref kv.Ref, dataset *did.DID) (whole bool, _ er
 			return false, nil
 		}
 
-		if err := w.releaseEntries(deleter, ref, e); err != nil {
+		if err := w.releaseEntries(deleter, ref, dataset, e); err != nil {
 			return false, err
 		}
 	}
@@ -51,8 +51,8 @@ func firstFormerlyIn(v kv.View, dataset kv.Ref) (*trash.Entry, error) {
 }
 
 // releaseEntries makes the entries of e's file forget an expired dataset. If that was the file's last dataset, and its
-// deletion is deliberate, it marks them. deleter is nil for any other expiry.
-func (w *didWork) releaseEntries(deleter *custody.Deleter, dataset kv.Ref, e *trash.Entry) error {
+// deliberate deletion covers the file, it marks them. deleter is nil for any other expiry. record is that of the dataset.
+func (w *didWork) releaseEntries(deleter *custody.Deleter, dataset kv.Ref, record *did.DID, e *trash.Entry) error {
 	search := trash.EntrySearch{View: w.tx}
 	entries, created, err := search.OfSameFile(e)
 	if err != nil {
@@ -79,7 +79,7 @@ func (w *didWork) releaseEntries(deleter *custody.Deleter, dataset kv.Ref, e *tr
 	}
 	w.tx.Put(did.EndedChildKey(dataset, e.File), did.AppendAttachment(nil, did.FileAttachedAt(created)))
 
-	if deleter == nil || len(others) > 0 {
+	if deleter == nil || len(others) > 0 || !record.DeletionCovers(e.LastAttached) {
 		return nil
 	}
 	administers, err := deleter.Administers(w.tx, e.File, e.Owner)

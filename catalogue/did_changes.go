@@ -364,7 +364,7 @@ func (c *didChanges) writeAuthorized(tx changes.Tx) error {
 			return err
 		}
 		if d.isDeliberate {
-			d.did.DeletedBy = c.issuer
+			d.did.DeletedBy, d.did.DeletedAt = c.issuer, c.at.Time
 		}
 	}
 	if err := c.writeEdges(tx); err != nil {

@@ -303,7 +303,7 @@ func (w *didWork) releaseChildren(ref kv.Ref, d *did.DID) error {
 		d.UncountChild(child)
 		d.Updated = w.at.Time
 
-		if deleter == nil {
+		if deleter == nil || !d.DeletionCovers(row.Attachment.Created()) {
 			continue
 		}
 		if err := w.markReleased(deleter, row.Other, child); err != nil {

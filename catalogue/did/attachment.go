@@ -41,6 +41,17 @@ func ParseAttachment(b []byte) (Attachment, error) {
 	return a, r.Done()
 }
 
+// AttachedAt returns the log time at which a DID was attached to one of its parents.
+func AttachedAt(v kv.View, parent, child kv.Ref) (int64, error) {
+	record, _, err := v.Get(AttachmentKey(parent, child))
+	if err != nil {
+		return 0, err
+	}
+
+	attachment, err := ParseAttachment(record)
+	return attachment.created, err
+}
+
 // detachFile removes a file from all its datasets. It does not change the totals that they recorded when they were last closed.
 func detachFile(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID) error {
 	parents, err := ListParents(tx, ref, d)

@@ -33,6 +33,7 @@ func (f *FileSummary) Parse(record []byte) error {
 	f.Updated = f.Created + r.Varint()
 	if f.flags&didDeletedBy != 0 {
 		r.Uvarint()
+		r.Varint()
 	}
 	f.Bytes = r.Uvarint()
 	f.takeChecksum(r, didAdler32, didAdler32Text, 4)

@@ -19,6 +19,8 @@ type departure struct {
 	file     kv.Ref
 	created  int64
 	datasets []kv.Ref
+	// attached is the log time of the latest attachment to one of the datasets.
+	attached int64
 }
 
 // findDepartures returns the files of the collected replicas that the deletion of a dataset could mark, since feature
@@ -43,9 +45,15 @@ func (g *goneReplicas) findDepartures(v kv.View) (found []departure, _ error) {
 			if err != nil {
 				return nil, err
 			}
-			if len(datasets) > 0 {
-				found = append(found, departure{ref, file.Created, datasets})
+			if len(datasets) == 0 {
+				continue
 			}
+
+			attached, err := lastAttached(v, ref, datasets)
+			if err != nil {
+				return nil, err
+			}
+			found = append(found, departure{ref, file.Created, datasets, attached})
 		}
 	}
 	return found, nil
@@ -66,6 +74,17 @@ func datasetsLeftBy(v kv.View, ref kv.Ref, file *did.DID) ([]kv.Ref, error) {
 		return nil, nil
 	}
 	return did.FirstParents(v, ref, file, kv.Ref{}, trash.MaxFormerDatasets+1)
+}
+
+func lastAttached(v kv.View, file kv.Ref, datasets []kv.Ref) (latest int64, _ error) {
+	for _, dataset := range datasets {
+		attached, err := did.AttachedAt(v, dataset, file)
+		if err != nil {
+			return 0, err
+		}
+		latest = max(latest, attached)
+	}
+	return latest, nil
 }
 
 // recordDepartures stores the former datasets in the entries of those files that have left the catalogue.
@@ -89,6 +108,10 @@ func recordDepartures(tx kv.Writer, departures []departure) error {
 			return err
 		}
 		search.Work += len(entries) * len(d.datasets)
+
+		for _, e := range entries {
+			e.LastAttached = d.attached
+		}
 		if err := trash.RememberDatasets(tx, entries, d.datasets); err != nil {
 			return err
 		}

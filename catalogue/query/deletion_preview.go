@@ -115,7 +115,6 @@ func (s *deletionSurvey) countFile(ref kv.Ref, isSpared bool) error {
 		return err
 	}
 
-	// A dataset whose deliberate deletion is pending will mark the file in its turn.
 	isShared, datasets := false, 0
 	err = did.ScanParentRefs(s.v, ref, file, func(dataset kv.Ref) (bool, error) {
 		datasets++
@@ -123,9 +122,9 @@ func (s *deletionSurvey) countFile(ref kv.Ref, isSpared bool) error {
 			return true, nil
 		}
 
-		other, err := did.MustLoad(s.v, dataset)
-		isShared = other != nil && other.DeletedBy == 0
-		return !isShared, err
+		isPending, err := isPendingDeletion(s.v, dataset, ref)
+		isShared = !isPending
+		return isPending, err
 	})
 	if err != nil {
 		return err
@@ -142,6 +141,20 @@ func (s *deletionSurvey) countFile(ref kv.Ref, isSpared bool) error {
 		hold = custody.HeldAsCache
 	}
 	return s.addFile(s.group(hold), ref, file)
+}
+
+// isPendingDeletion reports whether the deliberate deletion of a dataset will mark one of its files in its turn.
+func isPendingDeletion(v kv.View, dataset, file kv.Ref) (bool, error) {
+	record, err := did.MustLoad(v, dataset)
+	if err != nil {
+		return false, err
+	}
+	if record.DeletedBy == 0 {
+		return false, nil
+	}
+
+	attached, err := did.AttachedAt(v, dataset, file)
+	return record.DeletionCovers(attached), err
 }
 
 func (s *deletionSurvey) addFile(group *FileGroup, ref kv.Ref, file *did.DID) error {

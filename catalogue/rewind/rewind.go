@@ -147,7 +147,7 @@ func (r rewinder) rewindDID(key, value []byte) error {
 	if err != nil {
 		return err
 	}
-	changed := capTimes(r.now, &d.Created, &d.Updated, &d.ClosedAt, &d.Accessed)
+	changed := capTimes(r.now, &d.Created, &d.Updated, &d.ClosedAt, &d.Accessed, &d.DeletedAt)
 	for i := range d.Replicas {
 		is := &d.Replicas[i]
 		was := *is

@@ -20,7 +20,7 @@ func (r rewinder) rewindTrashEntry(key, value []byte) error {
 	if e.Lease != 0 {
 		until += longestLease
 	}
-	if deleted := capTimes(r.now, &e.Deleted, &e.SupersededCopyOf, &e.Tried); capTimes(until, &e.Until) || deleted {
+	if deleted := capTimes(r.now, &e.Deleted, &e.SupersededCopyOf, &e.Tried, &e.LastAttached); capTimes(until, &e.Until) || deleted {
 		trash.Replace(r.tx, &was, e)
 	}
 	return nil

@@ -75,6 +75,9 @@ type Entry struct {
 	// FormerDatasets has, since feature level 20, the datasets that the file has left with its last replica, and that
 	// still exist.
 	FormerDatasets []kv.Ref
+	// LastAttached is the log time of the file's latest attachment to a dataset that it has left. It is stored only with
+	// FormerDatasets.
+	LastAttached int64
 }
 
 const (
@@ -121,6 +124,9 @@ func AppendEntry(b []byte, e *Entry) []byte {
 		b = append(kv.AppendBool(b, e.Deliberate), byte(e.Waits()))
 		b = appendRefs(b, e.FormerDatasets)
 	}
+	if len(e.FormerDatasets) > 0 {
+		b = binary.AppendVarint(b, e.LastAttached)
+	}
 	return b
 }
 
@@ -141,6 +147,9 @@ func ParseEntry(id uint64, b []byte) (*Entry, error) {
 	if r.Err() == nil && b[0] >= entryFormatDeliberate {
 		e.Deliberate, e.Awaits = r.Bool(), Wait(r.Byte())
 		e.FormerDatasets = readRefs(r)
+	}
+	if len(e.FormerDatasets) > 0 {
+		e.LastAttached = r.Varint()
 	}
 	if err := r.Done(); err != nil {
 		return nil, fmt.Errorf("entry %d of the trash: %w", id, err)

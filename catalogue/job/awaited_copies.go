@@ -16,10 +16,14 @@ import (
 
 const (
 	// awaitedTime is the time after an entry became due for which it relies on a mover of the other copy. It suffices for
-	// movers that run once a day. Then the entry no longer holds back evictions that can free space.
+	// movers that run once a day. Then the entry holds back only the evictions that would wait for the same RSEs.
 	awaitedTime = 2 * oneDay
 	// awaitedLooks is the maximum number of entries that one call of AwaitedCopies examines.
 	awaitedLooks = 200
+	// overdueLooks is the maximum number of an RSE's entries that a lease of deletions examines for overdue verifications.
+	overdueLooks = 100
+	// overdueSearches is the maximum number of RSEs for which one lease does so. Further ones evict in a later lease.
+	overdueSearches = 20
 )
 
 // WaitOf returns what an entry waits for if a mover keeps it now.
@@ -98,6 +102,57 @@ func needsManualVerification(v kv.View, purgedAt *rse.RSE, r *did.Replica) (bool
 // with a protection.
 func countsByArrival(protection rse.Protection, element *rse.RSE, r *did.Replica) bool {
 	return protection == rse.UntilDeleted && element.Type == rse.TypeTape && r.WasCheckedOnArrival(element)
+}
+
+// findOverdueRSEs returns the disks whose movers have not verified the copies that the entries at an RSE await, although
+// awaitedTime has passed. Apply uses it since feature level 20.
+func (l *deletionLease) findOverdueRSEs(element *rse.RSE) (map[uint32]bool, error) {
+	overdue, looks := map[uint32]bool{}, overdueLooks
+	for e, err := range trash.AwaitingAfter(l.v, element.ID, nil) {
+		if err != nil {
+			return nil, err
+		}
+		if looks--; looks < 0 || l.isBudgetSpent() {
+			break
+		}
+		if err := l.addOverdueRSEs(overdue, e); err != nil {
+			return nil, err
+		}
+	}
+	return overdue, nil
+}
+
+func (l *deletionLease) addOverdueRSEs(overdue map[uint32]bool, e *trash.Entry) error {
+	if e.Waits() != trash.AwaitsVerify {
+		return nil
+	}
+	file, found, err := did.Load(l.v, e.File)
+	if err != nil {
+		return err
+	}
+	if !found {
+		return nil
+	}
+
+	for i := range file.Replicas {
+		r := &file.Replicas[i]
+		isLate := l.now-max(e.Expires(), r.WrittenAt()) > awaitedTime && r.Verified < e.Expires()
+		if !isLate || overdue[r.RSE] {
+			continue
+		}
+
+		element, err := rse.SharedByID(l.v, r.RSE)
+		if err != nil {
+			return err
+		}
+		if element.Type == rse.TypeTape {
+			continue
+		}
+		if overdue[r.RSE], err = l.copies.IsGood(e.File, r); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // AwaitedCopy is a replica whose verification lets a mover purge another copy from the trash.

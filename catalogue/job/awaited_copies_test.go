@@ -9,6 +9,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/job"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/catalogue/txtest"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
@@ -43,14 +44,30 @@ func (s *store) evictAndKeep() []string {
 	return names(jobs)
 }
 
-func TestAwaitedEntryCountsAsFreedForTwoDays(t *testing.T) {
+func TestSiteThatNeverVerifiesCostsOnlyTheShortfall(t *testing.T) {
+	s := newAwaitingStore(t, kv.Level20, 4, 1)
+	require.Equal(t, []string{"f000"}, s.evictAndKeep())
+
+	for range 10 {
+		s.now += day
+		require.Empty(t, s.evictAndKeep())
+	}
+
+	s.limit("MinFreeSpace", 20)
+	require.Equal(t, []string{"f001"}, s.evictAndKeep())
+}
+
+func TestOverdueEntryDelaysNoEvictionThatReliesOnAnotherSite(t *testing.T) {
 	s := newAwaitingStore(t, kv.Level20, 3, 1)
+	done(s, rse.Add, &command.AddRSE{Name: "THIRD", Uuid: txtest.UUID(3)})
+	s.mark("THIRD", rse.AttributeKeepLastCopies, "true")
+	s.cache("THIRD", "f002")
 	require.Equal(t, []string{"f000"}, s.evictAndKeep())
 	s.now += day
 	require.Empty(t, s.evictAndKeep())
 
 	s.now += day + second
-	require.Equal(t, []string{"f001"}, s.evictAndKeep())
+	require.Equal(t, []string{"f002"}, s.evictAndKeep())
 	require.Empty(t, s.evictAndKeep())
 }
 

@@ -120,6 +120,10 @@ type deletionLease struct {
 	// unverifiable is the number of bytes that the current RSE may still evict although only a person's verification would
 	// release them. Such files hold back only each other, because that verification may never come.
 	unverifiable uint64
+	// overdue has the RSEs whose copies need such a verification too, because the current RSE has awaited their movers in vain.
+	// searched counts the RSEs for which the command has looked for them.
+	overdue  map[uint32]bool
+	searched int
 }
 
 func deletionCursorKey(element *rse.RSE, mustGo bool) []byte {

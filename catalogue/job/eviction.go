@@ -47,6 +47,17 @@ func (l *deletionLease) leaseCached(element *rse.RSE, greedy bool) error {
 		}
 		l.eviction, missing = command.DeletedForSpace, space.Deletable()
 		l.unverifiable = space.DeletableUnread() - min(space.DeletableUnread(), space.AwaitsVerify)
+		l.overdue = nil
+		if space.AwaitsVerify > 0 && space.DeletableUnread() > 0 {
+			if l.searched == overdueSearches {
+				return nil
+			}
+			l.searched++
+			if l.overdue, err = l.findOverdueRSEs(element); err != nil {
+				return err
+			}
+		}
+
 		if err := l.evictUnread(element, space.DeletableUnread()); err != nil {
 			return err
 		}
@@ -203,7 +214,7 @@ type purgeOutlook int
 
 const (
 	purgeNever       purgeOutlook = iota // it would stay in the trash as a last copy
-	purgeAfterVerify                     // a person must first verify a copy on a tape; only since feature level 20
+	purgeAfterVerify                     // a person must first verify a copy on a tape, or at an overdue RSE; only since feature level 20
 	purgeSoon
 )
 
@@ -216,11 +227,12 @@ func (l *deletionLease) foreseePurge(element *rse.RSE, one cachedReplica) (purge
 	if !spares || isGreedy(element) || !one.Replica.IsPresent() {
 		return purgeSoon, nil
 	}
-	return foreseePurge(&l.copies, element, one.file, one.File())
+	return foreseePurge(&l.copies, element, one.file, one.File(), l.overdue)
 }
 
-// foreseePurge returns the outlook of a file's replica at an RSE that keeps last copies.
-func foreseePurge(search *did.CopySearch, element *rse.RSE, ref kv.Ref, d *did.DID) (purgeOutlook, error) {
+// foreseePurge returns the outlook of a file's replica at an RSE that keeps last copies. overdue is the result of
+// findOverdueRSEs, or nil.
+func foreseePurge(search *did.CopySearch, element *rse.RSE, ref kv.Ref, d *did.DID, overdue map[uint32]bool) (purgeOutlook, error) {
 	outlook := purgeNever
 	for i := range d.Replicas {
 		other := &d.Replicas[i]
@@ -242,8 +254,11 @@ func foreseePurge(search *did.CopySearch, element *rse.RSE, ref kv.Ref, d *did.D
 		if manual {
 			manual, err = needsManualVerification(search.View, element, other)
 		}
-		if !manual {
-			return purgeSoon, err
+		if err != nil {
+			return purgeNever, err
+		}
+		if !manual && !overdue[other.RSE] {
+			return purgeSoon, nil
 		}
 		outlook = purgeAfterVerify
 	}

@@ -162,7 +162,7 @@ func (s *lastCopySurvey) addReplica(ref kv.Ref) error {
 	}
 
 	search := did.CopySearch{View: s.v, Trusts: did.Unsuspected, Looks: surveyCopyLooks}
-	purge, err := foreseePurge(&search, s.element, ref, d)
+	purge, err := foreseePurge(&search, s.element, ref, d, nil)
 	if err != nil {
 		return err
 	}

@@ -69,3 +69,9 @@ func (c *invariants) checkFormerDatasets(e *trash.Entry) {
 func (c *invariants) checkFormerDatasetIndex(key, value []byte) {
 	requireAmong(c.trashEntryOf(key).FormerDatasetKeys(), kv.TableTrashDataset, key, value)
 }
+
+func (c *invariants) checkGUIDIndex(key, value []byte) {
+	e := c.trashEntryOf(key)
+	require(e.GUID != "", "entry %d has no GUID", e.ID)
+	requireAmong([][]byte{e.GUIDKey()}, kv.TableTrashGUID, key, value)
+}

@@ -134,6 +134,7 @@ func Check(v kv.View) error {
 		{kv.TableTrashWithdrawn, c.checkWithdrawnIndex},
 		{kv.TableTrashDeliberate, c.checkDeliberateIndex},
 		{kv.TableTrashDataset, c.checkFormerDatasetIndex},
+		{kv.TableTrashGUID, c.checkGUIDIndex},
 		{kv.TableTrashSearch, c.trashIndexCheck(kv.TableTrashSearch)},
 		{kv.TableTrashSize, c.checkTrashSize},
 		{kv.TableTrashSnapshot, c.checkTrashSnapshot},

@@ -35,6 +35,9 @@ func (c *invariants) checkTrashEntry(key, value []byte) {
 	}
 	c.checkDeliberateEntry(e)
 	c.checkFormerDatasets(e)
+	if e.GUID != "" {
+		c.requireValue(e.GUIDKey(), nil, "the index of GUIDs")
+	}
 	_, found := mustGet2(c.v.Get(trash.SnapshotKey(id)))
 	require(found == e.IsReplica(), "it has a snapshot: %t, and was a replica: %t", found, e.IsReplica())
 	if found {

@@ -329,10 +329,10 @@ func endTrashLease(tx changes.Tx, at kv.Stamp, e *trash.Entry, report *command.T
 		return trash.Put(tx, e)
 	case e.Task == trash.TaskRestore:
 		return finishRestore(tx, at, e, unmoved && level >= kv.Level15, work)
+	case e.IsPurging():
+		return endPurge(tx, e, report.Missing, work)
 	case report.Missing:
 		return trash.Delete(tx, e)
-	case e.IsPurging():
-		return endPurge(tx, e)
 	case level >= kv.Level12:
 		return confirmEntry(tx, e, report.Reason)
 	default:

@@ -12,7 +12,7 @@ import (
 
 // Since feature level 20, a deliberate deletion marks a file (did.DID.Deleted), so that its last copy can expire. The
 // file's record goes with its last replica, so each of its entries has the mark too (Entry.Deliberate). Only Mark and
-// Unmark change both.
+// Unmark change both. MarkFormerNames marks the entries of records that have left.
 
 const (
 	// markLooks is the maximum number of a name's entries that a deletion examines. Further ones stay protected.
@@ -153,17 +153,21 @@ func (s *EntrySearch) fileCreated(e *Entry) (int64, error) {
 		return e.SupersededCopyOf, nil
 	}
 
-	record, _, err := s.View.Get(SnapshotKey(e.ID))
-	if err != nil {
-		return 0, err
-	}
-	s.Work += len(record) / snapshotBytesPerRecord
-
-	snapshot, err := ParseSnapshot(record)
+	snapshot, err := s.loadSnapshot(e)
 	if err != nil {
 		return 0, err
 	}
 	return snapshot.DID.Created, nil
+}
+
+func (s *EntrySearch) loadSnapshot(e *Entry) (*Snapshot, error) {
+	record, _, err := s.View.Get(SnapshotKey(e.ID))
+	if err != nil {
+		return nil, err
+	}
+
+	s.Work += len(record) / snapshotBytesPerRecord
+	return ParseSnapshot(record)
 }
 
 // Mark marks the entries that ToMark has found. They stay for the trash_days of their RSEs from now, however long they

@@ -78,6 +78,8 @@ type Entry struct {
 	// LastAttached is the log time of the file's latest attachment to a dataset that it has left. It is stored only with
 	// FormerDatasets.
 	LastAttached int64
+	// GUID is the file's GUID, since feature level 20, if a rename may have made the entry. See NoteGUID.
+	GUID string
 }
 
 const (
@@ -87,8 +89,8 @@ const (
 	// entryFormatKept appends SupersededCopyOf, Tried and Pause to that format. It is used only for entries that
 	// have one.
 	entryFormatKept = 3
-	// entryFormatDeliberate appends Deliberate, Awaits and FormerDatasets to that format. It is used only for entries that
-	// have one.
+	// entryFormatDeliberate appends Deliberate, Awaits, GUID and FormerDatasets to that format. It is used only for entries
+	// that have one.
 	entryFormatDeliberate = 4
 )
 
@@ -96,7 +98,7 @@ const (
 func AppendEntry(b []byte, e *Entry) []byte {
 	format := byte(entryFormat)
 	switch {
-	case e.Deliberate || e.Waits() != AwaitsCopy || len(e.FormerDatasets) > 0:
+	case e.Deliberate || e.Waits() != AwaitsCopy || e.GUID != "" || len(e.FormerDatasets) > 0:
 		format = entryFormatDeliberate
 	case e.SupersededCopyOf != 0 || e.Tried != 0 || e.Pause != 0:
 		format = entryFormatKept
@@ -122,7 +124,7 @@ func AppendEntry(b []byte, e *Entry) []byte {
 	}
 	if format >= entryFormatDeliberate {
 		b = append(kv.AppendBool(b, e.Deliberate), byte(e.Waits()))
-		b = appendRefs(b, e.FormerDatasets)
+		b = appendRefs(kv.AppendString(b, e.GUID), e.FormerDatasets)
 	}
 	if len(e.FormerDatasets) > 0 {
 		b = binary.AppendVarint(b, e.LastAttached)
@@ -146,7 +148,7 @@ func ParseEntry(id uint64, b []byte) (*Entry, error) {
 	}
 	if r.Err() == nil && b[0] >= entryFormatDeliberate {
 		e.Deliberate, e.Awaits = r.Bool(), Wait(r.Byte())
-		e.FormerDatasets = readRefs(r)
+		e.GUID, e.FormerDatasets = r.Text(), readRefs(r)
 	}
 	if len(e.FormerDatasets) > 0 {
 		e.LastAttached = r.Varint()
@@ -317,6 +319,9 @@ func Replace(tx kv.Writer, was, e *Entry) {
 	indexWithdrawn(tx, was, e)
 	indexDeliberate(tx, was, e)
 	indexFormerDatasets(tx, was, e)
+	if was == nil && e.GUID != "" {
+		tx.Put(e.GUIDKey(), nil)
+	}
 	tx.Put(Key(e.ID), AppendEntry(nil, e))
 }
 
@@ -335,6 +340,9 @@ func Delete(tx kv.Writer, e *Entry) error {
 	indexWithdrawn(tx, e, nil)
 	indexDeliberate(tx, e, nil)
 	indexFormerDatasets(tx, e, nil)
+	if e.GUID != "" {
+		tx.Delete(e.GUIDKey())
+	}
 	tx.Delete(SnapshotKey(e.ID))
 	tx.Delete(Key(e.ID))
 	return e.changeSearchKeys(tx, tx.Delete)

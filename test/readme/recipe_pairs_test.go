@@ -163,14 +163,6 @@ func playRecipes(t *testing.T, program, page string, m mishap, sections ...strin
 	if m.hindersRecipes {
 		return
 	}
-
-	// A deliberate deletion does not reach the entries of a file's former name, so the trash keeps them until it is emptied.
-	if slices.Equal(sections, []string{renaming, deleting}) {
-		_, trashed := readFolder(t, b.top+"/nas")
-		require.Contains(t, slices.Collect(maps.Values(trashed)), "raw\n", b.printed)
-		b.run(line{command: "dapple trash empty lab:day2/raw.dat --yes && dapple mover --once --named-folders"})
-	}
-
 	// The recipes have also done their job.
 	stored, trashed := readFolder(t, b.top+"/nas")
 	require.Equal(t, "sum\n", stored[l.folder+"/a summary"], b.printed)

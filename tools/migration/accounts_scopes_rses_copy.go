@@ -50,6 +50,8 @@ type reference struct {
 	// partial is set if the item's value is a JSON object, and an update must send only the keys that have changed.
 	// That is needed for an RSE, because Rucio turns each key that it receives into an RSE attribute.
 	partial bool
+	// protection rates how well the value guards stored files. The target keeps a value with a higher rating.
+	protection float64
 }
 
 // String returns the value, followed by the expiry time if there is one.
@@ -181,6 +183,9 @@ func (r *referenceCopier) compareReference(ctx context.Context, kind string, wan
 	case is == nil:
 		r.reportDifference(Difference{Kind: kind, Item: want.name, Change: Add})
 	case is.unknown || want.unknown || is.value == want.value && sameTime(is.ends, want.ends):
+		return nil
+	case is.protection > want.protection:
+		r.noteInexact(kind, want.name+": "+is.value+" instead of "+want.value, "the target's value protects stored files better, and stays")
 		return nil
 	default:
 		detail := is.String() + " instead of " + want.String()

@@ -229,12 +229,26 @@ func listRSEAttributes(ctx context.Context, r *run, api *client.Client, rse stri
 		// Dapple's own attributes guard stored files, and a source that lacks one knows nothing against it.
 		case rseattr.IsOwn(key):
 			one.update, one.remove = one.add, request{}
+			one.protection = protectionOf(key, one.value)
 		case ignored:
 			one.noEffect = []string{why}
 		}
 		list = append(list, one)
 	}
 	return list, err
+}
+
+// protectionOf rates the value of an RSE attribute. A higher number keeps deleted files for longer. It is 0 for all
+// values of other attributes.
+func protectionOf(key, value string) float64 {
+	switch {
+	case key == rseattr.KeepLastCopies && value == "true":
+		return 1
+	case key == rseattr.TrashDays:
+		days, _ := strconv.ParseFloat(value, 64) // an invalid value is the weakest
+		return days
+	}
+	return 0
 }
 
 // webServicePath is the extended attribute that a new SRM protocol must have.

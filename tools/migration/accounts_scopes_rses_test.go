@@ -1,6 +1,7 @@
 package migration
 
 import (
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -113,4 +114,31 @@ func TestFormerAccounts(t *testing.T) {
 			require.EqualValues(t, 1, p.copied(t)[kindRule].Added)
 		})
 	}
+}
+
+func TestTargetKeepsItsStrongerProtection(t *testing.T) {
+	t.Parallel()
+	p := pair{newSite(t), newSite(t)}
+	for api, rses := range map[*client.Client]map[string]map[string]any{
+		p.source: {"WEAKER": {"keep_last_copies": false, "trash_days": "7"}, "STRONGER": {"keep_last_copies": true, "trash_days": "30"}},
+		p.target: {"WEAKER": {"keep_last_copies": true, "trash_days": "30"}, "STRONGER": {"keep_last_copies": false, "trash_days": "7"}},
+	} {
+		for rse, attributes := range rses {
+			require.NoError(t, api.AddRSE(t.Context(), rse, client.RSESettings{}))
+			for key, value := range attributes {
+				require.NoError(t, api.Call(t.Context(), "POST", []string{"rses", rse, "attr", key}, map[string]any{"value": value}, nil))
+			}
+		}
+	}
+
+	report, err := Copy(t.Context(), p.config(t))
+
+	require.NoError(t, err)
+	for _, rse := range []string{"WEAKER", "STRONGER"} {
+		attributes, err := p.target.RSEAttributes(t.Context(), rse)
+		require.NoError(t, err)
+		require.Equal(t, "true 30", fmt.Sprint(attributes["keep_last_copies"], " ", attributes["trash_days"]), rse)
+	}
+	require.Contains(t, fmt.Sprint(report.Changed), "protects stored files better")
+	p.requireEqual(t)
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/catalogue/unicode15"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
@@ -33,7 +34,9 @@ func (c Checksums) keyed() [3]keyedChecksum {
 
 // Contradict reports whether one of the checksums differs from the one that the catalogue has for the file.
 func (c Checksums) Contradict(d *did.DID) bool {
-	differs := func(known, given string) bool { return known != "" && given != "" && !strings.EqualFold(known, given) }
+	differs := func(known, given string) bool {
+		return known != "" && given != "" && !unicode15.EqualFold(known, given)
+	}
 	return differs(d.Adler32, c.Adler32) || differs(d.MD5, c.MD5) || differs(d.SHA256, c.SHA256)
 }
 

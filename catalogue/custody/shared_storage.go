@@ -10,6 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/catalogue/unicode15"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
@@ -87,7 +88,7 @@ func overlapsWith(element, other *rse.RSE) (all Overlaps) {
 func sameServer(a, b *rse.Protocol) bool {
 	local := strings.EqualFold(a.Scheme, "file")
 	return local == strings.EqualFold(b.Scheme, "file") && (local || a.Port == b.Port) &&
-		strings.EqualFold(cmp.Or(a.Host(), "localhost"), cmp.Or(b.Host(), "localhost"))
+		unicode15.EqualFold(cmp.Or(a.Host(), "localhost"), cmp.Or(b.Host(), "localhost"))
 }
 
 // folderOf returns the normalized prefix of a protocol, without a trailing slash.

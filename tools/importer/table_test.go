@@ -149,7 +149,7 @@ func TestBrokenLists(t *testing.T) {
 		`[{"scope":"s"},`:                                     "in, object 2: unexpected end of JSON input",
 		`[{"scope":"s"}`:                                      "in, object 2: unexpected end of JSON input",
 		`[{"scope":"s"}] {}`:                                  "in, object 2: there is more after the array",
-		`[{"scope":"s"} x`:                                    "in, object 2: expected comma after array element",
+		`[{"scope":"s"} x`:                                    "in, object 2: invalid character 'x' after array element",
 		"{\n\"scope\":\"s\"\n}\n{":                            "in, object 2: unexpected EOF",
 		`[{"scope":"` + strings.Repeat("x", 5<<20):            "in, object 1: this is longer than",
 		"PK\x03\x04":                                          "save the table as CSV",

@@ -221,7 +221,7 @@ func (d *GuardedDeletion) findSurvivor(v kv.View) error {
 	if err != nil {
 		return err
 	}
-	d.Survivor = &Survivor{Source: transfer.Source{RSE: element.Name}, Replica: &did.Replica{}}
+	d.Survivor = &Survivor{RSE: element.Name, Replica: &did.Replica{}}
 	i, there := d.File.Replica(element.ID)
 	// The replica that was reserved to remain after this deletion has become unavailable since the lease, for
 	// example because it was declared bad.

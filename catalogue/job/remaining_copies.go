@@ -50,7 +50,7 @@ func describeRemaining(v kv.View, file *presentFile, copies []*did.Replica) (*Re
 		}
 		pfns := transfer.PFNs(element, &command.Job{Scope: name.Scope, Name: name.Name}, r, rse.OperationRead)
 		remaining.Copies = append(remaining.Copies, RemainingCopy{
-			Source: transfer.Source{RSE: element.Name, PFNs: pfns}, Tape: element.Type == rse.TypeTape, Marked: element.Marker() != "",
+			RSE: element.Name, PFNs: pfns, Tape: element.Type == rse.TypeTape, Marked: element.Marker() != "",
 		})
 	}
 	return remaining, nil

@@ -68,7 +68,7 @@ type LastCopySpace struct {
 
 // SurveyLastCopies examines the kept entries, the other entries and the unlocked replicas at an RSE, at most looks of each.
 func SurveyLastCopies(v kv.View, element *rse.RSE, now int64, looks int) (LastCopySpace, error) {
-	s := lastCopySurvey{v: v, element: element, looks: looks, LastCopySpace: LastCopySpace{ByOwner: map[uint32]uint64{}}}
+	s := lastCopySurvey{v: v, element: element, looks: looks, ByOwner: map[uint32]uint64{}}
 	var err error
 	if s.protection, err = element.Protection(v); err != nil {
 		return LastCopySpace{}, err

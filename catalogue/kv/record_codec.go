@@ -39,7 +39,7 @@ type RecordReader struct {
 // encoding, which must be between 1 and newest. The function is small enough to be inlined, which keeps the reader
 // on the caller's stack.
 func NewRecordReader(b []byte, newest byte) *RecordReader {
-	r := &RecordReader{FieldReader: command.FieldReader{Rest: b}}
+	r := &RecordReader{Rest: b}
 	r.readFormat(newest)
 	return r
 }

@@ -45,7 +45,7 @@ func ParseUsage(key, value []byte) (u Usage, err error) {
 		return u, err
 	}
 	r := kv.NewRecordReader(value, usageFormat)
-	u = Usage{Account: account, RSE: element, Updated: r.Varint(), Tally: rse.Tally{Files: r.Uvarint(), Bytes: r.Uvarint()}}
+	u = Usage{Account: account, RSE: element, Updated: r.Varint(), Files: r.Uvarint(), Bytes: r.Uvarint()}
 	return u, kv.RecordError(r.Done(), "usage of account", fmt.Sprint(account))
 }
 

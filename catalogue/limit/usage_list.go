@@ -51,7 +51,7 @@ func Holdings(v kv.View, account uint32) ([]Holding, error) {
 	holdingAt := func(element uint32) *Holding {
 		at, found := slices.BinarySearchFunc(all, element, func(h Holding, wanted uint32) int { return cmp.Compare(h.RSE, wanted) })
 		if !found {
-			all = slices.Insert(all, at, Holding{Usage: Usage{Account: account, RSE: element}})
+			all = slices.Insert(all, at, Holding{Account: account, RSE: element})
 		}
 		return &all[at]
 	}

@@ -118,7 +118,7 @@ func (w *selection) overlappingRules(v kv.View) ([]idset.Set, error) {
 	for low := all; len(sets) <= maxUnitedExpressions; {
 		text, found := "", false
 		err := v.Scan(low, kv.PrefixEnd(all), func(key, _ []byte) (bool, error) {
-			fields := kv.RecordReader{FieldReader: command.FieldReader{Rest: key[len(all):]}}
+			fields := kv.RecordReader{Rest: key[len(all):]}
 			if text, found = fields.Text(), true; fields.Bad {
 				return false, fmt.Errorf("%w: key %x of the index of rules", kv.ErrRecord, key)
 			}

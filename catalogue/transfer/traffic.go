@@ -135,7 +135,7 @@ func AppendTraffic(b []byte, t *Traffic) []byte {
 }
 
 func readHour(r *kv.RecordReader) TrafficHour {
-	h := TrafficHour{Start: int64(r.Uvarint()) * hour, Tally: rse.Tally{Files: r.Uvarint(), Bytes: r.Uvarint()}}
+	h := TrafficHour{Start: int64(r.Uvarint()) * hour, Files: r.Uvarint(), Bytes: r.Uvarint()}
 	h.Failed.read(r)
 	return h
 }

@@ -24,7 +24,7 @@ func (q *requests) injectAppend(request *raft.AppendEntriesRequest) (response *r
 // standDown turns a candidate into a follower without a leader, by injecting an empty AppendEntries request that
 // names no leader.
 func (q *requests) standDown(r *raft.Raft) {
-	q.injectAppend(&raft.AppendEntriesRequest{RPCHeader: raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax}, Term: r.CurrentTerm()})
+	q.injectAppend(&raft.AppendEntriesRequest{ProtocolVersion: raft.ProtocolVersionMax, Term: r.CurrentTerm()})
 }
 
 // forgetLeader clears the leader of a candidate. After a leadership transfer, Raft v1.7.3 lets a

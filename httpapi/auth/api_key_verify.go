@@ -92,8 +92,8 @@ func (t *tokens) readAPIKey(text string) (*claims, error) {
 		return nil, errUnknownAPIKey
 	}
 	held := &claims{
-		RegisteredClaims: jwt.RegisteredClaims{Subject: strings.Clone(owner), ExpiresAt: &jwt.NumericDate{Time: time.UnixMicro(k.Expires)}},
-		Identity:         k.Identity, IdentityType: account.IdentityUserpass.String(), Index: v.Index(), LogTime: k.Created,
+		Subject: strings.Clone(owner), ExpiresAt: &jwt.NumericDate{Time: time.UnixMicro(k.Expires)},
+		Identity: k.Identity, IdentityType: account.IdentityUserpass.String(), Index: v.Index(), LogTime: k.Created,
 		APIKey: &keyClaim{Digest: k.Digest, Created: k.Created, Expires: k.Expires, Name: k.Name, ReadOnly: k.ReadOnly},
 	}
 	return held, held.setPrincipal()

@@ -46,10 +46,8 @@ func SignRootToken(v kv.View, committed uint64, now time.Time) (RootToken, error
 	// present, so that it also works if root's tokens were revoked after this member had stopped.
 	token := RootToken{Expires: now.Add(rootTokenLifetime).Truncate(time.Second), Users: users}
 	token.Text, err = signClaims(&claims{
-		RegisteredClaims: jwt.RegisteredClaims{
-			Issuer: tokenIssuer, Subject: account.Root, Audience: jwt.ClaimStrings{hex.EncodeToString(cluster[:])},
-			ID: uuid.NewString(), ExpiresAt: jwt.NewNumericDate(token.Expires),
-		},
+		Issuer: tokenIssuer, Subject: account.Root, Audience: jwt.ClaimStrings{hex.EncodeToString(cluster[:])},
+		ID: uuid.NewString(), ExpiresAt: jwt.NewNumericDate(token.Expires),
 		Identity: identity.Name, IdentityType: identity.Type.String(),
 		Index: committed, LogTime: max(logTime(v).UnixMicro(), now.UnixMicro()),
 	}, &keys[len(keys)-1])

@@ -19,7 +19,7 @@ type decodingBudget struct {
 
 func newDecodingBudget(limit int64) *decodingBudget {
 	units := int(max(1, limit/4/decodingUnit))
-	return &decodingBudget{bodyBudget: bodyBudget{limit: limit}, permits: slots.New(units, 0), units: units}
+	return &decodingBudget{limit: limit, permits: slots.New(units, 0), units: units}
 }
 
 // admitDecoding waits until a body that has been read may be decoded. It waits only for requests of its own account.

@@ -62,7 +62,7 @@ func FindCondition(body []byte, place VersionPlace) string {
 	if !mayHaveCondition(body) {
 		return ""
 	}
-	finder := conditionFinder{jsonScanner: jsonScanner{b: body}}
+	finder := conditionFinder{b: body}
 	_ = finder.searchValue(place)
 	return finder.found
 }

@@ -50,7 +50,7 @@ type valueCounter struct {
 
 // countValues counts up to the first syntax error. The decoders stop at the same error, and report it.
 func countValues(body []byte) *valueCounter {
-	c := &valueCounter{jsonScanner: jsonScanner{b: body}}
+	c := &valueCounter{b: body}
 	_ = c.countValue()
 	return c
 }

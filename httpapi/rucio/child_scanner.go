@@ -23,7 +23,7 @@ type fastItemScanner struct {
 }
 
 func newFastItemScanner(raw []byte) fastItemScanner {
-	return fastItemScanner{itemScanner: itemScanner{jsonScanner: jsonScanner{b: raw}, what: "dids"}}
+	return fastItemScanner{b: raw, what: "dids"}
 }
 
 // scanItems reads a list of at most limit items, which must all have a scope and a name. It calls next to

@@ -24,7 +24,7 @@ func (f *Fields) LooseDIDs(p PathScopes, limit int) ([]did.FullName, error) {
 	}
 	var given itemFields
 	var names []did.FullName
-	scanner := itemScanner{jsonScanner: jsonScanner{b: raw}, key: "dids", what: "r_dids", loose: true, pathScopes: p}
+	scanner := itemScanner{b: raw, key: "dids", what: "r_dids", loose: true, pathScopes: p}
 	err := scanner.scanList(limit, newItem, func(_ int, item *fileItem) error {
 		names = append(names, did.FullName{Scope: item.Scope, Name: item.Name})
 		given |= item.given

@@ -88,7 +88,7 @@ func (w *ReplicaWrite) readNewFiles(raw json.RawMessage, limit int) ([]*command.
 	var (
 		files   []*command.NewFile
 		chunk   []fileItem
-		scanner = itemScanner{jsonScanner: jsonScanner{b: raw}, key: "files", what: "dids", conditional: true, replaces: true, skipsNulls: true}
+		scanner = itemScanner{b: raw, key: "files", what: "dids", conditional: true, replaces: true, skipsNulls: true}
 	)
 	next := func(int) *fileItem {
 		if len(chunk) == 0 {
@@ -139,7 +139,7 @@ func (w *ReplicaWrite) readStateChanges(raw json.RawMessage, limit int) ([]*comm
 		files    []*command.ReplicaChange
 		versions versionList
 	)
-	scanner := itemScanner{jsonScanner: jsonScanner{b: raw}, key: "files", what: "dids", conditional: true}
+	scanner := itemScanner{b: raw, key: "files", what: "dids", conditional: true}
 	err := scanner.scanList(limit, newItem, func(i int, item *fileItem) error {
 		if item.given&fieldState == 0 {
 			return scanner.invalidItemError(i, "'state' is a required property")
@@ -188,7 +188,7 @@ func (w *ReplicaWrite) readDeletions(raw json.RawMessage, limit int) ([]*command
 		files    []*command.ReplicaName
 		versions versionList
 	)
-	scanner := itemScanner{jsonScanner: jsonScanner{b: raw}, key: "files", what: "r_dids", loose: true, conditional: true, pathScopes: w.PathScopes}
+	scanner := itemScanner{b: raw, key: "files", what: "r_dids", loose: true, conditional: true, pathScopes: w.PathScopes}
 	err := scanner.scanList(limit, newItem, func(i int, item *fileItem) error {
 		w.use(item, factFields)
 		files = append(files, &command.ReplicaName{

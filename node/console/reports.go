@@ -125,7 +125,7 @@ func readMovedReport(p *page, r *reportPage) error {
 	err := eachLine(p, "/reports/moved", url.Values{}, func(l client.ReportedTraffic) {
 		addToRow(rows, place(l.SourceSite, l.Source)+" → "+place(l.DestinationSite, l.Destination), "", "", l.Files, l.Bytes)
 		if weeks[l.Week] == nil {
-			weeks[l.Week] = &reportWeek{ReportedWeek: client.ReportedWeek{Week: l.Week, Complete: true}}
+			weeks[l.Week] = &reportWeek{Week: l.Week, Complete: true}
 		}
 		weeks[l.Week].Files += l.Files
 		weeks[l.Week].Bytes += l.Bytes

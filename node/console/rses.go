@@ -311,7 +311,7 @@ func showRSE(p *page) error {
 		return err
 	}
 
-	page := rsePage{rseLine: rseLine{rseSettings: rseSettings(details.RSE)}, Protocols: details.Protocols}
+	page := rsePage{rseSettings: rseSettings(details.RSE), Protocols: details.Protocols}
 	if page.Attributes, err = p.api().RSEAttributes(p.ctx(), name); err != nil {
 		return err
 	}

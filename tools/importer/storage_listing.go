@@ -53,7 +53,7 @@ func (o parseOptions) newListingReader(f listing.Form, head []byte) listReader {
 			if unquoted, wrong := strconv.Unquote(e.Path); wrong == nil && f.Name == "" && e.Path[0] == '"' {
 				e.Path = unquoted
 			}
-			return visit(entry{itemPosition: itemPosition{number: number}, length: len(text), read: func() (*item, error) {
+			return visit(entry{number: number, length: len(text), read: func() (*item, error) {
 				if err != nil {
 					return nil, err
 				}

@@ -141,7 +141,7 @@ func (t *table) checkAlgorithms(cells []string) (calledSHA256 bool, err error) {
 
 // parseCells reads the cells of a row. With spaced, names and paths keep the spaces at their ends.
 func (t *table) parseCells(cells []string, spaced bool) (*item, error) {
-	l := &line{row: row{dumped: t.dumped}}
+	l := &line{dumped: t.dumped}
 	for i, cell := range cells {
 		if trimmed := strings.TrimSpace(cell); !spaced || trimmed == "" {
 			cell = trimmed

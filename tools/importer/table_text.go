@@ -59,7 +59,7 @@ func (t *table) eachRow(name string, from *bufio.Reader, visit func(entry) error
 		if !isMalformed && t.isEmpty(cells) {
 			continue
 		}
-		e := entry{itemPosition: itemPosition{number: line}, length: len(r.text), read: func() (*item, error) { return t.parseTextRow(r, wrong) }}
+		e := entry{number: line, length: len(r.text), read: func() (*item, error) { return t.parseTextRow(r, wrong) }}
 		if err := t.visitRow(name, e, cells, visit); err != nil {
 			return err
 		}

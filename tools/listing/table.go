@@ -119,7 +119,7 @@ func (t *table) parseRow(l *tableLine) (Row, error) {
 
 // newRow returns a row without size and checksums. place and fallback are the readings of its two columns with paths.
 func (t *table) newRow(from cells, place, fallback Place) Row {
-	row := Row{Entry: Entry{Path: place.Path}, Written: place.Written, Literal: place.Literal, Fallback: fallback}
+	row := Row{Path: place.Path, Written: place.Written, Literal: place.Literal, Fallback: fallback}
 	row.Host = cmp.Or(hostOf(from.at(t.path).value), hostOf(from.at(t.fallback).value), hostOf(from.at(t.url).value))
 
 	path := cmp.Or(place.Path, fallback.Path)

@@ -173,7 +173,7 @@ func (del *deleter) trashDarkFile(ctx context.Context, dark *client.QuarantinedF
 	if hasOtherSize || modifiedSince(info, dark.CreatedMicros) {
 		return false, errNotDark
 	}
-	entry, err := del.addTrash(ctx, trashRequest{Job: client.Job{RSE: dark.RSE}, Path: dark.Path}, info)
+	entry, err := del.addTrash(ctx, trashRequest{RSE: dark.RSE, Path: dark.Path}, info)
 	if err != nil {
 		return false, err
 	}

@@ -407,7 +407,7 @@ func (sv *surveyor) confirmMissing(ctx context.Context, rse, pfn, path string) e
 		if path == "" || !known {
 			return nil
 		}
-		s = &knownStorage{MarkedStorage: client.MarkedStorage{RSE: rse, PFNs: []string{root}}}
+		s = &knownStorage{RSE: rse, PFNs: []string{root}}
 	}
 	_, err := sv.checkMarker(ctx, s, path)
 	return err

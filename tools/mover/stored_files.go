@@ -42,7 +42,7 @@ func storedAt(r *client.Replicas, rse string, usable func(rse string, pfns []str
 
 // describeStored returns the name, size and checksums of a listed file's replica at an RSE.
 func describeStored(r *client.Replicas, rse string) client.DeletionJob {
-	return client.DeletionJob{Job: client.Job{Scope: r.Scope, Name: r.Name, RSE: rse}, Bytes: r.Bytes, Adler32: r.Adler32, MD5: r.MD5, SHA256: r.SHA256}
+	return client.DeletionJob{Scope: r.Scope, Name: r.Name, RSE: rse, Bytes: r.Bytes, Adler32: r.Adler32, MD5: r.MD5, SHA256: r.SHA256}
 }
 
 // listStored returns the replicas of files at an RSE that are available, with the PFNs that the mover may use.

@@ -281,7 +281,7 @@ func (w *trashWork) purgeEntry(ctx context.Context, f *trashedFile) error {
 		return fmt.Errorf("not purged: %s is not in a trash", f.pfn)
 	}
 	candidate := &purgeCandidate{
-		Job: client.Job{Scope: f.Scope, Name: f.Name, RSE: f.RSE}, file: f.file, pfn: f.pfn, info: f.info,
+		Scope: f.Scope, Name: f.Name, RSE: f.RSE, file: f.file, pfn: f.pfn, info: f.info,
 		exact: f.Remaining.keepsLastCopies() && !f.Remaining.Superseded, others: f.Remaining, outdated: f.describeOutdated(),
 	}
 	isWritten, err := w.isWrittenSinceDeletion(ctx, f, candidate)

@@ -33,7 +33,7 @@ func (c *didRestoreCmd) Run(ctx context.Context, s *Streams) error {
 		if err != nil {
 			return err
 		}
-		files := localcopies.Restore{Config: localcopies.Config{Client: api, Folders: c.Waiting.Folder, Err: s.Err}}
+		files := localcopies.Restore{Client: api, Folders: c.Waiting.Folder, Err: s.Err}
 		err = deletion.restoreFiles(ctx, &files)
 		if err == nil && c.Waiting.Wait {
 			err = files.Wait(ctx)

@@ -91,7 +91,7 @@ func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 			return err
 		}
 		r := &run{
-			Host:  removal.Host{API: api, Servers: locations.Servers{Web: web, Hosts: c.Storage.Hosts}, Err: s.Err},
+			API: api, Web: web, Hosts: c.Storage.Hosts, Err: s.Err,
 			stall: c.Stall, files: map[client.DIDName]*original{}, flaws: map[string]string{},
 		}
 		paths, err := r.findFolder(ctx, c.Paths)

@@ -52,7 +52,7 @@ func (c *restoreCmd) Run(ctx context.Context, s *cli.Streams) error {
 			return cli.WithCode(cli.ExitNotFound, errors.New("the trash has no such files"))
 		}
 
-		r := localcopies.Restore{Config: localcopies.Config{Client: api, Folders: c.Folder, Err: s.Err}}
+		r := localcopies.Restore{Client: api, Folders: c.Folder, Err: s.Err}
 		outcome := "restored %s"
 		if c.Replace {
 			err = c.replaceFiles(ctx, &r, found)
@@ -93,7 +93,7 @@ func (c *restoreCmd) newHost(r *localcopies.Restore) (removal.Host, error) {
 	if err != nil {
 		return removal.Host{}, cli.WithCode(cli.ExitUsage, err)
 	}
-	host := removal.Host{API: r.Client, Servers: locations.Servers{Web: web, Hosts: c.Storage.Hosts}, Err: r.Err}
+	host := removal.Host{API: r.Client, Web: web, Hosts: c.Storage.Hosts, Err: r.Err}
 	for _, folder := range c.Folder {
 		resolved, err := locations.Canonical(folder)
 		if err != nil {

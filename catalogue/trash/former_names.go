@@ -2,11 +2,11 @@ package trash
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/metaindex"
+	"github.com/dapple-catalogue/dapple/catalogue/unicode15"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
@@ -167,7 +167,7 @@ func (e *Entry) hasContentOf(other *Entry) bool {
 		if pair[0] == "" || pair[1] == "" {
 			continue
 		}
-		if !strings.EqualFold(pair[0], pair[1]) {
+		if !unicode15.EqualFold(pair[0], pair[1]) {
 			return false
 		}
 		sharesChecksum = true

@@ -172,11 +172,28 @@ const maxJSONBytes = utf8.UTFMax << 14
 // spacedJSON formats JSON as Rucio does, with a space after each comma and colon. It refuses a text that is far too
 // long, before its copies take much memory.
 func spacedJSON(what string, raw json.RawMessage) (string, error) {
+	tooLong := func() error {
+		return command.Errorf(command.CodeInvalidObject, "Problem validating %s: it has over %d characters", what, maxJSONBytes/utf8.UTFMax)
+	}
+	if lengthWithoutSpaces(raw) > maxJSONBytes {
+		return "", tooLong()
+	}
+
 	compact, err := rucio.CompactJSON(raw)
 	if len(compact) > maxJSONBytes {
-		return "", command.Errorf(command.CodeInvalidObject, "Problem validating %s: it has over %d characters", what, maxJSONBytes/utf8.UTFMax)
+		return "", tooLong()
 	}
 	return string(rucio.AppendSpaced(nil, []byte(compact))), err
+}
+
+// lengthWithoutSpaces returns a lower bound for the length of a JSON text in its compact form.
+func lengthWithoutSpaces(raw json.RawMessage) (length int) {
+	for _, b := range raw {
+		if b > ' ' {
+			length++
+		}
+	}
+	return length
 }
 
 // readSubscriptionRules reads the replication_rules of a subscription into o.

@@ -74,7 +74,7 @@ func forbidigoAnalyzer(patterns []string) *analysis.Analyzer {
 
 func gofumptAnalyzer(pkg *sources) *analysis.Analyzer {
 	return newAnalyzer("gofumpt", func(pass *analysis.Pass) error {
-		options := gofumpt.Options{LangVersion: version.Lang(pkg.unit.GoVersion), ModulePath: pkg.unit.ModulePath}
+		options := gofumpt.Options{LangVersion: version.Lang(pkg.unit.GoVersion), ModulePath: pkg.unit.Module.Path}
 		for _, file := range pkg.all(pass.Fset) {
 			formatted, err := gofumpt.Source(file.content, options)
 			if err != nil {

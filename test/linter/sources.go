@@ -50,7 +50,7 @@ func (s *sources) read(fset *token.FileSet, compiled string) error {
 	}
 
 	base := strings.Replace(filepath.Base(compiled), ".cgo1.go", ".go", 1)
-	folder := strings.TrimPrefix(strings.TrimSuffix(s.unit.ImportPath, "_test")+"/", s.unit.ModulePath+"/")
+	folder := strings.TrimPrefix(strings.TrimSuffix(s.unit.ImportPath, "_test")+"/", s.unit.Module.Path+"/")
 	file := &source{name: filepath.Join(s.unit.Dir, base), path: path.Join(folder, base)}
 
 	var err error

@@ -308,18 +308,8 @@ func endTrashLease(tx changes.Tx, at kv.Stamp, e *trash.Entry, report *command.T
 	switch outcome := command.JobOutcome(report.Outcome); {
 	case outcome == command.JobReturned:
 		makeDue(e, level, at.Time)
-	case outcome == command.JobFailed && e.Task == trash.TaskRestore:
-		abandonRestore(e, level, at.Time, shortenReason(report.Reason))
-	case outcome == command.JobFailed && e.Task == trash.TaskExpire && e.Tried != 0:
-		keepEntry(e, at.Time, shortenReason(report.Reason), reportedWait(report, level))
-		if e.Deliberate && at.Time < e.Expires() { // a deletion has given the entry a new time during the attempt
-			cancelPurge(e)
-		}
 	case outcome == command.JobFailed:
-		e.Until, e.Error = at.Time+deletionRetryDelay, shortenReason(report.Reason)
-		if level >= kv.Level12 && e.Task == trash.TaskExpire { // the file stays, so its bytes must not count as about to be freed
-			e.Task = trash.TaskNone
-		}
+		noteFailure(e, level, at.Time, report)
 	case outcome != command.JobDone:
 		return nil
 	case e.Task == trash.TaskRestore && *work >= reportWork:
@@ -340,6 +330,26 @@ func endTrashLease(tx changes.Tx, at kv.Stamp, e *trash.Entry, report *command.T
 	}
 	e.Lease = 0
 	return trash.Put(tx, e)
+}
+
+// noteFailure changes an entry whose job a mover has reported as failed.
+func noteFailure(e *trash.Entry, level uint64, now int64, report *command.TrashReport) {
+	reason := shortenReason(report.Reason)
+
+	switch {
+	case e.Task == trash.TaskRestore:
+		abandonRestore(e, level, now, reason)
+	case e.Task == trash.TaskExpire && e.Tried != 0:
+		keepEntry(e, now, reason, reportedWait(report, level))
+		if e.Deliberate && now < e.Expires() { // a deletion has given the entry a new time during the attempt
+			cancelPurge(e)
+		}
+	default:
+		e.Until, e.Error = now+deletionRetryDelay, reason
+		if level >= kv.Level12 && e.Task == trash.TaskExpire { // the file stays, so its bytes must not count as about to be freed
+			e.Task = trash.TaskNone
+		}
+	}
 }
 
 // makeDue lets the next mover lease an entry at once. Since feature level 19, a restore records the time, from which

@@ -16,7 +16,7 @@ type sentence struct {
 }
 
 var (
-	markdownParser = parser.New(parser.WithExtensions(extension.GFMParser))
+	markdownParser = parser.New(parser.WithExtensions(extension.NewGFMParser()))
 	sentenceEnd    = regexp.MustCompile(`[.!?]["'’”)*]*\s+`)
 	abbreviation   = regexp.MustCompile(`(?i)\b(e\.g|i\.e|vs|cf)$`)
 	htmlMarkup     = regexp.MustCompile(`(?s)<!--.*?-->|<[^>]*>`)

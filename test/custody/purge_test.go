@@ -113,7 +113,8 @@ func (r *run) purgeReason(place string) string {
 func (r *run) isCrowded(place string) bool {
 	return slices.ContainsFunc(r.rses, func(e *rse) bool {
 		rest, below := strings.CutPrefix(place, e.folder+"/")
-		inScope := strings.HasPrefix(rest, "user") || strings.HasPrefix(rest, "lab/")
+		first, _, _ := strings.Cut(rest, "/")
+		inScope := strings.HasPrefix(first, "user") || slices.Contains([]string{"lab", optics, genomes}, first)
 		return r.crowded[e] && below && (inScope || strings.HasPrefix(rest, trashFolder) || len(r.names[place]) > 1)
 	})
 }

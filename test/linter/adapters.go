@@ -15,6 +15,8 @@ import (
 	revive "github.com/mgechev/revive/lint"
 	"golang.org/x/tools/go/analysis"
 	"golang.org/x/tools/go/analysis/passes/buildssa"
+	"golang.org/x/tools/go/analysis/passes/cgocall"
+	"golang.org/x/tools/go/analysis/suite/vet"
 	"golang.org/x/tools/go/packages"
 	"honnef.co/go/tools/unused"
 	gofumpt "mvdan.cc/gofumpt/format"
@@ -34,6 +36,27 @@ func newAnalyzer(name string, run func(*analysis.Pass) error, requires ...*analy
 
 func asPackage(pass *analysis.Pass) *packages.Package {
 	return &packages.Package{Fset: pass.Fset, Syntax: pass.Files, Types: pass.Pkg, TypesInfo: pass.TypesInfo}
+}
+
+// vetAnalyzers returns the analyzers of go vet. Of these, cgocall opens the file in which a package clause was written.
+// The cached output of cgo may name another clone for that, so cgocall gets the position in this clone.
+func vetAnalyzers(pkg *sources) []*analysis.Analyzer {
+	run := cgocall.Analyzer.Run
+	cgocall.Analyzer.Run = func(pass *analysis.Pass) (any, error) {
+		local := *pass
+		local.Files = nil
+		for _, compiled := range pass.Files {
+			file := *compiled
+			if written := pkg.named(pass.Fset, pass.Fset.Position(file.Package).Filename); written != nil {
+				file.Package = written.syntax.Package
+			}
+			local.Files = append(local.Files, &file)
+		}
+
+		return run(&local)
+	}
+
+	return vet.Suite
 }
 
 func errcheckAnalyzer(pkg *sources, unchecked []string) *analysis.Analyzer {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"crypto/rand"
 	"fmt"
 	"io/fs"
 	"os"
@@ -75,4 +76,33 @@ func TestEveryLinterHasAnExample(t *testing.T) {
 	for _, rule := range reviveRules {
 		assert.Contains(t, wanted, " revive/"+rule.Name())
 	}
+}
+
+// cloneExamples copies the examples into a new repository, and appends a text to the file that imports C.
+func cloneExamples(t *testing.T, appended string) string {
+	t.Helper()
+	clone := t.TempDir()
+	require.NoError(t, os.CopyFS(clone, os.DirFS(examples)))
+	require.NoError(t, exec.Command("git", "init", clone).Run())
+
+	source := filepath.Join(clone, "withc", "withc.go")
+	content, err := os.ReadFile(source)
+	require.NoError(t, err)
+	require.NoError(t, os.WriteFile(source, append(content, appended...), 0o600))
+
+	return clone
+}
+
+// Go's cache keeps the output of cgo, which names the clone in which it was made.
+func TestCloneIsLintedAfterAnotherWasRemoved(t *testing.T) {
+	neverCached := "\n// " + rand.Text() + "\n"
+
+	first := cloneExamples(t, neverCached)
+	output, err := exec.Command("bash", "-c", `. ../../scripts/go-env && go build -C "$0" ./withc`, first).CombinedOutput()
+	require.NoError(t, err, "%s", output)
+	require.NoError(t, os.RemoveAll(first))
+
+	output, err = exec.Command("../../scripts/lint", cloneExamples(t, neverCached)).CombinedOutput()
+	require.Error(t, err)
+	require.Contains(t, string(output), "(govet cgocall)")
 }

@@ -33,7 +33,7 @@ func linters(pkg *sources) map[string][]*analysis.Analyzer {
 		"errorlint":   {withFlag(errorlint.NewAnalyzer(), "errorf", "true")},
 		"forbidigo":   {forbidigoAnalyzer(notInStateMachine)},
 		"gofumpt":     {gofumptAnalyzer(pkg)},
-		"govet":       slices.Concat(vet.Suite, []*analysis.Analyzer{inline.Analyzer, shadow.Analyzer}),
+		"govet":       slices.Concat(vetAnalyzers(pkg), []*analysis.Analyzer{inline.Analyzer, shadow.Analyzer}),
 		"ineffassign": {ineffassign.Analyzer},
 		"misspell":    {misspellAnalyzer(pkg)},
 		"revive":      {reviveAnalyzer(pkg, reviveRules)},

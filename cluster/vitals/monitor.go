@@ -92,9 +92,9 @@ func (m *Monitor) Report(now time.Time, r Reading, log *slog.Logger) *Report {
 		m.logSync = new(recent.total / time.Duration(recent.all))
 	}
 
-	logSync, hanging := m.logSync, time.Duration(0)
+	var hanging time.Duration
 	if r.RunningSync > slowSync {
-		logSync, hanging = new(r.RunningSync), r.RunningSync
+		hanging = r.RunningSync
 	}
 	recurring := m.stalls.observe(now, appends.badTime, hanging)
 
@@ -104,11 +104,23 @@ func (m *Monitor) Report(now time.Time, r Reading, log *slog.Logger) *Report {
 	found := slices.Concat(m.slowDisk(recurring), m.failingRequests(), m.endingCertificates(now, r.Certificates))
 	m.logChanges(found, log)
 
-	report := &Report{Uptime: now.Sub(m.started), FreeDisk: r.FreeDisk, LogSync: logSync, Crashed: r.Crashed, Certificates: r.Certificates}
+	report := &Report{Uptime: now.Sub(m.started), FreeDisk: r.FreeDisk, LogSync: m.shownSync(hanging), Crashed: r.Crashed, Certificates: r.Certificates}
 	for _, f := range found {
 		report.Warnings = append(report.Warnings, Warning{Reason: f.reason, Message: f.message, Since: f.since})
 	}
 	return report
+}
+
+// shownSync returns the mean duration of the latest appends, or the age of a hanging one if that is longer.
+func (m *Monitor) shownSync(hanging time.Duration) *time.Duration {
+	switch {
+	case hanging == 0:
+		return m.logSync
+	case m.logSync == nil:
+		return &hanging
+	}
+
+	return new(max(hanging, *m.logSync))
 }
 
 func (m *Monitor) slowDisk(recurring *recurrence) []finding {

@@ -10,7 +10,7 @@ type Report struct {
 	// FreeDisk is the free space of the data folder's file system in bytes, or nil if it cannot be measured.
 	FreeDisk *uint64 `json:"free_disk,omitempty"`
 	// LogSync is the mean duration of the latest appends to the Raft log, or nil before the first one. While a
-	// slow append runs, it is the age of that append.
+	// slow append runs, it is at least the age of that append.
 	LogSync *time.Duration `json:"log_sync,omitempty"`
 	// Crashed says whether the previous process of the node did not close its log. It is nil without a journal.
 	Crashed *bool `json:"crashed,omitempty"`

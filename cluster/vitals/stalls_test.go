@@ -73,3 +73,14 @@ func TestOneStallNeverWarns(t *testing.T) {
 		require.Zero(t, countWarned(append(reports, n.work(100)...)), "%d s", seconds)
 	}
 }
+
+func TestRunningSyncNeverLowersTheMean(t *testing.T) {
+	n := newNode()
+	n.monitor.Appended(time.Second)
+
+	n.reading.RunningSync = 300 * time.Millisecond
+	require.Equal(t, time.Second, *n.tick().LogSync)
+
+	n.reading.RunningSync = 1300 * time.Millisecond
+	require.Equal(t, 1300*time.Millisecond, *n.tick().LogSync)
+}

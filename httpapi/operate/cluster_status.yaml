@@ -79,7 +79,7 @@ components:
               unreachable_seconds: {type: number, description: The number of seconds for which the member has not responded.}
               uptime_seconds: {type: number, description: 'The time since the member started. It is omitted, like the next four fields, if the member cannot be reached.'}
               disk_free_bytes: {type: integer, description: The free space of the file system with the member's data folder.}
-              log_sync_seconds: {type: number, description: 'The mean time that the member took to sync its log, over the 10 s up to its latest sync. While a slow sync runs, it is the age of that sync.'}
+              log_sync_seconds: {type: number, description: 'The mean time that the member took to sync its log, over the 10 s up to its latest sync. While a slow sync runs, it is at least the age of that sync.'}
               https_certificate_expires: {type: string, description: 'The end of the certificate for clients, or of an authority in its chain that ends earlier, such as Mon, 02 Jan 2006 15:04:05 UTC. It is omitted without such a certificate, and is 1 January 1970 if the certificate cannot be used.'}
               cluster_certificate_expires: {type: string, description: The same for the certificate between nodes.}
               round_trip_seconds: {type: number, description: 'The time of a round trip from the leader to the member. It is omitted for the leader, and if the member cannot be reached.'}

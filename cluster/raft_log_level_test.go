@@ -103,6 +103,21 @@ func TestStopIsAnnounced(t *testing.T) {
 	}
 }
 
+// The word of a member's start may not have arrived yet. That member must still hear of a stop, or it warns of it.
+func TestStopIsAnnouncedToAMemberThatSeemsAway(t *testing.T) {
+	t.Parallel()
+	f := newFleet(t, "a", "b", "c")
+	f.startAll()
+	f.voters(3)
+	gone, other := f.nodes[f.followers()[0]], f.nodes[f.followers()[1]]
+	id := gone.core.ServerID()
+
+	gone.watch.Announced(other.core.ServerID(), true)
+	f.close(gone)
+
+	require.True(t, other.watch.IsAway(id))
+}
+
 // A follower that misses the word of a member's start hears it a little later.
 func TestStartIsAnnouncedAgain(t *testing.T) {
 	t.Parallel()

@@ -35,7 +35,7 @@ func (w *Watcher) Notify(ctx context.Context, stopping bool) bool {
 	var telling sync.WaitGroup
 	var missed atomic.Bool
 	for _, s := range w.KnownServers() {
-		if string(s.ID) == w.ServerID() || (stopping && w.IsAway(string(s.ID))) {
+		if string(s.ID) == w.ServerID() {
 			continue
 		}
 		telling.Go(func() {

@@ -177,11 +177,12 @@ func TestConfinedNameStaysInItsScopeWhateverTheSetting(t *testing.T) {
 	ts.team("POST", "/replicas", teamReplica("team:a..b", "")).Want(t, 201, "")
 }
 
-func TestMetricsNameNoConfinedScope(t *testing.T) {
+func TestMetricsNameNoScopeOrAccount(t *testing.T) {
 	ts := newTeamServer(t)
 	ts.Do("POST", "/replicas/bad", `{"reason": "lost", "replicas": [{"scope": "team", "name": "f", "rse": "ONE"}]}`).Want(t, 201, "")
 	metrics := ts.Do("GET", "/metrics", "").Want(t, 200, "").Body.String()
-	require.Contains(t, metrics, `dapple_catalogue_lost_files{scope="(confined)"} 1`)
+	require.Contains(t, metrics, "\ndapple_catalogue_lost_files 1\n")
+	require.NotRegexp(t, `[{,](scope|account)=`, metrics)
 	require.NotContains(t, metrics, "team")
 }
 

@@ -7,7 +7,6 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rule"
@@ -20,16 +19,13 @@ const (
 	scannedKeys     = 1000 // per scan, which may pass over outdated entries
 )
 
-// confinedScopes replaces the names of the scopes that confined accounts own, because /metrics needs no token.
-const confinedScopes = "(confined)"
-
 var (
 	stuckRules = prometheus.NewDesc("dapple_catalogue_stuck_rules",
 		"Stuck rules, by RSE expression. Only the first 100 are counted.", []string{"rse_expression"}, nil)
+	// lostFiles has no label for the scope, because /metrics needs no token.
 	lostFiles = prometheus.NewDesc("dapple_catalogue_lost_files",
-		"Files without a good copy that are in their grace period or missing from a dataset, by scope. Only the first 100 are counted. "+
-			"The scopes of confined accounts share the label "+confinedScopes+".",
-		[]string{"scope"}, nil)
+		"Files without a good copy that are in their grace period or missing from a dataset. Only the first 100 are counted.",
+		nil, nil)
 )
 
 // shortScans is a view whose scans end after scannedKeys keys.
@@ -68,31 +64,9 @@ func collectLostFiles(v kv.View, out chan<- prometheus.Metric) error {
 	if err != nil {
 		return err
 	}
-	counts := map[string]int{}
-	for file := range lost {
-		scope, err := scopeLabel(v, file.Scope)
-		if err != nil {
-			return err
-		}
-		counts[scope]++
-	}
-	return sendCounts(lostFiles, counts, out)
-}
 
-func scopeLabel(v kv.View, id uint32) (string, error) {
-	name, err := kv.ScopeName(v, id)
-	if err != nil {
-		return "", err
-	}
-	scope, err := account.GetScope(v, name)
-	if err != nil {
-		return "", err
-	}
-	confined, err := account.IsConfined(v, scope.Account)
-	if confined {
-		return confinedScopes, err
-	}
-	return name, err
+	out <- prometheus.MustNewConstMetric(lostFiles, prometheus.GaugeValue, float64(len(lost)))
+	return nil
 }
 
 // findLostFiles returns the files in their grace period that no archive has, and the lost files that datasets lack.

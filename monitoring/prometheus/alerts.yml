@@ -265,12 +265,12 @@ groups:
           runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/use/damaged-files.md#empty-the-trash
 
       - alert: DappleFilesLost
-        expr: max by (job, scope) (dapple_catalogue_lost_files) > 0
+        expr: max by (job) (dapple_catalogue_lost_files) > 0
         for: 10m
         labels: {severity: critical}
         # See docs/use/damaged-files.md#recover-a-lost-file. Deleting the files ends the alert too.
         annotations:
-          summary: "Files in the scope {{ $labels.scope }} have no good copy."
+          summary: "Files in {{ $labels.job }} have no good copy."
           runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/use/damaged-files.md#recover-a-lost-file
 
       - alert: DappleReplicasBad

@@ -497,7 +497,7 @@ tests:
       - {series: 'dapple_catalogue_storage_away{job="dapple",instance="a",rse="USB"}', values: "0x340 1x60"}
       - {series: 'dapple_catalogue_trash_alarm{job="dapple",instance="a",rse="DISK"}', values: "1x400"}
       - {series: 'dapple_catalogue_replicas{job="dapple",instance="a",rse="DISK",state="BAD"}', values: "2x400"}
-      - {series: 'dapple_catalogue_lost_files{job="dapple",instance="a",scope="lab"}', values: "2x400"}
+      - {series: 'dapple_catalogue_lost_files{job="dapple",instance="a"}', values: "2x400"}
       - {series: 'dapple_catalogue_stuck_rules{job="dapple",instance="a",rse_expression="DISK"}', values: "3x200 stale _x5 3x200"}
       - {series: 'dapple_catalogue_stuck_rules{job="dapple",instance="a",rse_expression="USB"}', values: "1x200 stale"}
     alert_rule_test:
@@ -525,9 +525,9 @@ tests:
       - alertname: DappleFilesLost
         eval_time: 15m
         exp_alerts:
-          - exp_labels: {job: dapple, severity: critical, scope: lab}
+          - exp_labels: {job: dapple, severity: critical}
             exp_annotations:
-              summary: "Files in the scope lab have no good copy."
+              summary: "Files in dapple have no good copy."
               runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/use/damaged-files.md#recover-a-lost-file
       - alertname: DappleRulesStuck
         eval_time: 370m

@@ -10,6 +10,9 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// withdrawn lists the offers of the previous release that are gone on purpose. The changelog has an upgrade step for each.
+var withdrawn = []string{"metric dapple_catalogue_lost_files {scope}"}
+
 // A program that was written for the previous release keeps working: nothing of what the release offered has
 // gone, and nothing more is needed.
 func TestReleasedInterfacesRemain(t *testing.T) {
@@ -29,7 +32,7 @@ func TestReleasedInterfacesRemain(t *testing.T) {
 	require.NoError(t, err)
 	before := strings.Split(strings.TrimSpace(string(content)), "\n")
 	for _, line := range before {
-		if !strings.HasPrefix(line, "needs ") && !slices.Contains(offers, line) {
+		if !strings.HasPrefix(line, "needs ") && !slices.Contains(offers, line) && !slices.Contains(withdrawn, line) {
 			t.Errorf("the previous release offers what is gone: %s", line)
 		}
 	}

@@ -44,11 +44,11 @@ func TestAlertsForStuckRulesAndLostFiles(t *testing.T) {
 	require.NoError(t, judge(t, []phase{{w.fire(t), 7 * time.Hour}}, []string{"DappleRulesStuck"}))
 
 	send("POST", "/replicas/bad/dids", strings.ReplaceAll(all, `, "bytes": 1`, ""))
-	await("dapple_catalogue_lost_files", `,scope="lab"`, "100")
+	await("dapple_catalogue_lost_files", "", "100")
 	w.fire(t, "DappleFilesLost")
 	send("PUT", "/cluster/settings/lost-grace", `{"value": "0s"}`)
 	await("dapple_catalogue_replicas", `,rse="DISK",state="BAD"`, "0")
-	await("dapple_catalogue_lost_files", `,scope="lab"`, "100")
+	await("dapple_catalogue_lost_files", "", "100")
 }
 
 func sendAs(t *testing.T, token, method, url, body string) {

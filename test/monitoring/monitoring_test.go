@@ -35,7 +35,7 @@ var conditional = map[string]bool{
 	"dapple_transfer_copied_bytes_total": true, "dapple_transfer_failures_total": true, // without RSEs or copies
 	"dapple_catalogue_replicas": true, "dapple_catalogue_replica_bytes": true, "dapple_catalogue_storage_away": true,
 	"dapple_catalogue_trash_bytes": true, "dapple_catalogue_trash_kept_bytes": true, "dapple_catalogue_trash_alarm": true, // without files
-	"dapple_catalogue_stuck_rules": true, "dapple_catalogue_lost_files": true, "dapple_catalogue_mover_assigned": true,
+	"dapple_catalogue_stuck_rules": true, "dapple_catalogue_mover_assigned": true,
 	"dapple_cluster_link_broken": true, "dapple_cluster_member_alarm": true, // without faults
 }
 

@@ -132,6 +132,37 @@ func (f *fleet) waiting(name, why string) {
 	eventually(f.t, func() bool { return strings.Contains(f.nodes[name].core.Phase(), why) }, "%s is not told: %s", name, why)
 }
 
+// Without a key, a single server responds only while a token invites a node, and admits only the node that has it.
+func TestKeylessServerNeedsAToken(t *testing.T) {
+	t.Parallel()
+	k := newKeyed(t, "a", "b")
+	var isInviting atomic.Bool
+	k.tweak = func(c *Config) {
+		k.takeTokens(c)
+		c.Insecure, c.HasJoinTokens = false, isInviting.Load
+		if c.NodeID == "a" {
+			c.Join = nil
+		}
+	}
+	k.start("a")
+	k.ready("a")
+	k.start("b")
+	k.waiting("b", "no answer from")
+
+	isInviting.Store(true)
+	k.waiting("b", "a new member needs a join token")
+	k.give("b", "one")
+	k.ready("b")
+
+	// Members need no token, although the first one's settings still name no other node.
+	isInviting.Store(false)
+	for _, name := range []string{"a", "b"} {
+		k.stop(name)
+		k.start(name)
+		k.ready("b")
+	}
+}
+
 // Nodes that hold the key form a cluster; another one needs a token for each incarnation, which
 // serves once.
 func TestJoinToken(t *testing.T) {

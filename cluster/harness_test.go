@@ -96,7 +96,7 @@ func (f *fleet) config(name string) Config {
 		NodeID: name, DataDir: f.dirs[name], HTTPAdvertise: "http://" + name, Version: "test", Machine: newMemMachine(),
 		Rules:      func() voters.Rules { return voters.Rules{PromoteAfter: 50 * time.Millisecond} },
 		MayJournal: func() bool { return true },
-		Port:       core.Port{ClusterAddr: f.addrs[name], ClusterAdvertise: f.addrs[name], Hook: f.net},
+		Port:       core.Port{ClusterAddr: f.addrs[name], ClusterAdvertise: f.addrs[name], Hook: f.net, Insecure: true},
 		Joining: core.Joining{
 			Join: join, Genesis: func([16]byte) (*command.Genesis, error) { return &command.Genesis{}, nil },
 		},

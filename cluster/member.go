@@ -70,7 +70,7 @@ func (m *Member) IsLeader() bool { return m.core.IsLeader() }
 // open opens the port for other nodes, reads the data folder, and applies the Raft log entries that the node knows
 // to be committed.
 func (m *Member) open(ctx context.Context) error {
-	if err := m.core.Listen(m.internalMethods(), m.join.IsMember); err != nil {
+	if err := m.core.Listen(m.internalMethods(), m.join.IsMember, m.join.IsClosed); err != nil {
 		return err
 	}
 	m.directory = &directory{read: m.core.Config.Machine.Registered}

@@ -58,6 +58,7 @@ func (c Config) withDefaults() (Config, error) {
 		}
 		c.ClusterAdvertise = address
 	}
+	c.HTTPAddr, c.AdminAddr = c.apiAddress(c.HTTPAddr), c.apiAddress(c.AdminAddr)
 	if c.HTTPAdvertise == "" {
 		address, err := advertisedAddress(c.HTTPAddr)
 		if err != nil {

@@ -31,3 +31,18 @@ func (n *Node) checkJoinToken(digest [32]byte, serverID string) error {
 	err = account.CheckJoinToken(v, digest[:], serverID, n.cluster.Now().UnixMicro())
 	return errors.Join(err, v.Close())
 }
+
+// hasJoinTokens reports whether this node's copy of the replicated state has a join token that has not expired.
+// It returns false if the state cannot be read.
+func (n *Node) hasJoinTokens() bool {
+	v, err := n.machine.View()
+	if err != nil {
+		return false
+	}
+
+	found, err := account.HasJoinTokens(v, n.cluster.Now().UnixMicro())
+	if errors.Join(err, v.Close()) != nil {
+		return false
+	}
+	return found
+}

@@ -22,17 +22,21 @@ import (
 // names and that the node could not use. It logs warnings to cfg.Logger. It changes nothing, contacts neither nodes nor
 // stores, and works while a node runs with the same ports and data folder.
 func CheckConfig(ctx context.Context, cfg Config) error {
-	advertiseErr := checkHTTPAdvertise(cfg.HTTPAdvertise)
+	givenErr := errors.Join(cfg.checkExposure(), checkHTTPAdvertise(cfg.HTTPAdvertise)) // before defaults replace the given values
 	cfg, err := cfg.withDefaults()
 	if err != nil {
-		return errors.Join(advertiseErr, err)
+		return errors.Join(givenErr, err)
 	}
 
-	warnOfOpenKeys(cfg, cfg.Logger)
 	cfg.warnOfLogFolders()
 	return halt.ExplainReadOnly(errors.Join(
-		advertiseErr, cfg.checkDataFolder(), cfg.checkListeners(ctx), cfg.checkCluster(), cfg.checkAPI(), cfg.checkLogs(ctx), cfg.checkBackupPlace(),
+		givenErr, cfg.checkDataFolder(), cfg.checkListeners(ctx), cfg.checkCluster(), cfg.checkAPI(), cfg.checkLogs(ctx), cfg.checkBackupPlace(),
 	))
+}
+
+// checkExposure returns an error for each setting that would show passwords or keys to others.
+func (c Config) checkExposure() error {
+	return errors.Join(c.checkPlainHTTP(), c.checkSecretFiles())
 }
 
 // inSetting adds the name of a setting to an error. It returns nil for nil.

@@ -2,6 +2,7 @@ package node_test
 
 import (
 	"bytes"
+	"encoding/json"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -71,6 +72,9 @@ func TestRecoverOneOfThree(t *testing.T) {
 		require.NoError(t, os.RemoveAll(dirs[i]))
 	}
 	for _, i := range []int{0, 1} {
+		var made struct{ Token string }
+		require.NoError(t, json.Unmarshal([]byte(c.must(http.MethodPost, "/cluster/join-tokens", map[string]any{})), &made))
+		c3.Configure(i, func(cfg *node.Config) { cfg.JoinToken = made.Token })
 		c3.StartNode(i)
 	}
 	c3.WaitReady()
@@ -111,7 +115,7 @@ func TestRestore(t *testing.T) {
 
 	fresh := testcluster.Start(t, 2, func(cfg *node.Config) {
 		if cfg.NodeID == "node1" {
-			cfg.DataDir = dir
+			cfg.DataDir, cfg.ClusterInsecure = dir, true // the nodes start together, so nobody can make a join token
 		}
 	})
 	at := &client{t: t, base: fresh.URLs()[1], token: c.token}

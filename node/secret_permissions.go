@@ -1,8 +1,12 @@
 package node
 
 import (
-	"log/slog"
+	"errors"
+	"fmt"
 	"os"
+	"path/filepath"
+
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 // secretFile is a setting that names a file with secrets. file is "" if it is not set.
@@ -24,15 +28,73 @@ func secretFiles(cfg *Config) []secretFile {
 	}
 }
 
-// warnOfOpenKeys warns of secrets that every user of the host can read.
-func warnOfOpenKeys(cfg Config, logger *slog.Logger) {
-	for _, secret := range secretFiles(&cfg) {
-		if secret.file == "" {
-			continue
-		}
-		info, err := os.Stat(secret.file)
-		if err == nil && info.Mode().Perm()&0o004 != 0 { // a missing file is reported where it is read
-			logger.Warn("every user of this host can read a secret file: give it the mode 0600", "setting", secret.setting, "file", secret.file, "mode", info.Mode().Perm())
+// checkSecretFiles returns an error for each key or password file that every user of the host can read. Only a start
+// calls it: a file that is replaced later must not stop a running node.
+func (c Config) checkSecretFiles() error {
+	if c.AllowReadableSecrets {
+		return nil
+	}
+
+	var problems []error
+	for _, secret := range append(secretFiles(&c), secretFile{setting: "root-password-file", file: c.RootPasswordSource}) {
+		if isReadableByAll(secret.file) {
+			problems = append(problems, fmt.Errorf("%s: every user of this host can read %s: give it to the node's user, and run chmod 600 %s",
+				secret.setting, secret.file, shell.Quote(secret.file)))
 		}
 	}
+	if len(problems) == 0 {
+		return nil
+	}
+	return markWrongSetting(errors.Join(append(problems, errReadableSecrets)...))
+}
+
+var errReadableSecrets = errors.New("if a container's secrets cannot have another mode, set DAPPLE_ALLOW_READABLE_SECRETS=true (--allow-readable-secrets)")
+
+// The permission bits for users other than the owner and the group.
+const othersRead, othersSearch = 0o004, 0o001
+
+// isReadableByAll reports whether a path leads to a regular file that every user may read, through folders that every
+// user may search. A missing file is reported where it is read.
+func isReadableByAll(path string) bool {
+	info, err := os.Stat(path)
+	if err != nil {
+		return false
+	}
+	if !info.Mode().IsRegular() || info.Mode()&othersRead == 0 {
+		return false
+	}
+
+	target, err := resolvePath(path)
+	if err != nil {
+		return false // others find no path to it either, as to a deleted file that is still open
+	}
+	return isSearchableByAll(filepath.Dir(target))
+}
+
+// resolvePath returns an absolute path without links. It does not clean the path first, as filepath.Abs would, because
+// ".." after a link leads to the parent of that link's target.
+func resolvePath(path string) (string, error) {
+	if filepath.IsAbs(path) {
+		return filepath.EvalSymlinks(path)
+	}
+
+	current, err := os.Getwd()
+	if err != nil {
+		return "", err
+	}
+	return filepath.EvalSymlinks(current + string(filepath.Separator) + path)
+}
+
+// isSearchableByAll reports whether every user may search a folder and all folders above it.
+func isSearchableByAll(folder string) bool {
+	info, err := os.Stat(folder)
+	if err != nil {
+		return false
+	}
+	if info.Mode()&othersSearch == 0 {
+		return false
+	}
+
+	parent := filepath.Dir(folder)
+	return parent == folder || isSearchableByAll(parent)
 }

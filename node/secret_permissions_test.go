@@ -1,27 +1,48 @@
 package node
 
 import (
-	"bytes"
-	"log/slog"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
 
 func TestSecretsThatOthersCanRead(t *testing.T) {
-	dir := t.TempDir()
-	open, closed, group := filepath.Join(dir, "open"), filepath.Join(dir, "closed"), filepath.Join(dir, "group")
-	for file, mode := range map[string]os.FileMode{open: 0o644, closed: 0o600, group: 0o640} {
+	public, private := testrun.PublicFolder(t), testrun.PublicFolder(t)
+	require.NoError(t, os.Chmod(private, 0o750))
+	write := func(folder, name string, mode os.FileMode) string {
+		file := filepath.Join(folder, name)
 		require.NoError(t, os.WriteFile(file, nil, 0o600))
 		require.NoError(t, os.Chmod(file, mode))
+		return file
 	}
-	var log bytes.Buffer
-	warnOfOpenKeys(Config{ClusterKeyFile: open, TLSKey: closed, HTTPTLSKey: group, JoinTokenFile: dir + "/none", Tuning: Tuning{StoreKeys: open}}, slog.New(slog.NewTextHandler(&log, nil)))
-	require.Equal(t, 2, strings.Count(log.String(), "\n"), log.String())
-	require.Contains(t, log.String(), "setting=cluster-key-file")
-	require.Contains(t, log.String(), "setting=store-keys")
-	require.Contains(t, log.String(), "mode=-rw-r--r--")
+	link := func(folder, target string) string {
+		require.NoError(t, os.Symlink(target, filepath.Join(folder, "link")))
+		return filepath.Join(folder, "link")
+	}
+	open, hidden := write(public, "open", 0o644), write(private, "hidden", 0o644)
+	t.Chdir(public)
+
+	for file, isRefused := range map[string]bool{
+		open: true, "open": true, link(private, open): true,
+		write(public, "own", 0o600): false, write(public, "group", 0o440): false, hidden: false, link(public, hidden): false,
+		"missing": false, os.DevNull: false, "": false,
+	} {
+		err := Config{ClusterKeyFile: file}.checkSecretFiles()
+		require.Equal(t, isRefused, err != nil, "%s: %v", file, err)
+	}
+
+	all := Config{ClusterKeyFile: open, TLSKey: open, HTTPTLSKey: open, JoinTokenFile: open, RootPasswordSource: open}
+	all.StoreKeys, all.Auth.OIDCClients = open, open
+	err := all.checkSecretFiles()
+	require.ErrorIs(t, err, ErrSettings)
+	for _, setting := range []string{"cluster-key-file", "cluster-tls-key", "http-tls-key", "join-token-file", "root-password-file", "store-keys", "oidc-client-file"} {
+		require.ErrorContains(t, err, setting+": every user")
+	}
+
+	all.AllowReadableSecrets = true
+	require.NoError(t, all.checkSecretFiles())
 }

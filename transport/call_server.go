@@ -44,6 +44,11 @@ func (t *Transport) serveConn(c *trackedConn) {
 			_ = c.Close()
 		}
 	}()
+	if t.cfg.IsClosed != nil && t.cfg.IsClosed() {
+		t.logFailedHandshake(c, errSingleServer)
+		return
+	}
+
 	_ = c.SetDeadline(time.Now().Add(t.cfg.HandshakeTimeout))
 	secure, err := t.secureServer(t.ctx, c)
 	if err != nil {

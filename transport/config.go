@@ -56,6 +56,8 @@ type Config struct {
 	Key *KeyFile
 	// Insecure allows plain TCP on an address that other hosts can reach.
 	Insecure bool
+	// IsClosed, if set, reports whether the node responds to no peer now. It is called for each accepted connection.
+	IsClosed func() bool
 	// IsMember reports whether a peer whose handshake carries this node's cluster id is a member of the cluster.
 	// Only members may open Raft connections and call methods, except for the methods that form or join a cluster
 	// (Method.Forming). If IsMember is nil, every such peer is a member.

@@ -12,6 +12,9 @@ var ErrOpen = errors.New("without a cluster key or certificates a node listens f
 	"set --cluster-key-file ('dapple cluster-key' makes a key) or --cluster-tls-cert, --cluster-tls-key and --cluster-tls-ca, " +
 	"or --cluster-insecure to let every host in")
 
+// errSingleServer is logged for a peer that gets no response because of Config.IsClosed.
+var errSingleServer = errors.New("a single server without a cluster key responds to no other node: to add one, run 'dapple cluster join'")
+
 func isLoopback(address net.Addr) bool {
 	tcp, ok := address.(*net.TCPAddr)
 	return ok && tcp.IP.IsLoopback()

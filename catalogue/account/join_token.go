@@ -77,6 +77,12 @@ func AddJoinToken(tx changes.Tx, at kv.Stamp, c *command.AddJoinToken) ([]byte, 
 	return nil, nil
 }
 
+// HasJoinTokens reports whether a join token, used or not, has not expired at a log time.
+func HasJoinTokens(v kv.View, now int64) (bool, error) {
+	_, good, err := scanJoinTokens(v, now)
+	return good > 0, err
+}
+
 func scanJoinTokens(v kv.View, now int64) (expired [][]byte, good int, err error) {
 	low := []byte{kv.TableJoinToken}
 	err = v.Scan(low, kv.PrefixEnd(low), func(key, value []byte) (bool, error) {

@@ -10,7 +10,12 @@ import (
 )
 
 // Security names the method by which the nodes of a cluster authenticate each other. At most one field is set.
-type Security struct{ Key, Certificates bool }
+// If none is, only processes of the same host reach the nodes.
+type Security struct {
+	Key, Certificates bool
+	// Open is set if the operator lets every node in (--cluster-insecure).
+	Open bool
+}
 
 // Proof holds the facts that the connection of a joining node has proved.
 type Proof struct {
@@ -33,13 +38,14 @@ type Applicant struct {
 }
 
 // Join returns an error if a node may not become a member, and reports whether the node must spend a join token.
-// replaces lists the addresses of earlier members with the node's name. A node may join while a cluster with a key
-// is forming, or with a join token, or with a certificate for a known or allowed host (Proof.Listed) that is valid
-// for its own address and all of replaces. Without a key or certificates, any node may join.
+// replaces lists the addresses of earlier members with the node's name. A node may join while a cluster without
+// certificates is forming, or with a join token, or with a certificate for a known or allowed host (Proof.Listed) that
+// is valid for its own address and all of replaces. Any node may join an open cluster.
 func (s Security) Join(n Applicant, replaces []string, forming bool) (useToken bool, err *command.Error) {
 	all := append(slices.Clone(replaces), n.Address)
 	isFor := n.Proof.Listed && !slices.ContainsFunc(all, func(a string) bool { return !slices.Contains(n.Proof.Covers, a) })
-	if s == (Security{}) || forming && s.Key || isFor {
+	isFirstNode := forming && !s.Certificates
+	if s.Open || isFirstNode || isFor {
 		return false, nil
 	}
 	if err := s.Certificate(n); err != nil {
@@ -48,7 +54,7 @@ func (s Security) Join(n Applicant, replaces []string, forming bool) (useToken b
 	switch {
 	case n.HasToken:
 		return true, nil
-	case s.Key:
+	case !s.Certificates:
 		return false, command.Errorf(command.CodeAccessDenied, "a new member needs a join token: make one with 'dapple join-token' and give it to the node")
 	}
 	return false, command.Errorf(command.CodeAccessDenied, "a new member needs a certificate that matches --cluster-tls-names, or a join token")
@@ -57,7 +63,7 @@ func (s Security) Join(n Applicant, replaces []string, forming bool) (useToken b
 // Move returns an error if a member may not change its address, and reports whether the change uses up the
 // member's join token.
 func (s Security) Move(n Applicant) (useToken bool, err *command.Error) {
-	if s == (Security{}) {
+	if s.Open {
 		return false, nil
 	}
 	if err := s.Certificate(n); err != nil || n.Proof.Self {

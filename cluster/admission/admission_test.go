@@ -9,7 +9,8 @@ import (
 )
 
 var (
-	open  = Security{}
+	open  = Security{Open: true}
+	local = Security{}
 	keyed = Security{Key: true}
 	certs = Security{Certificates: true}
 )
@@ -27,6 +28,9 @@ func TestJoin(t *testing.T) {
 		refusal  string
 	}{
 		"nothing is proved in an open cluster":     {by: open},
+		"the first nodes without a key":            {by: local, forming: true},
+		"a later node without a key":               {by: local, refusal: "needs a join token"},
+		"a token without a key":                    {by: local, token: true, uses: true},
 		"the first nodes with a key":               {by: keyed, forming: true},
 		"a key alone":                              {by: keyed, refusal: "join token"},
 		"a key and a token":                        {by: keyed, token: true, uses: true},
@@ -61,6 +65,8 @@ func TestMove(t *testing.T) {
 		refusal string
 	}{
 		"nothing is proved in an open cluster": {by: open},
+		"a member without a key":               {by: local, proof: Proof{Self: true}},
+		"a stranger without a key":             {by: local, refusal: "join token"},
 		"a member with a key":                  {by: keyed, proof: Proof{Self: true}},
 		"a member with certificates":           {by: certs, proof: Proof{Self: true, Covers: here}},
 		"whose certificate is for its old host": {

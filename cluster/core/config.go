@@ -149,11 +149,14 @@ type Port struct {
 	// Key is the cluster's shared secret. If it is set, both sides of a connection between nodes must prove that
 	// they have it. It cannot be combined with TLS.
 	Key *transport.KeyFile
-	// Insecure allows a port that other hosts reach without TLS or a cluster key.
+	// Insecure allows a port that other hosts reach without TLS or a cluster key, and lets every node join there.
 	Insecure bool
 	// Hook lets tests inject faults into the network between nodes.
 	Hook transport.Hook
 }
+
+// IsProtected reports whether peers must authenticate with a cluster key or a certificate.
+func (p *Port) IsProtected() bool { return p.TLS != nil || p.Key != nil }
 
 // Joining configures the discovery of other nodes, with which this node forms or joins a cluster.
 type Joining struct {
@@ -174,6 +177,8 @@ type Joining struct {
 	// CheckJoinToken returns an error if the token with that digest does not admit a server. The leader calls
 	// it. If it is nil, all tokens are refused.
 	CheckJoinToken func(digest [32]byte, serverID string) error
+	// HasJoinTokens reports whether the cluster has a join token that has not expired. Nil means that it has none.
+	HasJoinTokens func() bool
 }
 
 // Timing holds the timeouts and polling intervals of a node. A zero field takes its default.

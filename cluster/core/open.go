@@ -16,13 +16,13 @@ import (
 )
 
 // Listen opens the TCP port for traffic from other nodes. The node accepts connections only after Transport.Start.
-func (c *Core) Listen(methods map[byte]transport.Method, isMember func(transport.Peer) bool) (err error) {
+func (c *Core) Listen(methods map[byte]transport.Method, isMember func(transport.Peer) bool, isClosed func() bool) (err error) {
 	if err = c.Config.validate(); err != nil {
 		return err
 	}
 	cfg := &c.Config
 	c.Transport, err = transport.New(transport.Config{
-		Listen: cfg.ClusterAddr, Listener: cfg.Listener, Name: cfg.NodeID, Methods: methods, IsMember: isMember,
+		Listen: cfg.ClusterAddr, Listener: cfg.Listener, Name: cfg.NodeID, Methods: methods, IsMember: isMember, IsClosed: isClosed,
 		TLS: cfg.TLS, Key: cfg.Key, Insecure: cfg.Insecure, Resolver: cfg.Resolver, Hook: cfg.Hook, Logger: c.Log,
 		Replaced: func(id transport.ClusterID) bool { return cfg.Replaced != nil && cfg.Replaced(id) },
 		Foreign:  c.Foreign, Observe: c.recordContact, DialTimeout: c.scaleTimeout(dialTime), HandshakeTimeout: c.scaleTimeout(dialTime),

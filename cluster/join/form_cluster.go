@@ -149,7 +149,9 @@ func (j *Joiner) ownAddressHint() string {
 
 // mayBeFirstNode reports whether this node's settings fit both a new single server and the first node of a cluster
 // that has grown since.
-func (j *Joiner) mayBeFirstNode() bool { return j.Config.BootstrapExpect == 1 && j.isProtected() }
+func (j *Joiner) mayBeFirstNode() bool {
+	return j.Config.BootstrapExpect == 1 && j.Config.IsProtected()
+}
 
 // isEmptiedFirstNode reports whether this node would form a cluster alone, although a cluster knows it as a member.
 func (j *Joiner) isEmptiedFirstNode() bool { return j.mayBeFirstNode() && j.Transport.MissedBy() != "" }

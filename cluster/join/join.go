@@ -97,7 +97,7 @@ func (j *Joiner) askJoin(ctx context.Context, address string, hasState bool) (a 
 		Name: j.Config.NodeID, ServerID: j.ServerID(), Run: j.Run, Address: j.Config.ClusterAdvertise, HasState: hasState,
 		Settings: admission.Digests(j.Config.Settings),
 	}
-	if j.Config.JoinToken != nil && j.isProtected() {
+	if j.Config.JoinToken != nil {
 		// If the join token cannot be read, fail only for a new node. An existing member that announces its address
 		// rarely needs a token.
 		if q.Token, err = j.Config.JoinToken(); err != nil && !hasState {

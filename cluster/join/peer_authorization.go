@@ -12,8 +12,22 @@ import (
 	"github.com/dapple-catalogue/dapple/transport"
 )
 
-// isProtected reports whether peers must authenticate with a cluster key or a certificate.
-func (j *Joiner) isProtected() bool { return j.Config.TLS != nil || j.Config.Key != nil }
+// IsClosed reports whether this node is a single server that has no reason to respond to any peer. Without a key
+// or certificates, it could not tell a node from any other process of its host. It responds once its settings or its
+// membership name another node, and while a join token invites one.
+func (j *Joiner) IsClosed() bool {
+	if j.Config.IsProtected() || j.Config.Insecure {
+		return false
+	}
+
+	expectsOthers := j.Config.BootstrapExpect > 1 || len(j.book.Settings()) > 1 || j.book.UsesDNS()
+	hasOthers := slices.ContainsFunc(j.KnownServers(), func(s raft.Server) bool { return string(s.ID) != j.ServerID() })
+	if expectsOthers || hasOthers {
+		return false
+	}
+
+	return j.Config.HasJoinTokens == nil || !j.Config.HasJoinTokens()
+}
 
 // IsMember reports whether a peer that names this node's cluster may act as a member. The peer must be in the
 // membership, with a certificate for its address.

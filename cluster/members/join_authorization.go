@@ -18,7 +18,10 @@ func (m *Members) JoinFlags() []string {
 
 // securityMode returns the method by which the nodes of this cluster authenticate each other.
 func (m *Members) securityMode() admission.Security {
-	return admission.Security{Key: m.Config.Key != nil, Certificates: m.Config.TLS != nil}
+	if m.Config.IsProtected() {
+		return admission.Security{Key: m.Config.Key != nil, Certificates: m.Config.TLS != nil}
+	}
+	return admission.Security{Open: m.Config.Insecure}
 }
 
 // authorizeJoin returns an error if a node may not become a member. old lists the members that it would replace:

@@ -141,6 +141,7 @@ func Recover(ctx context.Context, folder *pinned.Folder, m StateMachine, force b
 	if err != nil {
 		return "", err
 	}
+	next.LoopbackByDefault = old.LoopbackByDefault
 	return foundCluster(ctx, folder, m, next, r.Last, true)
 }
 

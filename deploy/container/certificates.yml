@@ -5,7 +5,9 @@ x-node: &node
     test: ["CMD", "/dapple", "health", "--url", "https://localhost:8080", "--ca", "/certs/ca.pem"]
 
 x-settings: &settings
+  DAPPLE_ALLOW_READABLE_SECRETS: "true" # the keys belong to the host's user, and the containers run as another one
   DAPPLE_CLUSTER_INSECURE: "false"
+  DAPPLE_HTTP_INSECURE: "false"
   DAPPLE_CLUSTER_TLS_CA: /certs/ca.pem
   DAPPLE_CLUSTER_TLS_CERT: /certs/node.pem
   DAPPLE_CLUSTER_TLS_KEY: /certs/node-key.pem

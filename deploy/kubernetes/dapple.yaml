@@ -87,6 +87,7 @@ spec:
             - {name: DAPPLE_DATA_DIR, value: /data/node}
             - {name: DAPPLE_CLUSTER_ADVERTISE, value: "$(DAPPLE_NODE_ID).dapple-nodes:7080"}
             - {name: DAPPLE_HTTP_ADVERTISE, value: "http://dapple:8080"}
+            - {name: DAPPLE_HTTP_INSECURE, value: "true"} # passwords cross the pods' network unencrypted
             - {name: DAPPLE_JOIN, value: "dns+dapple-nodes:7080"}
             - {name: DAPPLE_BOOTSTRAP_EXPECT, value: "3"}
             - {name: DAPPLE_CLUSTER_KEY_FILE, value: /secret/cluster-key}

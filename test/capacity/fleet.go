@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/dapple-catalogue/dapple/test/kit/environ"
 	"github.com/dapple-catalogue/dapple/test/kit/testnode"
 )
 
@@ -63,6 +64,7 @@ func startFleet(ctx context.Context, c common, count int) (*fleet, error) {
 
 // add makes a node that is not started yet.
 func (f *fleet) add(m *testnode.Member) *process {
+	m.Env = append(m.Env, environ.OpenCluster)
 	p := &process{Member: m, release: f.release, fleet: f}
 	f.nodes = append(f.nodes, p)
 	return p

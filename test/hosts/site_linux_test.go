@@ -61,7 +61,7 @@ func (h *host) installPackage(file string) {
 	content, err := os.ReadFile(file)
 	require.NoError(h.t, err)
 	h.appendTo("/root/dapple.deb", string(content))
-	h.run("apt install --yes --no-install-recommends /root/dapple.deb; rm /root/dapple.deb")
+	h.run("apt install --yes -o Dpkg::Options::=--force-confold --no-install-recommends /root/dapple.deb; rm /root/dapple.deb")
 }
 
 // install follows install.md up to the start of the nodes.
@@ -72,6 +72,9 @@ func (s *site) install(file string) {
 	s.each(func(h *host) {
 		h.configure("node-id: " + h.name)
 		h.configure("http-advertise: http://" + h.name + ".example.org:8080")
+		if file == s.current { // the previous release refuses the key
+			h.configure(manualCommand(s.t, "install.md", "http-insecure: "))
+		}
 		h.configure("cluster-advertise: " + h.name + ".example.org:7080")
 		h.addSecret("/etc/dapple/cluster-key", "dapple", key)
 		h.addSecret("/etc/dapple/root-password", "dapple", testnode.Password)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/dapple-catalogue/dapple/test/kit/environ"
 	"github.com/dapple-catalogue/dapple/test/kit/testnode"
 	"github.com/dapple-catalogue/dapple/tools/bench"
 	"github.com/dapple-catalogue/dapple/tools/bench/httpload"
@@ -72,7 +73,7 @@ func dappleStarter(binary string, size int) func(context.Context, string) (*node
 func dappleCommand(binary string, m member, flags []string) (env, command []string) {
 	node := testnode.Node{Name: m.name, Dir: m.folder, HTTP: m.client, Listen: m.peer, Cluster: m.peers[m.number], Join: m.peers}
 	command = slices.Concat([]string{binary}, node.Args("--log-level", "warn", "--stop-delay", "0s"), flags)
-	return []string{"DAPPLE_ROOT_USER=bench", "DAPPLE_ROOT_PASSWORD=bench"}, command
+	return []string{"DAPPLE_ROOT_USER=bench", "DAPPLE_ROOT_PASSWORD=bench", environ.PlainHTTP}, command
 }
 
 // runBench runs one of dapple bench's workloads.

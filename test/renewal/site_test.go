@@ -130,6 +130,7 @@ func (s *site) command(arguments string) *exec.Cmd {
 	cmd := exec.Command("bash", "-c", `exec "$0" `+arguments, s.program)
 	cmd.Dir = s.folder
 	cmd.Env = environ.Dapple("HOME="+s.folder, "XDG_CONFIG_HOME="+s.folder, "DAPPLE_PASSWORD="+testnode.Password, "DAPPLE_ROOT_PASSWORD="+testnode.Password)
+	cmd.Env = append(cmd.Env, "DAPPLE_ALLOW_READABLE_SECRETS=true") // the keys belong to another user than the process
 	if os.Geteuid() == 0 {
 		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: nobody, Gid: nobody}}
 	}

@@ -20,7 +20,7 @@ func TestNewMemberBehavesLikeTheOthers(t *testing.T) {
 	t.Parallel()
 	audit, keys := filepath.Join(t.TempDir(), "audit"), filepath.Join(t.TempDir(), "store keys")
 	require.NoError(t, os.WriteFile(keys, []byte("{}"), 0o600))
-	c := newCluster(t, 2, "--audit-log", audit, "--store-keys", keys, "--log-format", "json", "--no-console")
+	c := newCluster(t, 2, "--audit-log", audit, "--store-keys", keys, "--log-format", "json", "--no-console", "--cluster-insecure=false")
 	first, added := c.nodes[0], c.nodes[1]
 	first.join = []string{first.cluster}
 	first.start()

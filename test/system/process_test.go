@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/dapple-catalogue/dapple/test/kit/environ"
 	"github.com/dapple-catalogue/dapple/test/kit/testnode"
 	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
@@ -117,6 +118,7 @@ func (p *process) start() {
 	m := testnode.Member{
 		Node:    testnode.Node{Name: p.name, Dir: p.dir, HTTP: p.http, Cluster: p.cluster, Listen: p.listen, Join: p.join},
 		Program: p.program, Flags: append([]string{"--bootstrap-expect", strconv.Itoa(len(p.join))}, p.extra...),
+		Env: []string{environ.OpenCluster}, // a key or certificates override it
 	}
 	if p.program == "" {
 		var err error
@@ -132,6 +134,7 @@ func (p *process) start() {
 	switch {
 	case p.host != "":
 		m.Wrapper = []string{"ip", "netns", "exec", p.host}
+		m.Env = append(m.Env, environ.PlainHTTP)
 	case p.hosts != "":
 		m.Wrapper = []string{"unshare", "-m", "sh", "-c", `mount --bind "$0" /etc/hosts && exec "$@"`, p.hosts}
 	case p.umask != "":

@@ -177,7 +177,7 @@ func TestVolumeArrivesBeforeLogsAreReopened(t *testing.T) {
 
 func TestVolumeArrivesDuringASnapshot(t *testing.T) {
 	forEachArrival(t, func(t *testing.T, v *lateVolume) {
-		c := newCluster(t, 1)
+		c := newCluster(t, 1, "--cluster-insecure")
 		_, backup := realData(t)
 		out, err := command(t, "cluster", "restore", backup, "--data-dir", c.Members[0].Dir, "--node-id", "n1").CombinedOutput()
 		require.NoError(t, err, "%s", out)

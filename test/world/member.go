@@ -79,6 +79,7 @@ func (m *member) config(b *boot) node.Config {
 		HTTPAddr: m.httpAddress(), HTTPAdvertise: "http://" + m.httpAddress(), HTTPListener: b.host.listen(httpPort),
 		ClusterAddr: netip.AddrPortFrom(m.peerAddress, clusterPort).String(), ClusterAdvertise: m.clusterAddress(), ClusterListener: b.host.listen(clusterPort), Hook: b.host,
 		ClusterKeyFile: m.world.keyFile, JoinToken: m.joinToken,
+		ClusterInsecure: m.world.keyFile == "", // a node that loses its folder rejoins without the operator
 		BeforeSync:      func() { time.Sleep(time.Duration(m.world.syncTime.Load())) },
 		BootstrapExpect: len(join), Join: join, Learner: m.readReplica, FeatureLevel: new(m.level()),
 		Now:      func() time.Time { return time.Now().Add(time.Duration(m.clockError.Load())) },

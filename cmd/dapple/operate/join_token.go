@@ -160,7 +160,7 @@ Then set these in /etc/dapple/dapple.yml, besides the node's own addresses, and 
 	collectorHelp   = "If the members' --otlp-endpoint has a user name, a password, a query or a path of its own, add those yourself.\n"
 	issuerHelp      = "If the members' --oidc-issuer has a user name, a password or a query, copy their value yourself: it must be the same.\n"
 	endpointHelp    = "If the members' --s3-endpoint has a user name or a password, copy their value yourself: it must be the same.\n"
-	keyHelp         = "First copy the cluster key from a member to the new host, to the file that --cluster-key-file names.\n"
+	keyHelp         = "First copy the cluster key from a member to the new host, to the file that --cluster-key-file names, with mode 0600.\n"
 	certificateHelp = "If you have no certificate for it, make one where the authority's key is: dapple tls node NAME --host HOST\n"
 )
 

@@ -19,7 +19,7 @@ func TestDeploymentsUseKnownSettings(t *testing.T) {
 		environment = append(environment, m[1]+"=x")
 	}
 	require.NotEmpty(t, environment)
-	for _, file := range []string{"docker-compose.yml", "deploy/container/certificates.yml", "deploy/systemd/mover.env"} {
+	for _, file := range []string{"Dockerfile", "docker-compose.yml", "deploy/container/certificates.yml", "deploy/systemd/mover.env"} {
 		text, err = os.ReadFile(testrun.InRepository(file))
 		require.NoError(t, err)
 		names := regexp.MustCompile(`DAPPLE_\w+`).FindAllString(string(text), -1)

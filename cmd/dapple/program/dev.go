@@ -19,6 +19,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/dapple-catalogue/dapple/cluster/nodefile"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
 	"github.com/dapple-catalogue/dapple/internal/openfiles"
 	"github.com/dapple-catalogue/dapple/internal/shell"
@@ -70,6 +71,10 @@ func (d *devCmd) Run(ctx context.Context, s *cli.Streams, v *serviceOutput) (err
 	}
 	defer func() { err = errors.Join(err, cleanup()) }()
 
+	if err = d.checkNoNodeIsNew(dir); err != nil {
+		return err
+	}
+
 	d.shareOpenFiles(logger)
 	var nodes []*node.Node
 	defer func() { err = withExitCode(errors.Join(err, closeNodes(ctx, nodes)), dir) }()
@@ -87,6 +92,28 @@ func (d *devCmd) Run(ctx context.Context, s *cli.Streams, v *serviceOutput) (err
 	}
 	return d.superviseNodes(ctx, s, nodes, dir, logger)
 }
+
+// checkNoNodeIsNew refuses to add a node to the formed cluster of an earlier run, which would wait for a join token.
+func (d *devCmd) checkNoNodeIsNew(dir string) error {
+	isFormed, newNode := false, ""
+	for i := range d.Nodes {
+		own, err := nodefile.LoadIdentity(filepath.Join(dir, devNodeName(i)))
+		switch {
+		case errors.Is(err, nodefile.ErrNoIdentity):
+			newNode = cmp.Or(newNode, devNodeName(i))
+		case own.Cluster != "" && max(own.Forming, own.JoinedForming) == 0:
+			isFormed = true
+		}
+	}
+
+	if !isFormed || newNode == "" {
+		return nil
+	}
+	return cli.WithCode(exitUsage, fmt.Errorf("the cluster in %s has no %s, and dapple dev adds no node to it: "+
+		"pass the same --nodes as at its first start, or another --data-dir", dir, newNode))
+}
+
+func devNodeName(i int) string { return "node" + strconv.Itoa(i+1) }
 
 // shareOpenFiles lowers each node's connection limit, so that all nodes together fit the process's
 // limit on open files.
@@ -160,7 +187,7 @@ func (d *devCmd) nodeURL(i int) string {
 }
 
 func (d *devCmd) nodeConfig(i int, dir string, logger *slog.Logger) node.Config {
-	name := "node" + strconv.Itoa(i+1)
+	name := devNodeName(i)
 	var join []string
 	for _, p := range d.addresses {
 		join = append(join, p.cluster)

@@ -22,6 +22,11 @@ const rootPasswordVariable = "DAPPLE_ROOT_PASSWORD"
 // flag for the token, because every user of the host can see the flags of a process.
 const joinTokenVariable = "DAPPLE_JOIN_TOKEN"
 
+// httpHostVariable names the host of --http-addr and --admin-addr if they have only a port. The container image sets
+// it, because nobody reaches a container's loopback interface. DAPPLE_HTTP_ADDR would override the port of a
+// configuration file, and that of dapple shadow.
+const httpHostVariable = "DAPPLE_HTTP_HOST"
+
 // These patterns match the variables that Kubernetes sets in every container for each service of its namespace. A
 // service named dapple gets DAPPLE_SERVICE_HOST, DAPPLE_SERVICE_PORT, DAPPLE_SERVICE_PORT_<NAME>, DAPPLE_PORT, and
 // DAPPLE_PORT_<NUMBER>_<PROTOCOL> with three suffixed variants. A service named dapple-<rest> gets the same
@@ -65,7 +70,7 @@ func unknownVariables(model *kong.Node, environ []string) (lines []string) {
 
 // listVariables returns the environment variables of all flags.
 func listVariables(model *kong.Node) []string {
-	known := []string{rootPasswordVariable, joinTokenVariable}
+	known := []string{rootPasswordVariable, joinTokenVariable, httpHostVariable}
 	var visit func(*kong.Node)
 	visit = func(node *kong.Node) {
 		for _, flag := range node.Flags {

@@ -177,6 +177,20 @@ func TestDev(t *testing.T) {
 	require.Regexp(t, `node 1: http://127\.0\.0\.1:[1-9]\d*\n`, out.text.String())
 }
 
+// A further node would wait for a join token for ever.
+func TestDevAddsNoNodeToItsCluster(t *testing.T) {
+	t.Parallel()
+	args := []string{"dev", "--data-dir", t.TempDir(), "--http-port", "0", "--log-level", "error", "--nodes"}
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	out := &readyWriter{cancel: cancel}
+	require.Zero(t, run(ctx, append(args, "1"), out, out), out.text.String())
+
+	code, _, messages := runQuietly(t, append(args, "2")...)
+	require.Equal(t, exitUsage, code)
+	require.Contains(t, messages, "has no node2")
+}
+
 // A port that is taken is the first thing that many see of this program.
 func TestDevWithoutItsPort(t *testing.T) {
 	port := 0

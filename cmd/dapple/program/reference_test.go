@@ -33,7 +33,7 @@ Two secrets have a variable and no flag, because every user of a host can see th
 
 // flagSections divide the flags of serve by name. A flag belongs to the first section that matches.
 var flagSections = []struct{ title, names string }{
-	{"The node", `^(config|check|node-id|data-dir|join|bootstrap-expect|learner|name-schema|root-.*|.*-addr|.*-advertise)$`},
+	{"The node", `^(config|check|node-id|data-dir|join|bootstrap-expect|learner|name-schema|root-.*|allow-readable-secrets|.*-addr|.*-advertise)$`},
 	{"Traffic between nodes", `^(cluster-|join-token)`},
 	{"HTTPS, proxies and optional features", `^(http|net-http|cors-|console|geoip-|store-keys)|-proxy$`},
 	{"Logins and tokens", `^(oidc-|login-|token-|password-|signing-)`},

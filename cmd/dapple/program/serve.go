@@ -35,6 +35,7 @@ type serveCmd struct {
 
 // Run serves until ctx ends or the node fails.
 func (c *serveCmd) Run(ctx context.Context, v *serviceOutput, parsed *kong.Context) error {
+	c.applyHTTPHost(os.Getenv(httpHostVariable))
 	if c.CheckOnly {
 		return c.check(ctx, v)
 	}
@@ -66,6 +67,12 @@ func (c *serveCmd) Run(ctx context.Context, v *serviceOutput, parsed *kong.Conte
 	return withExitCode(waitAndClose(ctx, n), c.DataDir)
 }
 
+// applyHTTPHost completes the API's addresses that name no host. It does nothing for "".
+func (c *serveCmd) applyHTTPHost(host string) {
+	c.HTTPAddr = node.WithDefaultHost(c.HTTPAddr, host)
+	c.AdminAddr = node.WithDefaultHost(c.AdminAddr, host)
+}
+
 // check reports every problem of the configuration, and starts nothing.
 func (c *serveCmd) check(ctx context.Context, v *serviceOutput) error {
 	c.Logger = v.startLog(slog.LevelWarn, "text")
@@ -88,6 +95,7 @@ const sandboxNote = "note: from a shell, this check runs outside the sandbox of 
 // readSecrets reads the settings that have no flag: root's password and the join token.
 func (c *serveCmd) readSecrets() (err error) {
 	c.JoinToken = os.Getenv(joinTokenVariable)
+	c.RootPasswordSource = c.RootPasswordFile
 	c.RootPassword, err = rootPassword(c.RootPasswordFile)
 	if !errors.Is(err, os.ErrNotExist) {
 		return err

@@ -16,7 +16,7 @@ import (
 // printedSettings are the flags of serve that change what clients get or what is logged, but that members do not
 // compare. `dapple cluster join` prints them, so that a new node behaves like the others.
 var printedSettings = strings.Fields(`
-	console default-consistency geoip-database http-client-ca http2 net-http stop-delay store-keys
+	console default-consistency geoip-database http-client-ca http-insecure http2 net-http stop-delay store-keys
 	login-failures login-interval oidc-client-file
 	changes-heartbeat changes-readers changes-readers-per-account
 	body-timeout index-timeout query-timeout stream-timeout write-timeout

@@ -12,7 +12,7 @@ import (
 // localSettings are the flags of serve that belong to one node, its host or the forming of a cluster. For the
 // traffic between nodes and for HTTPS, `dapple cluster join` derives the flags from the cluster.
 var localSettings = strings.Fields(`
-	config check node-id data-dir learner hold-feature-level
+	config check node-id data-dir learner hold-feature-level allow-readable-secrets
 	http-addr http-advertise cluster-addr cluster-advertise admin-addr debug-addr
 	join join-token-file bootstrap-expect name-schema root-user root-password-file
 	cluster-insecure cluster-key-file cluster-tls-ca cluster-tls-cert cluster-tls-key cluster-tls-names http-tls-cert http-tls-key

@@ -3,6 +3,7 @@
 package testnode
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -20,7 +21,9 @@ type Node struct {
 	HTTP, Cluster string
 	// Listen is the address on which the node accepts other nodes, if that differs from Cluster.
 	Listen string
-	Join   []string
+	// ListenHTTP is the address on which the node accepts clients, if that differs from HTTP.
+	ListenHTTP string
+	Join       []string
 	// HTTPS says that the node's flags give it a certificate for clients.
 	HTTPS bool
 }
@@ -40,7 +43,7 @@ func (n Node) Args(flags ...string) []string {
 		listen = n.Cluster
 	}
 	return append([]string{
-		"serve", "--node-id", n.Name, "--data-dir", n.Dir, "--http-addr", n.HTTP, "--http-advertise", n.URL(),
+		"serve", "--node-id", n.Name, "--data-dir", n.Dir, "--http-addr", cmp.Or(n.ListenHTTP, n.HTTP), "--http-advertise", n.URL(),
 		"--cluster-addr", listen, "--cluster-advertise", n.Cluster, "--join", strings.Join(n.Join, ","),
 	}, flags...)
 }

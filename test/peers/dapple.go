@@ -72,7 +72,8 @@ func dappleStarter(binary string, size int) func(context.Context, string) (*node
 // dappleCommand returns the environment and the command line of a member.
 func dappleCommand(binary string, m member, flags []string) (env, command []string) {
 	node := testnode.Node{Name: m.name, Dir: m.folder, HTTP: m.client, Listen: m.peer, Cluster: m.peers[m.number], Join: m.peers}
-	command = slices.Concat([]string{binary}, node.Args("--log-level", "warn", "--stop-delay", "0s"), flags)
+	flags = slices.Concat([]string{"--log-level", "warn", "--stop-delay", "0s"}, flags)
+	command = slices.Concat([]string{binary}, node.Args(flags...))
 	return []string{"DAPPLE_ROOT_USER=bench", "DAPPLE_ROOT_PASSWORD=bench", environ.PlainHTTP}, command
 }
 

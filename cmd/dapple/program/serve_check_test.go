@@ -15,6 +15,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/test/kit/testcert"
 	"github.com/dapple-catalogue/dapple/test/kit/testlog"
+	"github.com/dapple-catalogue/dapple/test/kit/testnode"
 	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
 
@@ -117,7 +118,7 @@ func TestCheckFindsMistakes(t *testing.T) {
 		"join token":      {args: []string{"--join-token-file", missing}, want: missing, starts: true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			args := append(newNodeFlags(t, t.TempDir()), c.args...)
+			args := testnode.WithoutOverridden(append(newNodeFlags(t, t.TempDir()), c.args...))
 			code, out, messages := runQuietly(t, append(args, "--check")...)
 			require.Equal(t, exitUsage, code, messages)
 			require.Empty(t, out)

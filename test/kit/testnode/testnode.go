@@ -42,10 +42,10 @@ func (n Node) Args(flags ...string) []string {
 	if listen == "" {
 		listen = n.Cluster
 	}
-	return append([]string{
+	return WithoutOverridden(append([]string{
 		"serve", "--node-id", n.Name, "--data-dir", n.Dir, "--http-addr", cmp.Or(n.ListenHTTP, n.HTTP), "--http-advertise", n.URL(),
 		"--cluster-addr", listen, "--cluster-advertise", n.Cluster, "--join", strings.Join(n.Join, ","),
-	}, flags...)
+	}, flags...))
 }
 
 // Process is a program that has been started.

@@ -33,6 +33,9 @@ type Entry struct {
 // EmptyFolder is the value of Entry.Skipped for a subfolder without entries.
 const EmptyFolder = "empty folder"
 
+// SymbolicLink is the value of Entry.Skipped for a symbolic link.
+const SymbolicLink = "symbolic link"
+
 // trashFolder is the name of Dapple's trash folder. It must equal storage.TrashFolder.
 const trashFolder = ".dapple-trash"
 
@@ -142,7 +145,7 @@ func kindOf(mode fs.FileMode) string {
 	case mode.IsRegular():
 		return ""
 	case mode&fs.ModeSymlink != 0:
-		return "symbolic link"
+		return SymbolicLink
 	}
 	return "not a regular file"
 }

@@ -30,6 +30,7 @@ _ERRORS = {
 _ADVICE = {
     "choose other names with --prefix": "choose another name", "add --replace": "pass replace=True",
     "--replace will refuse": "replace=True will refuse", "with --rse": "with rse=", "try --rse ": "try rse=",
+    "leave the link out with --exclude or --ignore-skipped": "remove the link",
 }
 
 

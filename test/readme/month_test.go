@@ -161,7 +161,7 @@ func TestTheMonth(t *testing.T) {
 			"mv backup shelf; " + runByCron + " | grep -v 'free space is not reported.* rse=DISK2' | cut -c 1-24; mv shelf backup",
 			"dapple: the storage is a\ndapple: no damage was fo\nexit 1\n",
 		},
-		line{"ln -s ../mice data/linked; " + runByCron + " | cut -c 1-27; rm data/linked", "warning: Dapple has no copy\nexit 1\n"},
+		line{"ln -s ../mice data/linked; " + runByCron + " | cut -c 1-21; rm data/linked", "Dapple has no copy of\ndapple: 1 skipped fil\nexit 1\n"},
 		line{"rm backup/lab/notes.txt; " + runByCron + " | cat - nightly.log | grep -c '^missing: lab:notes.txt at DISK2\\|^exit 1'", "2\n"},
 		line{"dapple trash restore --replace lab:notes.txt --rse NAS > said 2>&1; dapple get lab:notes.txt old --rses NAS > said; cat old/notes.txt data/notes.txt", seq(3) + seq(3)},
 		line{"{ " + undoOfDeletion(t, string(page)) + "; } > said 2>&1; dapple get lab:all all > said; cat all/draft.txt", seq(3)},

@@ -2,8 +2,8 @@
 //
 // Start with command.go. target_rse.go finds or creates the RSE. scan.go, unchanged_cache.go and still_written.go
 // decide which files to read, and register.go sends them to the catalogue. accept.go and accept_decisions.go handle
-// the files that are changed or missing, and record_findings.go records those that stay so. uncopied.go and
-// rename_advice.go print warnings and advice at the end.
+// the files that are changed or missing, and record_findings.go records those that stay so. uncopied.go reports the
+// skipped files that may never get a copy, and rename_advice.go prints advice at the end.
 package addcmd
 
 import (
@@ -28,21 +28,22 @@ import (
 
 // Command is `dapple add`.
 type Command struct {
-	cli.Caller `embed:""`
-	RSE        string             `name:"rse" env:"-" help:"Name for the folder's new RSE; by default the folder's name in capitals." placeholder:"NAME"`
-	Prefix     string             `env:"-" help:"Folder to put before the names of new files, such as 2026/run1." placeholder:"PATH"`
-	Exclude    []string           `env:"-" sep:"none" help:"Leave out new files and folders that match, such as '*.tmp' or 'raw/cache'; may be repeated. System files such as .DS_Store are always left out." placeholder:"PATTERN"`
-	MinAge     time.Duration      `env:"-" help:"Leave new files for a later run if they were modified within this time." placeholder:"10m"`
-	DryRun     bool               `env:"-" help:"List the files that would be added or left out, and change nothing."`
-	Accept     bool               `env:"-" help:"Take the folder as the truth: register changed files again, move their old copies to the trash, and forget the replicas of missing files. The command reads the other copies, shows its plan, and asks."`
-	Yes        bool               `env:"-" help:"With --accept, do not ask."`
-	Storage    storageflags.Flags `embed:"" prefix:"storage-"`
-	Parallel   int                `env:"-" default:"8" help:"Number of files that are read at a time."`
-	Stall      time.Duration      `env:"-" default:"2m" help:"Fail if the disk does not respond for this long."`
-	JSON       bool               `name:"json" help:"Print the result as JSON."`
-	Folder     string             `arg:"" help:"Local folder. Its files stay where they are."`
-	Dataset    string             `arg:"" name:"scope:dataset" help:"Dataset that gets the files. It and its scope are created if they are missing."`
-	Paths      []string           `arg:"" optional:"" name:"path" help:"With --accept, the only files to accept, even if they have no other good copy. The paths are relative to the folder."`
+	cli.Caller    `embed:""`
+	RSE           string             `name:"rse" env:"-" help:"Name for the folder's new RSE; by default the folder's name in capitals." placeholder:"NAME"`
+	Prefix        string             `env:"-" help:"Folder to put before the names of new files, such as 2026/run1." placeholder:"PATH"`
+	Exclude       []string           `env:"-" sep:"none" help:"Leave out new files and folders that match, such as '*.tmp' or 'raw/cache'; may be repeated. System files such as .DS_Store are always left out." placeholder:"PATTERN"`
+	MinAge        time.Duration      `env:"-" help:"Leave new files for a later run if they were modified within this time." placeholder:"10m"`
+	IgnoreSkipped bool               `env:"-" help:"Do not fail for a new file that is open for writing, or for a symbolic link that leads out of the folder."`
+	DryRun        bool               `env:"-" help:"List the files that would be added or left out, and change nothing."`
+	Accept        bool               `env:"-" help:"Take the folder as the truth: register changed files again, move their old copies to the trash, and forget the replicas of missing files. The command reads the other copies, shows its plan, and asks."`
+	Yes           bool               `env:"-" help:"With --accept, do not ask."`
+	Storage       storageflags.Flags `embed:"" prefix:"storage-"`
+	Parallel      int                `env:"-" default:"8" help:"Number of files that are read at a time."`
+	Stall         time.Duration      `env:"-" default:"2m" help:"Fail if the disk does not respond for this long."`
+	JSON          bool               `name:"json" help:"Print the result as JSON."`
+	Folder        string             `arg:"" help:"Local folder. Its files stay where they are."`
+	Dataset       string             `arg:"" name:"scope:dataset" help:"Dataset that gets the files. It and its scope are created if they are missing."`
+	Paths         []string           `arg:"" optional:"" name:"path" help:"With --accept, the only files to accept, even if they have no other good copy. The paths are relative to the folder."`
 }
 
 // mostParallel is the maximum of --parallel. It keeps the number of open files below the usual limit.
@@ -73,6 +74,7 @@ func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 		if err := r.prepareTarget(ctx, c.RSE, protocol, func(text string) { fmt.Fprintln(s.Err, text) }); err != nil {
 			return err
 		}
+		r.links.Folders = []string{r.root}
 		if c.Accept {
 			if err := c.acceptDifferences(ctx, s, r); err != nil {
 				// --accept has failed. Still record the changed and missing files in the catalogue, but ignore an
@@ -97,13 +99,13 @@ func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 			fmt.Fprintf(s.Err, "warning: --prefix has no effect on %s that the catalogue already has: catalogued files keep their names\n",
 				cli.FormatNumber(n, "file/files"))
 		}
-		r.uncopied.warn(s.Err)
+		leftOut := r.uncopied.report(s.Err, c.IgnoreSkipped)
 		renamed := false
 		if result.Added > 0 && !r.dryRun {
 			r.adviseWait(ctx, s)
 			renamed = r.adviseRename(ctx, s.Err)
 		}
-		return result.exitError(renamed)
+		return cmp.Or(result.exitError(renamed), leftOut)
 	})
 }
 

@@ -33,6 +33,7 @@ type run struct {
 	exclude    filetree.Patterns
 	dryRun     bool
 	unfinished unfinished
+	links      filetree.Links
 	target
 	report *cli.Findings
 	stamps *stamps
@@ -149,9 +150,11 @@ func (r *run) listFiles(ctx context.Context, visit func(file) error) error {
 			// Such a name hides no catalogued file, so it must not stop --accept. The second scan reports it.
 		case e.Err != nil:
 			r.addFinding(notAdded, path, e.Err.Error())
+		case e.Skipped == filetree.SymbolicLink && r.links.LeadsOut(ctx, r.localPath(path)):
+			r.addFinding(skipped, path, filetree.LinkLeadsOut)
+			r.noteUncopied(causeLink, path)
 		case e.Skipped != "":
 			r.addFinding(skipped, path, e.Skipped)
-			r.noteLink(ctx, path)
 		default:
 			paths = append(paths, path)
 		}

@@ -30,6 +30,11 @@ func findUnfinished(folder string, minAge time.Duration) unfinished {
 // isYoung reports whether a time is within --min-age of now. The clock of a file server may be a little ahead.
 func (u *unfinished) isYoung(t time.Time) bool { return time.Since(t).Abs() < u.minAge }
 
+// isYoungFile reports whether a file was written, moved or copied within --min-age.
+func (u *unfinished) isYoungFile(info fs.FileInfo) bool {
+	return u.isYoung(info.ModTime()) || u.isYoung(inode.ChangeTime(info))
+}
+
 // explainUnfinished returns the reason why a file may still be written to, or "" if it is finished. A modification time in the
 // future comes from a wrong clock, and does not count as a write.
 func (u *unfinished) explainUnfinished(local string, info fs.FileInfo) string {

@@ -1,23 +1,18 @@
 package addcmd
 
 import (
-	"context"
 	"fmt"
 	"io"
 	"io/fs"
 	"maps"
-	"os"
-	"path/filepath"
 	"slices"
 	"sync"
 
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
 	"github.com/dapple-catalogue/dapple/internal/filetree"
 )
 
-// uncopied counts, by cause, the skipped files that later runs may skip too, so that they never get a copy. Skipping
-// does not change the exit code, so only a warning tells a nightly job about them.
+// uncopied counts, by cause, the skipped files that later runs may skip too, so that they never get a copy.
 type uncopied struct {
 	mu      sync.Mutex
 	byCause map[string]skippedFiles
@@ -29,11 +24,16 @@ type skippedFiles struct {
 	first string
 }
 
-// The causes of uncopied, with their remedies.
+// The causes of uncopied that fail a run, with their remedies.
 const (
-	causeOpen    = "open for writing; close it, or leave it out with --exclude"
-	causeChanged = "old, but its change time is younger than --min-age; if a script runs chmod or chown, move that after dapple add"
-	causeLink    = "a symbolic link that leads out of the folder; add its target too, and leave the link out with --exclude"
+	causeOpen = "open for writing; close it, leave it out with --exclude, or give its writer time with --min-age"
+	causeLink = "a " + filetree.LinkLeadsOut + "; add its target too, and leave the link out with --exclude"
+)
+
+// The causes of uncopied that only cause a warning, because the file is young, and a later run usually adds it.
+const (
+	causeYoungOpen = "young and open for writing; if its program never closes it, leave it out with --exclude"
+	causeChanged   = "old, but its change time is younger than --min-age; if a script runs chmod or chown, move that after dapple add"
 )
 
 func (r *run) noteUncopied(cause, path string) {
@@ -52,41 +52,37 @@ func (r *run) noteUncopied(cause, path string) {
 	u.byCause[cause] = skippedFiles{u.byCause[cause].count + 1, path}
 }
 
-// noteUnfinished notes a new file that was skipped as unfinished, unless it was just modified.
+// noteUnfinished notes a new file that was skipped as unfinished, unless it is closed and was just modified.
 func (r *run) noteUnfinished(path string, info fs.FileInfo) {
-	switch u := &r.unfinished; {
-	case u.open[r.localPath(path)]:
+	u := &r.unfinished
+	isOpen := u.open[r.localPath(path)]
+
+	switch {
+	case isOpen && u.isYoungFile(info):
+		r.noteUncopied(causeYoungOpen, path)
+	case isOpen:
 		r.noteUncopied(causeOpen, path)
 	case u.minAge > 0 && !u.isYoung(info.ModTime()) && info.ModTime().Before(u.began):
 		r.noteUncopied(causeChanged, path)
 	}
 }
 
-// noteLink notes a skipped entry if it is a symbolic link to a path outside the RSE's folder. That path need not
-// exist, because its disk may be unmounted.
-func (r *run) noteLink(ctx context.Context, path string) {
-	local := r.localPath(path)
-	leadsOut, _ := filetree.Await(ctx, local, func() (bool, error) {
-		target, err := os.Readlink(local)
-		if err != nil {
-			return false, err
-		}
-		if !filepath.IsAbs(target) {
-			target = filepath.Join(filepath.Dir(local), target)
-		}
-		// The target is not resolved further, because its disk may hang. A link within the folder is noted itself.
-		return !locations.Within(filepath.Clean(target), r.root), nil
-	})
-	if leadsOut {
-		r.noteUncopied(causeLink, path)
-	}
-}
-
-// warn prints one line per cause.
-func (u *uncopied) warn(to io.Writer) {
+// report prints one line per cause. It returns an error if a cause fails the run, unless the user ignores those.
+func (u *uncopied) report(to io.Writer, ignoreSkipped bool) error {
+	var failed int64
 	for _, cause := range slices.Sorted(maps.Keys(u.byCause)) {
-		files := u.byCause[cause]
-		fmt.Fprintf(to, "warning: Dapple has no copy of %s, such as %s, which is %s\n",
-			cli.FormatNumber(files.count, "skipped file/skipped files"), filetree.Printable(files.first), cause)
+		files, label := u.byCause[cause], "warning: "
+		if isFailure := cause == causeOpen || cause == causeLink; isFailure && !ignoreSkipped {
+			failed += files.count
+			label = ""
+		}
+
+		fmt.Fprintf(to, "%sDapple has no copy of %s, such as %s, which is %s\n",
+			label, cli.FormatNumber(files.count, "skipped file/skipped files"), filetree.Printable(files.first), cause)
 	}
+
+	if failed == 0 {
+		return nil
+	}
+	return fmt.Errorf("%s could not be added; correct the causes, or pass --ignore-skipped", cli.FormatNumber(failed, "skipped file/skipped files"))
 }

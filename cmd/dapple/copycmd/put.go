@@ -30,16 +30,17 @@ const batchMetaBytes = 256 << 10
 
 // Put is the command `dapple put`, which uploads local files to an RSE and registers them in a dataset.
 type Put struct {
-	cli.Caller `embed:""`
-	Arguments  []string `arg:"" name:"path-then-dataset" sep:"none" help:"Files or folders, and then the dataset as SCOPE:NAME."`
-	RSE        string   `name:"rse" env:"-" help:"RSE to upload to; by default one that suits the dataset."`
-	Prefix     string   `env:"-" help:"Folder to put in front of each file's name, such as run7." placeholder:"FOLDER"`
-	Exclude    []string `env:"-" sep:"none" help:"Leave out files and subfolders that match, such as '*.tmp' or 'raw/cache'; may be repeated. System files in folders, such as .DS_Store, are always left out." placeholder:"PATTERN"`
-	Name       *string  `env:"-" help:"Name for a single file; by default its base name." placeholder:"NAME"`
-	Replace    bool     `env:"-" help:"Give changed files of the dataset their new content, at a non-deterministic RSE. The earlier content expires with the trash."`
-	Meta       []string `env:"-" sep:"none" help:"Metadata to set on each file, also on unchanged ones; may be repeated. Other keys stay." placeholder:"KEY=VALUE"`
-	MetaFile   *string  `env:"-" help:"File with such metadata as a JSON object. --meta overrides its keys." placeholder:"FILE"`
-	Options    options  `embed:""`
+	cli.Caller    `embed:""`
+	Arguments     []string `arg:"" name:"path-then-dataset" sep:"none" help:"Files or folders, and then the dataset as SCOPE:NAME."`
+	RSE           string   `name:"rse" env:"-" help:"RSE to upload to; by default one that suits the dataset."`
+	Prefix        string   `env:"-" help:"Folder to put in front of each file's name, such as run7." placeholder:"FOLDER"`
+	Exclude       []string `env:"-" sep:"none" help:"Leave out files and subfolders that match, such as '*.tmp' or 'raw/cache'; may be repeated. System files in folders, such as .DS_Store, are always left out." placeholder:"PATTERN"`
+	Name          *string  `env:"-" help:"Name for a single file; by default its base name." placeholder:"NAME"`
+	Replace       bool     `env:"-" help:"Give changed files of the dataset their new content, at a non-deterministic RSE. The earlier content expires with the trash."`
+	Meta          []string `env:"-" sep:"none" help:"Metadata to set on each file, also on unchanged ones; may be repeated. Other keys stay." placeholder:"KEY=VALUE"`
+	MetaFile      *string  `env:"-" help:"File with such metadata as a JSON object. --meta overrides its keys." placeholder:"FILE"`
+	IgnoreSkipped bool     `env:"-" help:"Do not fail for a symbolic link that leads out of the folder."`
+	Options       options  `embed:""`
 }
 
 // upload holds the state of one run of `dapple put`, which uploads local files into a dataset.
@@ -54,6 +55,7 @@ type upload struct {
 	account  string
 	writer   string
 	inputs   []input
+	links    filetree.Links
 	to       *destination
 	// passedOver has an error for each RSE that was not chosen as the destination because its storage could not be
 	// verified as that RSE's, for example because its folder is not mounted on this host. Otherwise it says why the
@@ -160,6 +162,7 @@ func (u *upload) parseArguments() (err error) {
 			if one.folder, err = locations.Canonical(name); err != nil {
 				return err
 			}
+			u.links.Folders = append(u.links.Folders, one.folder)
 		} else if !info.Mode().IsRegular() {
 			return fmt.Errorf("%s is neither a regular file nor a folder", name)
 		}
@@ -244,16 +247,11 @@ func (u *upload) addFolder(ctx context.Context, in input) error {
 			continue
 		}
 		local := filepath.Join(in.path, filepath.FromSlash(entry.Path))
+		file := filepath.Join(in.folder, filepath.FromSlash(entry.Path))
 		if entry.Err == nil && entry.Skipped != "" {
-			u.report.updateSummary(func(s *summary) {
-				if s.Skipped++; entry.Skipped == filetree.EmptyFolder {
-					s.EmptyFolders++
-				}
-			})
-			u.report.printNote("skipped %s: %s", local, entry.Skipped)
+			u.skipEntry(ctx, file, local, entry.Skipped)
 			continue
 		}
-		file := filepath.Join(in.folder, filepath.FromSlash(entry.Path))
 		info, err := filetree.Await(ctx, file, func() (fs.FileInfo, error) { return os.Stat(file) })
 		if entry.Err != nil {
 			err = entry.Err
@@ -265,6 +263,25 @@ func (u *upload) addFolder(ctx context.Context, in input) error {
 		}
 	}
 	return nil
+}
+
+// errLinkLeadsOut is the failure of a link whose data the upload lacks.
+var errLinkLeadsOut = errors.New("it is a " + filetree.LinkLeadsOut + ": upload its target, and leave the link out with --exclude or --ignore-skipped")
+
+// skipEntry reports an entry of a folder that is not a regular file. shown is its path as the user would write it.
+func (u *upload) skipEntry(ctx context.Context, file, shown, why string) {
+	if why == filetree.SymbolicLink && !u.IgnoreSkipped && u.links.LeadsOut(ctx, file) {
+		u.report.addFailure(shown, errLinkLeadsOut)
+		return
+	}
+
+	u.report.updateSummary(func(s *summary) {
+		s.Skipped++
+		if why == filetree.EmptyFolder {
+			s.EmptyFolders++
+		}
+	})
+	u.report.printNote("skipped %s: %s", shown, why)
 }
 
 // addFile puts a file into the batch. A second file of the same name goes into the next batch, where the

@@ -7,7 +7,6 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"os"
-	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -21,23 +20,12 @@ import (
 func TestAddWarnsOfFilesThatItMayNeverAdd(t *testing.T) {
 	l := newLaboratory(t, map[string]string{"a": "1"})
 	l.prints("add data lab:all")
-	require.NoError(t, os.Symlink("a", "data/latest"))
 	l.writeAt("data/young", "2", 0)
 	_, _, said := l.run("add data lab:all --min-age 1h")
-	require.Empty(t, said, "a later run adds the young file, and the link's target has a copy")
+	require.Empty(t, said, "a later run adds the young file")
 
 	l.write("data", map[string]string{"old": "3", "older": "4"})
 	l.fails(0, "warning: Dapple has no copy of 2 skipped files, such as old, which is old, but its change time", "add data lab:all --min-age 1h")
-	require.NoError(t, os.Symlink("../other", "data/linked"))
-	l.fails(0, "warning: Dapple has no copy of 1 skipped file, such as linked, which is a symbolic link", "add data lab:all --accept")
-	if runtime.GOOS == "linux" {
-		camera, err := os.Create("data/movie")
-		require.NoError(t, err)
-		defer camera.Close()
-		l.fails(0, "such as movie, which is open for writing", "add data lab:all")
-	}
-	_, _, said = l.run("add data lab:all --exclude linked --exclude movie")
-	require.Empty(t, said)
 }
 
 func TestAddSuggestsRenames(t *testing.T) {

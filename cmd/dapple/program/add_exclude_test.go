@@ -54,7 +54,7 @@ func TestAddLeavesUnfinishedFilesForItsNextRun(t *testing.T) {
 	defer viewer.Close()
 	camera, err := os.OpenFile("data/movie", os.O_WRONLY|os.O_APPEND, 0)
 	require.NoError(t, err)
-	require.Contains(t, l.prints("add data lab:all"), "skipped: movie: another program has it open for writing, so it is left for the next run\nadded 1 file")
+	require.Contains(t, l.prints("add data lab:all --ignore-skipped"), "skipped: movie: another program has it open for writing, so it is left for the next run\nadded 1 file")
 	_, err = camera.WriteString(", frame 2")
 	require.NoError(t, err)
 	require.NoError(t, camera.Close())

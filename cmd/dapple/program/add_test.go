@@ -166,7 +166,7 @@ func TestAddNamesWhatItLeavesOut(t *testing.T) {
 		require.Equal(t, cli.ExitFailure, code, out)
 		for _, want := range []string{
 			`not added: "bad\xff": the name is not UTF-8`, "not added: all: ", "not added: " + long + ": ",
-			"skipped: link: symbolic link\n", "skipped: void: empty folder\n", "2 skipped, 3 not added\n",
+			"skipped: link: symbolic link that leads out of the folder\n", "skipped: void: empty folder\n", "2 skipped, 3 not added\n",
 		} {
 			require.Contains(t, out, want)
 		}

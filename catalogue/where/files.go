@@ -4,24 +4,20 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
-	"maps"
-	"slices"
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/catalogue/did"
-	"github.com/dapple-catalogue/dapple/catalogue/rangetime"
 )
 
-// ForFiles joins arguments of ls --where into one JSON object for GET /files. It keeps a repeated condition, which
-// the node refuses.
-func ForFiles(arguments []string, warnings io.Writer) (json.RawMessage, error) {
+// JoinForFiles joins conditions, even doubtful ones, into one JSON object for GET /files. It keeps a repeated
+// condition, which the node refuses.
+func JoinForFiles(arguments []string) (json.RawMessage, error) {
 	if len(arguments) == 0 {
 		return nil, nil
 	}
 	var members []string
 	for _, argument := range arguments {
-		object, err := conditionObject(argument, warnings)
+		object, err := conditionObject(argument)
 		if err != nil {
 			return nil, err
 		}
@@ -33,26 +29,16 @@ func ForFiles(arguments []string, warnings io.Writer) (json.RawMessage, error) {
 }
 
 // conditionObject returns one argument of --where as a JSON object.
-func conditionObject(argument string, warnings io.Writer) (string, error) {
+func conditionObject(argument string) (string, error) {
 	if object := strings.TrimSpace(argument); IsObject(object) {
 		if !json.Valid([]byte(object)) {
 			return "", fmt.Errorf("%s is not valid JSON", object)
 		}
-		var conditions map[string]any
-		_ = json.Unmarshal([]byte(object), &conditions) // it skips only numbers beyond a float64
-		warnOfBounds(conditions, warnings)
 		return object, nil
 	}
 	c, err := Parse(argument)
 	if err != nil {
 		return "", err
-	}
-	doubt := c.Doubt()
-	if isQuoted(c.Value) {
-		doubt = c.DoubtOfDigits()
-	}
-	if doubt != "" {
-		fmt.Fprintln(warnings, "warning:", doubt)
 	}
 	key, operand, err := typedCondition(c.Plain())
 	if err != nil {
@@ -124,19 +110,4 @@ func IsObject(argument string) bool { return strings.HasPrefix(strings.TrimSpace
 
 func isQuoted(text string) bool {
 	return len(text) >= 2 && (text[0] == '"' || text[0] == '\'') && text[len(text)-1] == text[0]
-}
-
-// warnOfBounds warns of the bounds in a JSON object of conditions that only look like times.
-func warnOfBounds(conditions map[string]any, warnings io.Writer) {
-	for _, key := range slices.Sorted(maps.Keys(conditions)) {
-		text, _ := conditions[key].(string)
-		c := Condition{Key: key, Operator: "=", Value: text}
-		doubt := c.DoubtOfDigits()
-		if rangetime.IsUnreadable(text) {
-			doubt = c.Doubt()
-		}
-		if doubt != "" {
-			fmt.Fprintln(warnings, "warning:", doubt)
-		}
-	}
 }

@@ -1,11 +1,9 @@
 package where
 
 import (
-	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/assert"
-	"github.com/stretchr/testify/require"
 )
 
 func TestTextThatWasMeantOtherwiseIsStoredWithAWarning(t *testing.T) {
@@ -22,15 +20,6 @@ func TestTextThatWasMeantOtherwiseIsStoredWithAWarning(t *testing.T) {
 }
 
 func TestBoundOfEightDigitsGetsTheFormOfADate(t *testing.T) {
-	for argument, warns := range map[string]bool{
-		`{"t.lt": "20260103"}`: true, `t<"20260103"`: true,
-		`{"t.lt": 20260103}`: false, `{"t": "20260103"}`: false, `{"t.lt": "20261303"}`: false, `{"name.lt": "20260103"}`: false, `t<20260103`: false,
-	} {
-		var warnings strings.Builder
-		_, err := ForFiles([]string{argument}, &warnings)
-		require.NoError(t, err)
-		assert.Equal(t, warns, strings.Contains(warnings.String(), "2026-01-03"), argument)
-	}
 	assert.Contains(t, Condition{"t", "<", "20260103"}.Mismatch("2026-01-01T10:00:00"), "2026-01-03")
 	assert.Empty(t, Condition{"t", "<", "20260103"}.Mismatch("20260101"))
 }

@@ -67,12 +67,24 @@ func (c Condition) doubtOfValue() string {
 		return fmt.Sprintf("%s is compared with the text %q; if that has another condition, give each condition separately", c.Key, c.Value)
 	case err != nil:
 		return err.Error()
-	case inQuotes.MatchString(c.Value) && slices.Contains(nameKeys, c.Key):
-		return fmt.Sprintf("%s is compared with the text %s, including its quotation marks", c.Key, c.Value)
 	case decimalComma.MatchString(c.Value):
 		return fmt.Sprintf("%s is compared with the text %q; write decimals with a point", c.Key, c.Value)
 	case !c.isOrdering() && slices.Contains(timeKeys, c.Key) && strings.HasSuffix(c.Key, "_at") && len(c.Value) == len(time.DateOnly):
-		return fmt.Sprintf("%s is compared with midnight UTC of %s; to search a whole day, use >= and <", c.Key, c.Value)
+		return fmt.Sprintf("%s is compared with midnight UTC of %s; to search a whole day, use >= and <, "+
+			"and for that moment, add T00:00:00Z", c.Key, c.Value)
+	}
+	return ""
+}
+
+// doubtOfQuotes returns a warning if the search for DIDs would take the quotation marks around a value otherwise than
+// the user probably means, and otherwise "". The condition must have its comparison as an operator.
+func (c Condition) doubtOfQuotes() string {
+	switch {
+	case !inQuotes.MatchString(c.Value):
+	case slices.Contains(nameKeys, c.Key):
+		return fmt.Sprintf("%s is compared with the text %s, including its quotation marks", c.Key, c.Value)
+	case c.isOrdering() && isTime(strings.Trim(c.Value, `"'`)):
+		return fmt.Sprintf("%s is compared with the text %s, letter by letter; to compare times, omit the quotation marks", c.Key, c.Value)
 	}
 	return ""
 }

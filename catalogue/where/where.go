@@ -43,11 +43,11 @@ func (c Condition) Doubt() string {
 		return fmt.Sprintf("%s is compared with the text %q; the operators are = != < <= > and >=", c.Key, c.Value)
 	case c.doubtOfValue() != "":
 		return c.doubtOfValue()
-	case !c.isOrdering():
+	case c.doubtOfQuotes() != "":
+		return c.doubtOfQuotes()
+	case !c.isOrdering(), c.Key == "name":
 	case rangetime.IsUnreadable(c.Value):
 		return fmt.Sprintf("%s is compared with the text %q, letter by letter; write a date as YYYY-MM-DD, such as %s", c.Key, c.Value, rangetime.Example)
-	case inQuotes.MatchString(c.Value) && isTime(strings.Trim(c.Value, `"'`)):
-		return fmt.Sprintf("%s is compared with the text %s, letter by letter; to compare times, omit the quotation marks", c.Key, c.Value)
 	case number.MatchString(c.Value) && holdsTexts(c.Key):
 		return fmt.Sprintf(`%s is compared with the text %q, letter by letter, so that 9 is above 10; `+
 			`with dapple ls, --where '{%[3]q: %[2]s}' compares numbers, and '{%[3]q: %[2]q}' texts`, c.Key, c.Value, c.Filter())
@@ -119,6 +119,12 @@ var (
 
 // Parse reads one condition. Spaces after = belong to the value, unless there are spaces before it too.
 func Parse(text string) (Condition, error) {
+	c, err := parseAsWritten(text)
+	return c.withAPIValue(), err
+}
+
+// parseAsWritten is like Parse, but converts no size or time.
+func parseAsWritten(text string) (Condition, error) {
 	for _, comparison := range comparisons {
 		parts := comparison.FindStringSubmatch(text)
 		if parts == nil {
@@ -131,7 +137,7 @@ func Parse(text string) (Condition, error) {
 		if parts[2] != "" || c.Operator != "=" {
 			c.Value = strings.TrimLeft(c.Value, " ")
 		}
-		return c.withAPIValue(), c.checkComparison()
+		return c, c.checkComparison()
 	}
 	return Condition{}, fmt.Errorf("%q is not KEY=VALUE, or a comparison such as temp>=10", text)
 }

@@ -3,7 +3,6 @@ package console
 import (
 	"encoding/json"
 	"fmt"
-	"io"
 	"maps"
 	"net/http"
 	"net/url"
@@ -108,7 +107,7 @@ func (s *searchPage) queryFiles(p *page) error {
 			arguments = append(arguments, c.String())
 		}
 	}
-	conditions, err := where.ForFiles(arguments, io.Discard) // the page shows the doubts itself
+	conditions, err := where.JoinForFiles(arguments) // the page shows the doubts itself
 	if err != nil {
 		return refuse(http.StatusBadRequest, "%v", err)
 	}

@@ -30,11 +30,11 @@ type didListCmd struct {
 func (l *didListCmd) Run(ctx context.Context, s *Streams) error {
 	if l.Names == "" {
 		if len(l.Where) > 0 || l.UnreadFor > 0 || l.Limit > 0 || l.Type != "all" || l.Sort != "name" {
-			fmt.Fprintln(s.Err, "warning: without a scope, this command lists the scopes and ignores the search flags; to search all scopes, add '*'")
+			return usageError("without a scope, this command lists the scopes and takes no search flags; to search all scopes, add '*'")
 		}
 		return (&scopeListCmd{Caller: l.Caller, Format: l.Format}).Run(ctx, s)
 	}
-	search, err := l.buildSearch(s)
+	search, err := l.buildSearch()
 	if err != nil {
 		return err
 	}
@@ -67,7 +67,7 @@ func (l *didListCmd) Run(ctx context.Context, s *Streams) error {
 var searchOptions = map[string]string{"name": "SCOPE:PATTERN", "type": "--type", "limit": "--limit"}
 
 // buildSearch builds the DID search from the command's arguments.
-func (l *didListCmd) buildSearch(s *Streams) (client.DIDSearch, error) {
+func (l *didListCmd) buildSearch() (client.DIDSearch, error) {
 	search := client.DIDSearch{Type: l.Type, Conditions: map[string]string{}, MixedKeys: true}
 	if search.Scope, search.Name, _ = strings.Cut(l.Names, ":"); search.Scope == "" {
 		return search, usageError("%q has no scope: give SCOPE or SCOPE:PATTERN", l.Names)
@@ -76,7 +76,7 @@ func (l *didListCmd) buildSearch(s *Streams) (client.DIDSearch, error) {
 		since := time.Now().Add(-time.Duration(l.UnreadFor)).UTC().Format(time.RFC3339)
 		search.Any = []map[string]any{{"accessed_at.lt": since}, {"accessed_at": nil, "created_at.lt": since}}
 	}
-	if err := l.addConditions(&search, s); err != nil {
+	if err := l.addConditions(&search); err != nil {
 		return search, err
 	}
 	if l.Sort != "size" {
@@ -93,9 +93,9 @@ func (l *didListCmd) buildSearch(s *Streams) (client.DIDSearch, error) {
 var parameterKeys = []string{"after", "consistency", "filters", "long", "max_stale", "offset", "page_size", "page_time", "sort", "with"}
 
 // addConditions adds the conditions of --where to a search.
-func (l *didListCmd) addConditions(search *client.DIDSearch, s *Streams) error {
+func (l *didListCmd) addConditions(search *client.DIDSearch) error {
 	for _, text := range l.Where {
-		condition, err := where.Parse(text)
+		condition, err := where.ForSearch(text, time.Local)
 		if err != nil {
 			return usageError("--where %w", err)
 		}
@@ -105,9 +105,6 @@ func (l *didListCmd) addConditions(search *client.DIDSearch, s *Streams) error {
 		}
 		if option, taken := searchOptions[key]; taken {
 			return usageError("--where does not search by %s: use %s", key, option)
-		}
-		if doubt := condition.Doubt(); doubt != "" {
-			fmt.Fprintln(s.Err, "warning:", doubt)
 		}
 		search.Conditions[key] = condition.Value
 	}

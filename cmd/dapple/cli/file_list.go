@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -41,12 +40,8 @@ type lsCmd struct {
 	Names           string   `arg:"" name:"scope[:prefix]" help:"Scope, or SCOPE:PREFIX for the names that begin with PREFIX. To list a folder, end it with a slash." predictor:"scope"`
 }
 
-// timeFlag is an argument for a point in time: a date or a time, by default in UTC, or an age.
-type timeFlag struct {
-	at time.Time
-	// doubt is set for a time of day without a zone, on a host that is not in UTC.
-	doubt error
-}
+// timeFlag is an argument for a point in time: a date in UTC, a time, or an age.
+type timeFlag struct{ at time.Time }
 
 // UnmarshalText reads the argument for kong.
 func (t *timeFlag) UnmarshalText(text []byte) error {
@@ -54,11 +49,12 @@ func (t *timeFlag) UnmarshalText(text []byte) error {
 	if age, notAge := units.ParseDuration(string(text)); err != nil && notAge == nil {
 		at, err = time.Now().Add(-age), nil
 	}
-	*t = timeFlag{at: at}
-	if strings.ContainsAny(string(text), ":T") {
-		_, t.doubt = units.ParseTimeAt(string(text), time.Local)
+	if err != nil {
+		return err
 	}
-	return err
+
+	t.at = at
+	return where.CheckZone(string(text), time.Local)
 }
 
 // sortFlag is the order of a list of files.
@@ -84,11 +80,8 @@ func (l *lsCmd) Run(ctx context.Context, s *Streams) error {
 	if err != nil {
 		return err
 	}
-	if q.Where, err = where.ForFiles(l.Where, s.Err); err != nil {
+	if q.Where, err = where.ForFiles(l.Where, time.Local); err != nil {
 		return usageError("--where %w", err)
-	}
-	if doubt := cmp.Or(l.CreatedAfter.doubt, l.CreatedBefore.doubt, l.UpdatedAfter.doubt); doubt != nil {
-		fmt.Fprintf(s.Err, "warning: %v. It is taken as UTC\n", doubt)
 	}
 	if l.Count || l.GroupBy != nil {
 		return l.printCounts(ctx, s, q)

@@ -8,6 +8,7 @@ import (
 	"iter"
 	"os"
 	"sync"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -62,7 +63,7 @@ func (c *Get) Run(ctx context.Context, s *cli.Streams) error {
 	if err != nil {
 		return cli.WithCode(cli.ExitUsage, fmt.Errorf("%w: write dapple get SCOPE:NAME... FOLDER", err))
 	}
-	conditions, err := where.ForFiles(c.Where, s.Err)
+	conditions, err := where.ForFiles(c.Where, time.Local)
 	if err != nil {
 		return cli.WithCode(cli.ExitUsage, fmt.Errorf("--where %w", err))
 	}

@@ -69,18 +69,24 @@ func TestLsQueries(t *testing.T) {
 	}
 }
 
-func TestLsWarnsOfDoubtfulConditions(t *testing.T) {
+func TestLsRefusesDoubtfulConditionsAndExplainsEmptyLists(t *testing.T) {
 	l := newLaboratory(t, map[string]string{"a": "1"})
 	l.prints("add data lab:all")
 	l.prints("did meta lab:a Sample=S1 released=2025-05-05T00:00:00Z year=2005 version=10 sort=bytes")
 	for condition, warning := range map[string]string{
 		"sample=S1": `did you mean "Sample"?`, "released=2025-05-05": "compares text", "year>=2005-01-01": `skips values such as "2005"`,
-		"version<9": `'{"version.lt": 9}' compares numbers`, "released>2025-02-30": "YYYY-MM-DD", `{"released.gt":"05.04.2025"}`: "YYYY-MM-DD",
 	} {
 		for _, flags := range []string{"", " --count", " --group-by year", " --dataset all"} {
 			l.expect("ls lab --where "+condition+flags, 0, warning)
 		}
 	}
+	for condition, cause := range map[string]string{"version<9": `'{"version.lt": 9}' compares numbers`, "released>01/03/2026": "YYYY-MM-DD"} {
+		for _, command := range []string{"ls lab", "ls lab --count", "did list lab", "get lab copy"} {
+			l.fails(exitUsage, cause, command+" --where "+condition)
+		}
+	}
+	require.Equal(t, "a\n", l.prints(`ls lab -o {{.name}} --where released>"01/03/2026"`))
+	require.Equal(t, "a\n", l.prints(`did list lab -o {{.name}} --where released>"01/03/2026"`))
 	for _, condition := range []string{
 		"Sample=S2", "Sample.ilike=x", "name=b", "bytes>9", "year>2010", `{"version.lt":9}`, `version<"0"`, `{"Sample":"a=b"}`,
 		"released>2025-05-05T00:00", "released=2025-05-06T00:00:00Z",

@@ -20,7 +20,7 @@ func TestMetadataAsPeopleTypeIt(t *testing.T) {
 		require.Contains(t, said, key+" has numbers that are stored as texts")
 	}
 	require.Equal(t, "a\n", u.prints("did list s -o {{.name}} --where temp<0"))
-	u.fails(0, "to search all scopes", "did list --where temp<0")
+	u.fails(exitUsage, "to search all scopes", "did list --where temp<0")
 
 	for _, measured := range []string{"2.5", "2.4ns", "0.4ns", "1500ms"} {
 		u.fails(exitFailure, "fraction of a second", "did meta s:all lifetime="+measured)

@@ -30,14 +30,15 @@ func TestWhereMixesBuiltInAndOwnKeys(t *testing.T) {
 	}
 	u.prints("did meta s:c created_at=2020-01-01T00:00:00")
 	require.Equal(t, "c\n", u.prints("did list s -o {{.name}} --where temp>9 --unread-for 1d"))
+	u.fails(cli.ExitUsage, "write a number without a unit", "did list s --where temp>10C")
 	u.fails(cli.ExitUsage, "comma", "did list s --where temp>=9,5")
-	u.fails(0, "the operators are", "did list s --where temp==9")
+	u.fails(cli.ExitUsage, "the operators are", "did list s --where temp==9")
 	require.Equal(t, "c\n", u.prints("did list s -o {{.name}} --where bytes>2B --where bytes<1kB"))
 
 	u.prints("did meta s:a day=13.05.2024 Site=x")
 	for condition, warning := range map[string]string{
-		"temp>10C": "write a number without a unit", "tmep>1": `has a value for the key "tmep"` + "\n",
-		"Temp>=10": `did you mean "temp"?`, "site=x": `did you mean "Site"?`, "size>1kB": "the size has the key bytes",
+		"tmep>1":   `has a value for the key "tmep"` + "\n",
+		"Temp>=10": `did you mean "temp"?`, "site=x": `did you mean "Site"?`, "size>1000": "the size has the key bytes",
 		"day>2024-01-01": `skips values such as "13.05.2024"`, "day.gt=2024-01-01": `skips values such as "13.05.2024"`,
 	} {
 		u.fails(0, warning, "did list s --where "+condition)

@@ -1,7 +1,4 @@
-"""Values that are right in some programs, and a mistake in others. They keep their meaning, and cause a warning.
-
-Each function of_* yields at most one message for a kind of doubt, however many files have it.
-"""
+"""Values that are right in some programs, and a mistake in others. The functions refuse_* raise ValueError for them."""
 
 from __future__ import annotations
 
@@ -18,7 +15,7 @@ from .model import Response
 
 # NumPy converts these types to integers, because Python's times end at microseconds.
 _FINE_TIME = re.compile(r"(datetime|timedelta)64\[[npfa]s]")
-_ZONE_ADVICE = ("has no zone, so it counts as UTC, not as local time: "
+_ZONE_ADVICE = ("has no zone, so it would count as UTC, not as local time: "
                 "write datetime.now(timezone.utc), or give the time a tzinfo")
 
 
@@ -28,32 +25,38 @@ def warn(doubts: Iterable[str]) -> None:
         warnings.warn(LikelyMistake(doubt), stacklevel=3)
 
 
-def pass_on(response: Response, depth: int) -> None:
-    """Repeat a node's warning at the caller's line, which is `depth` functions of this package away."""
-    if doubt := response.headers.get("X-Dapple-Warning"):
-        warnings.warn(LikelyMistake(doubt), stacklevel=depth + 2)
+def refuse_bounds(response: Response, compare_text: bool) -> None:
+    """Refuse the result of a query with a bound that only looks like a time. Only a node can tell that."""
+    doubt = response.headers.get("X-Dapple-Warning")
+    if doubt and not compare_text:
+        raise ValueError(f"{doubt}, or pass compare_text=True")
 
 
-def of_filters(filters: Mapping[str, Any]) -> Iterator[str]:
+def refuse_filters(filters: Mapping[str, Any]) -> None:
     """Check the arguments of a query."""
-    if keys := [key for key in ("created_after", "created_before", "updated_after") if _is_local(filters.get(key))]:
-        yield f"{keys[0]} {_ZONE_ADVICE}"
-    if keys := [key for key in ("md5", "sha256") if filters.get(key, "") is None]:
-        yield (f"{keys[0]}=None is not a filter, so it selects files with any checksum: "
-               "omit the argument if you mean that")
-    yield from of_numpy(filters)
+    for key in ("created_after", "created_before", "updated_after"):
+        if _is_local(filters.get(key)):
+            raise ValueError(f"{key} {_ZONE_ADVICE}")
+
+    for key in ("md5", "sha256"):
+        if filters.get(key, "") is None:
+            raise ValueError(f"{key}=None is not a filter, so it would select files with any checksum: "
+                             "omit the argument if you mean that")
+
+    refuse_numpy_times(filters)
 
 
-def of_items(items: Sequence[Mapping[str, Any]]) -> Iterator[str]:
+def refuse_items(items: Sequence[Mapping[str, Any]], allow_lifetime: bool) -> None:
     """Check the files or datasets of a write."""
     for item in items:
         if _is_local(item.get("tombstone")):
-            yield f"the tombstone of {item['scope']}:{item['name']} {_ZONE_ADVICE}"
-            break
-    yield from of_numpy(items)
+            raise ValueError(f"the tombstone of {item['scope']}:{item['name']} {_ZONE_ADVICE}")
+
+    _refuse_lifetime(items, allow_lifetime)
+    refuse_numpy_times(items)
 
 
-def refuse_lifetime(items: Iterable[Mapping[str, Any]], allowed: bool) -> None:
+def _refuse_lifetime(items: Iterable[Mapping[str, Any]], allowed: bool) -> None:
     """Raise ValueError if the metadata of a write would make a file or dataset expire, unless that is allowed."""
     for item in items:
         expires = isinstance(item.get("meta"), Mapping) and item["meta"].get("lifetime") is not None
@@ -64,22 +67,20 @@ def refuse_lifetime(items: Iterable[Mapping[str, Any]], allowed: bool) -> None:
 
 
 def of_release(dataset: Mapping[str, Any], files: Sequence[Mapping[str, Any]]) -> Iterator[str]:
-    """Check the arguments of a publication."""
+    """Yield a warning if a publication cannot fix all its files."""
     if other := next((file for file in files if file["scope"] != dataset["scope"]), None):
         yield (f"{other['scope']}:{other['name']} can still be replaced, because a release fixes only the files of "
                f"its own scope: publish it in the scope {other['scope']}")
-    yield from of_items([dataset, *files])
 
 
-def of_numpy(values: Any) -> Iterator[str]:
+def refuse_numpy_times(values: Any) -> None:
     """Check any part of a request for NumPy's times."""
     for place, value in leaves(values):
         kind = type(value).__module__.startswith("numpy") and _FINE_TIME.match(str(getattr(value, "dtype", "")))
         if kind and (value == value).any():  # NaT becomes null
             form = 'VALUE.astype("datetime64[us]")' if kind[1] == "datetime" else 'VALUE / numpy.timedelta64(1, "s")'
-            yield (f"{place} is a {kind[0]}, which is sent as an integer, and matches no time: "
-                   f'write {form}, or VALUE.astype("int64") to keep the integer')
-            return
+            raise ValueError(f"{place} is a {kind[0]}, which would be sent as an integer, and match no time: "
+                             f'write {form}, or VALUE.astype("int64") to keep the integer')
 
 
 def _is_local(value: Any) -> bool:

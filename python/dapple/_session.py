@@ -10,7 +10,7 @@ from collections.abc import Iterator, Mapping
 from contextlib import ExitStack
 from typing import Any
 
-from ._doubts import pass_on
+from ._doubts import refuse_bounds
 from ._encoding import to_json, to_query
 from ._http import PerProcess
 from ._login import Login
@@ -62,13 +62,12 @@ class Session:
             warnings.warn(IgnoredParameters(f"{method} {route} has ignored: {ignored}"), stacklevel=3)
         return response
 
-    def items(self, path: str, params: Mapping[str, Any]) -> Iterator[Any]:
+    def items(self, path: str, params: Mapping[str, Any], compare_text: bool) -> Iterator[Any]:
         """Yield the items of all pages of a list."""
         after = params.get("after")
         while True:
             page = self.request("GET", path, params={**params, "after": after})
-            if after == params.get("after"):  # each page has the same warning
-                pass_on(page, depth=2)
+            refuse_bounds(page, compare_text)
             yield from list_of(page)
             if not (after := page.headers.get("X-Dapple-Next")):
                 return

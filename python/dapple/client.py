@@ -84,31 +84,33 @@ class Client:
 
         `where` is a dictionary such as {"app_sample": "S7", "bytes.gte": 9, "name.like": "*.csv"}. The filters are
         prefix, dataset, rse, not_rse, fewer_copies_than, created_after, created_before, updated_after, md5 and sha256.
+        A bound that only looks like a time, such as "01/03/2026", raises ValueError unless you pass
+        `compare_text=True`.
         """
         if "delimiter" in filters:
             raise TypeError("files() lists no folders: use ls()")
-        _doubts.warn(_doubts.of_filters({"where": where, **filters}))
+        _doubts.refuse_filters({"where": where, **filters})
         return (from_json(File, item) for item in self._list(scope, where=where, sort=sort, limit=limit, **filters))
 
     def page(self, scope: str, *, where: Mapping[str, Any] | None = None, sort: str | None = None,
-             limit: int = 100, after: str | None = None, **filters: Any) -> Page:
+             limit: int = 100, after: str | None = None, compare_text: bool = False, **filters: Any) -> Page:
         """Return up to `limit` of the files that `files` would yield, and a cursor, with one request.
 
         For the next page, any client repeats the query with the cursor as `after`. The last page has the cursor None.
         """
         if "delimiter" in filters:
             raise TypeError("page() lists no folders: use ls()")
-        _doubts.warn(_doubts.of_filters({"where": where, **filters}))
+        _doubts.refuse_filters({"where": where, **filters})
         params = {**_FIELDS, "where": where, "sort": sort, "page_size": limit, "after": after or None, **filters}
         response = self._session.request("GET", api_path("files", scope), params=params)
-        _doubts.pass_on(response, depth=1)
+        _doubts.refuse_bounds(response, compare_text)
         return Page([from_json(File, item) for item in list_of(response)], response.headers.get("X-Dapple-Next"))
 
     def ls(self, scope: str, folder: str = "", **options: Any) -> Iterator[File | Folder]:
         """Yield the files and the subfolders of a folder. It takes the options of `files`, and `totals=True`."""
         if "prefix" in options:
             raise TypeError("ls() takes a folder: for another prefix, use files()")
-        _doubts.warn(_doubts.of_filters(options))
+        _doubts.refuse_filters(options)
         return self._list_folder(scope, folder, options)
 
     def _list_folder(self, scope: str, folder: str, options: Mapping[str, Any]) -> Iterator[File | Folder]:
@@ -118,24 +120,24 @@ class Client:
         for item in self._list(scope, prefix=prefix, delimiter="/", **options):
             yield from_json(File, item) if item["type"] == "FILE" else from_json(Folder, item)
 
-    def _list(self, scope: str, limit: int | None = None, **params: Any) -> Iterator[Any]:
+    def _list(self, scope: str, limit: int | None = None, compare_text: bool = False, **params: Any) -> Iterator[Any]:
         pages = {"page_size": min(limit or _PAGE_SIZE, _PAGE_SIZE), "page_time": None if params.get("sort") else "1s"}
-        items = self._session.items(api_path("files", scope), {**_FIELDS, **pages, **params})
+        items = self._session.items(api_path("files", scope), {**_FIELDS, **pages, **params}, compare_text)
         return islice(items, limit)
 
     def count(self, scope: str, **filters: Any) -> Count:
         """Count the files that `files` would yield."""
-        _doubts.warn(_doubts.of_filters(filters))
+        _doubts.refuse_filters(filters)
         return from_json(Count, self._count(scope, group_by=None, **filters)[0])
 
     def count_by(self, scope: str, key: str, **filters: Any) -> list[Group]:
         """Count the files for each of up to 1,000 values of a metadata key, most files first."""
-        _doubts.warn(_doubts.of_filters(filters))
+        _doubts.refuse_filters(filters)
         return [from_json(Group, item) for item in self._count(scope, group_by=key, **filters)]
 
-    def _count(self, scope: str, **params: Any) -> Any:
+    def _count(self, scope: str, compare_text: bool = False, **params: Any) -> Any:
         response = self._session.request("GET", api_path("files", scope), params={**params, "count": True})
-        _doubts.pass_on(response, depth=2)
+        _doubts.refuse_bounds(response, compare_text)
         return list_of(response)
 
     def _scopes(self) -> list[str]:
@@ -166,22 +168,20 @@ class Client:
         instead, if the RSE is non-deterministic. The earlier content expires with the trash.
         After any error, the dataset and some files of a folder may exist. Repeating the call completes the upload.
         """
-        _doubts.warn(_doubts.of_numpy({"scope": scope, "name": name, "meta": meta}))
+        _doubts.refuse_numpy_times({"scope": scope, "name": name, "meta": meta})
         doubts = upload(self._command, scope, name, source, dataset=dataset, rse=rse, meta=meta or {}, replace=replace)
         _doubts.warn(doubts)
 
     def register(self, scope: str, files: Iterable[NewFile], *, rse: str, allow_lifetime: bool = False) -> None:
         """Register up to 10,000 replicas: all or none. A known replica keeps its URL and metadata, with a warning."""
         items = [_new_item(scope, file) for file in files]
-        _doubts.refuse_lifetime(items, allow_lifetime)
-        _doubts.warn(_doubts.of_items(items))
+        _doubts.refuse_items(items, allow_lifetime)
         self._write_replicas("POST", rse, items)
 
     def replace(self, scope: str, file: NewFile, *, rse: str, if_version: int, allow_lifetime: bool = False) -> None:
         """Register new content under a known name. Read `stat(...).versions[rse]` before you overwrite the file."""
         items = [{**_new_item(scope, file), "replace": True, "if_version": if_version}]
-        _doubts.refuse_lifetime(items, allow_lifetime)
-        _doubts.warn(_doubts.of_items(items))
+        _doubts.refuse_items(items, allow_lifetime)
         self._write_replicas("POST", rse, items)
 
     def set_state(self, scope: str, names: Names, state: str, *, rse: str) -> None:
@@ -206,8 +206,7 @@ class Client:
         you pass `allow_lifetime=True`. The value None, which cancels the expiry, needs no such argument.
         """
         items = [{**did, "meta": meta} for did in _dids(scope, names)]
-        _doubts.refuse_lifetime(items[:1], allow_lifetime)
-        _doubts.warn(_doubts.of_items(items[:1]))
+        _doubts.refuse_items(items[:1], allow_lifetime)
         self._session.request("POST", "/dids/bulkdidsmeta", {"dids": items})
 
     def delete_meta(self, scope: str, name: str | File, key: str) -> None:
@@ -230,7 +229,7 @@ class Client:
         """
         items = [_dids(scope, file)[0] if isinstance(file, (str, File)) else _new_item(scope, file) for file in files]
         dataset = {"scope": scope, "name": name, "meta": meta}
-        _doubts.refuse_lifetime([dataset, *items], allow_lifetime)
+        _doubts.refuse_items([dataset, *items], allow_lifetime)
         _doubts.warn(_doubts.of_release(dataset, items))
         _doubts.warn(Publication(self._session, scope, name, rse, items, meta or {}).publish())
 
@@ -289,13 +288,13 @@ class Client:
         return str(self._session.request("GET", "/credentials/signurl", params=params).data)
 
     def request(self, method: str, path: str, body: Any = None, *, params: Mapping[str, Any] | None = None,
-                headers: Mapping[str, str] | None = None) -> Response:
+                headers: Mapping[str, str] | None = None, compare_text: bool = False) -> Response:
         """Send any request of the REST API, with the same logins, retries and errors. `path` must be escaped."""
         if not path.startswith("/") or "#" in path:
             raise ValueError(f"the path must begin with a slash, and be escaped with urllib.parse.quote: {path}")
-        _doubts.warn(_doubts.of_numpy([body, params]))
+        _doubts.refuse_numpy_times([body, params])
         response = self._session.request(method.upper(), path, body, params, headers, any_route=True)
-        _doubts.pass_on(response, depth=1)
+        _doubts.refuse_bounds(response, compare_text)
         return response
 
 

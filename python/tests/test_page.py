@@ -22,7 +22,5 @@ def test_mistakes(app, scope):
             app.page(scope, **wrong)
     with pytest.raises(TypeError, match="use ls"):
         app.page(scope, delimiter="/")
-    for doubtful in ({"md5": None}, {"where": {"app_day.gt": "01/03/2026"}}):
-        with pytest.warns(dapple.LikelyMistake) as warned:
-            app.page(scope, **doubtful)
-        assert [warning.filename for warning in warned] == [__file__]
+    with pytest.raises(ValueError, match="md5=None"):
+        app.page(scope, md5=None)

@@ -97,6 +97,9 @@ def test_sources_and_names(app, scope, put):
     Path("-d/link").symlink_to("sub")
     with pytest.raises(dapple.UploadFailed, match="-d/link"):
         put("", "-d")
+    Path("-d/away").symlink_to("../elsewhere")
+    with pytest.raises(dapple.UploadFailed, match="-d/away: .* remove the link"):
+        put("", "-d")
 
 
 def test_folder_is_written_again(app, scope, put, store):
@@ -127,7 +130,7 @@ def test_metadata_is_stored_as_by_set_meta(app, scope, put):
     put("replaced")
     put("replaced", b"two", meta=meta, replace=True)
     assert len({repr(sorted(file.meta.items())) for file in app.files(scope)}) == 1
-    with pytest.warns(dapple.LikelyMistake, match="datetime64"):
+    with pytest.raises(ValueError, match="datetime64"):
         put(meta={"app_time": numpy.datetime64(1, "ns")})
 
 

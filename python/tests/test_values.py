@@ -1,4 +1,4 @@
-"""Doubtful values get one warning at the caller's line. Any other LikelyMistake fails a test."""
+"""Doubtful values are refused. A release gets one warning at the caller's line, and any other fails a test."""
 
 import subprocess
 from contextlib import contextmanager
@@ -24,17 +24,18 @@ def one_warning(text):
 def test_local_times(cluster, app, scope, zone):
     soon = datetime.now(timezone.utc) + timedelta(hours=1)
     naive = soon.replace(tzinfo=None)
-    with one_warning(f"tombstone of {scope}:a .*timezone.utc"):
+    with pytest.raises(ValueError, match=f"tombstone of {scope}:a .*timezone.utc"):
         app.register(scope, [NewFile(name, 1, tombstone=naive) for name in "ab"], rse="DISK")
+    assert app.count(scope).files == 0
     app.register(scope, [NewFile("c", 1, tombstone=soon, meta={"t": naive})], rse="DISK")
-    for method in (app.files, app.ls):
-        with one_warning("created_after has no zone"):
-            assert len(list(method(scope, created_after=naive - timedelta(hours=2), created_before=naive))) == 3
+    for method in (app.files, app.ls, app.page, app.count):
+        with pytest.raises(ValueError, match="created_after has no zone"):
+            method(scope, created_after=naive - timedelta(hours=2), created_before=naive)
     assert app.count(scope, created_before=soon.astimezone(), where={"t.lte": naive}).files == 1
-    for time, warns in {"2020-01-01 12:00": True, "2020-01-01T12:00Z": False, "2020-01-01": False, "2d": False}.items():
+    for time, code in {"2020-01-01 12:00": 2, "2020-01-01T12:00Z": 0, "2020-01-01": 0, "2d": 0}.items():
         listed = subprocess.run(["dapple", "ls", scope, "--created-after", time], capture_output=True, text=True,
-                                env={**cluster.environment(scope), "TZ": "Asia/Tokyo"}, check=True)
-        assert ("taken as UTC" in listed.stderr) == warns
+                                env={**cluster.environment(scope), "TZ": "Asia/Tokyo"})
+        assert listed.returncode == code, listed.stderr
 
 
 def test_times_of_pandas_and_numpy(app, scope, zone):
@@ -44,25 +45,29 @@ def test_times_of_pandas_and_numpy(app, scope, zone):
         assert app.count(scope, where={"t.gte": bound}).files == 3
     for missing in (None, pandas.NaT, times.values[4]):
         assert app.count(scope, where={"t": missing}).files == 1
-    with one_warning(f"meta.n of {scope}:f0 .*astype"):
+    with pytest.raises(ValueError, match=f"meta.n of {scope}:f0 .*astype"):
         app.set_meta(scope, ["f0", "f1"], {"n": times.values[0], "all": times.values})
-    with one_warning("n.gte"):
-        assert app.count(scope, where={"n.gte": times.values[0]}).files == 2
+    with pytest.raises(ValueError, match="n.gte"):
+        app.count(scope, where={"n.gte": times.values[0]})
+    assert "n" not in app.stat(scope, "f0").meta
+    app.set_meta(scope, ["f0", "f1"], {"n": times.values[0].astype("int64")})
     assert app.count(scope, where={"n": times.values[0].astype("int64")}).files == 2
 
 
 def test_bound_that_only_looks_like_a_time(app, scope):
     app.register(scope, [NewFile(name, 1, meta={"t": "2026-01-01"}) for name in "abc"], rse="DISK")
     where = {"t.gte": "01/03/2026"}
-    for method in (app.files, app.ls):
-        with one_warning("01/03/2026.*2026-01-31"):
-            assert len(list(method(scope, where=where, page_size=1))) == 3
-    with one_warning("01/03/2026"):
-        app.count(scope, where=where)
-    with one_warning("01/03/2026"):
-        app.count_by(scope, "t", where=where)
-    with one_warning("01/03/2026"):
-        app.request("GET", f"/dids/{scope}/dids/search", params=where)
+    for count in (
+        lambda **more: len(list(app.files(scope, where=where, page_size=1, **more))),
+        lambda **more: len(list(app.ls(scope, where=where, **more))),
+        lambda **more: len(app.page(scope, where=where, **more).files),
+        lambda **more: app.count(scope, where=where, **more).files,
+        lambda **more: app.count_by(scope, "t", where=where, **more)[0].files,
+        lambda **more: len(app.request("GET", f"/dids/{scope}/dids/search", params=where, **more).data),
+    ):
+        with pytest.raises(ValueError, match="01/03/2026.*2026-01-31.*compare_text"):
+            count()
+        assert count(compare_text=True) == 3
 
 
 def test_lifetime_needs_its_argument(app, scope):
@@ -96,8 +101,10 @@ def test_lifetime_needs_its_argument(app, scope):
 def test_filters_and_lifetime(cluster, app, scope):
     app.register(scope, [NewFile(name, 1, meta={"k": 1}) for name in "ab"], rse="DISK")
     app.request("POST", f"/dids/{scope}/a/meta/lifetime", {"value": 9000})
-    with one_warning("md5=None"):
-        assert app.count(scope, md5=None, sha256=None, dataset=None).files == 2
+    for checksum in ("md5", "sha256"):
+        with pytest.raises(ValueError, match=f"{checksum}=None"):
+            app.files(scope, **{checksum: None})
+    assert app.count(scope, dataset=None).files == 2
     cursor = app.request("GET", f"/files/{scope}?page_size=1&with=pfns,meta,times").headers["X-Dapple-Next"]
     [second] = set(app.files(scope, after=cursor))
     app.delete_meta(scope, second, "k")

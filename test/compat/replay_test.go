@@ -53,6 +53,9 @@ var upgradeSteps = map[string][]string{
 	`DELETE /rses/OLD`: {`$ dapple trash empty --rse OLD --yes`},
 }
 
+// upgradedCommands adds the flags that the changelog names for a script that needs its former exit codes.
+var upgradedCommands = strings.NewReplacer("$ dapple check ", "$ dapple check --no-fail-on-findings ")
+
 // takeUpgradeSteps plays the upgrade steps for a recorded step. Each must succeed.
 func (p *player) takeUpgradeSteps(t *testing.T, recorded string) {
 	t.Helper()
@@ -67,7 +70,7 @@ func (p *player) takeUpgradeSteps(t *testing.T, recorded string) {
 func (p *player) repeat(t *testing.T, before Outcome) {
 	t.Helper()
 	for end := time.Now().Add(patience / 4); ; time.Sleep(50 * time.Millisecond) {
-		now, err := p.play(t.Context(), before.Step)
+		now, err := p.play(t.Context(), upgradedCommands.Replace(before.Step))
 		require.NoError(t, err, before.Step)
 		faults := before.differences(now)
 		if len(faults) == 0 {

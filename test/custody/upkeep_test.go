@@ -359,7 +359,7 @@ func (u *upkeep) checkStorage(f *result) {
 	u.must(os.WriteFile(lists+".listing", []byte(strings.Join(listed, "\n")+"\n"), 0o644))
 	u.command(root, "dump", "--rse", e.name, lists+".tsv")
 	said, ok := u.command(root, "check", "--rse", e.name, "--storage", e.url, "--storage-dump", lists+".listing", "--before-dump", lists+".tsv",
-		"--after-dump", lists+".tsv", "--quarantine-dark", "--max-dark", "1000", "--output", lists)
+		"--after-dump", lists+".tsv", "--quarantine-dark", "--max-dark", "1000", "--output", lists, "--no-fail-on-findings")
 	dark, err := os.ReadFile(lists + ".dark")
 	if !ok || err != nil || !strings.Contains(string(dark), path.Base(planted)+"\n") {
 		u.fail("dark", "check has not found %s: %s", planted, said)
@@ -399,7 +399,7 @@ func (u *upkeep) deleteAndRestore(f *result) {
 	if args[0] == "did" { // a team may not read the history of a dataset
 		account = root
 	}
-	said, ok := u.command(account, args...)
+	_, ok := u.command(account, args...)
 	u.moveAll()
 	u.count("upkeep: restores by name", 1)
 	switch found := u.versionOf(f); {
@@ -409,7 +409,7 @@ func (u *upkeep) deleteAndRestore(f *result) {
 		u.fail("restore", "%s has come back with %v, and was deleted with %v", f, found, f.present)
 	case !unregisters && !narrowed:
 		u.fail("restore", "%s has not come back", f)
-	case ok && !strings.Contains(said, "lacks 1 of the files") && !narrowed:
+	case ok && !narrowed:
 		u.fail("restore", "%s has not come back, and the command has not said so", f)
 	}
 	if args[0] == "trash" {

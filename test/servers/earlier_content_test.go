@@ -168,7 +168,7 @@ func (v *versions) isNotDark(t *testing.T) {
 		host, bucket, _ := strings.Cut(rest, "/")
 		storage = "s3://" + bucket + " --s3-endpoint https://" + host
 	}
-	check := "check --rse OUT --min-age 0s --quarantine-dark --max-dark 9 --fail-on-findings --storage " + storage
+	check := "check --rse OUT --min-age 0s --quarantine-dark --max-dark 9 --storage " + storage
 	require.Contains(t, v.succeed(t, check), "1 files are in the trash")
 
 	v.write(t, "forgotten", "dark")
@@ -208,7 +208,7 @@ func (v *versions) isNotRestoredByName(t *testing.T) {
 	v.write(t, "gone", "old", "new")
 	v.deleteDataset(t, "gone")
 	v.succeed(t, "replica delete OUT lab:gone/f")
-	said := v.succeed(t, "did restore lab:gone-set")
+	said := v.succeed(t, "did restore lab:gone-set --allow-partial")
 	code, out := v.run(t, "trash restore lab:gone/f")
 	v.moveAll(t, "")
 	require.Empty(t, v.present(t, "gone"))

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,14 +14,14 @@ import (
 )
 
 type didRestoreCmd struct {
-	Caller  `embed:""`
-	Waiting localcopies.RestoreFlags `embed:""`
-	DIDs    []didName                `arg:"" name:"scope:name" help:"The datasets and containers."`
+	Caller       `embed:""`
+	Waiting      localcopies.RestoreFlags `embed:""`
+	AllowPartial bool                     `env:"-" help:"Do not fail if some files cannot be restored."`
+	DIDs         []didName                `arg:"" name:"scope:name" help:"The datasets and containers."`
 }
 
 // Run restores the collections atomically, and then their files. With --wait, the command can be repeated until
-// all files are restored. Without --wait, missing files cause only a warning, so that a script can continue and
-// add the rules again.
+// all files are restored.
 func (c *didRestoreCmd) Run(ctx context.Context, s *Streams) error {
 	return c.DoFresh(ctx, s, func(api *client.Client) error {
 		deletion, err := beginUndo(ctx, api, clientNames(c.DIDs), c.Waiting.Wait)
@@ -47,14 +46,24 @@ func (c *didRestoreCmd) Run(ctx context.Context, s *Streams) error {
 		for i := range deletion.missingRules {
 			fmt.Fprintln(s.Err, " ", ruleAddCommand(&deletion.missingRules[i]))
 		}
-		shortfall := deletion.shortfall(&files)
-		if c.Waiting.Wait {
-			err = cmp.Or(err, shortfall)
-		} else if err == nil && shortfall != nil {
-			fmt.Fprintln(s.Err, "warning:", filetree.PrintableLine(shortfall.Error()))
+		if err == nil {
+			err = c.judgeShortfall(s, deletion.shortfall(&files))
 		}
 		return s.confirmSuccess(err, "restored %s", describeDIDs(c.DIDs))
 	})
+}
+
+// judgeShortfall returns the error of a partial restore, or prints it as a warning if the user allows that.
+func (c *didRestoreCmd) judgeShortfall(s *Streams, shortfall error) error {
+	if shortfall == nil {
+		return nil
+	}
+	if !c.AllowPartial {
+		return fmt.Errorf("restored %s only in part: %w", describeDIDs(c.DIDs), shortfall)
+	}
+
+	fmt.Fprintln(s.Err, "warning:", filetree.PrintableLine(shortfall.Error()))
+	return nil
 }
 
 // ruleAddCommand returns the dapple rule add command line that recreates a rule. If the rule has options that no

@@ -40,7 +40,7 @@ type checkCmd struct {
 	Prefix      []string `help:"Folder of the RSE in the listing; by default the prefixes of its protocols." placeholder:"PATH"`
 	Output      string   `help:"The results are in PATH.lost and PATH.dark; by default PATH is the name of the RSE." placeholder:"PATH"`
 	JSON        bool     `name:"json" help:"Print the summary as JSON."`
-	Strict      bool     `name:"fail-on-findings" help:"Exit with code 21 if a file is missing or dark, or if its listed size or checksum differs from the catalogue."`
+	Strict      bool     `name:"fail-on-findings" default:"true" negatable:"" help:"Exit with code 21 if a file is missing or dark, or if its listed size or checksum differs from the catalogue."`
 
 	DeclareLost    bool               `help:"Declare replicas bad if the storage confirms that their files are missing."`
 	Reason         string             `default:"${reason_missing}" help:"Reason to record for the replicas that are declared bad."`
@@ -140,14 +140,25 @@ func (k *checkCmd) Run(ctx context.Context, s *cli.Streams) error {
 			}
 		}
 		result, err := k.checkStorage(ctx, s, c, tree)
-		if err == nil && k.Strict && result.Lost+result.Dark > 0 {
-			err = cli.WithCode(exitFindings, fmt.Errorf("%d files are lost and %d are dark at %s", result.Lost, result.Dark, k.RSE))
+		if err != nil {
+			return err
 		}
-		if err == nil && k.Strict && result.Differing > 0 {
-			err = cli.WithCode(exitFindings, fmt.Errorf("%d files at %s differ from the catalogue", result.Differing, k.RSE))
+		if !k.Strict {
+			return nil
 		}
-		return err
+		return result.findingsError()
 	})
+}
+
+// findingsError returns the error of a check that has found differences, or nil.
+func (r *checkResult) findingsError() error {
+	switch {
+	case r.Lost+r.Dark > 0:
+		return cli.WithCode(exitFindings, fmt.Errorf("%d files are lost and %d are dark at %s", r.Lost, r.Dark, r.RSE))
+	case r.Differing > 0:
+		return cli.WithCode(exitFindings, fmt.Errorf("%d files at %s differ from the catalogue", r.Differing, r.RSE))
+	}
+	return nil
 }
 
 // checkStorage compares a storage with the catalogue, and acts on the result.

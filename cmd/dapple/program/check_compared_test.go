@@ -28,7 +28,7 @@ func newComparedSite(t *testing.T) *tableSite {
 // checkAsText compares a listing with the latest import, without --json.
 func (s *tableSite) checkAsText(code int, text string) (stdout, stderr string) {
 	s.Helper()
-	return s.do(code, "check", "--rse", s.rse(), "--output", filepath.Join(s.TempDir(), "out"),
+	return s.do(code, "check", "--rse", s.rse(), "--no-fail-on-findings", "--output", filepath.Join(s.TempDir(), "out"),
 		"--before-dump", s.dump, "--after-dump", s.dump, "--storage-dump", writeFile(s.T, shortSums.Replace(text)))
 }
 

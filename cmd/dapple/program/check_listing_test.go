@@ -63,7 +63,7 @@ func TestCheckReadsListingsOfSites(t *testing.T) {
 		{"[", `{"Path":"PATH","Size":1000,"IsDir":false},`, `{"Path":"empty","Size":-1,"IsDir":true}]`},
 	} {
 		listing := form[0] + strings.Replace(form[1], "PATH", "mc/aa/f1", 1) + strings.Replace(form[1], "PATH", "mc/aa/dark", 1) + form[2]
-		require.Regexp(t, "^listed files compared: .*\n$", check(0, listing), listing)
+		require.Regexp(t, "^listed files compared: .*\n$", check(0, listing, "--no-fail-on-findings"), listing)
 		for ending, want := range map[string]string{".lost": "mc\tlost\tmc/aa/lost\n", ".dark": "mc/aa/dark\n"} {
 			got, err := os.ReadFile(output + ending)
 			require.NoError(t, err)
@@ -71,17 +71,17 @@ func TestCheckReadsListingsOfSites(t *testing.T) {
 		}
 	}
 
-	check(exitFindings, "mc/aa/f1|1000|0|0cc737ec\nmc/aa/lost|999|0|\n", "--fail-on-findings")
+	check(exitFindings, "mc/aa/f1|1000|0|0cc737ec\nmc/aa/lost|999|0|\n")
 	require.Equal(t, []string{
 		"differs: mc:f1: its Adler-32 is 0cc737ec in the listing and 0cc737eb in the catalogue",
 		"differs: mc:lost: its size is 999 in the listing and 1000 in the catalogue",
 	}, result.Warnings)
-	check(0, strings.Repeat("0", 32)+"  mc/aa/f1\n"+md5+"  mc/aa/lost\n")
+	check(exitFindings, strings.Repeat("0", 32)+"  mc/aa/f1\n"+md5+"  mc/aa/lost\n")
 	require.Equal(t, [2]int64{1, 1}, [2]int64{result.Differing, result.Uncompared})
 	require.Contains(t, result.Warnings[1], "of 1 listed files were not used")
 	check(0, sha256+"  mc/aa/f1\n"+sha256+"  mc/aa/lost\n")
 	require.Equal(t, [2]int64{0, 1}, [2]int64{result.Differing, result.Uncompared})
-	check(exitFindings, strings.Repeat("cd", 32)+"  mc/aa/f1\n", "--fail-on-findings")
+	check(exitFindings, strings.Repeat("cd", 32)+"  mc/aa/f1\n")
 	require.Contains(t, result.Warnings[0], "differs: mc:f1: its SHA-256 is cdcd")
 
 	for listing, line := range map[string]string{"7 bytes in mc/aa/f1\n": `"7 bytes in mc/aa/f1"`, "/elsewhere/mc/aa/f1\n": `"/elsewhere/mc/aa/f1"`} {

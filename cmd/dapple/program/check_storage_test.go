@@ -109,29 +109,31 @@ func TestListingAloneProvesNoLoss(t *testing.T) {
 	from, err := c.DumpReplicas(t.Context(), "SITE")
 	require.NoError(t, err)
 	require.NoError(t, dump.Save(from, "now"))
+	rse := "SITE"
 	check := func(code int, more ...string) string {
 		t.Helper()
 		var out bytes.Buffer
 		args := append([]string{
-			"check", "--rse", "SITE", "--storage-dump", "listing", "--before-dump", "now", "--after-dump", "now", "--max-lost", "9", "--max-dark", "9",
+			"check", "--rse", rse, "--storage-dump", "listing", "--before-dump", "now", "--after-dump", "now", "--max-lost", "9", "--max-dark", "9",
 			"--url", cluster.URLs()[0], "--user", testcluster.User, "--password", testcluster.Password,
 		}, more...)
 		require.Equal(t, code, run(t.Context(), args, &out, &out), out.String())
 		return out.String()
 	}
-	out := check(0)
+	out := check(exitFindings)
 	require.Contains(t, out, "2 lost: SITE.lost\n1 dark: SITE.dark\nonly the listing says so")
 	require.Empty(t, server.Requests(http.MethodHead))
-	out = check(0, "--storage", server.URL+"/disk")
+	out = check(exitFindings, "--storage", server.URL+"/disk")
 	require.Contains(t, out, `the folder "s" has files that its listing lacks (1 of the catalogue's)`)
 	require.Contains(t, out, "1 lost: SITE.lost")
-	out = check(0, "--declare-lost", "--quarantine-dark")
+	out = check(exitFindings, "--declare-lost", "--quarantine-dark")
 	require.Contains(t, out, "1 declared bad\n0 quarantined\n")
 	require.Contains(t, out, `not quarantined: "s/dark": the storage lists it, but does not have it by this name`)
 
 	deterministic := false
 	require.NoError(t, c.AddRSE(t.Context(), "TAPE", client.RSESettings{Deterministic: &deterministic}))
-	require.Contains(t, check(exitUsage, "--rse", "TAPE", "--declare-lost"), "name the storage with --storage")
+	rse = "TAPE"
+	require.Contains(t, check(exitUsage, "--declare-lost"), "name the storage with --storage")
 	_, err = os.Stat("TAPE.lost")
 	require.ErrorIs(t, err, os.ErrNotExist)
 }

@@ -109,7 +109,7 @@ func TestEmptyFolderBlocksNoFile(t *testing.T) {
 	require.Equal(t, want, l.disk("plain/lab"))
 
 	occupy("keep/lab/a")
-	l.expect("mover --once --named-folders --scrub-every 1ms", 0, "1 missing")
+	l.expect("mover --once --named-folders --scrub-every 1ms", exitFindings, "1 missing")
 	l.expect("verify lab:all", exitFindings, "1 missing")
 	l.prints("mover --once --named-folders")
 	require.Equal(t, want, l.disk("keep/lab"))

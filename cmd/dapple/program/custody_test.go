@@ -99,7 +99,7 @@ func TestTheAccountOfASitesMover(t *testing.T) {
 	s.prints("rse limit NORTH MinFreeSpace=1")
 	s.store("SOUTH", "given-up")
 	s.giveUp("SOUTH", "given-up")
-	every := "--greedy --scrub-every 1s --check-every 7d --max-lost 10 --delete-quarantined 1s --account north --user north --password-file " + writeFile(t, password)
+	every := "--no-fail-on-findings --greedy --scrub-every 1s --check-every 7d --max-lost 10 --delete-quarantined 1s --account north --user north --password-file " + writeFile(t, password)
 	require.Contains(t, s.move("--rses NORTH "+every), "1 copied, 1 deleted, 0 failed")
 	require.FileExists(t, s.path("NORTH", "wanted"))
 	require.NoFileExists(t, s.path("NORTH", "old"))

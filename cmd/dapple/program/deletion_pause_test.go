@@ -104,7 +104,7 @@ func TestStepsAfterARestoreKeepFreedFiles(t *testing.T) {
 	l.prints("rse add DISK2 backup") // names the folder for the new address of the server
 	want := map[string]string{"added": "later", "edited": "new content"}
 
-	l.expect("check --rse DISK2 --min-age 0s", 0, "1 dark")
+	l.expect("check --rse DISK2 --min-age 0s", exitFindings, "1 dark")
 	l.write("data", map[string]string{"added": want["added"]})
 	l.expect("add data lab:all", exitFindings, "added 1 file")
 	l.expect("verify lab:all", exitFindings, "1 changed")

@@ -91,8 +91,8 @@ const (
 	// Leave it stopped, or move its folder aside and see docs/operate/members.md#add-a-node.
 	exitRemoved = 20
 	// exitFindings means that stored files are damaged, changed, unreadable, missing or dark. `dapple add`,
-	// `dapple verify` and a plain `dapple mover --once` return 21 if they find such a file. `dapple check`, and a
-	// mover that scrubs or checks, do so only with --fail-on-findings.
+	// `dapple verify`, `dapple check` and `dapple mover --once` return 21 if they find such a file. A mover that
+	// neither scrubs nor checks does so only if the fault remains.
 	// For `verify`, a required copy that does not exist yet counts too. `dapple free` returns 21 if it has kept a file.
 	//
 	// Read the summary, and see docs/use/damaged-files.md.

@@ -96,17 +96,17 @@ func TestScrubReportsEachIOErrorOnce(t *testing.T) {
 			disk.breakFile(t, fmt.Sprintf("f%02d", i))
 		}
 		for range 3 {
-			l.expect(scrubAll, 0, fmt.Sprint(broken, " files could not be read; the log says why. ", advice))
+			l.expect(scrubAll, exitFindings, fmt.Sprint(broken, " files could not be read; the log says why. ", advice))
 			l.requireOnlySuspicious(broken)
 			l.expect("verify lab:all", exitFindings, advice)
 		}
 	}
 
 	l.prints("replica bad FAILING lab:f00 --reason unreadable")
-	l.expect(scrubAll, 0, "1 copied, 0 deleted, 0 failed")
+	l.expect(scrubAll+" --no-fail-on-findings", 0, "1 copied, 0 deleted, 0 failed")
 	l.prints("verify lab:f00")
 	disk.broken.Clear()
-	l.prints(scrubAll + " --fail-on-findings")
+	l.prints(scrubAll)
 	require.Equal(t, files, l.disk("failing/lab"))
 }
 

@@ -47,7 +47,7 @@ type moverCmd struct {
 	Storage  storageAccess `embed:"" prefix:"storage-"`
 	Verbose  bool          `help:"Also log each file that was copied or deleted."`
 	JSON     bool          `name:"json" env:"-" help:"Print the summary as JSON."`
-	Strict   bool          `name:"fail-on-findings" help:"With --once, exit with code 21 if a file is damaged, changed, missing, unreadable or dark."`
+	Strict   *bool         `name:"fail-on-findings" negatable:"" help:"With --once, exit with code 21 if a file is damaged, changed, missing, unreadable or dark, even if the mover repairs it. This is the default with --scrub-every or --check-every."`
 
 	MaxLost storagecheck.Limit `default:"1%" help:"With --check-every, declare no replica bad if more files than this are missing: a number, or a share of the replicas at the RSE."`
 }
@@ -68,7 +68,7 @@ func (m *moverCmd) Run(ctx context.Context, s *cli.Streams, v *serviceOutput) er
 			"parallel", fit, "configured", m.Parallel, "open_files_limit", limit)
 		m.Parallel = fit
 	}
-	if m.Strict && !m.Once {
+	if m.Strict != nil && *m.Strict && !m.Once {
 		return cli.WithCode(exitUsage, errors.New("--fail-on-findings goes with --once"))
 	}
 	web, err := m.Storage.Open(cli.ReadSecret)
@@ -260,13 +260,27 @@ func (m *moverCmd) printOutcome(v *serviceOutput, s *moverSummary, err error) er
 		s.printWork(v.out)
 		m.printFindings(v.err, s)
 	}
-	found := s.Scrub.Damaged + s.Scrub.Changed + s.Scrub.Missing + s.Scrub.Unreadable + s.Check.Lost + s.Check.Dark
+
 	switch {
 	case errors.Is(err, client.ErrDenied):
 		return fmt.Errorf("%w; the account must be an administrator, or be in the attribute mover_accounts of %s", err, cmp.Or(m.RSEs, "an RSE"))
 	case err != nil || !m.Once:
 		return err
-	case m.Strict && found > 0:
+	}
+	return m.judgeSingleRun(s)
+}
+
+// judgeSingleRun returns the error with which a mover with --once ends. By default, a run that looks for faults
+// fails for all that it finds. Any other run fails only for the faults that it leaves unrepaired.
+func (m *moverCmd) judgeSingleRun(s *moverSummary) error {
+	failsForFound, failsForLeft := m.Scrub > 0 || m.Check > 0, true
+	if m.Strict != nil {
+		failsForFound, failsForLeft = *m.Strict, *m.Strict
+	}
+
+	found := s.Scrub.Damaged + s.Scrub.Changed + s.Scrub.Missing + s.Scrub.Unreadable + s.Check.Lost + s.Check.Dark
+	switch {
+	case failsForFound && found > 0:
 		return cli.WithCode(exitFindings, errors.New("not all files are as the catalogue says; the log names them"))
 	case s.Trash.Abandoned > 0:
 		return fmt.Errorf("%d jobs failed; %d of them are not tried again, and the log says why", s.Failed, s.Trash.Abandoned)
@@ -274,14 +288,11 @@ func (m *moverCmd) printOutcome(v *serviceOutput, s *moverSummary, err error) er
 		return fmt.Errorf("%d jobs failed; they are tried again later", s.Failed)
 	case s.Check.Failed > 0:
 		return fmt.Errorf("%d storage checks failed; the log says why", s.Check.Failed)
-	case m.Strict && s.Scrub.Unfinished+s.Scrub.Unreached > 0:
+	case failsForFound && s.Scrub.Unfinished+s.Scrub.Unreached > 0:
 		return fmt.Errorf("%d RSEs were not read to the end; select those to read with --rses", s.Scrub.Unfinished+s.Scrub.Unreached)
-	// With --scrub-every or --check-every, missing or damaged copies fail the command only if --fail-on-findings is
-	// set.
-	case m.Scrub+m.Check > 0 && !m.Strict:
-	case s.Retrying > 0:
+	case failsForLeft && s.Retrying > 0:
 		return fmt.Errorf("%d copies are still missing, because they have failed before; they are tried again later, and dapple rule wait says why", s.Retrying)
-	case s.NotGood > 0:
+	case failsForLeft && s.NotGood > 0:
 		return cli.WithCode(exitFindings, fmt.Errorf("%d copies are damaged, changed or missing, and stay so; dapple replica list-bad --state SUSPICIOUS names them", s.NotGood))
 	}
 	return nil

@@ -51,10 +51,11 @@ func TestMover(t *testing.T) {
 		{"copies", "", args("--folder", folder, "--verbose"), 0, []string{"1 copied, 0 deleted, 0 failed", "file=s:good"}},
 		{"nothing left", "", args("--folder", folder), 0, []string{"0 copied, 0 deleted, 0 failed"}},
 		{"failure", "gone", args("--folder", folder), exitFailure, []string{"0 copied, 0 deleted, 1 failed", "no such file", "tried again later"}},
-		{"check", "", args("--folder", folder, "--check-every", "7d", "--scrub-every", "90d"), 0, []string{"1 lost", "1 declared bad", "path=gone", "rse=TWO"}},
-		{"findings", "", args("--folder", folder, "--scrub-every", "1ms"), 0, []string{"read 2 files, 0 damaged, 1 changed, 0 missing, 0 without a checksum"}},
+		{"check", "", args("--folder", folder, "--check-every", "7d", "--scrub-every", "90d"), exitFindings, []string{"1 lost", "1 declared bad", "path=gone", "rse=TWO"}},
+		{"findings", "", args("--folder", folder, "--scrub-every", "1ms"), exitFindings, []string{"read 2 files, 0 damaged, 1 changed, 0 missing, 0 without a checksum"}},
+		{"without an exit code", "", args("--folder", folder, "--scrub-every", "1ms", "--no-fail-on-findings"), 0, []string{"1 changed"}},
 		{"as an exit code", "", args("--folder", folder, "--scrub-every", "1ms", "--fail-on-findings", "--json"), exitFindings, []string{`"changed": 1`}},
-		{"nothing in reach", "", args("--scrub-every", "1ms", "--fail-on-findings"), exitFailure, []string{"read 0 files", "2 RSEs were not read"}},
+		{"nothing in reach", "", args("--scrub-every", "1ms"), exitFailure, []string{"read 0 files", "2 RSEs were not read"}},
 		{"no folder", "", args("--folder", "/no/such"), exitFailure, []string{"0 copied", "the folder /no/such is missing"}},
 		{"nothing to do", "", args("--no-copy", "--no-delete"), exitUsage, []string{"nothing to do"}},
 		{"only checks", "", args("--no-copy", "--no-delete", "--check-every", "7d"), 0, []string{"0 copied"}},
@@ -81,6 +82,6 @@ func TestMover(t *testing.T) {
 		})
 	}
 	var out bytes.Buffer
-	require.Zero(t, run(ctx, args("--folder", folder, "--check-every", "7d"), &out, &out))
+	require.Zero(t, run(ctx, args("--folder", folder, "--check-every", "7d", "--no-fail-on-findings"), &out, &out))
 	require.NotContains(t, out.String(), "storage check", "it is not due")
 }

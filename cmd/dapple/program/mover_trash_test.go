@@ -65,7 +65,7 @@ func TestMoverReportsTheTrash(t *testing.T) {
 	add("gone", "a", false)
 	require.NoError(t, os.Remove(filepath.Join(folder, "gone")))
 	add("longer", "aa", true)
-	_, log = dapple(exitFailure, "mover", "--once", "--folder", folder, "--scrub-every", "1ms")
+	_, log = dapple(exitFailure, "mover", "--once", "--folder", folder, "--scrub-every", "1ms", "--no-fail-on-findings")
 	require.Contains(t, log, "the file is damaged: its checksum is")
 	require.Contains(t, log, "to keep the file: it has 2 bytes")
 	require.NotContains(t, log, `\nno such file`)

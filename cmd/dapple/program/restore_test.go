@@ -182,21 +182,25 @@ func TestRestoreSaysWhatItCannotBringBack(t *testing.T) {
 	l.fails(cli.ExitConflict, "Do not delete the new DID", "did restore lab:all")
 }
 
-// Scripts add the rules if did restore succeeds, so its exit code concerns only the collections.
-func TestRestoreWithoutWaitKeepsItsExitCodes(t *testing.T) {
-	testrun.Slow(t)
+func TestPartialRestoreFails(t *testing.T) {
 	l := newLaboratory(t, nil)
+	l.prints("rse add A a")
+	l.prints("scope add lab")
 	for _, words := range []string{
-		"rse add A a", "scope add lab", "replica add A lab:gone 1", "did add lab:all lab:gone", "rule add lab:all 1 A",
-		"did delete lab:all", "replica delete A lab:gone",
+		"replica add A lab:f-NAME 1", "did add lab:NAME lab:f-NAME", "rule add lab:NAME 1 A", "did delete lab:NAME", "replica delete A lab:f-NAME",
 	} {
-		l.prints(words)
+		l.prints(strings.ReplaceAll(words, "NAME", "strict"))
+		l.prints(strings.ReplaceAll(words, "NAME", "allowed"))
 	}
-	code, out, said := l.run("did restore lab:all")
-	require.Zero(t, code, said)
-	require.Empty(t, out)
-	require.Contains(t, said, "lacks 1 of the files")
-	l.fails(cli.ExitNotFound, "not found", "did restore lab:all")
+
+	code, _, said := l.run("did restore lab:strict")
+	require.Equal(t, cli.ExitFailure, code, said)
+	require.Contains(t, said, "restored lab:strict only in part: the restore lacks 1 of the files")
+	require.Contains(t, said, "dapple rule add lab:strict 1 A")
+	l.prints("did show lab:strict")
+
+	l.fails(0, "warning: the restore lacks 1 of the files", "did restore lab:allowed --allow-partial")
+	l.fails(cli.ExitNotFound, "not found", "did restore lab:allowed")
 }
 
 func TestRestoreWaitsForAMoverOutsideNamedFolders(t *testing.T) {
@@ -305,7 +309,7 @@ func TestTrashOfAReplacedDiskCanBeEmptied(t *testing.T) {
 func TestRestoreOntoEqualContentHoldsTheEntry(t *testing.T) {
 	l := newTwoCopies(t)
 	l.write("a", map[string]string{"lab/dark": "unknown"})
-	l.prints("check --rse A --quarantine-dark --max-dark 9 --min-age 0s")
+	l.fails(exitFindings, "are dark", "check --rse A --quarantine-dark --max-dark 9 --min-age 0s")
 	require.Eventually(t, func() bool {
 		l.prints(moveAll + " --delete-quarantined 1ns")
 		return l.prints("trash list -o {{.id}}") != ""

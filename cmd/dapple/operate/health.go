@@ -20,7 +20,7 @@ import (
 // with it.
 type healthCmd struct {
 	cli.Result `embed:""`
-	URL        urlList       `name:"url" default:"http://127.0.0.1:${http_port}" help:"Base URLs of the nodes, separated by commas. With several, print a line for each, and exit with 4 unless all are ready."`
+	URL        urlList       `name:"url" repeatable:"" default:"http://127.0.0.1:${http_port}" help:"Base URLs of the nodes, separated by commas. With several, print a line for each, and exit with 4 unless all are ready."`
 	Alive      bool          `help:"Check only whether the process responds, not whether the node is ready."`
 	CA         string        `name:"ca" help:"CA certificates that must have signed the node's certificate (PEM); by default those of the system." placeholder:"FILE"`
 	Timeout    time.Duration `default:"2s" help:"How long to wait for the responses."`

@@ -37,9 +37,10 @@ type occurrence struct {
 	start, end int
 }
 
+// takesOneValue reports whether a further value would replace a flag's earlier one. A flag whose own parser collects
+// the values has the tag repeatable.
 func takesOneValue(flag *kong.Flag) bool {
-	kind := flag.Target.Kind()
-	return kind != reflect.Slice && kind != reflect.Map
+	return !flag.IsCumulative() && !flag.Tag.Has("repeatable")
 }
 
 // haveSameValue reports whether two uses of a flag agree, as 60s and 1m do. The same words agree even if their value

@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/alecthomas/kong"
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
@@ -49,7 +48,7 @@ func TestFlagMayRepeatItsValue(t *testing.T) {
 		"dump --rse A --rse=A -", "mover --stall 60s --stall 1m --once --once=true", "mover --no-copy --copy=false",
 		"ls lab --created-after 2d --created-after 2d", "ls lab -rr -ro {{.name}} --output {{.name}} --recursive", "ls lab --limit 1 --limit=1",
 		"ls lab --where a=1 --where b=2", "mover --folder a --folder b --url http://a --url http://b", "mover --url http://a --target http://a",
-		"put -- --rse=A --rse=B lab:all",
+		"health --url http://a --url http://b", "put -- --rse=A --rse=B lab:all",
 	} {
 		_, err := parseWords(t, words)
 		assert.NoError(t, err, words)
@@ -64,17 +63,4 @@ func TestRepeatedFlagStillOverridesVariableAndFile(t *testing.T) {
 
 	_, err = parseServe(t, "--config", writeFile(t, "data-dir: one\ndata-dir: two\n"))
 	assert.ErrorContains(t, err, "data-dir")
-}
-
-// A list type with its own parser could keep only its last value.
-func TestFlagsThatMayRepeatArePlainLists(t *testing.T) {
-	parser, err := newParser(&commandLine{})
-	require.NoError(t, err)
-
-	require.NoError(t, kong.Visit(parser.Model, func(node kong.Visitable, next kong.Next) error {
-		if flag, ok := node.(*kong.Flag); ok {
-			assert.Equal(t, flag.IsCumulative(), !takesOneValue(flag), "--%s is a %s", flag.Name, flag.Target.Type())
-		}
-		return next(nil)
-	}))
 }

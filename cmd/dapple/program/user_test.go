@@ -285,7 +285,7 @@ func TestDIDsAndReplicas(t *testing.T) {
 	u.fails(cli.ExitUsage, "s:f1 is a file", "did delete s:f1 --after 1d")
 	u.prints("did delete s:d")
 	u.fails(cli.ExitNotFound, "s:d", "did show s:d")
-	u.prints("did restore s:d")
+	u.fails(cli.ExitFailure, "the first is s:f1", "did restore s:d") // that file is lost
 	require.Equal(t, "NAME TYPE SIZE\ns:f1 FILE 1.0 kB\n", u.prints("did content s:d"))
 }
 

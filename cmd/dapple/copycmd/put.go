@@ -249,7 +249,7 @@ func (u *upload) addFolder(ctx context.Context, in input) error {
 		local := filepath.Join(in.path, filepath.FromSlash(entry.Path))
 		file := filepath.Join(in.folder, filepath.FromSlash(entry.Path))
 		if entry.Err == nil && entry.Skipped != "" {
-			u.skipEntry(ctx, file, local, entry.Skipped)
+			u.skipEntry(ctx, entry, file, local)
 			continue
 		}
 		info, err := filetree.Await(ctx, file, func() (fs.FileInfo, error) { return os.Stat(file) })
@@ -269,19 +269,19 @@ func (u *upload) addFolder(ctx context.Context, in input) error {
 var errLinkLeadsOut = errors.New("it is a " + filetree.LinkLeadsOut + ": upload its target, and leave the link out with --exclude or --ignore-skipped")
 
 // skipEntry reports an entry of a folder that is not a regular file. shown is its path as the user would write it.
-func (u *upload) skipEntry(ctx context.Context, file, shown, why string) {
-	if why == filetree.SymbolicLink && !u.IgnoreSkipped && u.links.LeadsOut(ctx, file) {
+func (u *upload) skipEntry(ctx context.Context, entry filetree.Entry, file, shown string) {
+	if entry.Skipped == filetree.SymbolicLink && !u.IgnoreSkipped && u.links.LeadsOut(ctx, file) {
 		u.report.addFailure(shown, errLinkLeadsOut)
 		return
 	}
 
 	u.report.updateSummary(func(s *summary) {
 		s.Skipped++
-		if why == filetree.EmptyFolder {
+		if entry.Skipped == filetree.EmptyFolder {
 			s.EmptyFolders++
 		}
 	})
-	u.report.printNote("skipped %s: %s", shown, why)
+	u.report.printNote("skipped %s: %s", shown, entry.Skipped)
 }
 
 // addFile puts a file into the batch. A second file of the same name goes into the next batch, where the

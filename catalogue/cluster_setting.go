@@ -44,6 +44,9 @@ var settingKinds = [...]settingKind{
 	// `true` allows the segments `.` and `..` in new names, paths and prefixes, although a storage resolves
 	// them to another folder.
 	{name: names.SettingPathTraversal, check: names.CheckPathTraversal},
+	// With `true`, nodes ignore unknown query parameters and keys, as Rucio does, instead of refusing the request. See
+	// docs/reference/api-conventions.md#unknown-names.
+	{name: kv.SettingAllowUnknownParameters, check: checkBoolean(kv.SettingAllowUnknownParameters), since: kv.Level20},
 	// The path algorithm of RSEs that name none, as Rucio's `lfn2pfn_algorithm_default`. See
 	// docs/reference/names-and-paths.md#path-algorithms.
 	{name: rse.SettingDefaultPathAlgorithm, check: rse.CheckDefaultPathAlgorithm, change: rse.MayChangeDefaultPathAlgorithm},
@@ -64,7 +67,7 @@ var settingKinds = [...]settingKind{
 	{name: rse.SettingPathAlgorithm, check: rse.CheckPathAlgorithm, change: rse.MayChangePathAlgorithm},
 	// With `true`, movers delete, replace and purge nothing, but copy and restore. A restored or recovered cluster
 	// starts with `true`. See docs/operate/backup-and-restore.md#resume-deletions.
-	{name: kv.SettingPauseDeletions, check: checkPauseDeletions, since: kv.Level11},
+	{name: kv.SettingPauseDeletions, check: checkBoolean(kv.SettingPauseDeletions), since: kv.Level11},
 	// Who may perform the action NAME. `permission/policy` selects a collaboration's permissions instead of
 	// `generic`. See docs/reference/permissions.md#change-a-permission.
 	{name: account.SettingPermission, check: account.CheckPermission, change: account.MayChangePermission, since: kv.Level9},
@@ -79,11 +82,14 @@ var settingKinds = [...]settingKind{
 	{name: share.SettingPrefix, check: share.Check, since: kv.Level10},
 }
 
-func checkPauseDeletions(_, value string) error {
-	if value != "true" && value != "false" {
-		return command.Errorf(command.CodeInvalidValue, "%s must be true or false, not '%.64s'", kv.SettingPauseDeletions, value)
+// checkBoolean returns the check of a setting that is true or false.
+func checkBoolean(name string) func(rest, value string) error {
+	return func(_, value string) error {
+		if value != "true" && value != "false" {
+			return command.Errorf(command.CodeInvalidValue, "%s must be true or false, not '%.64s'", name, value)
+		}
+		return nil
 	}
-	return nil
 }
 
 // kindOfSetting returns the kind of a setting, and the part of its name after the prefix of a group.

@@ -106,6 +106,7 @@ func (c *Client) sendToNode(ctx context.Context, node string, r *request, body [
 	if err != nil {
 		return nil, err
 	}
+	out.Header.Set("User-Agent", userAgent)
 	for key, values := range r.header {
 		out.Header[key] = values
 	}

@@ -105,10 +105,10 @@ func newAPI(cfg Config) (*api, error) {
 
 // routes returns the complete routing table, joined from the routes of each resource and package.
 func (a *api) routes() []edge.Route {
-	return withAPIKeys(withConfined(withUnserved(slices.Concat(
+	return withNames(withAPIKeys(withConfined(withUnserved(slices.Concat(
 		replicas.Routes(a.places, a.signer), dids.Routes(a.guids), rses.Routes(a.authService), rules.Routes(), a.changes.Routes(),
 		accounts.Routes(a.authService), a.authService.Routes(), auth.SigningKeyRoutes(),
 		movers.Routes(), reports.Routes(), dumps.Routes(), a.signer.Routes(), a.traces.Routes(),
 		a.operator.Routes(), a.landing.routes(), openapi.Routes(descriptions),
-	))))
+	)))))
 }

@@ -74,7 +74,7 @@ func TestRequestsNeedThePermissionForTheirEffects(t *testing.T) {
 func TestOrdinaryAccountsKeepWhatTheyMayDo(t *testing.T) {
 	ts, joe := newEffectServer(t, "add_account_identity", "self", "move_rule", "self"), apitest.As("joe")
 	for _, step := range [][2]string{
-		{"/dids/joes/set", `{"type": "DATASET", "account": "joe", "dids": [{"scope": "own", "name": "g"}]}`},
+		{"/dids/joes/set", `{"type": "DATASET", "dids": [{"scope": "own", "name": "g"}]}`},
 		{"/dids/joes/set/meta/lifetime", `{"value": 1000, "recursive": true}`}, // which children do not inherit
 		{"/dids/joes/a.zip/dids", `{"dids": [{"scope": "joes", "name": "packed", "bytes": 1}]}`},
 		{"/rules", `{"dids": [{"scope": "own", "name": "g"}], "account": "joe", "copies": 1, "rse_expression": "CERN_SCRATCHDISK"}`},

@@ -95,7 +95,7 @@ var fixedValues = [...]struct {
 	// Rules.
 	{"GET", "/rules/?state=ok", "", 400, "ValueError", "ok", "OK, REPLICATING, STUCK"},
 	{"GET", "/rules/?created_after=soon", "", 400, "ValueError", "soon", "a time such as 2026-12-31T23:59:59"},
-	{"GET", "/rules/?nosuch=x", "", 400, "ValueError", "nosuch", "created_after, created_before"},
+	{"GET", "/rules/?nosuch=x", "", 400, "ValueError", "nosuch", "created_after, created_at, created_before"},
 	{"GET", "/rules/?locked=maybe", "", 400, "ValueError", "maybe", "true or false"},
 	// Accounts and identities.
 	{"POST", "/accounts/new", `{"type": "ROBOT", "email": ""}`, 400, "InvalidAccountType", "ROBOT", "'USER', 'GROUP', 'SERVICE'"},
@@ -133,7 +133,7 @@ func TestKnownValuesAreTaken(t *testing.T) {
 	for _, path := range []string{
 		"/replicas/s/a?schemes=srm,root", "/replicas/s/a?select=random", "/replicas/bad/states?list_pfns=False", "/replicas/bad/states?list_pfns=True",
 		"/replicas/bad/states?state=B", "/dids/s/a/files?long", "/dids/s/a/files?long=True", "/dids/s/a/files?long=0", "/dids/s/a?dynamic", "/dids/s/a?dynamic=false",
-		"/dids/s/a?dynamic_depth=dataset", "/accounts?account_type=user", "/changes?kind=replica,did.added&since=0&follow=false", "/replicas/s/a?nosuch=x",
+		"/dids/s/a?dynamic_depth=dataset", "/accounts?account_type=user", "/changes?kind=replica,did.added&since=0&follow=false", "/replicas/s/a?_nosuch=x",
 	} {
 		ts.Do("GET", path, "").Want(t, 200, "")
 	}

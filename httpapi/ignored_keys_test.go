@@ -36,7 +36,7 @@ const (
 )
 
 func TestKnownKeysWithoutEffectAreNamed(t *testing.T) {
-	ts := newRoleServer(t)
+	ts := newRoleServer(t).allowUnknownNames()
 	for _, c := range [][4]string{
 		{"POST", "/rses/NEW", `{"keep_last_copies": true, "attributes": {"a": 1}, "city": null, "volatile": 0}`, "attributes, keep_last_copies"},
 		{"PUT", "/rules/" + roleRule, `{"options": {"approve": true, "comment": "x", "lifetime": null, "locked": true}}`, "lifetime, locked"},

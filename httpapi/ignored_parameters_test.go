@@ -11,7 +11,7 @@ import (
 
 func TestIgnoredParametersAreNamed(t *testing.T) {
 	const header = "X-Dapple-Ignored-Parameters"
-	ts := newReplicaServer(t)
+	ts := newReplicaServer(t).allowUnknownNames()
 	for target, want := range map[string]string{
 		"/dumps/replicas?rse=ONE":                            "rse",
 		"/rses?expression=ONE&consistency=local&page_size=5": "",

@@ -30,7 +30,11 @@ func TestSpacesOfJSON(t *testing.T) {
 		"GET /replicas/s/f0?page_size=1":   `{"scope": "s", "name": "f0", "bytes": 100`,
 	} {
 		method, path, _ := strings.Cut(request, " ")
-		got := ts.Do(method, path, `{"dids":[{"scope":"s","name":"f0"}]}`)
+		body := ""
+		if method == "POST" {
+			body = `{"dids":[{"scope":"s","name":"f0"}]}`
+		}
+		got := ts.Do(method, path, body)
 		require.Contains(t, got.Body.String(), want, request)
 	}
 }

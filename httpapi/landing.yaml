@@ -11,6 +11,7 @@ paths:
           content:
             application/json: {schema: {type: object}}
             text/html: {schema: {type: string}}
+        '400': {$ref: '#/components/responses/BadRequest'}
         '406': {$ref: '#/components/responses/NotAcceptable'}
         '503': {$ref: '#/components/responses/Busy'}
       security: []

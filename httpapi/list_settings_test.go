@@ -115,7 +115,7 @@ func TestStatesByName(t *testing.T) {
 }
 
 func TestGuessedKeysAreRefused(t *testing.T) {
-	ts := newReplicaServer(t)
+	ts := newReplicaServer(t).allowUnknownNames()
 	for path, body := range map[string]string{
 		"/replicas/badreplicas": `{"pfn": ["davs://far.example:1/d/s/a"], "reason": "r"}`,
 		"/replicas/bad":         `{"pfn": "davs://far.example:1/d/s/a"}`,

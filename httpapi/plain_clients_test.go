@@ -37,6 +37,7 @@ func TestOnlyARegistrationTakesNullAsAbsent(t *testing.T) {
 	body := func(name, fields string) string {
 		return fmt.Sprintf(`{"rse": "ONE", "ignore_availability": null, "files": [{"scope": "s", "name": %q, %s}]}`, name, fields)
 	}
+	ts.allowUnknownNames() // PUT has no ignore_availability
 	for _, key := range []string{"adler32", "md5", "sha256", "pfn", "path", "state", "meta", "set_meta", "replace"} {
 		null := fmt.Sprintf(`%q: null`, key)
 		for _, path := range []string{"/replicas", "/replicas?on_error=report"} {

@@ -141,6 +141,8 @@ func TestKeysBesideTheItemsAreNamed(t *testing.T) {
 	body := func(key string) string {
 		return `{"rse": "MAIN", "files": [{"scope": "app", "name": "f", "state": "A"}], ` + key + `}`
 	}
+	ts.Do("PUT", "/replicas", body(`"ignore_availability": true`)).Want(t, 400, "ValueError")
+	ts.allowUnknownNames()
 	require.Equal(t, []string{"ignore_availability"}, ignoredIn(ts.Do("PUT", "/replicas", body(`"ignore_availability": true`)).Want(t, 200, "")))
 	require.Contains(t, ts.Do("DELETE", "/replicas", body(`"keep_copies": 1`)).Want(t, 400, "ValueError").Body.String(), "?keep_copies=N")
 	require.NotEmpty(t, ts.described("f"))

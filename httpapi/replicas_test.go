@@ -189,7 +189,7 @@ func TestReplicaFieldsArrive(t *testing.T) {
 	ts := newReplicaServer(t)
 	ts.Do("POST", "/replicas/", `{"rse": "ND", "files": [{"name": "n\u002fx", "md5": "d41d8cd98f00b204e9800998ecf8427e", "bytes": 0, "scope": "s",
 		"pfn": "davs://nd.example:443/dav/p/q", "state": "T", "type": "FILE", "meta": {"events": 7}, "tombstone": "Thu, 01 Jan 2026 10:00:00 UTC"}],
-		"ignore_availability": "true", "other": {"deep": [1, {"x": null}]}}`).Want(t, 201, "")
+		"ignore_availability": "true", "_other": {"deep": [1, {"x": null}]}}`).Want(t, 201, "")
 	got := ts.Do("POST", "/replicas/list", `{"dids": [{"scope": "s", "name": "n/x"}], "all_states": true}`).Want(t, 200, "").Lines(t)
 	nd := got[0].(map[string]any)["pfns"].(map[string]any)["davs://nd.example:443/dav/p/q"].(map[string]any)
 	require.Len(t, nd["rse_id"], 32)

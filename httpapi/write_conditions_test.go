@@ -60,8 +60,9 @@ var misspelledConditions = []string{
 }
 
 // Every write route gets a request that succeeds, and then the same with each condition and with an unknown name.
+// The conditions must hold even in a cluster that allows unknown names.
 func TestNoWriteIgnoresAConditionInSilence(t *testing.T) {
-	ts := newRoleServer(t)
+	ts := newRoleServer(t).allowUnknownNames()
 	token := ts.roleTokens(t)["root"]
 	ts.authenticateBy(ts.api.authService)
 	base := ts.Store.Tx

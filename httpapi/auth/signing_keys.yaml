@@ -7,6 +7,7 @@ paths:
         {$ref: '#/components/parameters/MaxStale'}, {$ref: '#/components/parameters/MaxStaleHeader'}, {$ref: '#/components/parameters/MinIndex'}]
       responses:
         '200': {description: The result., content: {application/json: {schema: {type: array, items: {$ref: '#/components/schemas/SigningKey'}}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '406': {$ref: '#/components/responses/NotAcceptable'}
         '503': {$ref: '#/components/responses/Busy'}
@@ -16,6 +17,7 @@ paths:
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}]
       responses:
         '201': {description: The id of the new key., content: {application/json: {schema: {type: object, properties: {id: {type: string}}}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '422': {$ref: '#/components/responses/Unprocessable'}
         '503': {$ref: '#/components/responses/Busy'}
@@ -27,6 +29,7 @@ paths:
       parameters: [{$ref: '#/components/parameters/IdempotencyKey'}, {name: key, in: path, required: true, schema: {type: string}}]
       responses:
         '200': {description: The request succeeded., content: {text/html: {schema: {type: string}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '404': {$ref: '#/components/responses/NotFound'}
         '409': {$ref: '#/components/responses/Conflict'}

@@ -40,12 +40,17 @@ func (req *Request) peekQuery(key string) (string, bool) {
 	return "", false
 }
 
-// queryValues returns the values of a query parameter. It allocates nothing for a request without a query.
+// queryValues returns the values of a query parameter.
 func (req *Request) queryValues(key string) []string {
+	req.parseQuery()
+	return req.query[key]
+}
+
+// parseQuery sets req.query once. It allocates nothing for a request without a query.
+func (req *Request) parseQuery() {
 	if req.query == nil && req.Request.URL.RawQuery != "" {
 		req.query = req.Request.URL.Query()
 	}
-	return req.query[key]
 }
 
 // Query returns a query parameter, or "" if it is missing.

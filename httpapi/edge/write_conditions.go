@@ -58,9 +58,9 @@ func (req *Request) refuseBodyConditions(body []byte) error {
 	return refuseCondition(rucio.FindCondition(body, req.Route.versionPlace))
 }
 
-// refuseUnreadConditions is refuseBodyConditions for a route that needs no body, and has not read the one that it got.
-// All keys of that body count as ignored.
-func (req *Request) refuseUnreadConditions() error {
+// checkUnreadBody refuses the conditions and unknown keys in a body that the handler does not read. All other keys of
+// that body count as ignored.
+func (req *Request) checkUnreadBody() error {
 	if req.bodyEnded || req.Request.ContentLength == 0 {
 		return nil
 	}
@@ -72,7 +72,10 @@ func (req *Request) refuseUnreadConditions() error {
 	if req.writes() && !json.Valid(body) { // no reader will refuse its syntax
 		return refuseCondition(rucio.FindConditionInText(body))
 	}
-	return req.refuseBodyConditions(body)
+	if err := req.refuseBodyConditions(body); err != nil {
+		return err
+	}
+	return req.refuseUnknownKeys(rucio.TopKeys(body))
 }
 
 const versionAdvice = "Only replicas have versions: put 'if_version' into an item of 'files' in PUT or DELETE /replicas, " +

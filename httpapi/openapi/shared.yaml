@@ -18,6 +18,7 @@ info:
       heard from a leader, and `X-Dapple-Consistency` has the level of a read.
     - A read at a node that knows no leader falls back to that node's data, and its response has the header `X-Dapple-Fallback: true`.
       Such a read returns 503 instead of 404 for an unknown DID, replica or rule.
+    - An unknown query parameter, or an unknown key at the top of a body, gets 400 unless its name begins with `_`.
     - A response lists the ignored query parameters and keys of the body in the header `X-Dapple-Ignored-Parameters`.
     - If the bound of a range only looks like a time, the header `X-Dapple-Warning` says so.
     - A write that cannot honour `if_version`, `If-Match`, a `keep_copies` above 0 or a true `dry_run` gets 400. So does one that misspells them, as in `dryRun`.
@@ -38,6 +39,7 @@ paths:
       summary: Get the OpenAPI document that describes this API.
       responses:
         '200': {description: The result., content: {application/json: {schema: {type: object}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
         '503': {$ref: '#/components/responses/Busy'}
       security: []
   /docs:
@@ -46,6 +48,7 @@ paths:
       summary: Show the OpenAPI document as an interactive page.
       responses:
         '200': {description: A page., content: {text/html: {schema: {type: string}}}}
+        '400': {$ref: '#/components/responses/BadRequest'}
         '503': {$ref: '#/components/responses/Busy'}
       security: []
   /docs/{file}:

@@ -16,6 +16,7 @@ paths:
                 required: [feature_level]
                 properties:
                   feature_level: {type: integer}
+        '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '503': {$ref: '#/components/responses/Busy'}
   /cluster/upgrade:
@@ -59,5 +60,6 @@ paths:
                       properties:
                         rse: {type: string}
                         advice: {type: string, description: 'The settings that suggest this, and the command that opts out.'}
+        '400': {$ref: '#/components/responses/BadRequest'}
         '401': {$ref: '#/components/responses/Unauthorized'}
         '503': {$ref: '#/components/responses/Busy'}

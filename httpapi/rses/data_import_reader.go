@@ -25,7 +25,7 @@ const (
 )
 
 // importReader builds a command from a document, and collects the document's mistakes. Missing and null fields
-// leave existing values unchanged. Unknown keys of RSEs, such as created_at, are ignored.
+// leave existing values unchanged. Keys that only describe an RSE, such as created_at, are ignored.
 type importReader struct {
 	req       *edge.Request
 	logins    *auth.ImportedLogins
@@ -75,6 +75,10 @@ func (r *importReader) eachObject(from rucio.Object, key string, read func(name 
 }
 
 func (r *importReader) readRSE(name string, object rucio.Object) (err error) {
+	if err = r.mistakes.Add(r.refuseUnknownSetting(object), "rses", name); err != nil {
+		return err
+	}
+
 	item := r.req.Keys().Open(object)
 	dropNulls(object)
 	id := uuid.New()
@@ -111,6 +115,7 @@ func (r *importReader) readRSE(name string, object rucio.Object) (err error) {
 		if missing := p.Require("scheme", "hostname", "port"); missing != nil {
 			err = missing
 		}
+		err = firstError(r.refuseMisspeltKey(p, protocolKeys), err)
 		if err := r.mistakes.Add(err, "rses", name, fmt.Sprintf("protocols[%d]", i)); err != nil {
 			return err
 		}
@@ -210,6 +215,7 @@ func (r *importReader) readAccounts(document rucio.Object) error {
 }
 
 func (r *importReader) readAccount(item *rucio.Fields) error {
+	item.Check(r.refuseMisspeltKey(item.Object, accountKeys))
 	name := item.RequiredString("account")
 	if item.Err != nil {
 		return item.Err
@@ -241,6 +247,7 @@ func (r *importReader) readAccount(item *rucio.Fields) error {
 
 func (r *importReader) readIdentity(item rucio.Object, owner *command.UpdateAccount) (*command.AddIdentity, error) {
 	fields := r.req.Keys().Open(item)
+	fields.Check(r.refuseMisspeltKey(item, identityKeys))
 	add := &command.AddIdentity{
 		Account: owner.Name, Type: fields.RequiredString("type"), Identity: fields.RequiredString("identity"), Email: owner.GetEmail(),
 	}

@@ -24,7 +24,8 @@ var (
 func rseUpdate(body *rucio.Fields, update *command.UpdateRSE) (err error) {
 	for key := range body.Object {
 		if !slices.Contains(mutableSettings[:], key) {
-			return command.Errorf(command.CodeInputValidation, "The key '%s' does not exist for RSE properties.", key)
+			return command.Errorf(command.CodeInputValidation, "The key '%.64s' does not exist for RSE properties: %s",
+				key, rucio.SuggestName(key, mutableSettings[:]))
 		}
 	}
 	if body.Has("name") {

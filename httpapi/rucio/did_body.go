@@ -178,7 +178,7 @@ func refuseUnknownKeys(what string, item Object, known ...string) error {
 	for _, key := range item.SortedKeys() {
 		if !slices.Contains(known, key) {
 			return command.Errorf(command.CodeInvalidObject,
-				"Problem validating %s: additional property '%.40s' is not allowed", what, key)
+				"Problem validating %s: additional property '%.40s' is not allowed: %s", what, key, SuggestName(key, known))
 		}
 	}
 	return nil

@@ -64,7 +64,7 @@ func newFilter(key, value string) (ruleFilter, error) {
 	}
 	i := slices.IndexFunc(columns[:], func(c column) bool { return c.name == key })
 	if i < 0 {
-		return nil, refused("the keys are " + strings.Join(filterKeys(), ", "))
+		return nil, refused("the keys are " + strings.Join(FilterKeys(), ", "))
 	}
 	want, ok := columns[i].parse(value)
 	if !ok {
@@ -82,8 +82,8 @@ const keyMayUse = "may_use"
 // timeForm is the hint in the error for an invalid time.
 const timeForm = "expected a time such as 2026-12-31T23:59:59"
 
-// filterKeys returns all keys that rules can be filtered by.
-func filterKeys() []string {
+// FilterKeys returns all keys that rules can be filtered by.
+func FilterKeys() []string {
 	keys := []string{"created_after", "created_before", "updated_after", "updated_before", keyRSE, keyMayUse}
 	for i := range columns {
 		keys = append(keys, columns[i].name)

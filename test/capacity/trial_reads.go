@@ -38,7 +38,7 @@ func readSteps() []trialStep {
 		post("preview of a deletion", "/dids/deletion_preview", files),
 		post("existence of many", "/replicas/exists", files),
 		post("names of PFNs", "/replicas/dids", fullList(`{"rse":"C","pfns":*}`, longPFN)),
-		get("dump of files", "/dumps/files?page_size=10000"),
+		get("dump of files", "/dumps/files"),
 		get("dump of replicas", "/dumps/replicas?rse_expression=C"),
 		get("suspicious replicas", "/replicas/suspicious?page_size=1000"),
 		get("PFNs of declarations", "/replicas/bad/states?state=S&list_pfns=true&limit=2000"),

@@ -10,7 +10,7 @@ const smallDIDs = `{"dids": [{"scope": "{scope}", "name": "{name}"}]}`
 var narrowReads = []string{
 	"GET /accounts/{account}/permissions/{action}?object=ann", "GET /completeness?scope=s&name=zset", "GET /completeness?scope=s&name=zbox",
 	"GET /identities/accounts?identity_key={identity}&type={type}", "GET /rses/{rse}/lfns2pfns?lfn=s:z0", "GET /rses/{rse}/usage?per_account=true",
-	"GET /changes?follow=false&since=0&limit=10",
+	"GET /changes?follow=false&since=0",
 	"GET /dids/{scope}/dids/search?name=zset", "GET /dids/{scope}/dids/search?type=file&name=z*", "GET /dids/{scope}/dids/search?type=file&guid={guid}",
 	"GET /files/{scope}?prefix=z", "GET /files/{scope}?prefix=z&delimiter=/&totals=true", "GET /files/{scope}?prefix=z&fewer_copies_than=2",
 	"GET /files/{scope}?rse=SMALL", "GET /ui/dids?scope=s&prefix=z", "dapple ls s:z",

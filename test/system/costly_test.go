@@ -101,7 +101,7 @@ func costlyRequests(names []string) []costlyRequest {
 		{"a key of large metadata", "POST", "/dids/bulkdidsmeta", `{"dids": [` + list(`{"scope": "user.joe", "name": "%s", "meta": {"events": 7}}`) + `]}`, done},
 		{"a rule with many terms", "POST", "/rules", `{"dids": [{"scope": "user.joe", "name": "set"}], "account": "joe", "copies": 1, "rse_expression": "` + expression + `", "comment": "` + text(250) + `"}`, done},
 		{"files detached", "DELETE", "/dids/user.joe/set/dids", `{"dids": [` + list(did) + `]}`, done},
-		{"400,000 unknown keys", "POST", "/replicas/list", `{"dids": []` + unknown.String() + `}`, done},
+		{"400,000 unknown keys", "POST", "/replicas/list", `{"dids": []` + unknown.String() + `}`, []int{http.StatusBadRequest}},
 	}
 }
 

@@ -37,7 +37,7 @@ func requests(t *testing.T, workload string) (got []seen, report Report) {
 		if err != nil {
 			t.Errorf("%s %s: %v", r.Method, r.URL.Path, err)
 		}
-		if r.Header.Get("User-Agent") == "dapple-bench" {
+		if strings.HasPrefix(r.UserAgent(), "dapple-bench/") {
 			mu.Lock()
 			got = append(got, s)
 			mu.Unlock()

@@ -31,7 +31,7 @@ func TestReport(t *testing.T) {
 func TestRejected(t *testing.T) {
 	var n atomic.Int64
 	server := newFakeServer(t, func(w http.ResponseWriter, r *http.Request) {
-		if r.Header.Get("User-Agent") != "dapple-bench" {
+		if !strings.HasPrefix(r.UserAgent(), "dapple-bench/") {
 			return
 		}
 		switch n.Add(1) {

@@ -18,8 +18,9 @@ var forceField = Field{
 
 // settingNames are the cluster settings that the form suggests. A name that ends in a slash is a prefix.
 var settingNames = []string{
-	"activity-share/", "allow-path-traversal", "default-path-algorithm", "history", "indexed-metadata", "lost-grace", "min-quorum",
-	"name-schema", "path-algorithm/", "pause-deletions", "permission/policy", "promote-after", "remove-dead-after", "resurrect-window",
+	"activity-share/", "allow-path-traversal", "allow-unknown-parameters", "default-path-algorithm", "history", "indexed-metadata",
+	"lost-grace", "min-quorum", "name-schema", "path-algorithm/", "pause-deletions", "permission/policy", "promote-after",
+	"remove-dead-after", "resurrect-window",
 }
 
 // clusterActions are the actions on the members and the settings of the cluster.

@@ -19,7 +19,7 @@ var (
 	keptKeys      = []string{"adler32", "md5", "sha256", "meta", "pfn", "state", "tombstone"}
 )
 
-// watchIgnoredKeys returns a logger that fails a test of ownPrograms if a node ignores a key of a body.
+// watchIgnoredKeys returns a logger that fails a test of ownPrograms if a node ignores a key of a body, or refuses a name.
 func watchIgnoredKeys(t testing.TB, log *slog.Logger) *slog.Logger {
 	if !slices.Contains(ownPrograms, testedPackage()) {
 		return log
@@ -39,7 +39,8 @@ func (h ignoredKeys) WithAttrs([]slog.Attr) slog.Handler     { return h }
 func (h ignoredKeys) WithGroup(string) slog.Handler          { return h }
 
 func (h ignoredKeys) Handle(_ context.Context, r slog.Record) error {
-	if r.Message != "keys of a body had no effect" {
+	isRefusal := r.Message == "a request has an unknown name"
+	if !isRefusal && r.Message != "keys of a body had no effect" {
 		return nil
 	}
 	values := map[string]string{}
@@ -50,6 +51,11 @@ func (h ignoredKeys) Handle(_ context.Context, r slog.Record) error {
 	if route == "POST /import" {
 		return nil // the body is the user's document
 	}
+	if isRefusal {
+		h.t.Errorf("%s has refused an unknown parameter or key", route)
+		return nil
+	}
+
 	for key := range strings.SplitSeq(values["keys"], ", ") {
 		kept := slices.Contains(registrations, route) && slices.Contains(keptKeys, key)
 		if !kept && key != "unknown" { // a test sends that key on purpose

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"github.com/valyala/fasthttp"
+
+	"github.com/dapple-catalogue/dapple/internal/version"
 )
 
 const (
@@ -59,7 +61,7 @@ func newSender(c Client) (*sender, error) {
 	}
 	s := &sender{client: c, connection: newConnection(u, c.TLS), prefix: u.EscapedPath(), buffer: make([]byte, bufferSize)}
 	s.out.Header.SetHost(u.Host)
-	s.out.Header.SetUserAgent("dapple-bench")
+	s.out.Header.SetUserAgent("dapple-bench/" + version.Number)
 	s.out.Header.SetContentType("application/json")
 	return s, nil
 }

@@ -1,0 +1,40 @@
+package edge
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/dapple-catalogue/dapple/internal/version"
+)
+
+// isFromNewerRelease reports whether the request comes from a command or client of a later release than this node's.
+// Such a client may send names that this node cannot know. It learns from HeaderIgnored that they had no effect.
+//
+// Nodes of every later release must find the release in the same place: a User-Agent such as dapple-go/0.13.0.
+func (req *Request) isFromNewerRelease() bool {
+	for product := range strings.FieldsSeq(req.Field("User-Agent")) {
+		name, release, _ := strings.Cut(product, "/")
+		if strings.HasPrefix(name, "dapple-") {
+			return slices.Compare(releaseNumbers(release), releaseNumbers(version.Number)) > 0
+		}
+	}
+	return false
+}
+
+// releaseNumbers returns the numbers of a version such as 0.13.0 or 0.14.0-dev.1, or nil if it is malformed.
+func releaseNumbers(release string) []int {
+	if suffix := strings.IndexAny(release, "-+"); suffix >= 0 {
+		release = release[:suffix]
+	}
+
+	var numbers []int
+	for part := range strings.SplitSeq(release, ".") {
+		n, err := strconv.Atoi(part)
+		if err != nil {
+			return nil
+		}
+		numbers = append(numbers, n)
+	}
+	return numbers
+}

@@ -55,7 +55,10 @@ func TestTheFirstURLIsAGoodOne(t *testing.T) {
 	require.Equal(t, append([]string{"http://a-plain"}, best...), listed("/files/s?prefix=g&with=pfns"))
 	require.Equal(t, append([]string{"http://a-plain"}, best...), listed("/redirect/s/g/metalink"))
 	require.Equal(t, best, listed("/redirect/s/g/metalink?schemes=https&sort=random"))
-	require.IsIncreasing(t, listed("/replicas/s/g", apitest.Header("Accept", edge.TypeMetalink)), "Rucio's lists keep their order")
+	inRuciosList := listed("/replicas/s/g", apitest.Header("Accept", edge.TypeMetalink))
+	last := len(inRuciosList) - 1
+	require.IsIncreasing(t, inRuciosList[:last], "Rucio's lists keep their order, apart from a closed RSE")
+	require.Equal(t, "https://b-closed", inRuciosList[last])
 	require.Equal(t, "http://a-plain", redirected("?schemes=http,https"))
 	for _, want := range best[:3] {
 		require.Equal(t, want, redirected(""))

@@ -38,6 +38,17 @@ func SortBestFirst(pfns []ListedPFN) {
 	MarkRepeated(pfns)
 }
 
+// SortClosedLast moves the PFNs at RSEs that are closed for reading behind all others. Equals keep their order.
+func SortClosedLast(pfns []ListedPFN) {
+	isClosed := func(p ListedPFN) bool { return !p.RSE.AvailableRead }
+	if !slices.ContainsFunc(pfns, isClosed) {
+		return
+	}
+
+	slices.SortStableFunc(pfns, func(a, b ListedPFN) int { return falseFirst(isClosed(a), isClosed(b)) })
+	MarkRepeated(pfns)
+}
+
 func falseFirst(a, b bool) int {
 	switch {
 	case a == b:

@@ -289,6 +289,8 @@ func (l *replicaListing) writeReplicas(st *edge.Stream, v kv.View, list *query.R
 		}
 		if l.bestFirst {
 			query.SortBestFirst(f.PFNs)
+		} else {
+			query.SortClosedLast(f.PFNs)
 		}
 		if signer.Enabled() || l.isMetalink() {
 			if err := l.makeURLs(v, signer, f); err != nil {

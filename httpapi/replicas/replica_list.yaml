@@ -5,7 +5,7 @@ paths:
       summary: List the replicas of a DID.
       description: >-
         The DID is a file, dataset, container or archive. The parameter `limit` is the maximum number of PFNs per file. POST
-        `/replicas/list` describes the values of `sort`.
+        `/replicas/list` describes the values of `sort`. In every order, the PFNs at an RSE that is closed for reading come last.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}

@@ -109,6 +109,9 @@ func (k *ignoredKeys) addSkipped(v kv.View, at kv.Stamp, element *rse.RSE, f *co
 		if command.CodeOf(mismatch) == command.CodeInternal {
 			return mismatch
 		}
+		if err := checkSkipped(v, element, f, &d.Replicas[i], mismatch != nil); err != nil {
+			return err
+		}
 		k.add("pfn", mismatch != nil)
 	}
 	same, err := did.HasMetadataValues(v, at, ref, d, f.Meta)

@@ -20,7 +20,7 @@ func AddReplicas(tx changes.Tx, at kv.Stamp, c *command.AddReplicas) ([]byte, er
 }
 
 // Add executes command.AddReplicas: it registers replicas of files at an RSE, all or none. Unknown
-// files become DIDs of the issuer. An existing replica stays as it is and keeps its path.
+// files become DIDs of the issuer. An existing replica stays as it is, and checkAgrees compares it with the item.
 func (r Registrar) Add(tx changes.Tx, at kv.Stamp, c *command.AddReplicas) ([]byte, error) {
 	plan, err := r.planReplicas(tx, at, c.Rse, c.Files, c.IgnoreAvailability, nil)
 	if err == nil {

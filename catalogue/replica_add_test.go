@@ -125,12 +125,14 @@ func TestAddReplicas(t *testing.T) {
 
 func TestAddReplicaAgain(t *testing.T) {
 	s := newReplicaStore(t)
-	s.add("ONE", newFile("a", func(f *command.NewFile) { f.State = 'U' }))
+	unavailable := func(f *command.NewFile) { f.State = 'U' }
+	s.add("ONE", newFile("a", unavailable))
 	before := s.did("a")
-	s.add("ONE", newFile("a"), newFile("b"))
+	didRefused(s, command.CodeReplicaDiffers, "root", catalogue.AddReplicas, addTo("ONE", newFile("a"), newFile("b")))
+	s.add("ONE", newFile("a", unavailable), newFile("b"))
 	require.Equal(t, before, s.did("a"))
 	// Checksums are compared only if both sides have them, and in any case.
-	s.add("ONE", newFile("a", func(f *command.NewFile) { f.Adler32, f.Md5 = "0CC737EB", "d41d8cd98f00b204e9800998ecf8427e" }))
+	s.add("ONE", newFile("a", unavailable, func(f *command.NewFile) { f.Adler32, f.Md5 = "0CC737EB", "d41d8cd98f00b204e9800998ecf8427e" }))
 	require.Equal(t, before.Replicas, s.did("a").Replicas)
 	require.Equal(t, "0cc737eb d41d8cd98f00b204e9800998ecf8427e", s.did("a").Adler32+" "+s.did("a").MD5, "the unknown one is filled")
 	s.add("ND", newFile("n", withPFN("davs://nd.example:443/dav/x/n")))

@@ -83,7 +83,13 @@ func compareChange(edits *ReplicaEdits, element *rse.RSE, f *command.ReplicaChan
 	if err := checkNotPostponed(edits, r, f); err != nil {
 		return err
 	}
-	ignored.add("path", f.Path != "" && element.Deterministic)
+	if f.Path != "" && element.Deterministic {
+		isCompared, err := kv.Reached(edits.v, kv.Level20)
+		if err != nil {
+			return err
+		}
+		ignored.add("path", !isCompared)
+	}
 	if command.ReplicaState(f.State) != command.StateAvailable {
 		return nil
 	}

@@ -65,6 +65,8 @@ func (m *replicaModel) add(rse string, files []*command.NewFile, doomed map[stri
 			m.states[key] = command.ReplicaState(f.State)
 			m.upload[key], m.doubt[key] = m.states[key] == command.StateCopying, false
 			m.follow(false, f.Name)
+		} else if command.ReplicaState(f.State) == command.StateAvailable && m.states[key] != command.StateAvailable {
+			return false
 		} else if m.lost[f.Name] && !m.arrives(key) || !m.lost[f.Name] && m.isUseless(key, f, doomed[f.Name]) {
 			if !m.lost[f.Name] && m.states[key] != command.StateBad && !strings.Contains(m.bad[key], "B") {
 				return false

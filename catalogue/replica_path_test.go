@@ -84,7 +84,7 @@ func TestAttachAtNonDeterministicRSE(t *testing.T) {
 	require.Equal(t, "/x/a", s.replica("ND", "a").Path)
 	// The catalogue knows the path of an existing replica, and another path does not replace it.
 	didDo(s, "root", catalogue.AttachDIDs, attachAt("d2", "ND", childrenOf("a")...))
-	didDo(s, "root", catalogue.AttachDIDs, attachAt("d3", "ND", childWithPFN("a", "davs://nd.example:443/dav/y/a")))
+	didRefused(s, command.CodeReplicaDiffers, "root", catalogue.AttachDIDs, attachAt("d3", "ND", childWithPFN("a", "davs://nd.example:443/dav/y/a")))
 	require.Equal(t, "/x/a", s.replica("ND", "a").Path)
 	didRefused(s, command.CodeReplicaExists, "root", catalogue.AttachDIDs, attachAt("d1", "ND", childWithPFN("b", "davs://nd.example:443/dav/x/a")))
 }
@@ -94,6 +94,10 @@ func TestReplicaAgainWithOtherPath(t *testing.T) {
 	nd := func(path string) func(*command.NewFile) { return withPFN("davs://nd.example:443/dav" + path) }
 	s.add("ND", newFile("a", nd("/one/a")), newFile("b", nd("/one/b")))
 	before := *s.replica("ND", "a")
+	didRefused(s, command.CodeReplicaDiffers, "root", catalogue.AddReplicas, addTo("ND", newFile("a", nd("/two/a"))))
+
+	// Below feature level 20, only the answer says that the replica keeps its path.
+	s.level(kv.Level19)
 	s.add("ND", newFile("a", nd("/two/a")))
 	require.Equal(t, before, *s.replica("ND", "a"))
 	// A replica that keeps its path does not conflict with the owner of the given one, and an
@@ -108,6 +112,7 @@ func TestReplicaAgainWithOtherPath(t *testing.T) {
 	didRefused(s, command.CodeFileMismatch, "root", catalogue.AddReplicas, addTo("ND", newFile("a", nd("/two/a"), func(f *command.NewFile) { f.Bytes = 1 })))
 	didRefused(s, command.CodeInvalidValue, "root", catalogue.AddReplicas, addTo("ND", newFile("a", nd("/one/a")), newFile("a", nd("/five/a"))))
 
+	s.level(kv.NewestFeatureLevel)
 	payload, err := catalogue.Registrar{}.AddReporting(s.tx, s.at("root"), &command.AddReplicasReporting{Rse: "ND", Files: []*command.NewFile{
 		newFile("new", nd("/new")), newFile("b", nd("/five/b")), newFile("a", nd("/one/a")), newFile("x", nd("/one/a")), newFile("a2", nd("/a2")),
 	}})

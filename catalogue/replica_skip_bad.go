@@ -9,7 +9,8 @@ import (
 )
 
 // A command that registers several files may name one whose replica at the RSE is declared bad. At feature level 9,
-// that fails the whole command. At all other levels, that file is skipped and the others are registered.
+// that fails the whole command. At all other levels, that file is skipped and the others are registered. Since
+// feature level 20, it is skipped only if the item does not call the replica available.
 
 // badCopyError is the error for registering a file at an RSE where its existing replica is declared bad.
 type badCopyError struct{ error }
@@ -34,6 +35,15 @@ func (c *planCheck) skipBad(f *command.NewFile, refusal error) error {
 	if skips, err := kv.Reached(c.v, kv.Level10); err != nil || !skips || c.reports || c.attached != nil {
 		return cmp.Or(err, bad.error)
 	}
+
+	refuses, err := kv.Reached(c.v, kv.Level20)
+	if err != nil {
+		return err
+	}
+	if refuses && statesAvailable(f) {
+		return bad.error
+	}
+
 	c.skipped = cmp.Or(c.skipped, bad.error)
 	return nil
 }

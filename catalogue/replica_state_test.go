@@ -7,6 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/dapple-catalogue/dapple/catalogue"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
 )
@@ -87,8 +88,10 @@ func TestUpdatePath(t *testing.T) {
 	didRefused(s, command.CodeReplicaExists, "root", catalogue.UpdateReplicaStates, updateAt("ND", taken))
 	// The old path is free again.
 	s.add("ND", newFile("c", withPFN(pfn+"x/a")))
-	// A deterministic RSE ignores given paths, and says so.
+	// A deterministic RSE refuses another path. Below feature level 20, it ignores the path, and says so.
 	s.add("ONE", newFile("a"))
+	didRefused(s, command.CodeReplicaDiffers, "root", catalogue.UpdateReplicaStates, updateAt("ONE", move))
+	s.level(kv.Level19)
 	answer, err := catalogue.UpdateReplicaStates(s.tx, s.at("root"), updateAt("ONE", move))
 	require.NoError(t, err)
 	var report command.AddReport

@@ -48,6 +48,9 @@ type Config struct {
 	// Wait, if set, is called before each attempt. If it returns an error, the request fails. It
 	// can be the Wait method of a rate limiter.
 	Wait func(context.Context) error
+	// OnIgnored, if set, is called for each parameter or key that had no effect in a successful request, and for each
+	// kind of value that a registration has kept. Calls may be concurrent.
+	OnIgnored func(context.Context, Ignored)
 	// OnFallback, if set, is called when the result of a read may miss acknowledged writes, because no node that
 	// responded knew a leader. It gets the context of that read and the URL of the node, before the caller gets the
 	// result. To get an error instead of such a result, read at the level Linearizable.

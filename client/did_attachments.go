@@ -24,7 +24,7 @@ type AttachedFile struct {
 }
 
 // AttachAt atomically attaches files to a dataset and adds their replicas at an RSE. Existing
-// replicas do not change.
+// replicas do not change, and cause ErrConflict if they have another PFN or are not available.
 func (c *Client) AttachAt(ctx context.Context, dataset DIDName, rse string, files []AttachedFile) error {
 	return c.sendWrite(ctx, http.MethodPost, escapePath("dids", dataset.Scope, dataset.Name, "dids"), map[string]any{"dids": files, "rse": rse})
 }

@@ -38,7 +38,8 @@ type newFiles struct {
 	IgnoreAvailability bool      `json:"ignore_availability,omitempty"`
 }
 
-// AddReplicas registers replicas at an RSE. If any file is refused, none is registered.
+// AddReplicas registers replicas at an RSE. If any file is refused, none is registered. It returns ErrConflict for an
+// existing replica that has another PFN, or that is not available although the file's State is empty or AVAILABLE.
 func (c *Client) AddReplicas(ctx context.Context, rse string, files []NewFile) error {
 	return c.sendWrite(ctx, http.MethodPost, "/replicas", newFiles{RSE: rse, Files: withLetters(files, (*NewFile).stateField)})
 }
@@ -74,9 +75,13 @@ func (c *Client) AddExistingReplicas(ctx context.Context, rse string, files []Ne
 
 func (c *Client) addReporting(ctx context.Context, files newFiles) (added []Added, err error) {
 	files.Files = withLetters(files.Files, (*NewFile).stateField)
-	return added, c.callJSON(ctx, request{
-		method: http.MethodPost, path: "/replicas", query: url.Values{"on_error": {"report"}}, body: files,
-	}, &added)
+	r := request{method: http.MethodPost, path: "/replicas", query: url.Values{"on_error": {"report"}}, body: files}
+	if err := c.callJSON(ctx, r, &added); err != nil {
+		return nil, err
+	}
+
+	c.reportKept(ctx, files, added)
+	return added, nil
 }
 
 // NewState is the new state of a replica, given as a letter or name: A is AVAILABLE, U UNAVAILABLE, C

@@ -164,10 +164,12 @@ func (c *Client) exchange(node string, out *http.Request, r *request) (*http.Res
 		response.Body = reportingBody{response.Body, r.watch.noteProgress}
 	}
 	c.keepSession(response)
-	switch {
-	case response.StatusCode >= http.StatusMultipleChoices, response.StatusCode == http.StatusPartialContent:
+	if response.StatusCode >= http.StatusMultipleChoices || response.StatusCode == http.StatusPartialContent {
 		return nil, c.refusalOf(response)
-	case r.whole:
+	}
+
+	c.reportIgnored(out.Context(), r, response)
+	if r.whole {
 		return readWhole(response)
 	}
 	return response, nil

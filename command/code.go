@@ -129,6 +129,7 @@ const (
 	CodeNotReplaceable  Code = 197 // the file cannot get new content
 	CodeLaterTombstone  Code = 198 // the request cannot postpone the replica's deletion
 	CodeTooFewCopies    Code = 199 // a deletion would leave fewer good copies than the request demands
+	CodeReplicaDiffers  Code = 200 // the replica would keep a path or a state that contradicts the request
 )
 
 // The change feed.

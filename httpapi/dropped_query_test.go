@@ -2,6 +2,7 @@ package httpapi
 
 import (
 	"crypto/md5"
+	"encoding/json"
 	"fmt"
 	"strings"
 	"testing"
@@ -30,16 +31,16 @@ func newQueryServer(t *testing.T, deterministic bool, level uint32) *testServer 
 	return ts
 }
 
-// ignoredOnRegistering registers a file at STORE twice, and returns what both responses have ignored.
-func (ts *testServer) ignoredOnRegistering(scope, name, pfn string) string {
+// statusOfRegistering registers a file at STORE twice, and returns the status of both responses.
+func (ts *testServer) statusOfRegistering(scope, name, pfn string) int {
 	body := fileAtStore(scope, name, pfn)
-	first := ts.Do("POST", "/replicas", body).Want(ts.T, 201, "").Raw(edge.HeaderIgnored)
-	assert.Equal(ts.T, first, ts.Do("POST", "/replicas", body).Want(ts.T, 201, "").Raw(edge.HeaderIgnored), pfn)
+	first := ts.Do("POST", "/replicas", body).Code
+	assert.Equal(ts.T, first, ts.Do("POST", "/replicas", body).Code, pfn)
 	return first
 }
 
-func TestEveryRegistrationNamesADroppedQuery(t *testing.T) {
-	ts := newQueryServer(t, false, kv.Level18)
+func TestEveryRegistrationRefusesADroppedQuery(t *testing.T) {
+	ts := newQueryServer(t, false, kv.PreviousFeatureLevel)
 	ts.Command(command.TypeAddScope, &command.AddScope{Name: "vo", Account: "root"})
 	ts.Command(command.TypeSetRSEAttribute, &command.SetRSEAttribute{Rse: "STORE", Key: "ANY", Value: "true"})
 	ts.Do("POST", "/accounts/root/limits/local/STORE", `{"bytes": -1}`).Want(t, 201, "")
@@ -54,7 +55,6 @@ func TestEveryRegistrationNamesADroppedQuery(t *testing.T) {
 	)
 	for i, route := range [][3]string{
 		{"POST", "/replicas", files},
-		{"POST", "/replicas?on_error=report", files},
 		{"POST", "/replicas?versions=true", files},
 		{"POST", "/dids/s/set/dids", `{` + children + `}`},
 		{"POST", "/dids/attachments", `[{"scope": "s", "name": "set", ` + children + `}]`},
@@ -64,82 +64,90 @@ func TestEveryRegistrationNamesADroppedQuery(t *testing.T) {
 		{"POST", "/dirac/addfiles", `{"lfns": [{"lfn": "/vo/s/d/NAME", "rse": "STORE", "bytes": 5, "adler32": "0cc737eb", "pfn": "PFN"}]}`},
 		{"PUT", "/replicas", update},
 	} {
-		for query, want := range map[string]string{"": "", "?X-Amz-Signature=0": "", "?versionId=v1": "pfn"} {
+		for query, isRefused := range map[string]bool{"": false, "?X-Amz-Signature=0": false, "?versionId=v1": true} {
 			name := fmt.Sprintf("f%d-%d", i, len(query))
 			if route[0] == "PUT" {
-				ts.ignoredOnRegistering("s", name, storeFolder+name)
+				require.Equal(t, 201, ts.statusOfRegistering("s", name, storeFolder+name))
 			}
 
 			fill := strings.NewReplacer("NAME", name, "PFN", storeFolder+name+query).Replace
+			before := ts.Store.AppliedIndex()
 			got := ts.Do(route[0], fill(route[1]), fill(route[2]))
+			if isRefused {
+				assert.Contains(t, got.Want(t, 400, "InvalidPath").Body.String(), "has a query", route)
+				assert.Equal(t, before, ts.Store.AppliedIndex(), route)
+				continue
+			}
 			assert.Less(t, got.Code, 300, "%v: %s", route, got.Body)
-			assert.Equal(t, want, got.Raw(edge.HeaderIgnored), "%v %s", route, query)
+			assert.Empty(t, got.Raw(edge.HeaderIgnored), "%v %s", route, query)
 		}
 	}
 }
 
-func TestOnlyASignatureIsDroppedSilently(t *testing.T) {
-	ts := newQueryServer(t, false, kv.Level18)
-	files := 0
-	check := func(want string, queries ...string) {
-		for _, query := range queries {
-			files++
-			name := fmt.Sprint("f", files)
-			assert.Equal(t, want, ts.ignoredOnRegistering("s", name, storeFolder+name+"?"+query), query)
-		}
-	}
-
-	check("", "", "x-amz-signature=0&",
-		"X-Amz-Algorithm=a&X-Amz-Credential=c&X-Amz-Date=1&X-Amz-Expires=1&X-Amz-SignedHeaders=host&X-Amz-Signature=0&x-id=GetObject",
-		"response-content-disposition=inline&X-Amz-Signature=0", "AWSAccessKeyId=me&Expires=1&Signature=0",
-		"X-Goog-Algorithm=a&X-Goog-Signature=0", "GoogleAccessId=me&Expires=1&Signature=0", "temp_url_sig=0&temp_url_expires=1",
-		"sp=r&st=1&se=2&spr=https&sv=2022-11-02&sr=b&sig=0", "Policy=p&Signature=0&Key-Pair-Id=K")
-	check("pfn", "versionId=v1", "generation=1", "download", "se=2", "id=7&sig=1", signedVersion[1:], "X-Amz-Signature=0&versionId=v1",
-		"X-Amz-Signature=0&partNumber=2", "generation=1&X-Goog-Signature=0", "sv=1&sig=0&snapshot=1", "sv=1&sig=0&versionid=1",
-		"token=0", "alt=media&token=0", "SFN=/other")
-}
-
-func TestAKeptQueryIsNotNamed(t *testing.T) {
+func TestAKeptQueryIsNotRefused(t *testing.T) {
 	ts := newQueryServer(t, false, kv.Level14)
-	assert.Empty(t, ts.ignoredOnRegistering("p", "old", storeFolder+"old"+signedVersion))
+	ts.Command(command.TypeAddReplicas, &command.AddReplicas{Rse: "STORE", Files: []*command.NewFile{
+		{Scope: "p", Name: "old", Bytes: 5, Pfn: storeFolder + "old" + signedVersion},
+	}})
+	ts.CommandAs("", command.TypeRaiseFeatures, &command.RaiseFeatures{Level: kv.NewestFeatureLevel})
 
-	ts.CommandAs("", command.TypeRaiseFeatures, &command.RaiseFeatures{Level: kv.Level18})
-	assert.Empty(t, ts.ignoredOnRegistering("p", "old", storeFolder+"old"+signedVersion))
-	assert.Empty(t, ts.ignoredOnRegistering("p", "literal", storeFolder+"literal?versionId=v1"))
-	assert.Empty(t, ts.ignoredOnRegistering("p", "saved"+signedVersion, storeFolder+"saved"+signedVersion))
-	assert.Empty(t, ts.ignoredOnRegistering("p", "why?not", storeFolder+"why?not?X-Amz-Signature=0"))
-	assert.Equal(t, "pfn", ts.ignoredOnRegistering("p", "new", storeFolder+"new"+signedVersion))
+	assert.Equal(t, 201, ts.statusOfRegistering("p", "old", storeFolder+"old"+signedVersion))
+	assert.Equal(t, 201, ts.statusOfRegistering("p", "literal", storeFolder+"literal?versionId=v1"))
+	assert.Equal(t, 201, ts.statusOfRegistering("p", "saved"+signedVersion, storeFolder+"saved"+signedVersion))
+	assert.Equal(t, 201, ts.statusOfRegistering("p", "why?not", storeFolder+"why?not?X-Amz-Signature=0"))
+	assert.Equal(t, 400, ts.statusOfRegistering("p", "new", storeFolder+"new"+signedVersion))
 
 	const srm = "srm://store.example:80/srm/managerv2?SFN=/d/"
-	assert.Empty(t, ts.ignoredOnRegistering("s", "tape", srm+"tape"))
-	assert.Empty(t, ts.ignoredOnRegistering("s", "signed", srm+"signed?X-Amz-Signature=0"))
-	assert.Equal(t, "pfn", ts.ignoredOnRegistering("s", "version", srm+"version?versionId=v1"))
+	assert.Equal(t, 201, ts.statusOfRegistering("s", "tape", srm+"tape"))
+	assert.Equal(t, 201, ts.statusOfRegistering("s", "signed", srm+"signed?X-Amz-Signature=0"))
+	assert.Equal(t, 400, ts.statusOfRegistering("s", "version", srm+"version?versionId=v1"))
 
 	move := `{"rse": "STORE", "files": [{"scope": "s", "name": "tape", "state": "A", "path": "/a?v=1", "pfn": "` + storeFolder + `a?v=1"}]}`
-	assert.Empty(t, ts.Do("PUT", "/replicas", move).Want(t, 200, "").Raw(edge.HeaderIgnored))
-	assert.Empty(t, ts.Do("PUT", "/replicas", fileAtStore("s", "tape", storeFolder+"a?v=1")).Want(t, 200, "").Raw(edge.HeaderIgnored))
+	ts.Do("PUT", "/replicas", move).Want(t, 200, "")
+	ts.Do("PUT", "/replicas", fileAtStore("s", "tape", storeFolder+"a?v=1")).Want(t, 200, "")
+	assert.Equal(t, 201, ts.statusOfRegistering("s", "tape", storeFolder+"a?v=1"))
+	assert.Equal(t, 400, ts.statusOfRegistering("s", "tape", storeFolder+"a?v=2"))
 }
 
-func TestDeterministicRSENamesADroppedQuery(t *testing.T) {
-	ts := newQueryServer(t, true, kv.Level18)
-	pfn := func(scope, name string) string {
-		hash := md5.Sum([]byte(scope + ":" + name))
-		return fmt.Sprintf("http://store.example:80/d/%s/%02x/%02x/%s", scope, hash[0], hash[1], name)
-	}
+func TestDeterministicRSERefusesADroppedQuery(t *testing.T) {
+	ts := newQueryServer(t, true, kv.NewestFeatureLevel)
+	pfn := func(scope, name string) string { return "http://store.example:80/d/" + hashedPath(scope, name) }
 
-	assert.Equal(t, "pfn", ts.ignoredOnRegistering("s", "version", pfn("s", "version")+signedVersion))
-	assert.Empty(t, ts.ignoredOnRegistering("s", "signed", pfn("s", "signed")+"?X-Amz-Signature=0"))
-	assert.Empty(t, ts.ignoredOnRegistering("p", "why?not", pfn("p", "why?not")))
-	assert.Empty(t, ts.ignoredOnRegistering("p", "saved"+signedVersion, pfn("p", "saved"+signedVersion)))
+	assert.Equal(t, 400, ts.statusOfRegistering("s", "version", pfn("s", "version")+signedVersion))
+	assert.Equal(t, 201, ts.statusOfRegistering("s", "signed", pfn("s", "signed")+"?X-Amz-Signature=0"))
+	assert.Equal(t, 201, ts.statusOfRegistering("p", "why?not", pfn("p", "why?not")))
+	assert.Equal(t, 201, ts.statusOfRegistering("p", "saved"+signedVersion, pfn("p", "saved"+signedVersion)))
 }
 
-func TestARefusedItemDropsNoQuery(t *testing.T) {
-	ts := newQueryServer(t, false, kv.Level18)
-	const body = `{"rse": "STORE", "files": [{"scope": "s", "name": "a", "bytes": 5, "pfn": "https://other.example/a?versionId=v1"},
-		{"scope": "s", "name": "b", "bytes": 5, "pfn": "` + storeFolder + `b%s"}]}`
+func hashedPath(scope, name string) string {
+	hash := md5.Sum([]byte(scope + ":" + name))
+	return fmt.Sprintf("%s/%02x/%02x/%s", scope, hash[0], hash[1], name)
+}
 
-	for query, want := range map[string]string{"": "", "?versionId=v1": "pfn"} {
-		got := ts.Do("POST", "/replicas?on_error=report", fmt.Sprintf(body, query)).Want(t, 207, "")
-		require.Equal(t, want, got.Raw(edge.HeaderIgnored))
+// statusesOf returns the status of each item of a report.
+func statusesOf(t *testing.T, report []byte) (statuses []int) {
+	var items []struct{ Status int }
+	require.NoError(t, json.Unmarshal(report, &items))
+	for _, item := range items {
+		statuses = append(statuses, item.Status)
 	}
+	return statuses
+}
+
+func TestAReportRefusesOnlyTheItemWithAQuery(t *testing.T) {
+	ts := newQueryServer(t, false, kv.NewestFeatureLevel)
+	require.Equal(t, 201, ts.statusOfRegistering("s", "known", storeFolder+"known"))
+
+	const secret = "a?versionId=v1&X-Amz-Signature=SECRET"
+	got := ts.Do("POST", "/replicas?on_error=report", `{"rse": "STORE", "files": [
+		{"scope": "s", "name": "a", "bytes": 5, "pfn": "`+storeFolder+secret+`"},
+		{"scope": "s", "name": "known", "bytes": 6, "pfn": "`+storeFolder+`known"},
+		{"scope": "s", "name": "b", "bytes": 5, "pfn": "`+storeFolder+`b"}]}`).Want(t, 207, "")
+	assert.Equal(t, []int{400, 409, 201}, statusesOf(t, got.Body.Bytes()))
+	assert.NotContains(t, got.Body.String(), "SECRET")
+
+	alone := ts.Do("POST", "/replicas?on_error=report", fileAtStore("s", "a", storeFolder+secret)).Want(t, 207, "")
+	assert.Equal(t, []int{400}, statusesOf(t, alone.Body.Bytes()))
+	ts.Do("GET", "/replicas/s/a", "").Want(t, 404, "DataIdentifierNotFound")
+	ts.Do("GET", "/replicas/s/b", "").Want(t, 200, "")
 }

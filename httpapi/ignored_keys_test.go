@@ -61,7 +61,7 @@ func TestKnownKeysWithoutEffectAreNamed(t *testing.T) {
 }
 
 func TestEveryRegistrationNamesWhatItKept(t *testing.T) {
-	const file = `"bytes": 1, "pfn": "davs://free:1/p/TRY", "meta": {"try": "TRY"}`
+	const file = `"bytes": 1, "pfn": "davs://free:1/p/n", "meta": {"try": "TRY"}`
 	const files = `"rse": "FREE", "dids": [{"scope": "own", "name": "n", ` + file + `}]`
 	for target, body := range map[string]string{
 		"/dids":                 `[{"scope": "own", "name": "new#", "type": "DATASET", ` + files + `}]`,
@@ -75,7 +75,7 @@ func TestEveryRegistrationNamesWhatItKept(t *testing.T) {
 		ts.Do("POST", "/rses/FREE", `{"deterministic": false}`).Want(t, 201, "")
 		ts.Do("POST", "/rses/FREE/protocols/davs", strings.Replace(roleProtocol, `"h"`, `"free"`, 1)).Want(t, 201, "")
 		ts.Do("POST", "/accounts/root/limits/local/FREE", `{"bytes": -1}`).Want(t, 201, "")
-		for i, try := range [][2]string{{"first", ""}, {"first", ""}, {"second", "meta, pfn"}} {
+		for i, try := range [][2]string{{"first", ""}, {"first", ""}, {"second", "meta"}} {
 			fill := strings.NewReplacer("#", fmt.Sprint(i), "TRY", try[0]).Replace
 			ts.Do("POST", fill("/dids/own/empty#"), `{"type": "DATASET"}`).Want(t, 201, "")
 			got := ts.Do("POST", fill(target), fill(body)).Want(t, 201, "")
@@ -134,6 +134,6 @@ func TestOnlyKeysWithoutEffectAreNamed(t *testing.T) {
 		"addReplicas rules", "addReplicas type", "addRules ignore_account_limit", "addRules type", "attachDIDs pfn", "attachDIDsInBulk pfn",
 		"checkReplicasExist type", "declareBad pfns", "declareSuspiciousReplicas force", "declareSuspiciousReplicas replicas",
 		"detachDIDs type", "listFilesInBulk type", "previewDeletion type", "resurrectDIDs type", "setMetadataInBulk recursive",
-		"updateReplicaStates bytes", "updateReplicaStates meta", "updateReplicaStates path", "updateReplicaStates pfn",
+		"updateReplicaStates bytes", "updateReplicaStates meta", "updateReplicaStates pfn",
 	}, slices.Compact(named), "the described keys that have no effect in the examples")
 }

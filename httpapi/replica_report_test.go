@@ -33,7 +33,7 @@ func TestOtherPathOverHTTP(t *testing.T) {
 		return `{"rse":"ND","files":[{"scope":"s","name":"n","bytes":1,"pfn":"davs://nd.example:443/dav` + path + `"}]}`
 	}
 	ts.Do("POST", "/replicas", body("/one/n")).Want(t, 201, "")
-	ts.Do("POST", "/replicas", body("/two/n")).Want(t, 201, "")
+	ts.Do("POST", "/replicas", body("/two/n")).Want(t, 409, "FileConsistencyMismatch")
 	const path = "/replicas?on_error=report"
 	for named, want := range map[string]map[string]any{
 		"/three/n": {"scope": "s", "name": "n", "status": 201.0, "path_kept": true},

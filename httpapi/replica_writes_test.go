@@ -104,7 +104,7 @@ func TestNoKeyOfAnItemIsDroppedInSilence(t *testing.T) {
 		effective, refused string
 	}{
 		{"POST", "new", `"bytes": 5, "pfn": "davs://main.example:443/d/app/new"`, "bytes adler32 md5 sha256 pfn state meta tombstone", always},
-		{"POST", "f", storedFile, "adler32 sha256", always + "bytes md5"},
+		{"POST", "f", storedFile, "adler32 sha256", always + "bytes md5 pfn"},
 		{"PUT", "f", `"state": "A"`, "path state", always + "bytes md5 pfn tombstone"},
 		{"PUT", "f", `"state": "U"`, "path state", always + "tombstone"},
 		{"DELETE", "f", "", "", always + "bytes md5 pfn"},
@@ -159,7 +159,7 @@ func TestTrueFactsAreAccepted(t *testing.T) {
 		}
 	}
 	require.Contains(t, ts.write("DELETE", "", "ONE", "f", `"pfn": "davs://one.example:443/d/app/f"`).Want(t, 409, "DataIdentifierAlreadyExists").Body.String(), "not the URL")
-	require.Equal(t, []string{"path"}, ignoredIn(ts.write("PUT", "", "ONE", "f", `"state": "A", "path": "x"`).Want(t, 200, "")))
+	ts.write("PUT", "", "ONE", "f", `"state": "A", "path": "x"`).Want(t, 409, "FileConsistencyMismatch")
 
 	moved := `"pfn": "davs://main.example:443/d/app/moved"`
 	require.Contains(t, ts.write("PUT", "", "MAIN", "f", `"state": "A"`, moved).Body.String(), "send 'path'")

@@ -28,7 +28,7 @@ func ShowsText(v kv.View, code command.Code, text string) bool {
 		command.CodeRSENotFound, command.CodeInvalidRSEExpression, command.CodeRSEBlocked, command.CodeRSEWriteBlocked, command.CodeRSEOverQuota,
 		command.CodeDIDNotFound, command.CodeDIDExists, command.CodeAlreadyAttached, command.CodeDuplicateContent,
 		command.CodeInvalidMetadata, command.CodeKeyNotFound, command.CodeReplicaNotFound, command.CodeStateForbidden,
-		command.CodeFileMismatch, command.CodeVersionMismatch, command.CodeLaterTombstone, command.CodeTooFewCopies,
+		command.CodeFileMismatch, command.CodeVersionMismatch, command.CodeLaterTombstone, command.CodeTooFewCopies, command.CodeReplicaDiffers,
 		command.CodeRuleNotFound, command.CodeDuplicateRule, command.CodeInsufficientAccountLimit, command.CodeInvalidRuleWeight,
 		command.CodeInvalidReplicationRule, command.CodeInvalidSourceExpression, command.CodeStagingAreaRuleLifetime,
 		command.CodeManualRuleApprovalBlocked, command.CodeRuleReplaceFailed, command.CodeUnsupportedRuleOperation, command.CodeIdentityExists:

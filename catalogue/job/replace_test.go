@@ -349,7 +349,9 @@ func TestSettingMetadataKeepsTheEntryOfAnOutdatedCopy(t *testing.T) {
 	s := newCopiedStore(t)
 	s.mustRegister("HERE", s.newContent(10, newMD5))
 	require.Len(t, s.allEntries(), 1)
-	s.mustRegister("THERE", &command.NewFile{Scope: "s", Name: "f", Bytes: 10, Md5: newMD5, SetMeta: map[string]string{"run": "7"}})
+	s.mustRegister("THERE", &command.NewFile{
+		Scope: "s", Name: "f", Bytes: 10, Md5: newMD5, State: uint32(command.StateCopying), SetMeta: map[string]string{"run": "7"},
+	})
 	require.Len(t, s.allEntries(), 1)
 }
 

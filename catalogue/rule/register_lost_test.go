@@ -47,7 +47,7 @@ func TestRegisteringABadCopyAgainIsRefused(t *testing.T) {
 			require.Equal(t, "AVAILABLE", s.file("a").Availability())
 			err := try(s, catalogue.AddReplicas, registration("ONE"))
 			if name == "locked" { // a new copy is on its way
-				require.NoError(t, err)
+				require.ErrorContains(t, err, "stays in the state COPYING")
 			} else {
 				require.ErrorContains(t, err, "about to be deleted")
 			}
@@ -139,11 +139,16 @@ func TestRegisteringOverABadReplica(t *testing.T) {
 	require.Equal(t, command.CodeReplicaExists, command.CodeOf(err))
 	require.ErrorContains(t, err, "s:a has a bad replica at ONE: register it at another RSE")
 
-	// Rucio's clients name an RSE for all files that they attach. The dataset needs no replica there.
+	// An attachment that names the RSE calls the replica available too. Below feature level 20, it succeeds.
 	done(s, catalogue.AddDIDs, &command.AddDIDs{Dids: []*command.NewCollection{{Scope: "s", Name: "set", Type: uint32(command.TypeDataset)}}})
-	done(s, catalogue.AttachDIDs, &command.AttachDIDs{Attachments: []*command.Attachment{{Scope: "s", Name: "set", Rse: "ONE", Children: []*command.Child{
+	attach := &command.AttachDIDs{Attachments: []*command.Attachment{{Scope: "s", Name: "set", Rse: "ONE", Children: []*command.Child{
 		{File: &command.NewFile{Scope: "s", Name: "a"}},
-	}}}})
+	}}}}
+	require.Equal(t, command.CodeReplicaDiffers, command.CodeOf(try(s, catalogue.AttachDIDs, attach)))
+	kv.PutFeatureLevel(s.tx, kv.Level19)
+	done(s, catalogue.AttachDIDs, attach)
+	kv.PutFeatureLevel(s.tx, kv.NewestFeatureLevel)
+
 	s.setState("ONE", "a", command.StateAvailable)
 	require.Zero(t, s.replica("a", "ONE").Tombstone, "it was to be deleted because it was bad")
 	done(s, catalogue.AddReplicas, registration("ONE"))

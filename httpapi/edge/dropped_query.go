@@ -1,6 +1,7 @@
 package edge
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -9,52 +10,75 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/pfnquery"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
-	"github.com/dapple-catalogue/dapple/catalogue/signedurl"
 	"github.com/dapple-catalogue/dapple/command"
 )
+
+// A replica's path ends at the query of its PFN. If that query selects content, the catalogue would give out the URL of
+// another object, so the node refuses the write. Apply does not, because the list of signatures must be free to grow.
 
 // queriedPFN is a PFN of a command whose query may select content, such as the version of an object.
 type queriedPFN struct {
 	// item counts the files that come before this one in the command.
-	item                  uint32
+	item                  int
 	rse, scope, name, pfn string
 }
 
-// noteDroppedQueries reports the key pfn as ignored if a successful command has dropped a query that is more than a
-// signature. The write has taken effect, so an error must not fail it: in doubt, the key is reported.
-func (req *Request) noteDroppedQueries(message proto.Message, result command.Result) {
+// refuseDroppedQueries returns the first refusal of DroppedQueries.
+func (req *Request) refuseDroppedQueries(message proto.Message) error {
+	refused, err := req.DroppedQueries(message)
+	if err != nil {
+		return err
+	}
+	if len(refused) == 0 {
+		return nil
+	}
+	return refused[slices.Min(slices.Collect(maps.Keys(refused)))]
+}
+
+// DroppedQueries returns a refusal for each item of a command whose PFN would lose more than a signature, by the item's
+// position.
+func (req *Request) DroppedQueries(message proto.Message) (map[int]error, error) {
 	queried := queriedPFNs(message)
 	if len(queried) == 0 {
-		return
+		return nil, nil
 	}
 
-	if _, reports := message.(*command.AddReplicasReporting); reports {
-		queried = withoutRefused(queried, result.Payload)
-	}
-
-	allKept, _ := readView(req, brief|unconfined, func(v kv.View) (bool, error) {
+	return ReadFresh(req, func(v kv.View) (map[int]error, error) {
+		refused := map[int]error{}
 		for _, q := range queried {
 			dropped, err := q.isDropped(v)
 			if err != nil {
-				return false, err
+				return nil, err
 			}
 			if dropped {
-				return false, nil
+				refused[q.item] = q.refusal()
 			}
 		}
-		return true, nil
+		return refused, nil
 	})
-	if !allKept {
-		req.IgnoreKeys("pfn")
+}
+
+// ReadFresh is ReadLocal after this node has caught up with the leader. It is for the check of a write.
+func ReadFresh[T any](req *Request, read func(kv.View) (T, error)) (value T, err error) {
+	if err := req.WaitFor(req.Shared.freshness.ReadIndex); err != nil {
+		return value, err
 	}
+	return ReadLocal(req, read)
+}
+
+// refusal does not repeat the query, which may have a secret.
+func (q queriedPFN) refusal() error {
+	return command.Errorf(command.CodeInvalidPath, "The PFN of %.64s:%.512s has a query that is not only a signature, and a replica cannot store it. "+
+		"Remove the query if the storage sends the same file without it. Otherwise give the file a URL without a query", q.scope, q.name)
 }
 
 // queriedPFNs returns the PFNs that a command registers or confirms, if their query is more than a signature.
 func queriedPFNs(message proto.Message) (queried []queriedPFN) {
-	var item uint32
+	var item int
 	visitNewFiles(message, func(element string, f *command.NewFile) {
-		if f.GetPfn() != "" && selectsContent(queryOf(f.Pfn)) {
+		if pfnquery.SelectsContent(f.GetPfn()) {
 			queried = append(queried, queriedPFN{item, element, f.Scope, f.Name, f.Pfn})
 		}
 		item++
@@ -65,72 +89,52 @@ func queriedPFNs(message proto.Message) (queried []queriedPFN) {
 		update = conditional.Update
 	}
 	for i, f := range update.GetFiles() {
-		query := queryOf(f.Pfn)
-		if selectsContent(query) && !strings.HasSuffix(f.Path, "?"+query) {
-			queried = append(queried, queriedPFN{uint32(i), update.Rse, f.Scope, f.Name, f.Pfn})
+		if pfnquery.SelectsContent(f.Pfn) && !strings.HasSuffix(f.Path, "?"+pfnquery.Of(f.Pfn)) {
+			queried = append(queried, queriedPFN{i, update.Rse, f.Scope, f.Name, f.Pfn})
 		}
 	}
 	return queried
 }
 
-// withoutRefused removes the PFNs of the items that a command.AddReport refuses.
-func withoutRefused(queried []queriedPFN, payload []byte) []queriedPFN {
-	var report command.AddReport
-	if err := proto.Unmarshal(payload, &report); err != nil {
-		return queried
-	}
-
-	refused := make(map[uint32]bool, len(report.Refused))
-	for _, refusal := range report.Refused {
-		refused[refusal.Item] = true
-	}
-	return slices.DeleteFunc(queried, func(q queriedPFN) bool { return refused[q.item] })
-}
-
-// isDropped reports whether the catalogue has dropped more of the PFN than a signature. It follows the rules of the
-// catalogue's storedPath, because the node may not have applied the command yet.
+// isDropped reports whether the catalogue would drop more of the PFN than a signature. It follows the rules of the
+// catalogue's storedPath.
 func (q queriedPFN) isDropped(v kv.View) (bool, error) {
 	element, err := rse.GetShared(v, q.rse)
 	if err != nil {
 		return false, err
 	}
-	if element.Deterministic {
-		return q.losesSignedQuery(v)
+	if element.Deterministic { // apply refuses any other query
+		return pfnquery.IsLostWithSignature(q.pfn, q.name), nil
 	}
 
 	pathNames, err := account.HasPathNames(v, q.scope)
 	if err != nil {
 		return false, err
 	}
-	if pathNames {
-		if loses, err := q.pathLosesQuery(v); !loses {
-			return false, err
-		}
-	}
-
-	// A replica whose path already has the query keeps it.
-	whole, _ := element.WholePathOfPFN(q.pfn)
-	owner, found, err := did.FileAtPath(v, element.ID, whole)
-	return !found || owner.Name != q.name, err
-}
-
-// pathLosesQuery is losesSignedQuery for a file whose name is a path, at a non-deterministic RSE.
-func (q queriedPFN) pathLosesQuery(v kv.View) (bool, error) {
-	if strings.HasPrefix(q.pfn, "file:") {
+	if !pfnquery.IsLost(q.pfn, q.name, pathNames) {
 		return false, nil
 	}
-	return q.losesSignedQuery(v)
+
+	isStored, err := q.isStoredWhole(v, element)
+	return !isStored, err
 }
 
-// losesSignedQuery reports whether removing the PFN's signature removes other parameters too.
-func (q queriedPFN) losesSignedQuery(v kv.View) (bool, error) {
-	unsigned, err := signedurl.StripAtLevel(v, q.pfn)
-	if err != nil {
+// isStoredWhole reports whether the file has a replica whose path already has the query.
+func (q queriedPFN) isStoredWhole(v kv.View, element *rse.RSE) (bool, error) {
+	_, file, err := did.Find(v, q.scope, q.name)
+	if command.CodeOf(err) == command.CodeInternal {
 		return false, err
 	}
+	if err != nil {
+		return false, nil
+	}
 
-	signed := q.pfn[len(unsigned):]
-	return selectsContent(queryOf(signed)) && !strings.HasSuffix(q.name, signed), nil
+	i, there := file.Replica(element.ID)
+	if !there {
+		return false, nil
+	}
+	whole, _ := element.WholePathOfPFN(q.pfn)
+	return file.Replicas[i].Path == whole, nil
 }
 
 // visitNewFiles calls visit for each file that a command registers at an RSE, in the command's order.

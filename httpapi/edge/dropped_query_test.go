@@ -18,5 +18,7 @@ func TestOrdinaryPFNsNeedNoAllocationAndNoView(t *testing.T) {
 
 	// This request has no node, so it cannot open a view.
 	req := &Request{}
-	require.Zero(t, testing.AllocsPerRun(10, func() { req.noteDroppedQueries(add, command.Result{}) }))
+	var err error
+	require.Zero(t, testing.AllocsPerRun(10, func() { err = req.refuseDroppedQueries(add) }))
+	require.NoError(t, err)
 }

@@ -122,6 +122,7 @@ var errorRows = [...]errorRow{
 	{code: command.CodeNotReplaceable, status: 409, class: classUnsupported},
 	{code: command.CodeLaterTombstone, status: 409, class: classUnsupported},
 	{code: command.CodeTooFewCopies, status: 412, class: "PreconditionFailed"},
+	{code: command.CodeReplicaDiffers, status: 409, class: "FileConsistencyMismatch"}, // not Duplicate, which programs take for a success
 
 	{code: command.CodeChangesGone, status: 410, class: "ChangesGone"},
 

@@ -2,6 +2,7 @@ package replicas
 
 import (
 	"net/http"
+	"slices"
 
 	"google.golang.org/protobuf/proto"
 
@@ -43,9 +44,22 @@ type namedFile interface {
 	GetName() string
 }
 
-// writeReport responds with the outcome of each file, in the order of the request. The status is success if the command
-// has refused no file, and otherwise 207. c is the command that has run.
+// writeReport responds with the outcome of each file, in the order of the request. c is the command that has run.
 func writeReport[F namedFile](req *edge.Request, c proto.Message, files []F, report *command.AddReport, success int) {
+	writeItems(req, itemResponses(req, c, files, report, success), success)
+}
+
+// writeItems responds with the status success if every item has it, and otherwise with 207.
+func writeItems(req *edge.Request, answers []itemResponse, success int) {
+	status := success
+	if slices.ContainsFunc(answers, func(a itemResponse) bool { return a.Status != success }) {
+		status = http.StatusMultiStatus
+	}
+	req.WriteJSON(status, answers)
+}
+
+// itemResponses returns the outcome of each file of the command c.
+func itemResponses[F namedFile](req *edge.Request, c proto.Message, files []F, report *command.AddReport, success int) []itemResponse {
 	answers := make([]itemResponse, len(files))
 	for i, f := range files {
 		answers[i] = itemResponse{Scope: f.GetScope(), Name: f.GetName(), Status: success}
@@ -65,13 +79,11 @@ func writeReport[F namedFile](req *edge.Request, c proto.Message, files []F, rep
 	for _, item := range report.MetaKept {
 		answers[item].MetaKept = true
 	}
-	status := success
 	for n, refusal := range report.Refused {
-		status = http.StatusMultiStatus
 		a := &answers[refusal.Item]
 		a.Version, a.TombstoneKept = 0, false
 		a.Status, a.Class = req.StatusOf(command.Code(refusal.Code))
 		a.Message = req.ReportedText(c, files[refusal.Item], n, refusal)
 	}
-	req.WriteJSON(status, answers)
+	return answers
 }

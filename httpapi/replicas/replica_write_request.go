@@ -1,13 +1,10 @@
 package replicas
 
 import (
-	"slices"
 	"strconv"
 
 	"google.golang.org/protobuf/proto"
 
-	"github.com/dapple-catalogue/dapple/catalogue/kv"
-	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
@@ -26,6 +23,8 @@ type replicaWrite struct {
 	// plain command that the decoding method returns.
 	command     proto.Message
 	commandType command.Type
+	// refused are the items of a registration with a report that the command omits.
+	refused itemRefusals
 }
 
 // decodeRegistration reads the query and the body of POST /replicas.
@@ -45,11 +44,14 @@ func (w *replicaWrite) decodeRegistration(req *edge.Request) (add *command.AddRe
 		return nil, err
 	}
 	add.ReportVersions = w.wantsVersions
+	if w.refused, err = w.precheck(req, add); err != nil {
+		return nil, err
+	}
 
 	w.commandType, w.command = command.TypeAddReplicas, add
 	if w.wantsReport {
 		w.commandType, w.command = command.TypeAddReplicasReporting, &command.AddReplicasReporting{
-			Rse: add.Rse, Files: add.Files, IgnoreAvailability: add.IgnoreAvailability, ReportVersions: add.ReportVersions,
+			Rse: add.Rse, Files: w.refused.remaining(add.Files), IgnoreAvailability: add.IgnoreAvailability, ReportVersions: add.ReportVersions,
 		}
 	}
 	return add, nil
@@ -76,22 +78,7 @@ func (w *replicaWrite) decodeStateChanges(req *edge.Request) (update *command.Up
 		update = c.Update
 	}
 	update.ReportVersions = w.wantsVersions
-	return update, notePathsWithoutEffect(req, update)
-}
-
-// notePathsWithoutEffect reports the key path as ignored at a deterministic RSE, which computes its paths.
-func notePathsWithoutEffect(req *edge.Request, update *command.UpdateReplicaStates) error {
-	if !slices.ContainsFunc(update.Files, func(f *command.ReplicaChange) bool { return f.Path != "" }) {
-		return nil
-	}
-	element, err := edge.ReadLocal(req, func(v kv.View) (*rse.RSE, error) { return rse.GetShared(v, update.Rse) })
-	switch {
-	case command.CodeOf(err) == command.CodeInternal:
-		return err
-	case err == nil && element.Deterministic:
-		req.IgnoreKeys("path")
-	}
-	return nil
+	return update, nil
 }
 
 // decodeDeletion reads the query and the body of DELETE /replicas.

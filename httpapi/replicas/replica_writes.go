@@ -21,6 +21,10 @@ func addReplicas(req *edge.Request) {
 		req.Fail(err)
 		return
 	}
+	if len(w.refused) == len(add.Files) {
+		writeItems(req, w.refused.merge(req, add.Files, nil), http.StatusCreated)
+		return
+	}
 
 	result, ok := req.Propose(w.commandType, w.command)
 	if !ok {
@@ -33,12 +37,18 @@ func addReplicas(req *edge.Request) {
 		req.Fail(err)
 	case len(outcome.Refused) > 0 && isCataloguedFolder(req, add.Rse):
 		// Name no command, so that the refusals get no advice to send "replace", which such a folder refuses.
-		writeReport(req, nil, add.Files, outcome, http.StatusCreated)
+		w.writeRegistered(req, nil, add.Files, outcome)
 	case w.wantsReport || w.wantsVersions:
-		writeReport(req, add, add.Files, outcome, http.StatusCreated)
+		w.writeRegistered(req, add, add.Files, outcome)
 	default:
 		req.WriteCreated()
 	}
+}
+
+// writeRegistered is writeReport for a registration, whose command c may omit some of the request's files.
+func (w *replicaWrite) writeRegistered(req *edge.Request, c proto.Message, files []*command.NewFile, outcome *command.AddReport) {
+	proposed := itemResponses(req, c, w.refused.remaining(files), outcome, http.StatusCreated)
+	writeItems(req, w.refused.merge(req, files, proposed), http.StatusCreated)
 }
 
 // updateReplicaStates changes the states of replicas at an RSE. If an item of the request has the field if_version,

@@ -18,11 +18,13 @@ paths:
       description: |-
         All replicas are at one RSE. Unknown files get a DID. With `on_error=report`, the valid items are registered in one atomic write.
 
-        Registering an existing replica gets 201 and changes nothing. At a non-deterministic RSE, the replica keeps its path even if you
-        send another PFN. To change the path, send PUT `/replicas` with `path`. To change the tombstone, send PUT `/replicas/tombstone`.
+        Registering an existing replica gets 201 and changes nothing. It gets 409 if the replica has another PFN, or is not `AVAILABLE`
+        although that is the item's stated or default state. With `on_error=report`, the item gets 201 with `path_kept` or `state_kept` instead.
+        To change the path or the state, send PUT `/replicas`. To change the tombstone, send PUT `/replicas/tombstone`.
 
-        The header `X-Dapple-Ignored-Parameters` names each key that had no effect in at least one item. It also names `pfn` if the
-        registration has dropped a PFN's query, such as `?versionId=1`, unless that query was only a signature.
+        An item gets 400 if its PFN would lose a query, such as `?versionId=1`, that is not only a signature. At a deterministic RSE, it gets
+        409 if it has a `path` other than the computed one. The header `X-Dapple-Ignored-Parameters` names each key that had no effect in at
+        least one item.
       parameters:
         - {$ref: '#/components/parameters/IdempotencyKey'}
         - name: on_error
@@ -331,7 +333,7 @@ components:
               scope: {type: string}
               name: {type: string}
               state: {$ref: '#/components/schemas/StateName'}
-              path: {type: string, description: "At a non-deterministic RSE, the replica's new path: the part of its URL after the protocol's prefix. A whole URL is refused."}
+              path: {type: string, description: "At a non-deterministic RSE, the replica's new path: the part of its URL after the protocol's prefix. A whole URL is refused. At a deterministic RSE, a path other than the computed one gets 409."}
               pfn: {type: string, description: 'It is compared like `adler32`, with the old and the new path. Any URL that the API gives out for the replica matches. To change the URL, send `path`.'}
               bytes: {type: integer, minimum: 0, description: It is compared like `adler32`.}
               tombstone: {type: [string, 'null'], description: "It changes nothing, and is refused if it is later than the replica's. Use PUT `/replicas/tombstone`."}

@@ -26,6 +26,8 @@ const factFields = fieldBytes | fieldAdler32 | fieldMD5 | fieldSHA256 | fieldPFN
 // its command does not use. The zero value is ready to use.
 type ReplicaWrite struct {
 	PathScopes PathScopes
+	// Paths holds the key "path" of a registration's items, by their positions. The command has no such field.
+	Paths map[int]string
 
 	unusedFields itemFields
 	keys         KeyRecord
@@ -110,6 +112,7 @@ func (w *ReplicaWrite) readNewFiles(raw json.RawMessage, limit int) ([]*command.
 			used |= fieldTombstone
 		}
 		w.use(item, used)
+		w.notePath(len(files), item.path)
 		files = append(files, &item.NewFile)
 		return nil
 	})
@@ -117,6 +120,16 @@ func (w *ReplicaWrite) readNewFiles(raw json.RawMessage, limit int) ([]*command.
 		err = command.Errorf(command.CodeInvalidObject, "Problem validating dids: [] is too short")
 	}
 	return files, err
+}
+
+func (w *ReplicaWrite) notePath(item int, path string) {
+	if path == "" {
+		return
+	}
+	if w.Paths == nil {
+		w.Paths = map[int]string{}
+	}
+	w.Paths[item] = path
 }
 
 // StateChanges builds the command that changes the states of at most limit replicas at an RSE. The command is

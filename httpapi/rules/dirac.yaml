@@ -7,7 +7,7 @@ paths:
         This route is for DIRAC. Either all files are registered, or none. The scope is the second segment of a path. The directory of a
         file is its dataset, and the directories above it are containers. Missing collections are created. Each new file gets a rule at its
         RSE, and each new dataset gets a rule for ANY=true. Existing files are skipped, so you can repeat a request. If a path needs a
-        dataset where a container exists, or the reverse, the response is 405.
+        dataset where a container exists, or the reverse, the response is 405. If a replica exists with another PFN, or is not available, it is 409.
 
         The top directory, such as `/belle`, has no second segment, and is in the scope `belle`. Before you use this route:
 

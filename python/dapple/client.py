@@ -173,7 +173,7 @@ class Client:
         _doubts.warn(doubts)
 
     def register(self, scope: str, files: Iterable[NewFile], *, rse: str, allow_lifetime: bool = False) -> None:
-        """Register up to 10,000 replicas: all or none. A known replica keeps its URL and metadata, with a warning."""
+        """Register up to 10,000 replicas: all or none. Conflict means that a known replica has another URL or state."""
         items = [_new_item(scope, file) for file in files]
         _doubts.refuse_items(items, allow_lifetime)
         self._write_replicas("POST", rse, items)

@@ -64,6 +64,8 @@ type Config struct {
 	// Warning, if set, is called at the end, once for each kind of input that had no effect or may
 	// be a mistake.
 	Warning func(string)
+	// OnIgnored is client.Config.OnIgnored for the import's requests.
+	OnIgnored func(context.Context, client.Ignored)
 	// Checkpoint names a file that records the import's progress, or is "" for none. If the file
 	// exists, Run resumes from it. The sources must then be the same, start at their beginning, and
 	// have a Version. Run removes the file when the import is complete.
@@ -177,7 +179,7 @@ func (c Config) newClients(attempts int) (all []*client.Client, err error) {
 		urls := slices.Concat(c.Targets[i:], c.Targets[:i])
 		one, err := client.New(client.Config{
 			URLs: urls, User: c.User, Password: c.Password, Token: c.Token, Account: c.Account, TLS: c.TLS, Attempts: attempts,
-			ReloadPassword: c.ReloadPassword,
+			ReloadPassword: c.ReloadPassword, OnIgnored: c.OnIgnored,
 		})
 		if err != nil {
 			return nil, fmt.Errorf("%w: %w", ErrConfig, err)

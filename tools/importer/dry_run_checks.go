@@ -12,6 +12,7 @@ import (
 	lru "github.com/hashicorp/golang-lru/v2"
 
 	"github.com/dapple-catalogue/dapple/catalogue/names"
+	"github.com/dapple-catalogue/dapple/catalogue/pfnquery"
 	"github.com/dapple-catalogue/dapple/catalogue/signedurl"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/command"
@@ -275,6 +276,8 @@ func (h *rehearsal) checkReplica(ctx context.Context, i *item, one *replica) err
 		return itemError{fmt.Errorf("%s is closed for writing", at.Name)}
 	case at.Volatile:
 		return itemError{fmt.Errorf("%s is volatile, and takes no replicas", at.Name)}
+	case losesQuery(i, one):
+		return itemError{errors.New("the PFN has a query that is not only a signature, and a replica cannot store it")}
 	case at.Deterministic && one.pfn != "" && !at.AcceptsPFN(i.file.Scope, i.file.Name, one.pfn) &&
 		!at.AcceptsPFN(i.file.Scope, i.file.Name, signedurl.Strip(one.pfn)):
 		return itemError{fmt.Errorf("the PFN %s does not match the expected PFNs of %s", one.pfn, at.Name)}
@@ -297,6 +300,14 @@ func (h *rehearsal) checkReplica(ctx context.Context, i *item, one *replica) err
 		}
 	}
 	return asItemError(h.schemas[0].CheckPath(path))
+}
+
+// losesQuery reports whether the server would refuse a replica for the query of its PFN.
+func losesQuery(i *item, one *replica) bool {
+	if one.at.Deterministic {
+		return pfnquery.IsLostWithSignature(one.pfn, i.file.Name)
+	}
+	return pfnquery.IsLost(one.pfn, i.file.Name, i.pathNames)
 }
 
 // isAtOtherPath reports whether the file that a lookup has found at a replica's PFN is another stored file. The lookup

@@ -67,7 +67,8 @@ type acceptedFiles struct {
 // registerBatch registers the replicas of a batch. A malformed or too large request is split in
 // halves, so that only the items at fault are refused.
 func (r *importRun) registerBatch(ctx context.Context, b batch, registered *acceptedFiles) error {
-	added, err := r.nextClient().AddReplicasReporting(ctx, b.rse, b.files)
+	// An item's metadata is only the time of a dumped replica, which may differ from that of its file.
+	added, err := r.nextClient().AddReplicasReporting(client.HandlingKept(ctx, "meta"), b.rse, b.files)
 	switch {
 	case err == nil && len(added) != len(b.files):
 		return fmt.Errorf("register %d files at %s: the answer has %d items", len(b.files), b.rse, len(added))

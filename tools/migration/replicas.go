@@ -195,7 +195,8 @@ func (r *fileCopier) addReplicas(ctx context.Context, rse string, files []client
 		return r.addToRucio(ctx, rse, files, refuse)
 	}
 	return sendBisecting(files, func(some []client.NewFile) error {
-		added, err := r.target.AddExistingReplicas(ctx, rse, some)
+		// The metadata is only the history of a new file. The comparison of metadata covers a known file.
+		added, err := r.target.AddExistingReplicas(client.HandlingKept(ctx, "meta"), rse, some)
 		for i, a := range added {
 			if a.Status != http.StatusCreated {
 				refuse(some[i], &client.Error{Status: a.Status, Class: a.Class, Message: a.Message})

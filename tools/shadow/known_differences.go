@@ -52,6 +52,8 @@ var knownDifferences = [...]knownDifference{
 	{"POST /replicas/list", "Rucio 200*, Dapple 400 ValueError", requestContains("domain"), "unknown values of domain are refused"},
 	{"POST /replicas/list", "Rucio 200*, Dapple 400 ValueError", requestContains("schemes"), "unknown schemes are refused"},
 	{"POST /replicas", "Rucio 201, Dapple 409 DataIdentifierAlreadyExists", nil, "a known file with another size or checksum is refused"},
+	{"POST *", "Rucio 201*, Dapple 409 FileConsistencyMismatch", nil, "a registration that contradicts its replica's path or state is refused"},
+	{"PUT /replicas", "Rucio 200*, Dapple 409 FileConsistencyMismatch", requestContains(`"path"`), "a deterministic RSE refuses another path"},
 	{"PUT /replicas", "Rucio 200*, Dapple 409 ReplicaIsLocked", nil, "a locked replica cannot be declared bad this way"},
 	{"PUT /replicas", "Rucio 200*, Dapple 500 UnsupportedOperation", nil, "a bad replica cannot become temporarily unavailable"},
 	{"GET /replicas/bad/states", "$.*", requestContains("scope="), "Rucio ignores scope"},

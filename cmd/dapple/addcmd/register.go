@@ -110,7 +110,7 @@ func (r *run) registerFiles(ctx context.Context, batch []readFile) error {
 			Adler32: f.content.Adler32, MD5: f.content.MD5, SHA256: f.content.SHA256,
 		}
 	}
-	results, err := r.api.AddExistingReplicas(ctx, r.place.Name, files)
+	results, err := r.api.AddExistingReplicas(client.HandlingKept(ctx, "pfn"), r.place.Name, files) // a kept path is a finding
 	answer := (*client.Error)(nil)
 	switch {
 	case errors.Is(err, client.ErrInvalid) && len(batch) > 1:

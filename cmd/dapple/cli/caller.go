@@ -142,6 +142,7 @@ func (c *Connection) ClientConfig(s *Streams, account string) (client.Config, er
 		return client.Config{}, err
 	}
 	cfg := client.Config{URLs: c.nodeURLs(saved), Account: account, OnFallback: warnOfFallback(s)}
+	cfg.OnIgnored = s.warnOfIgnored()
 	if cfg.TLS, err = TLSConfig("", cmp.Or(c.CA, saved.CA), "", ""); err != nil {
 		return cfg, err
 	}

@@ -17,7 +17,8 @@ func (u *upload) addItems(ctx context.Context, rse string, batch []*localFile,
 	for i, f := range batch {
 		items[i] = item(f)
 	}
-	results, err := u.api.AddReplicasReporting(ctx, rse, items)
+	// The judges act on a kept path, and later steps of the upload set the state and the metadata.
+	results, err := u.api.AddReplicasReporting(client.HandlingKept(ctx, "pfn", "state", "meta"), rse, items)
 	if err != nil {
 		return err
 	}

@@ -1,0 +1,83 @@
+package program
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
+	"github.com/dapple-catalogue/dapple/node"
+	"github.com/dapple-catalogue/dapple/test/kit/testcluster"
+	"github.com/dapple-catalogue/dapple/test/kit/testrun"
+)
+
+const keptFolder = "https://store.example.org:443/data/"
+
+// userWithKeptFile has registered lab:a at the non-deterministic RSE STORE, in a cluster at a feature level.
+func userWithKeptFile(t *testing.T, level uint64) *user {
+	t.Helper()
+	u := newUser(t)
+	u.logIn(testcluster.Start(t, 1, func(cfg *node.Config) { cfg.FeatureLevel = &level }).URLs(), "")
+	u.prints("scope add lab")
+	u.prints("rse add STORE --non-deterministic --protocol " + keptFolder)
+	u.prints("replica add STORE lab:a 5 --pfn " + keptFolder + "old")
+	return u
+}
+
+// warningsOf runs a command that must succeed, and returns its standard error.
+func (u *user) warningsOf(words string) string {
+	u.t.Helper()
+	code, _, problem := u.run(words)
+	require.Zero(u.t, code, "%s: %s", words, problem)
+	return problem
+}
+
+func TestReplicaAddFailsUnlessItTakesEffect(t *testing.T) {
+	testrun.Slow(t)
+	u := userWithKeptFile(t, kv.NewestFeatureLevel)
+	const add = "replica add STORE lab:a 5 --pfn " + keptFolder
+
+	require.Empty(t, u.warningsOf(add+"old"))
+	u.fails(cli.ExitConflict, "another PFN, whose path is /old", add+"new")
+	u.fails(cli.ExitFailure, "has a query", add+"old?versionId=3")
+
+	u.prints("replica state STORE lab:a UNAVAILABLE")
+	u.fails(cli.ExitConflict, "stays in the state UNAVAILABLE", add+"old")
+}
+
+func TestReplicaAddWarnsAtThePreviousLevel(t *testing.T) {
+	testrun.Slow(t)
+	u := userWithKeptFile(t, kv.Level19)
+	const add = "replica add STORE lab:a 5 --pfn " + keptFolder
+
+	require.Empty(t, u.warningsOf(add+"old"))
+	require.Contains(t, u.warningsOf(add+"new"), "warning: the value of 'pfn' had no effect")
+
+	u.prints("replica state STORE lab:a UNAVAILABLE")
+	require.Contains(t, u.warningsOf(add+"old"), "warning: the value of 'state' had no effect")
+}
+
+func TestImportNamesKeptValues(t *testing.T) {
+	testrun.Slow(t)
+	u := userWithKeptFile(t, kv.NewestFeatureLevel)
+	importOf := func(path string) string {
+		table := filepath.Join(t.TempDir(), "files.csv")
+		require.NoError(t, os.WriteFile(table, []byte("scope,name,bytes,rse,pfn\nlab,a,5,STORE,"+keptFolder+path+"\n"), 0o600))
+		return "import " + table
+	}
+
+	require.NotContains(t, u.warningsOf(importOf("old")), "warning")
+	require.Contains(t, u.warningsOf(importOf("new")), "keeps another value of 'pfn' for lab:a at STORE")
+
+	u.prints("replica state STORE lab:a UNAVAILABLE")
+	require.Contains(t, u.warningsOf(importOf("old")), "keeps another value of 'state' for lab:a at STORE")
+
+	for _, flags := range []string{"", " --dry-run"} {
+		code, _, problem := u.run(importOf("old?versionId=3") + flags)
+		require.NotZero(t, code)
+		require.Contains(t, problem, "has a query that is not only a signature")
+	}
+}

@@ -19,12 +19,20 @@ var keptRemedies = map[string]string{
 	"tombstone": "change it with PUT /replicas/tombstone",
 }
 
+// describingKeys are in every export of RSEs, and are not settings. An import of that export must not warn of them. The
+// list is never modified.
+var describingKeys = []string{"id", "rse", "vo", "created_at", "updated_at", "credentials"}
+
 // WarnOfIgnored returns a function for client.Config.OnIgnored that passes each different warning to warn.
 func WarnOfIgnored(warn func(text string)) func(context.Context, client.Ignored) {
 	var mu sync.Mutex
 	shown := map[string][]string{}
 
 	return func(_ context.Context, ignored client.Ignored) {
+		if ignored.Path == "/import" && slices.Contains(describingKeys, ignored.Key) {
+			return
+		}
+
 		text := ignored.String()
 		if remedy := keptRemedies[ignored.Key]; remedy != "" && ignored.Path == "/replicas" {
 			text += ": " + remedy

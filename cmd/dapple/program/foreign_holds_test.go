@@ -87,7 +87,7 @@ func TestCopyThatItsApplicationSuppliesOutlivesAForeignRule(t *testing.T) {
 
 			l.write("far", map[string]string{"red/supplied": "1"})
 			if registers {
-				require.NoError(t, red.AddReplicas(ctx, "FAR", []client.NewFile{{Scope: "red", Name: "supplied", Bytes: 1, Adler32: "00320032"}}))
+				require.NoError(t, red.AddReplicas(ctx, "FAR", []client.NewFile{{Scope: "red", Name: "supplied", Bytes: 1, Adler32: "00320032", State: "C"}}))
 			} else {
 				require.NoError(t, red.UpdateStates(ctx, "FAR", []client.NewState{{Scope: "red", Name: "supplied", State: "A"}}))
 			}

@@ -81,3 +81,24 @@ func TestImportNamesKeptValues(t *testing.T) {
 		require.Contains(t, problem, "has a query that is not only a signature")
 	}
 }
+
+func TestAConfinedAccountLearnsWhyItsRegistrationIsRefused(t *testing.T) {
+	l, as := newTeams(t)
+	l.prints("rse add STORE --non-deterministic --protocol " + keptFolder)
+	l.prints("account add-application red STORE --confined --folder red --new-password-file password")
+	add := func(path string) string {
+		return "replica add STORE red:a 5 --pfn " + keptFolder + "red/" + path + as("red")
+	}
+
+	for range 2 { // in a scope whose names are paths, a ? belongs to the path
+		l.prints(add("why?not"))
+	}
+	l.fails(cli.ExitConflict, "whose path is /red/why?not", add("new"))
+	l.fails(cli.ExitFailure, "has a query", add("a?versionId=3&X-Amz-Signature=0"))
+}
+
+func TestImportOfAnExportWarnsOfNothing(t *testing.T) {
+	testrun.Slow(t)
+	u := userWithKeptFile(t, kv.NewestFeatureLevel)
+	require.Empty(t, u.warningsOf("rse import "+writeFile(t, u.prints("rse export"))))
+}

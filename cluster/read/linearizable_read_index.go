@@ -74,17 +74,6 @@ func (r *Reader) AwaitUnlessStalled(ctx context.Context, index uint64) error {
 	return nil
 }
 
-// IsSingleServer reports whether this node is the only member, and has applied the entries of earlier terms. Its
-// state then has every acknowledged write, so a read needs no read index.
-func (r *Reader) IsSingleServer() bool {
-	v := r.Leadership.Get()
-	if !v.Leading || !v.Ready {
-		return false
-	}
-	c, servers := r.Raft(), r.Servers()
-	return len(servers) == 1 && servers[0].ID == c.ID && c.CurrentTerm() == v.Term
-}
-
 // readIndex makes one attempt: it asks the voters if this node is the leader, and otherwise asks the leader.
 func (r *Reader) readIndex(ctx context.Context, v core.View) (uint64, *command.Error) {
 	switch {

@@ -38,8 +38,7 @@ type Config struct {
 	TLS *tls.Config
 	// Transport replaces the default HTTP transport if it is set. TLS and Timeout are then ignored.
 	Transport http.RoundTripper
-	// Attempts is the maximum number of times that a request is sent. The default is 8. After a fallback, one
-	// attempt also asks each other node.
+	// Attempts is the maximum number of times that a request is sent. The default is 8.
 	Attempts int
 	// Timeout limits how long each attempt waits without progress: during the upload, for the response to begin, and
 	// within the response if the node answers nothing else either. The default is 30 s.
@@ -51,9 +50,9 @@ type Config struct {
 	// OnIgnored, if set, is called for each parameter or key that had no effect in a successful request, and for each
 	// kind of value that a registration has kept. Calls may be concurrent.
 	OnIgnored func(context.Context, Ignored)
-	// OnFallback, if set, is called when the result of a read may miss acknowledged writes, because no node that
-	// responded knew a leader. It gets the context of that read and the URL of the node, before the caller gets the
-	// result. To get an error instead of such a result, read at the level Linearizable.
+	// OnFallback, if set, makes the client accept old data from a node with --default-consistency fresh that knows no
+	// leader, once each other node has failed too. It gets the context of that read and the URL of the node, before
+	// the caller gets the result. Without OnFallback, such a read fails with ErrBusy.
 	OnFallback func(ctx context.Context, node string)
 }
 
@@ -79,8 +78,6 @@ type connection struct {
 	tokens        tokenKeeper
 	// hasDefaultTransport is set unless the caller has given a transport, for which Config.Timeout does not apply.
 	hasDefaultTransport bool
-	// noSearchUntil is the time until which a fallback is accepted without asking the other nodes. See searchRest.
-	noSearchUntil atomic.Pointer[time.Time]
 
 	mu sync.Mutex
 	// session is the session cookie with the highest log index so far. It lets the client read its own writes.

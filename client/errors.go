@@ -31,8 +31,8 @@ type Error struct {
 	// default.
 	Accounts []string
 
-	fallback *fallback // nil unless the response is a fallback
-	stored   bool      // the cluster gives this response to every attempt of the write
+	fellBack bool // the node has answered from a state that may be old
+	stored   bool // the cluster gives this response to every attempt of the write
 	// mayBeFromProxy is set if Message names the proxy that has returned the response.
 	mayBeFromProxy bool
 }
@@ -164,7 +164,7 @@ func errorOf(response *http.Response) *Error {
 	e := &Error{
 		Status: response.StatusCode, Class: response.Header.Get("ExceptionClass"),
 		Message: response.Header.Get("ExceptionMessage"), Node: response.Header.Get("X-Dapple-Node"),
-		fallback: fallbackOf(response.Header), stored: isStored(response),
+		fellBack: isFallback(response.Header), stored: isStored(response),
 	}
 	if seconds, err := strconv.Atoi(response.Header.Get("Retry-After")); err == nil && seconds > 0 {
 		e.RetryAfter = time.Duration(seconds) * time.Second

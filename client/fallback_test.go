@@ -10,16 +10,14 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
-	"time"
 
 	"github.com/stretchr/testify/require"
 )
 
 // scriptedNode responds to every request in the same way. Its body is its name.
 type scriptedNode struct {
-	status      int    // 0 means 200
-	fallbackAt  uint64 // the index of a fallback; 0 for a response that is none
-	down, hangs bool
+	status          int // 0 means 200
+	fallsBack, down bool
 	// busyFor is the number of requests that the node refuses first.
 	busyFor int
 }
@@ -40,89 +38,70 @@ func (s *scriptedCluster) RoundTrip(r *http.Request) (*http.Response, error) {
 	if node.down {
 		return nil, errors.New("connection refused")
 	}
-	if node.hangs {
-		<-r.Context().Done()
-		return nil, r.Context().Err()
-	}
 	// Healthy nodes name the level local too.
 	header := http.Header{"X-Dapple-Node": {name}, "X-Dapple-Consistency": {"local"}, "Retry-After": {"1"}}
 	status := cmp.Or(node.status, http.StatusOK)
 	if node.busyFor--; node.busyFor >= 0 {
 		status = http.StatusServiceUnavailable
-	} else if node.fallbackAt > 0 {
+	} else if node.fallsBack {
 		header.Set("X-Dapple-Fallback", "true")
-		header.Set("X-Dapple-Index", strconv.FormatUint(node.fallbackAt, 10))
 	}
 	return &http.Response{StatusCode: status, Header: header, Body: io.NopCloser(strings.NewReader(strconv.Quote(name))), Request: r}, nil
 }
 
-func newScriptedClient(t *testing.T, nodes [3]scriptedNode) (*Client, *scriptedCluster) {
+func newScriptedClient(t *testing.T, nodes [3]scriptedNode, acceptsFallbacks bool) (*Client, *scriptedCluster) {
 	t.Helper()
 	s := &scriptedCluster{nodes: map[string]*scriptedNode{"a": &nodes[0], "b": &nodes[1], "c": &nodes[2]}}
-	c, err := New(Config{
-		URLs: []string{"http://a", "http://b", "http://c"}, Token: "token", Transport: s,
-		OnFallback: func(_ context.Context, node string) { s.warned += strings.TrimPrefix(node, "http://") },
-	})
+	cfg := Config{URLs: []string{"http://a", "http://b", "http://c"}, Token: "token", Transport: s}
+	if acceptsFallbacks {
+		cfg.OnFallback = func(_ context.Context, node string) { s.warned += strings.TrimPrefix(node, "http://") }
+	}
+
+	c, err := New(cfg)
 	require.NoError(t, err)
 	return c, s
 }
 
-func TestReadLooksForAFreshNodeAfterAFallback(t *testing.T) {
-	stale, down := scriptedNode{fallbackAt: 5}, scriptedNode{down: true}
+func TestFallbackCountsAsARefusal(t *testing.T) {
+	stale, stale404, down := scriptedNode{fallsBack: true}, scriptedNode{status: 404, fallsBack: true}, scriptedNode{down: true}
 	for name, c := range map[string]struct {
-		nodes                     [3]scriptedNode
-		answer, asked, warned, at string
-		err                       error
+		nodes                 [3]scriptedNode
+		optsIn                bool
+		answer, asked, warned string
+		err                   error
 	}{
-		"a healthy node":         {answer: "a", asked: "a", at: "a"},
-		"a cut-off node":         {nodes: [3]scriptedNode{stale}, answer: "b", asked: "ab", at: "b"},
-		"and a dead node":        {nodes: [3]scriptedNode{stale, down}, answer: "c", asked: "abc", at: "c"},
-		"a stale 404":            {nodes: [3]scriptedNode{{status: 404, fallbackAt: 5}}, answer: "b", asked: "ab", at: "b"},
-		"a stale 401":            {nodes: [3]scriptedNode{{status: 401, fallbackAt: 5}}, answer: "b", asked: "ab", at: "b"},
-		"a fresh 404":            {nodes: [3]scriptedNode{stale, {status: 404}}, err: ErrNotFound, asked: "ab", at: "b"},
-		"a 404 after a refusal":  {nodes: [3]scriptedNode{{busyFor: 9}, {status: 404}}, err: ErrNotFound, asked: "ab", at: "b"},
-		"a busy majority":        {nodes: [3]scriptedNode{stale, {busyFor: 1}, {busyFor: 1}}, answer: "b", asked: "abcb", at: "b"},
-		"all fall back":          {nodes: [3]scriptedNode{stale, {fallbackAt: 7}, stale}, answer: "b", asked: "abc", warned: "b", at: "b"},
-		"only one has the file":  {nodes: [3]scriptedNode{{status: 503, fallbackAt: 5}, down, {fallbackAt: 7}}, answer: "c", asked: "abc", warned: "c", at: "c"},
-		"the others are dead":    {nodes: [3]scriptedNode{stale, down, down}, answer: "a", asked: "abc", warned: "a", at: "a"},
-		"another is starting":    {nodes: [3]scriptedNode{stale, {busyFor: 99}, down}, answer: "a", asked: "abcbcabcbcabc", warned: "a", at: "a"},
-		"all give the stale 404": {nodes: [3]scriptedNode{{status: 404, fallbackAt: 5}, down, down}, err: ErrNotFound, asked: "abc", warned: "a", at: "a"},
+		"a cut-off node":      {nodes: [3]scriptedNode{stale}, answer: "b", asked: "ab"},
+		"and a dead node":     {nodes: [3]scriptedNode{stale, down}, answer: "c", asked: "abc"},
+		"a stale 404":         {nodes: [3]scriptedNode{stale404}, answer: "b", asked: "ab"},
+		"a stale 401":         {nodes: [3]scriptedNode{{status: 401, fallsBack: true}}, answer: "b", asked: "ab"},
+		"a fresh 404":         {nodes: [3]scriptedNode{stale, {status: 404}}, err: ErrNotFound, asked: "ab"},
+		"a busy majority":     {nodes: [3]scriptedNode{stale, {busyFor: 1}, {busyFor: 1}}, answer: "b", asked: "abcab"},
+		"all fall back":       {nodes: [3]scriptedNode{stale, stale404, stale}, err: ErrBusy, asked: "abcabcab"},
+		"the others are dead": {nodes: [3]scriptedNode{stale, down, down}, err: ErrBusy, asked: "abcabcab"},
+
+		"OnFallback, and a fresh node": {optsIn: true, nodes: [3]scriptedNode{stale, stale}, answer: "c", asked: "abc"},
+		"OnFallback, and dead nodes":   {optsIn: true, nodes: [3]scriptedNode{stale, down, down}, answer: "a", asked: "abca", warned: "a"},
+		"OnFallback, and a stale 404":  {optsIn: true, nodes: [3]scriptedNode{stale404, down, down}, err: ErrNotFound, asked: "abca", warned: "a"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, method := range []string{http.MethodGet, http.MethodPost} {
-				if method == http.MethodPost && c.nodes[0].fallbackAt == 0 {
-					continue // only a fallback shows that a POST is a read
-				}
 				synctest.Test(t, func(t *testing.T) {
-					api, cluster := newScriptedClient(t, c.nodes)
+					api, cluster := newScriptedClient(t, c.nodes, c.optsIn)
 					var answer string
 					require.ErrorIs(t, api.Call(t.Context(), method, []string{"r"}, nil, &answer), c.err)
 					require.Equal(t, c.answer, answer)
 					require.Equal(t, c.asked, cluster.asked)
 					require.Equal(t, c.warned, cluster.warned)
-					require.Equal(t, "http://"+c.at, api.Node())
 				})
 			}
 		})
 	}
 }
 
-func TestHangingNodesDelayOnlySomeFallbacks(t *testing.T) {
+func TestLoginMayFallBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		api, cluster := newScriptedClient(t, [3]scriptedNode{{fallbackAt: 5}, {hangs: true}, {hangs: true}})
-		read := func() (answer string, took time.Duration) {
-			began := time.Now()
-			require.NoError(t, api.Call(t.Context(), http.MethodGet, []string{"r"}, nil, &answer))
-			return answer, time.Since(began)
-		}
-		for _, want := range []time.Duration{2 * searchPatience, 0} {
-			_, took := read()
-			require.Equal(t, want, took)
-		}
-		cluster.nodes["b"].hangs = false
-		time.Sleep(searchRest * 2 * searchPatience)
-		answer, _ := read()
-		require.Equal(t, "b", answer)
-		require.Equal(t, "aa", cluster.warned)
+		api, cluster := newScriptedClient(t, [3]scriptedNode{{status: 401, fallsBack: true}, {fallsBack: true}}, false)
+		require.NoError(t, api.Call(t.Context(), http.MethodGet, []string{"auth", "validate"}, nil, nil))
+		require.Equal(t, "ab", cluster.asked)
 	})
 }

@@ -22,8 +22,7 @@ const (
 )
 
 // Reads configures the consistency of a Client's reads. The zero value means the node's default: a read
-// reflects every acknowledged write. If no node knows a leader, it falls back to the Client's own writes, and the
-// Client calls Config.OnFallback.
+// reflects every acknowledged write, or fails with ErrBusy. To read without a majority, use Session or Local.
 type Reads struct {
 	// Level is the level of all reads, or empty for the default.
 	Level Level

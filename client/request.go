@@ -52,10 +52,6 @@ func (r *request) interrupted(cause error) error {
 	return cause
 }
 
-// followsFeed reports whether the request follows the change feed. Such a reader misses nothing by a fallback: it
-// gets the events later.
-func (r *request) followsFeed() bool { return r.path == "/changes" && !r.query.Has("follow") }
-
 // sendWrite sends a write and discards the body of the response.
 func (c *Client) sendWrite(ctx context.Context, method, path string, body any) error {
 	return c.callJSON(ctx, request{method: method, path: path, body: body}, nil)

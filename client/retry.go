@@ -13,7 +13,7 @@ import (
 )
 
 // sendWithRetries sends a request, and retries at the next node until it succeeds, fails permanently, runs out of
-// attempts, or the context ends. After a fallback, it looks for a node that is fresh. The caller closes the body.
+// attempts, or the context ends. The caller closes the body.
 func (c *Client) sendWithRetries(ctx context.Context, r request) (*http.Response, error) {
 	body, err := encodeBody(r.body)
 	if err != nil {
@@ -24,18 +24,18 @@ func (c *Client) sendWithRetries(ctx context.Context, r request) (*http.Response
 		r.write = &pendingWrite{key: uuid.NewString()}
 	}
 	first, renewed, staleLogins := c.next.Load(), false, 0
-	var last error
+	var last, refusal error
 	for attempt := range c.cfg.Attempts {
 		if c.cfg.Wait != nil {
 			if err := c.cfg.Wait(ctx); err != nil {
 				return nil, fmt.Errorf("%s %s: %w", r.method, r.path, r.interrupted(err))
 			}
 		}
-		got := c.sendAttempt(ctx, &r, body, int(first), attempt)
-		err := got.err
+		node := (int(first) + attempt) % len(c.nodes)
+		response, err := c.sendAttempt(ctx, &r, body, node, attempt)
 		if err == nil {
-			c.settle(ctx, &r, got)
-			return got.response, nil
+			c.next.Store(uint32(node))
+			return response, nil
 		}
 		last = r.explain(err)
 		switch {
@@ -45,20 +45,28 @@ func (c *Client) sendWithRetries(ctx context.Context, r request) (*http.Response
 			c.tokens.drop()
 			renewed = true
 			continue
-		case !r.isReadOnly() && got.fallback() != nil && staleLogins+1 < len(c.nodes):
-			// Old data has refused the login before a write. The count keeps a wrong password from using all attempts.
+		case isStaleLoginRefusal(err) && staleLogins+1 < len(c.nodes):
+			// Old data has refused the login. The count keeps a wrong password from using all attempts.
 			staleLogins++
 		case !c.mayRetry(&r, err):
 			if r.isReadOnly() {
-				c.settle(ctx, &r, got)
+				c.next.Store(uint32(node))
 			}
 			return nil, fmt.Errorf("%s %s: %w", r.method, r.path, last)
+		}
+		if errors.Is(err, ErrBusy) {
+			refusal = err
 		}
 		renewed = false // the new token can expire too while the cluster is unavailable
 		c.leaveBusyNode(attempt, err)
 		if !c.awaitNextAttempt(ctx, attempt, err) {
 			break
 		}
+	}
+
+	// A node that is down says less about the failure of a read than a node that has refused it.
+	if _, answered := errors.AsType[*Error](last); !answered && refusal != nil && r.isReadOnly() {
+		last = refusal
 	}
 	return nil, fmt.Errorf("%s %s: %w", r.method, r.path, last)
 }
@@ -69,19 +77,14 @@ func (c *Client) awaitNextAttempt(ctx context.Context, attempt int, err error) b
 	return !isLast && waitBeforeRetry(ctx, attempt, err)
 }
 
-// sendAttempt makes one attempt of a request that began at the node first.
-func (c *Client) sendAttempt(ctx context.Context, r *request, body []byte, first, attempt int) outcome {
-	began, got := time.Now(), outcome{node: (first + attempt) % len(c.nodes)}
+// sendAttempt makes one attempt of a request, at the node with this index.
+func (c *Client) sendAttempt(ctx context.Context, r *request, body []byte, node, attempt int) (response *http.Response, err error) {
 	if c.mayAbandon(r, attempt) {
-		got.response, got.err = c.sendUnlessFrozen(ctx, got.node, r, body)
+		response, err = c.sendUnlessFrozen(ctx, node, r, body)
 	} else {
-		got.response, got.err = c.sendToNode(ctx, c.nodes[got.node], r, body)
+		response, err = c.sendToNode(ctx, c.nodes[node], r, body)
 	}
-	if got.fallback() != nil && (r.isReadOnly() || !neverSent(got.err)) {
-		r.reads = true // only reads fall back, apart from the login before a write
-		got = c.findFresh(ctx, r, body, got, time.Since(began), attempt+len(c.nodes) >= c.cfg.Attempts)
-	}
-	return got
+	return c.screenFallback(ctx, r, node, attempt, response, err)
 }
 
 // leaveBusyNode closes the idle connections if the only URL keeps refusing a request. That URL may be a balancer, where

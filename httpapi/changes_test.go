@@ -182,7 +182,7 @@ func TestChangesRefuse(t *testing.T) {
 	}
 	defer func() { require.NoError(t, ts.Shutdown(t.Context())) }()
 	ts.loseLeader() // the node cannot tell whether the cluster has that revision
-	ts.Do("GET", "/changes?since=99999&follow=false", "").Want(t, 503, "ResourceTemporaryUnavailable")
+	ts.Do("GET", "/changes?since=99999&follow=false&consistency=local", "").Want(t, 503, "ResourceTemporaryUnavailable")
 	ts.Do("GET", "/changes", "", apitest.Header(rucio.HeaderToken, "none")).Want(t, 401, "CannotAuthenticate")
 }
 
@@ -252,7 +252,7 @@ func TestFollowFromLater(t *testing.T) {
 	ts := newReplicaServer(t, func(c *Config) { c.Changes.Heartbeat = 20 * time.Millisecond })
 	_, last := ts.present("since=0")
 	ts.loseLeader() // or the node would know that the cluster has not reached that position either
-	f := follow(t, ts.Start(), "?since="+strconv.FormatUint(last+3, 10))
+	f := follow(t, ts.Start(), "?consistency=local&since="+strconv.FormatUint(last+3, 10))
 	ts.Freshness.Change(func(f *apitest.Freshness) { f.Err = nil })
 	require.EqualValues(t, last+3, f.next()["revision"])
 	ts.register("x", "y")

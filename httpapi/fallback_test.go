@@ -22,7 +22,7 @@ func (ts *testServer) loseLeader() {
 }
 
 func TestFallbackNeverSaysThatANamedItemDoesNotExist(t *testing.T) {
-	ts := newReplicaServer(t)
+	ts := newReplicaServer(t, func(c *Config) { c.DefaultConsistency = "fresh" })
 	ts.Do("POST", "/replicas", `{"rse": "ONE", "files": [{"scope": "s", "name": "known", "bytes": 1}]}`).Want(t, 201, "")
 	ts.Do("PUT", "/config/dapple/empty_list_for_unknown_dids/true", "").Want(t, 201, "")
 	ts.loseLeader()
@@ -62,7 +62,8 @@ func TestFallbackNeverSaysThatANamedItemDoesNotExist(t *testing.T) {
 // A new login route must say that it is one, or it would not wait for the passwords that were written before it.
 func TestFreshnessOfRoutes(t *testing.T) {
 	special := map[string]edge.Freshness{
-		"/auth/validate": edge.FreshIfPossible, "/cluster/backup": edge.FreshWithLeader, "/cluster/status": edge.FreshNever,
+		"/auth/validate": edge.FreshIfPossible, "/cluster/backup": edge.FreshAlways, "/cluster/status": edge.FreshNever,
+		"/auth/renew": edge.FreshIfPossible, "/auth/oidc_refresh": edge.FreshIfPossible,
 		"/cluster/top": edge.FreshNever, "/cluster/debug": edge.FreshNever,
 	}
 	for _, r := range newTestServer(t).api.routes() {

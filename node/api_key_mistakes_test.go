@@ -66,7 +66,7 @@ func TestCutOffNodeSignsOnlyForReading(t *testing.T) {
 	t.Parallel()
 	keys := filepath.Join(t.TempDir(), "keys.json")
 	require.NoError(t, os.WriteFile(keys, []byte(`{"STORE": {"access_key": "a", "secret_key": "b"}}`), 0o600))
-	c := testcluster.Start(t, 3, func(cfg *node.Config) { cfg.StoreKeys = keys })
+	c := testcluster.Start(t, 3, func(cfg *node.Config) { cfg.StoreKeys, cfg.DefaultConsistency = keys, "fresh" })
 	root := &client{t: t, base: c.URLs()[2]}
 	root.login()
 	root.must(http.MethodPost, "/rses/STORE", map[string]any{})

@@ -13,7 +13,7 @@ spec:
   selector: {app: dapple}
   ports:
     - {name: cluster, port: 7080}
-    - {name: http, port: 8080} # for reads without a majority
+    - {name: http, port: 8080} # for logins and old data without a majority
 ---
 apiVersion: v1
 kind: Service

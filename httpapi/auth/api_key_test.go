@@ -155,8 +155,9 @@ func TestUnknownAPIKeyWithoutALeader(t *testing.T) {
 	ts.Freshness.Change(func(f *apitest.Freshness) { f.Err, f.Alone = apitest.Fault(command.CodeNoLeader), true })
 	defer ts.Freshness.Change(func(f *apitest.Freshness) { f.Err = nil }) // ends the wait for a recovery
 	ts.logInJoe(password).Want(t, 200, "")
-	ts.askWith(joesKey).Want(t, 200, "")
-	require.Equal(t, 503, ts.askWith(joesKey+"3").Code)
+	const ownState = "/accounts/whoami?consistency=local"
+	ts.Do("GET", ownState, "", apitest.Bearing(joesKey)).Want(t, 200, "")
+	require.Equal(t, 503, ts.Do("GET", ownState, "", apitest.Bearing(joesKey+"3")).Code)
 	require.Equal(t, 503, ts.logInJoe(joesKey+"3").Code)
 }
 

@@ -16,8 +16,8 @@ info:
       midway, the node drops the connection.
     - Responses have the headers `X-Dapple-Node` and `X-Dapple-Index`. `X-Dapple-Leader-Contact` has the seconds since the node last
       heard from a leader, and `X-Dapple-Consistency` has the level of a read.
-    - A read at a node that knows no leader falls back to that node's data, and its response has the header `X-Dapple-Fallback: true`.
-      Such a read returns 503 instead of 404 for an unknown DID, replica or rule.
+    - A read sees every acknowledged write, or gets 503. With `consistency=local`, it gets the node's own data, which may be old.
+      Logins, and reads at a node with `--default-consistency fresh`, can fall back to that data, with the header `X-Dapple-Fallback: true`.
     - An unknown query parameter, or an unknown key at the top of a body, gets 400 unless its name begins with `_`.
     - A response lists the ignored query parameters and keys of the body in the header `X-Dapple-Ignored-Parameters`.
     - If the bound of a range only looks like a time, the header `X-Dapple-Warning` says so.
@@ -74,8 +74,8 @@ components:
       name: consistency
       in: query
       schema: {type: string, enum: [local, session, bounded, linearizable]}
-      description: How fresh the data of the read must be. By default, a read is `linearizable`, and falls back to `session` or `local` if the
-        node knows no leader. A node that cannot catch up with its leader returns 503.
+      description: How fresh the data of the read must be. By default, a read is `linearizable`, and gets 503 if the node cannot
+        catch up with a leader. `local` needs no leader, and can return old data.
     ConsistencyHeader:
       name: X-Dapple-Consistency
       in: header

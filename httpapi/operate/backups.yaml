@@ -6,6 +6,7 @@ paths:
       description: >-
         The backup has the state at the log index in `X-Dapple-Index`, including password hashes and signing keys. `dapple cluster verify`
         detects an incomplete backup. A node makes one backup at a time. Further requests get 503.
+        Without a majority, only `consistency=local` gets a backup, whatever the default of the node is.
       parameters: [{$ref: '#/components/parameters/Consistency'}, {$ref: '#/components/parameters/ConsistencyHeader'},
         {$ref: '#/components/parameters/MaxStale'}, {$ref: '#/components/parameters/MaxStaleHeader'}, {$ref: '#/components/parameters/MinIndex'}]
       responses:

@@ -74,7 +74,7 @@ components:
               lag: {type: integer, description: 'The number of log entries that the member has not applied yet, if the member responds.'}
               reachable: {type: boolean, description: 'Whether the leader reaches the member or, without a leader, whether this node does.'}
               fault: {type: string, description: 'What is wrong with the member, if it is not healthy.'}
-              reads: {type: string, enum: [refused, fall_back], description: 'Set while the member refuses default reads because it cannot catch up with the leader, or lets them fall back because it knows no leader.'}
+              reads: {type: string, enum: [refused, fall_back], description: 'Set while the member refuses default reads because it cannot catch up with a leader, or lets them fall back under `--default-consistency fresh`.'}
               unreachable_since: {type: string, description: 'The time since which the member has not responded, such as Mon, 02 Jan 2006 15:04:05 UTC.'}
               unreachable_seconds: {type: number, description: The number of seconds for which the member has not responded.}
               uptime_seconds: {type: number, description: 'The time since the member started. It is omitted, like the next four fields, if the member cannot be reached.'}

@@ -27,7 +27,7 @@ func (f *freshReads) watch(ctx context.Context) {
 			mode, _ := f.tryCatchUp(waiting, watchClient)
 			cancel()
 			failing = mode != modeWait && ctx.Err() == nil
-			wouldRefuse = failing && mode == modeRefuse && !f.defaultReadsSkipWait
+			wouldRefuse = failing && mode == modeBehind
 		}
 		f.shared.KeepingUp.SetFailing(failing)
 		f.setWouldRefuse(wouldRefuse)

@@ -80,7 +80,7 @@ func TestLoginsAreNotCountedAsFallbacks(t *testing.T) {
 		require.Zero(t, testutil.ToFloat64(ts.fresh.fallbacks))
 		ts.wantFallback(t, "/r", levelLocal, 0)
 		require.EqualValues(t, 1, testutil.ToFloat64(ts.fresh.fallbacks))
-	})
+	}, defaultOf(levelFresh))
 }
 
 func TestNodeThatCannotCatchUpKeepsYoungConnections(t *testing.T) {

@@ -26,8 +26,8 @@ const (
 	levelBounded consistencyLevel = "bounded"
 	// levelLinearizable reflects every write that was acknowledged before the read began.
 	levelLinearizable consistencyLevel = "linearizable"
-	// levelFresh is levelLinearizable, but levelSession or levelLocal at a node that knows no leader. It is only a
-	// node's default: neither requests nor responses name it.
+	// levelFresh is levelLinearizable, but levelSession or levelLocal at a node that knows no leader. Only an
+	// operator can choose it, as a node's default: neither requests nor responses name it.
 	levelFresh consistencyLevel = "fresh"
 )
 
@@ -35,7 +35,7 @@ const (
 func parseDefaultLevel(text string) (consistencyLevel, error) {
 	switch level := consistencyLevel(text); level {
 	case "":
-		return levelFresh, nil
+		return levelLinearizable, nil
 	case levelFresh, levelLinearizable, levelSession:
 		return level, nil
 	default:
@@ -55,8 +55,18 @@ type freshnessDemand struct {
 	// index is the log index that the node must have applied. levelLocal ignores it.
 	index    uint64
 	maxStale time.Duration
-	// preferFresh is set if the read is to be linearizable if possible. level is then the level of its fallback.
-	preferFresh bool
+	// isDefault is set if the request names no level.
+	isDefault bool
+	// fallback says when a linearizable read may continue on this node's own state.
+	fallback fallbackRule
+}
+
+// fallbackLevel returns the level of a read that has fallen back.
+func (d freshnessDemand) fallbackLevel() consistencyLevel {
+	if d.index > 0 {
+		return levelSession
+	}
+	return levelLocal
 }
 
 // awaitFreshness waits until this node's state is as fresh as a read requires.
@@ -65,21 +75,31 @@ func (s *Server) awaitFreshness(req *edge.Request) error {
 	if err != nil {
 		return err
 	}
-	if err = s.waitForDemand(req, d); err == nil && d.preferFresh {
-		if err = s.fresh.await(req); err != nil && edge.CodeOf(err) == command.CodeCannotAuthenticate {
-			return err
-		}
-		if !req.FellBack {
-			d.level = levelLinearizable
-		}
-	}
-	if err != nil {
+
+	if err = s.waitForDemand(req, d); err != nil {
 		s.Metrics.Reads.WithLabelValues(string(d.level), "refused").Inc()
+		if d.isDefault {
+			return withOfferOfOldData(err)
+		}
 		return err
+	}
+
+	if req.FellBack {
+		d.level = d.fallbackLevel()
 	}
 	s.servedReads[d.level].Inc()
 	req.Tell(headerLevel, string(d.level))
 	return nil
+}
+
+// withOfferOfOldData adds the way to read old data to the error of a node that cannot catch up.
+func withOfferOfOldData(err error) error {
+	code := edge.CodeOf(err)
+	if code != command.CodeNoLeader && code != command.CodeNotReady {
+		return err
+	}
+
+	return fmt.Errorf("%w; to read this node's data although it may be old, ask with consistency=local", err)
 }
 
 // startReadsAtZero creates the series of reads, so that Prometheus sees the first refusal at each level.
@@ -99,15 +119,18 @@ func (s *Server) waitForDemand(req *edge.Request, d freshnessDemand) error {
 		return nil
 	case levelSession:
 		return req.WaitApplied(d.index)
+	case levelBounded:
+		return req.WaitFor(func(ctx context.Context) (uint64, error) {
+			index, err := s.Freshness().HeardWithin(ctx, d.maxStale)
+			return max(index, d.index), err
+		})
 	}
-	return req.WaitFor(func(ctx context.Context) (index uint64, err error) {
-		if d.level == levelLinearizable {
-			index, err = s.Freshness().ReadIndex(ctx)
-		} else {
-			index, err = s.Freshness().HeardWithin(ctx, d.maxStale)
-		}
-		return max(index, d.index), err
-	})
+
+	// The client's own index has a separate wait, so that it cannot make the node count as lagging.
+	if err := req.WaitApplied(d.index); err != nil {
+		return err
+	}
+	return s.fresh.await(req, d.fallback)
 }
 
 // parseDemand reads the consistency headers and parameters.
@@ -144,16 +167,15 @@ func (s *Server) parseDemand(req *edge.Request) (d freshnessDemand, err error) {
 
 // defaultDemand returns the demand of a read that names no level. index is the result of minIndex.
 func (s *Server) defaultDemand(route *edge.Route, index uint64) freshnessDemand {
-	d := freshnessDemand{level: levelLocal, index: index}
-	if index > 0 {
-		d.level = levelSession
-	}
+	d := freshnessDemand{level: levelLinearizable, index: index, isDefault: true}
 	switch {
+	case route.Freshness == edge.FreshAlways:
 	case route.Freshness == edge.FreshNever, s.defaultLevel == levelSession:
-	case route.Freshness == edge.FreshAsConfigured && s.defaultLevel == levelLinearizable:
-		d.level = levelLinearizable
-	default:
-		d.preferFresh = true
+		d.level = d.fallbackLevel()
+	case route.Freshness == edge.FreshIfPossible:
+		d.fallback = fallBackAlways
+	case s.defaultLevel == levelFresh:
+		d.fallback = fallBackWithoutLeader
 	}
 	return d
 }

@@ -99,21 +99,25 @@ func TestBoundsAsTheyAreWritten(t *testing.T) {
 // tells how things are then.
 func TestConsistencyLevelTimesOut(t *testing.T) {
 	ts := writer(t, nil, func(c *edge.Config) { c.Limits.Wait = 20 * time.Millisecond })
-	queries := []string{"?consistency=linearizable", "?consistency=bounded&max_stale=1"}
-	for _, query := range queries {
-		ts.Freshness.Err, ts.Freshness.Index, ts.Freshness.Age, ts.Freshness.Heard = apitest.Fault(command.CodeNoLeader), 0, time.Second, 6*time.Second
+	defer ts.fresh.stop()
+	set := func(err error, index uint64) {
+		ts.Freshness.Change(func(f *apitest.Freshness) { f.Err, f.Index, f.Age, f.Heard = err, index, time.Second, 6*time.Second })
+	}
+
+	for _, query := range []string{"?consistency=bounded&max_stale=1", "?consistency=linearizable"} {
+		set(apitest.Fault(command.CodeNoLeader), 0)
 		got := ts.Do("GET", "/r"+query, "").Want(t, 503, "ResourceTemporaryUnavailable")
 		require.Equal(t, "1", got.Header().Get("Retry-After"))
 		require.Empty(t, got.Header().Get(headerLevel))
 		require.Equal(t, "6.000", got.Header().Get(headerContact))
-		ts.Freshness.Err, ts.Freshness.Index = nil, ts.Store.AppliedIndex()+1
+		set(nil, ts.Store.AppliedIndex()+1)
 		ts.Do("GET", "/r"+query, "").Want(t, 503, "ResourceTemporaryUnavailable")
-		ts.Freshness.Index = 0
+		set(nil, 0)
 		ts.Do("GET", "/r"+query, "", apitest.Header("Cookie", ourCookie+"99")).Want(t, 503, "ResourceTemporaryUnavailable")
 	}
 	ts.Do("GET", "/r", "", apitest.Header(headerMinIndex, "99")).Want(t, 503, "ResourceTemporaryUnavailable")
 	require.Contains(t, ts.Do("GET", "/metrics", "").Body.String(), `dapple_http_reads_total{level="bounded",outcome="refused"} 3`)
-	ts.Freshness.Err = apitest.Fault(command.CodeNoLeader)
+	set(apitest.Fault(command.CodeNoLeader), 0)
 	ts.Do("GET", "/r?consistency=local", "").Want(t, 200, "")
 	ts.Do("GET", "/r?consistency=session", "").Want(t, 200, "")
 }

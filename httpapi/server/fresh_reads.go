@@ -20,32 +20,44 @@ const headerFallback = "X-Dapple-Fallback"
 // recoveryPause is the time between two attempts to catch up. A higher value makes a node notice its recovery later.
 const recoveryPause = 50 * time.Millisecond
 
-// readMode says what a node does with default reads.
+// readMode says whether a node can serve linearizable reads.
 type readMode = int32
 
 const (
 	modeWait     readMode = iota // reads wait until the node has caught up
-	modeRefuse                   // the node knows a leader, but has not caught up in time
-	modeFallBack                 // the node knows no leader
+	modeBehind                   // the node knows a leader, but has not caught up in time
+	modeNoLeader                 // the node knows no leader
 )
 
-// modeNames are the values of a member's field "reads" in the cluster's status.
-var modeNames = [...]string{modeRefuse: "refused", modeFallBack: "fall_back"}
+// The values of a member's field "reads" in the cluster's status.
+const (
+	readsRefused  = "refused"
+	readsFallBack = "fall_back"
+)
+
+// fallbackRule says when a request continues on a state that may lack acknowledged writes, instead of being refused.
+type fallbackRule uint8
+
+const (
+	fallBackNever         fallbackRule = iota
+	fallBackWithoutLeader              // default reads at a node whose default is levelFresh
+	fallBackAlways                     // logins
+)
 
 var (
 	errBehind = command.Errorf(command.CodeNotReady,
 		"this node has not caught up with the leader, and could miss recent writes; retry, or ask another node")
-	errNoSlot = edge.OverShare("waits", 0,
+	errNoLeader = command.Errorf(command.CodeNoLeader, "this node knows no leader, and could miss recent writes; retry, or ask another node")
+	errNoSlot   = edge.OverShare("waits", 0,
 		"too many reads of one client wait for this node to catch up (the limit is half of --max-connections); retry, or ask another node")
 )
 
-// freshReads makes requests wait until the node has every acknowledged write. If that is not possible and the node
-// knows a leader, another node has the right answer, so reads are refused. If it knows none, they fall back: they
-// continue without the wait. It is safe for concurrent use.
+// freshReads makes requests wait until the node has every acknowledged write. If that is not possible, it refuses
+// them, unless their fallbackRule lets them continue. It is safe for concurrent use.
 type freshReads struct {
 	shared *edge.Shared
-	// defaultReadsSkipWait is set if default reads have the level session, so that the node never refuses them.
-	defaultReadsSkipWait bool
+	// defaultLevel is the level of reads that name none.
+	defaultLevel consistencyLevel
 	// serving ends when the server has shut down.
 	serving context.Context
 	stop    context.CancelFunc
@@ -56,20 +68,24 @@ type freshReads struct {
 	fallbacks prometheus.Counter
 
 	mode atomic.Int32 // a readMode; changed under mu
-	mu   sync.Mutex
+	// cause says why the node has last failed to catch up.
+	cause atomic.Pointer[error]
+
+	mu sync.Mutex
 	// since is the time at which the mode last changed.
 	since time.Time
 	// wouldRefuse is set while the watch finds that a default read would be refused, even if no client sends one.
 	wouldRefuse bool
 }
 
-func newFreshReads(shared *edge.Shared) (*freshReads, error) {
+func newFreshReads(shared *edge.Shared, defaultLevel consistencyLevel) (*freshReads, error) {
 	f := &freshReads{
-		shared: shared,
-		slots:  edge.NewShares(int64(max(1, shared.Limits().Connections/2))),
+		shared:       shared,
+		defaultLevel: defaultLevel,
+		slots:        edge.NewShares(int64(max(1, shared.Limits().Connections/2))),
 		fallbacks: prometheus.NewCounter(prometheus.CounterOpts{
 			Namespace: "dapple", Name: "read_fallbacks_total",
-			Help: "Reads without a consistency level that may have missed writes because the node knew no leader. Logins do not count.",
+			Help: "Reads that may have missed writes, because the node has --default-consistency fresh and knew no leader. Logins do not count.",
 		}),
 	}
 	f.serving, f.stop = context.WithCancel(context.Background())
@@ -80,7 +96,7 @@ func newFreshReads(shared *edge.Shared) (*freshReads, error) {
 // await waits for up to Limits.Wait until the node's state has every write that was acknowledged before the request.
 // If the request falls back instead, await sets req.FellBack. It fails if the read is refused, or if the request
 // needs a token and has no valid one.
-func (f *freshReads) await(req *edge.Request) (err error) {
+func (f *freshReads) await(req *edge.Request, rule fallbackRule) (err error) {
 	if f.shared.Freshness().IsSingleServer() {
 		return nil
 	}
@@ -93,21 +109,45 @@ func (f *freshReads) await(req *edge.Request) (err error) {
 	if client == "" {
 		client = req.ClientNetwork()
 	}
+
 	mode, err := f.chooseMode(client)
-	if err == nil && mode == modeRefuse {
-		err = errBehind
+	if err == nil {
+		err = f.refusal(mode)
 	}
-	if err != nil && req.Route.Freshness != edge.FreshIfPossible {
+
+	switch {
+	case err == nil:
+		return nil
+	case rule == fallBackWithoutLeader && mode == modeNoLeader:
+		f.fallbacks.Inc()
+	case rule != fallBackAlways:
 		return err
 	}
-	if err != nil || mode == modeFallBack {
-		if req.Route.Freshness != edge.FreshIfPossible {
-			f.fallbacks.Inc()
-		}
-		req.FellBack = true
-		req.Tell(headerFallback, "true")
-	}
+
+	req.FellBack = true
+	req.Tell(headerFallback, "true")
 	return nil
+}
+
+// refusal returns the error of a linearizable read in a mode, or nil for modeWait.
+func (f *freshReads) refusal(mode readMode) error {
+	switch mode {
+	case modeWait:
+		return nil
+	case modeBehind:
+		return errBehind
+	}
+
+	// The cluster's own error says which voters are missing.
+	if cause := f.cause.Load(); cause != nil && edge.CodeOf(*cause) == command.CodeNoLeader {
+		return *cause
+	}
+	return errNoLeader
+}
+
+// fallsBackIn reports whether default reads fall back in a mode.
+func (f *freshReads) fallsBackIn(mode readMode) bool {
+	return mode == modeNoLeader && f.defaultLevel == levelFresh
 }
 
 // chooseMode returns modeWait once the node has caught up, or else what to do with the read. After a failed wait, it
@@ -122,6 +162,7 @@ func (f *freshReads) chooseMode(client string) (readMode, error) {
 	if mode == modeWait {
 		return mode, err
 	}
+	f.cause.Store(&err)
 	if f.shared.RequireCluster() == nil { // a node that is still joining has no fault to report
 		f.setMode(mode, err)
 	}
@@ -137,10 +178,10 @@ func (f *freshReads) tryCatchUp(ctx context.Context, client string) (readMode, e
 			return modeWait, err
 		}
 		if f.shared.CheckStall() != nil {
-			return modeRefuse, err
+			return modeBehind, err
 		}
 		// A node that has just found or lost its leader fails at once, so retry before refusing.
-		if mode := f.modeAfterFailure(); mode != modeRefuse || timing.Sleep(ctx, recoveryPause) != nil {
+		if mode := f.modeAfterFailure(); mode != modeBehind || timing.Sleep(ctx, recoveryPause) != nil {
 			return mode, err
 		}
 	}
@@ -149,9 +190,9 @@ func (f *freshReads) tryCatchUp(ctx context.Context, client string) (readMode, e
 // modeAfterFailure returns what to do with a read for which the node cannot catch up.
 func (f *freshReads) modeAfterFailure() readMode {
 	if f.shared.Freshness().KnowsLeader() {
-		return modeRefuse
+		return modeBehind
 	}
-	return modeFallBack
+	return modeNoLeader
 }
 
 // catchUp asks the leader for a read index, and waits until the node has applied it.
@@ -177,19 +218,22 @@ func (f *freshReads) setMode(mode readMode, cause error) {
 	}
 	log, lasted := f.shared.Logger(), time.Since(f.since).Round(time.Millisecond)
 	f.since = time.Now()
-	switch old {
-	case modeWait:
+	switch {
+	case old == modeWait:
 		go f.awaitRecovery()
-	case modeRefuse:
-		log.Info("this node has stopped refusing reads", "after", lasted)
-	case modeFallBack:
+	case f.fallsBackIn(old):
 		log.Info("reads no longer fall back", "after", lasted)
+	case mode == modeWait, f.fallsBackIn(mode):
+		log.Info("this node has stopped refusing reads", "after", lasted)
 	}
-	switch mode {
-	case modeRefuse:
+
+	switch {
+	case mode == modeBehind:
 		log.Warn("this node is refusing reads: it cannot catch up with the leader", "cause", cause)
-	case modeFallBack:
+	case f.fallsBackIn(mode):
 		log.Warn("reads fall back, and may miss recent writes: this node knows no leader", "cause", cause)
+	case mode == modeNoLeader:
+		log.Warn("this node is refusing reads: it knows no leader", "cause", cause)
 	}
 	f.reportReads()
 }
@@ -206,11 +250,15 @@ func (f *freshReads) setWouldRefuse(wouldRefuse bool) {
 
 // reportReads tells the cluster's status what the node does with default reads. The caller holds mu.
 func (f *freshReads) reportReads() {
-	mode := f.mode.Load()
-	if mode == modeWait && f.wouldRefuse {
-		mode = modeRefuse
+	state := ""
+	switch mode := f.mode.Load(); {
+	case f.defaultLevel == levelSession: // default reads do not wait
+	case f.fallsBackIn(mode):
+		state = readsFallBack
+	case mode != modeWait, f.wouldRefuse:
+		state = readsRefused
 	}
-	f.shared.Freshness().ReportReads(modeNames[mode])
+	f.shared.Freshness().ReportReads(state)
 }
 
 // awaitRecovery repeats the wait of a read until it succeeds in time, and then lets reads wait again.
@@ -223,6 +271,7 @@ func (f *freshReads) awaitRecovery() {
 			f.setMode(modeWait, nil)
 			return
 		}
+		f.cause.Store(&err)
 		_ = timing.Sleep(f.serving, recoveryPause) // the loop's condition sees the error
 	}
 }

@@ -29,7 +29,7 @@ func behindLeader(t *testing.T, test func(*testing.T, *routeServer), configure .
 		defer ts.fresh.stop()
 		empty := (*edge.Request).WriteEmpty
 		ts.route(edge.Get("/r", empty), edge.Get("/cluster/status", empty).Fresh(edge.FreshNever),
-			edge.Get("/cluster/backup", empty).Fresh(edge.FreshWithLeader), edge.Get("/auth/validate", empty).Fresh(edge.FreshIfPossible),
+			edge.Get("/cluster/backup", empty).Fresh(edge.FreshAlways), edge.Get("/auth/validate", empty).Fresh(edge.FreshIfPossible),
 			edge.Get("/auth/userpass", empty).Public().Fresh(edge.FreshIfPossible))
 		ts.Store.Advance(7)
 		ts.Freshness.Index = 9
@@ -104,6 +104,7 @@ func TestNodeWithALeaderRefusesReadsUntilItHasCaughtUp(t *testing.T) {
 			time.Sleep(time.Minute)
 			ts.wantRefusal(t, "/r", 0)
 			ts.wantRefusal(t, "/r", 0, apitest.Header("Cookie", ourCookie+"7"))
+			ts.wantRefusal(t, "/r?consistency=linearizable", 0)
 			ts.wantRefusal(t, "/cluster/backup", 0)
 			ts.wantRead(t, "/r?consistency=local", levelLocal, 0)
 			ts.wantRead(t, "/cluster/status", levelLocal, 0)
@@ -117,6 +118,43 @@ func TestNodeWithALeaderRefusesReadsUntilItHasCaughtUp(t *testing.T) {
 			require.Equal(t, i+1, strings.Count(ts.Logs.String(), "has stopped refusing reads"))
 		}
 	})
+}
+
+func TestNodeWithoutALeaderRefusesReads(t *testing.T) {
+	behindLeader(t, func(t *testing.T, ts *routeServer) {
+		ts.leaderFails(command.Errorf(command.CodeNoLeader, "no leader: 1 of 3 voters reachable"))
+		for _, path := range []string{"/r", "/r", "/cluster/backup"} {
+			ts.wantRefusal(t, path, 0)
+			require.Regexp(t, "1 of 3 voters reachable.*consistency=local", ts.Do("GET", path, "").Raw("ExceptionMessage"))
+		}
+		require.NotContains(t, ts.Do("GET", "/r?consistency=linearizable", "").Raw("ExceptionMessage"), "consistency=local")
+
+		ts.wantRead(t, "/r?consistency=local", levelLocal, 0)
+		ts.wantRead(t, "/cluster/backup?consistency=local", levelLocal, 0)
+		ts.wantRead(t, "/cluster/status", levelLocal, 0)
+		ts.wantFallback(t, "/auth/userpass", "", 0)
+		ts.wantReported(t, "refused")
+
+		ts.Store.Advance(9)
+		ts.leaderFails(nil)
+		ts.wantRead(t, "/r", levelLinearizable, 0)
+		ts.wantReported(t, "")
+		require.Equal(t, 1, strings.Count(ts.Logs.String(), "is refusing reads: it knows no leader"))
+		require.Equal(t, 1, strings.Count(ts.Logs.String(), "has stopped refusing reads"))
+		require.NotContains(t, ts.Logs.String(), "fall back")
+	})
+}
+
+// A node that has just found or lost its leader fails at once to get a read index.
+func TestLinearizableReadOutlastsAChangeOfLeader(t *testing.T) {
+	for _, path := range []string{"/r", "/r?consistency=linearizable"} {
+		behindLeader(t, func(t *testing.T, ts *routeServer) {
+			ts.Store.Advance(9)
+			ts.leaderFails(apitest.Fault(command.CodeNotReady))
+			time.AfterFunc(recoveryPause/2, func() { ts.leaderFails(nil) })
+			ts.wantRead(t, path, levelLinearizable, recoveryPause)
+		})
+	}
 }
 
 func TestNodeFallsBackOnlyWhileItKnowsNoLeader(t *testing.T) {
@@ -138,7 +176,7 @@ func TestNodeFallsBackOnlyWhileItKnowsNoLeader(t *testing.T) {
 		ts.wantReported(t, "")
 		require.Equal(t, 2, strings.Count(ts.Logs.String(), "reads fall back"))
 		require.Equal(t, 2, strings.Count(ts.Logs.String(), "reads no longer fall back"))
-	})
+	}, defaultOf(levelFresh))
 }
 
 func TestFallbackDeniesNoDIDReplicaOrRule(t *testing.T) {
@@ -153,7 +191,7 @@ func TestFallbackDeniesNoDIDReplicaOrRule(t *testing.T) {
 			require.Equal(t, status == 503, got.Header().Get("Retry-After") != "")
 			require.Equal(t, "true", got.Header().Get(headerFallback))
 			require.Equal(t, 404, ts.Do("GET", "/absent?consistency=local", "").Code)
-		})
+		}, defaultOf(levelFresh))
 	}
 }
 
@@ -186,7 +224,7 @@ func TestLoginWaitsForTheLeadersIndex(t *testing.T) {
 }
 
 func TestDefaultConsistencySetting(t *testing.T) {
-	for level, status := range map[consistencyLevel]int{levelFresh: 200, levelSession: 200, levelLinearizable: 503} {
+	for level, status := range map[consistencyLevel]int{levelFresh: 200, levelSession: 200, levelLinearizable: 503, "": 503} {
 		behindLeader(t, func(t *testing.T, ts *routeServer) {
 			ts.wantRead(t, "/cluster/status", levelLocal, 0)
 			ts.Do("GET", "/r?consistency=fresh", "").Want(t, 400, "ValueError")
@@ -196,7 +234,8 @@ func TestDefaultConsistencySetting(t *testing.T) {
 			if level == levelSession {
 				want = ts.wantRead
 			}
-			want(t, "/cluster/backup", levelLocal, 0)
+			ts.wantRefusal(t, "/cluster/backup", 0)
+			ts.wantRefusal(t, "/r?consistency=linearizable", 0)
 			want(t, "/auth/validate", levelLocal, 0)
 			want(t, "/auth/userpass", "", 0)
 			ts.wantRead(t, "/cluster/status", levelLocal, 0)

@@ -66,10 +66,9 @@ func New(cfg edge.Config) (*Server, error) {
 	if s.defaultLevel, err = parseDefaultLevel(cfg.DefaultConsistency); err != nil {
 		return nil, err
 	}
-	if s.fresh, err = newFreshReads(node); err != nil {
+	if s.fresh, err = newFreshReads(node, s.defaultLevel); err != nil {
 		return nil, err
 	}
-	s.fresh.defaultReadsSkipWait = s.defaultLevel == levelSession
 	s.Metrics.AddLimits(limitConnShare)
 	s.startReadsAtZero()
 

@@ -92,7 +92,7 @@ func staleReads(m client.Member) Problem {
 	if m.Reads == "fall_back" {
 		return Problem{Kind: StaleReads, Member: m.Name, Text: "serves reads that may miss recent writes", Message: "It knows no leader."}
 	}
-	return Problem{Kind: StaleReads, Member: m.Name, Text: "is refusing reads", Message: "It cannot catch up with the leader."}
+	return Problem{Kind: StaleReads, Member: m.Name, Text: "is refusing reads", Message: "It cannot catch up with a leader."}
 }
 
 // MemberName returns the name of the member with an id, or the id if the status does not list it.

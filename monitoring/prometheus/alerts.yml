@@ -56,7 +56,7 @@ groups:
           and on (job) dapple_raft_is_leader == 1
         for: 1m
         labels: {severity: warning}
-        # The node refuses writes, and its reads may be stale. See
+        # The node refuses writes and reads. See
         # docs/operate/troubleshooting.md#a-node-has-no-leader.
         annotations:
           summary: "{{ $labels.instance }} cannot use the leader of {{ $labels.job }}. Its log and its /readyz say why."
@@ -67,7 +67,8 @@ groups:
         expr: sum by (job, instance) (rate(dapple_read_fallbacks_total[5m])) > 0
         for: 10m
         labels: {severity: warning}
-        # The node knows no leader. See docs/use/consistency.md#when-reads-fall-back.
+        # The node has `--default-consistency fresh`, and knows no leader. See
+        # docs/use/consistency.md#when-reads-fall-back.
         annotations:
           summary: "{{ $labels.instance }} keeps serving reads that may miss recent writes."
           runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/use/consistency.md#when-reads-fall-back

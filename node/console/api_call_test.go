@@ -109,6 +109,17 @@ func TestSeveralRulesStopWhenTheClusterFails(t *testing.T) {
 	require.Contains(t, said.More, "3 of 4 did not change: b, c, d.")
 }
 
+func TestPartsFollowTheirPageToOldData(t *testing.T) {
+	for opener, want := range map[string]bool{
+		"http://node/ui/dids/s/a?consistency=local": true, "http://node/ui/dids/s/a": false, "http://node/ui/actions/add-rule?consistency=local": false,
+	} {
+		p := pageOn(nil, "/ui/timelines/s/a")
+		p.token = "token"
+		p.r.Header.Set(headerPage, opener)
+		require.Equal(t, want, p.ShowsOldData(), opener)
+	}
+}
+
 func TestViewOfTheClusterWaitsForNoLeader(t *testing.T) {
 	for path, want := range map[string]string{"/ui/": "session", "/ui/samples": "session", "/ui/settings": "session", "/ui/rses": ""} {
 		var levels []string

@@ -140,6 +140,9 @@ func (p *page) newAPIRequest(ctx context.Context, c call) (*http.Request, error)
 	if p.showsCluster() {
 		r.Header.Set(headerLevel, string(client.Session))
 	}
+	if p.ShowsOldData() {
+		r.Header.Set(headerLevel, string(client.Local))
+	}
 	if p.token != "" {
 		r.Header.Set(headerToken, p.token)
 	}

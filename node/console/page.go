@@ -43,7 +43,9 @@ type page struct {
 	Wrong *form.Problem
 	// Unsent holds a form that was submitted without a login, so that the user can resubmit it after logging in.
 	Unsent url.Values
-	Data   any
+	// OldDataURL is set on an error page if the user can get the requested page with old data instead.
+	OldDataURL string
+	Data       any
 }
 
 // handler responds to a request. If it returns an error, the console shows an error page.
@@ -252,6 +254,7 @@ func (p *page) needLogin() error {
 func (p *page) renderError(err error) {
 	status := statusOf(err)
 	p.Title, p.Section = http.StatusText(status), ""
+	p.OldDataURL = p.offerOfOldData(err)
 	if p.renderAs(status, "error", messageOf(err)) != nil {
 		http.Error(p.w, messageOf(err), status)
 	}

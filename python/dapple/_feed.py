@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import time
-import warnings
 from collections.abc import Iterator, Mapping
 from contextlib import ExitStack
 from datetime import datetime
@@ -12,9 +11,8 @@ from typing import Any
 
 from ._encoding import from_json
 from ._http import NETWORK_ERRORS
-from ._response import is_fallback
 from ._session import Session
-from .errors import StaleRead, Unavailable
+from .errors import Unavailable
 from .model import Change
 
 _HEARTBEAT = "2s"  # well below the silence after which the client leaves a node
@@ -52,8 +50,6 @@ def _read_connection(session: Session, params: Mapping[str, Any]) -> Iterator[Ch
     with ExitStack() as streams:
         response = session.request("GET", "/changes", params={**params, "heartbeat": _HEARTBEAT},
                                    headers={"Accept": "application/x-json-stream"}, streams=streams)
-        if is_fallback(response) and not params["follow"]:  # a follower only gets the events later
-            warnings.warn(StaleRead(StaleRead.__doc__))
         event: dict[str, Any] = {}
         try:
             for line in response.data:

@@ -1,4 +1,4 @@
-"""The choice of a node for a request: retries, frozen nodes and fallbacks."""
+"""The choice of a node for a request: retries and frozen nodes."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from functools import partial
 from urllib.parse import unquote_to_bytes, urlsplit
 
 from ._http import NETWORK_ERRORS, Connections, PerProcess, is_untrusted, never_sent
-from ._response import is_fallback, is_temporary, read_body
+from ._response import is_fallback, is_temporary, read_body, refusal_of_fallback
 from ._silence import Frozen, send_unless_frozen
 from .errors import Unavailable
 from .model import Response
@@ -26,8 +26,6 @@ _log = logging.getLogger("dapple")
 _PATIENCE = 6.0
 _PROBE_TIMEOUT = 1.0
 _FIRST_PAUSE, _LONGEST_PAUSE = 0.05, 2.0
-# After a vain search for a fresh node, reads accept a fallback for this multiple of the time lost at silent nodes.
-_SEARCH_REST = 4
 # The session cookie has the cluster's id and a log index. A proxy may have renamed it.
 _SESSION_COOKIE = re.compile(r"(dapple[^=]*=[0-9a-f]+):(\d+)")
 
@@ -67,7 +65,6 @@ class Nodes:
         self._urls, self._timeout = [_without_login(url) for url in urls], timeout
         self._proxy_logins = {_without_login(url): _basic_login(url) for url in urls}
         self._current = 0
-        self._no_search_until = 0.0
         self._sessions: dict[str, int] = {}
         self._sessions_lock = PerProcess(threading.Lock)
 
@@ -96,10 +93,9 @@ class Nodes:
             pause *= 2
 
     def _try_each(self, call: Call, last_round: bool) -> Response:
-        """Return the first response that is final and fresh, or else the best of the others."""
-        fallbacks: dict[int, Response] = {}
+        """Return the first response that is final, or else the most telling refusal."""
         failures: dict[str, Exception] = {}
-        refusal, busy, lost, first = None, None, 0.0, self._current
+        refusal, busy, stale_login, first = None, None, None, self._current
         for node in [*range(first, len(self._urls)), *range(first)]:
             began = time.monotonic()
             try:
@@ -108,13 +104,12 @@ class Nodes:
                 failures[self._urls[node]] = error
                 call.log_failure(self._urls[node], error)
                 call.abandoned += isinstance(error, Frozen)
-                lost += time.monotonic() - began
                 call.in_doubt = call.in_doubt or not never_sent(error)
                 if time.monotonic() - began >= _PATIENCE and self._is_alive(self._urls[node], _PROBE_TIMEOUT):
                     call.slow = True
                 continue
-            if is_fallback(response) and began >= self._no_search_until:
-                fallbacks[node] = response
+            if is_fallback(response) and response.status == 401:  # another node may know a newer password
+                stale_login = response
             elif is_temporary(response):
                 call.log_failure(self._urls[node], f"HTTP status {response.status}")
                 refusal = response
@@ -122,10 +117,8 @@ class Nodes:
             else:
                 self._current = node
                 return response
-        if fallbacks and (last_round or not busy):  # a busy node may soon have the fresh response
-            newest = max(fallbacks, key=lambda node: int(fallbacks[node].headers.get("X-Dapple-Index", 0)))
-            self._current, self._no_search_until = newest, time.monotonic() + _SEARCH_REST * lost
-            return fallbacks[newest]
+        if stale_login and (last_round or not busy):  # a busy node may soon accept the login
+            return stale_login
         if refusal:
             return busy or refusal
         causes = "; ".join(f"{url}: {error}" for url, error in failures.items())
@@ -147,6 +140,9 @@ class Nodes:
         with self._sessions_lock.get():
             for name, index in _SESSION_COOKIE.findall(raw.headers.get("Set-Cookie", "")):
                 self._sessions[name] = max(int(index), self._sessions.get(name, 0))
+        if "X-Dapple-Fallback" in raw.headers and not call.target.startswith("/auth/"):
+            raw.close()
+            return refusal_of_fallback(raw.headers)
         if call.streams and raw.status == 200:
             call.streams.callback(raw.close)
             return Response(raw.status, raw.headers, raw)

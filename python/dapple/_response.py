@@ -42,8 +42,19 @@ def read_body(raw: Any, of_write: bool) -> Any:
 
 
 def is_fallback(response: Response) -> bool:
-    """Report whether the node knew no leader, and has responded from its own copy."""
+    """Report whether the node could not catch up, and has responded from its own copy."""
     return "X-Dapple-Fallback" in response.headers
+
+
+def refusal_of_fallback(headers: Any) -> Response:
+    """Return the 503 that a node with default settings sends instead of a fallback with these headers."""
+    refusal = {
+        "X-Dapple-Node": headers.get("X-Dapple-Node", ""), "Retry-After": "1",
+        "ExceptionClass": "ResourceTemporaryUnavailable",
+    }
+    message = ("this node knows no leader, and could miss recent writes; retry, or ask another node; "
+               "to read this node's data although it may be old, ask with consistency=local")
+    return Response(503, refusal, {"ExceptionMessage": message})
 
 
 def is_temporary(response: Response) -> bool:

@@ -15,11 +15,11 @@ from ._encoding import to_json, to_query
 from ._http import PerProcess
 from ._login import Login
 from ._nodes import Call, Nodes
-from ._response import error_of, is_fallback, is_temporary, list_of
-from .errors import DappleError, IgnoredParameters, InvalidRequest, LoginFailed, OutcomeUnknown, StaleRead
+from ._response import error_of, is_temporary, list_of
+from .errors import DappleError, IgnoredParameters, InvalidRequest, LoginFailed, OutcomeUnknown
 from .model import Response
 
-# The headers of a read that must see all acknowledged writes.
+# The headers of a read that must see all acknowledged writes, whatever the client's or the node's default is.
 FRESH = {"X-Dapple-Consistency": "linearizable"}
 
 _TOKEN = "X-Rucio-Auth-Token"
@@ -54,8 +54,6 @@ class Session:
                     time.monotonic() + self._retry_for, None if body is None else to_json(body).encode(), streams)
         reads = method in ("GET", "HEAD") or method == "POST" and route in _READING_POSTS
         response = self._send(call) if reads else self._write(call)
-        if is_fallback(response) and not streams and not is_temporary(response):
-            warnings.warn(StaleRead(StaleRead.__doc__), stacklevel=3)
         if response.status >= 300 and not (response.status == 303 and "X-Dapple-Node" in response.headers):
             raise error_of(response, any_route)
         if ignored := response.headers.get("X-Dapple-Ignored-Parameters"):

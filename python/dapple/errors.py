@@ -67,4 +67,4 @@ class IgnoredParameters(UserWarning):
 
 
 class StaleRead(UserWarning):
-    """No node knew a leader, so the result may lack recent writes."""
+    """The client never issues this warning: a read that could lack recent writes raises Unavailable."""

@@ -93,10 +93,9 @@ def test_majority_is_lost(cluster, app, scope):
     with writers(client, scope) as outcomes:
         cluster.kill(*{0, 1, 2} - {leader})
         wait_for(lambda: "refused" in list(outcomes.values()))
-    with pytest.warns(dapple.StaleRead):
-        assert client.count(scope).files == 0
-        with pytest.raises(dapple.Unavailable):
-            client.stat(scope, "maybe-new")
+    with pytest.raises(dapple.Unavailable, match="consistency=local"):
+        client.count(scope)
+    assert cluster.client(scope, cluster.urls_from(leader), consistency="local").count(scope).files == 0
     cluster.start()
     add_dataset(app, scope, "end")
     added = set(follow_until_end(app, scope))

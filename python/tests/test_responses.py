@@ -80,16 +80,32 @@ def test_redirect_is_not_followed(cluster, scope):
     assert not seen
 
 
-def test_fresh_node_is_preferred_to_the_newest_fallback():
-    def fallback(index):
-        return reply(200, {"X-Dapple-Fallback": "true", "X-Dapple-Index": index}, b"%d" % index)
+FALLBACK = {"X-Dapple-Node": "n1", "X-Dapple-Fallback": "true"}
 
-    first, second = [fallback(1), fallback(1), fallback(9)], [FAULTS["busy"], reply(200, body=b"fresh"), fallback(2)]
-    with serve(lambda _: first.pop(0)) as one, serve(lambda _: second.pop(0)) as two:
-        client = dapple.Client([one, two], token="secret")
-        assert client.request("GET", "/scopes").data == "fresh"
-        with pytest.warns(dapple.StaleRead):
-            assert client.request("GET", "/scopes").data == "9"
+
+@pytest.mark.parametrize("status", [200, 404])
+def test_fallback_counts_as_a_refusal(status):
+    old = reply(status, FALLBACK, b"old")
+    second = [FAULTS["busy"], reply(200, body=b"fresh")]
+    with serve(lambda _: old) as one, serve(lambda _: second.pop(0)) as two:
+        assert dapple.Client([one, two], token="secret").request("GET", "/scopes").data == "fresh"
+
+        alone = dapple.Client(one, token="secret", retry_for=0)
+        with pytest.raises(dapple.Unavailable, match="consistency=local"):
+            alone.request("GET", "/scopes")
+        with pytest.raises(dapple.Unavailable, match="consistency=local"):
+            list(alone.changes(since=0, follow=False))
+
+
+def test_login_may_fall_back():
+    def node(login):
+        return serve(lambda request: login if request.path.startswith("/auth/") else reply(200, body=b"data"))
+
+    refused = reply(401, {**FALLBACK, "ExceptionClass": "CannotAuthenticate"}, b"{}")
+    with node(refused) as one, node(reply(200, {**FALLBACK, "X-Rucio-Auth-Token": "token"})) as two:
+        assert dapple.Client([one, two], user="joe", password="new").request("GET", "/scopes").data == "data"
+        with pytest.raises(dapple.LoginFailed):
+            dapple.Client(one, user="joe", password="wrong").request("GET", "/scopes")
 
 
 def test_slow_request_gets_the_full_timeout(monkeypatch):

@@ -97,7 +97,8 @@ func TestFrozenLeaderAndLostMajority(t *testing.T) {
 		}, patience, 100*time.Millisecond)
 	}
 	sendAtOnce(t, callers, 503, func(int) (string, string, string) { return "POST", "/rses/OTHER", "{}" })
-	sendAtOnce(t, callers, 200, func(int) (string, string, string) { return "GET", "/replicas/test/f0-0", "" })
+	sendAtOnce(t, callers, 503, func(int) (string, string, string) { return "GET", "/replicas/test/f0-0", "" })
+	sendAtOnce(t, callers, 200, func(int) (string, string, string) { return "GET", "/replicas/test/f0-0?consistency=local", "" })
 }
 
 // followFeed checks that an open change feed delivers a later write.
@@ -136,7 +137,7 @@ func startScripted(t *testing.T, balancer string, before func(*scriptedNode, *ht
 			switch {
 			case n.frozen.Load():
 				<-t.Context().Done()
-			case n.cutOff.Load() && r.URL.Path == "/readyz":
+			case n.cutOff.Load() && r.URL.Path != "/healthz" && r.URL.Query().Get("consistency") != "local":
 				w.WriteHeader(http.StatusServiceUnavailable)
 			default:
 				fmt.Fprint(w, r.Method, " ", r.RequestURI, " ", size)
@@ -182,15 +183,15 @@ func TestRequestAtFrozenNode(t *testing.T) {
 	})
 }
 
-// A node that is cut off from the others would answer reads with old data. It gets none, unless no node is ready.
+// A node that is cut off from the others refuses default reads. It gets no requests, unless no node is ready.
 func TestCutOffNode(t *testing.T) {
 	withEachBalancer(t, func(t *testing.T, balancer string) {
 		c, nodes := startScripted(t, balancer, func(*scriptedNode, *http.Request) {})
-		readUntil := func(used bool) {
+		readUntil := func(request string, used bool) {
 			for deadline := time.Now().Add(patience); ; time.Sleep(200 * time.Millisecond) {
 				nodes[0].requests.Store(0)
 				for range 9 {
-					c.want(t, 200, "GET /rses", "")
+					c.want(t, 200, request, "")
 				}
 				if (nodes[0].requests.Load() > 0) == used {
 					return
@@ -199,10 +200,10 @@ func TestCutOffNode(t *testing.T) {
 			}
 		}
 		nodes[0].cutOff.Store(true)
-		readUntil(false)
+		readUntil("GET /rses", false)
 		nodes[1].cutOff.Store(true)
 		nodes[2].cutOff.Store(true)
-		readUntil(true)
+		readUntil("GET /rses?consistency=local", true)
 	})
 }
 

@@ -40,9 +40,6 @@ func (u *soakUser) step(ctx context.Context) error {
 	registered := time.Now()
 	query := client.ReplicaQuery{DIDs: []client.DIDName{file}}
 	found, err := listAll(ctx, reader, query)
-	if errors.Is(err, client.ErrNotFound) { // tell a lost write from a read that has fallen back during a fault
-		found, err = listAll(ctx, reader.Reading(client.Reads{Level: client.Linearizable}), query)
-	}
 	if err != nil {
 		return fmt.Errorf("look up %s: %w", file.Name, err)
 	}

@@ -268,10 +268,10 @@ func TestFreeBelievesNoCutOffNode(t *testing.T) {
 	b.run(line{command: "DAPPLE_URL=http://127.0.0.1:8080,http://127.0.0.1:8081 dapple did meta lab:all lifetime=864000 --yes"})
 	require.Contains(t, b.run(line{command: "dapple free data --yes"}), "has an end")
 
-	// Without any sign of a leader, the node serves ordinary reads from its old state.
+	// Without any sign of a leader, the node serves only local reads, from its old state.
 	b.cluster.StopNode(0)
 	b.cluster.StopNode(1)
-	b.run(line{command: `export DAPPLE_URL=http://127.0.0.1:8082; until dapple did show lab:all --json | grep -q '"expired_at":null'; do :; done`},
+	b.run(line{command: `export DAPPLE_URL=http://127.0.0.1:8082; until dapple did show lab:all --consistency local --json | grep -q '"expired_at":null'; do :; done`},
 		line{command: "dapple free data --yes"})
 	require.FileExists(t, b.top+"/data/day2/raw.dat", b.printed)
 }

@@ -133,7 +133,7 @@ func TestLostQuorum(t *testing.T) {
 	gone.kill()
 	gone.wipe()
 	require.Eventually(t, func() bool { return !survivor.ready() }, patience, 50*time.Millisecond, "it still has a leader")
-	mustRun(t, "cluster", "backup", "--url", survivor.url(), filepath.Join(t.TempDir(), "last.backup"))
+	mustRun(t, "cluster", "backup", "--consistency", "local", "--url", survivor.url(), filepath.Join(t.TempDir(), "last.backup"))
 	survivor.kill()
 
 	shown := mustRun(t, "cluster", "recover", "--data-dir", survivor.dir)

@@ -13,10 +13,8 @@ import (
 	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
 
-const fallbacksMetric = "dapple_read_fallbacks_total"
-
-// The history of plain clients is linearizable while real processes are killed and paused. Reads fall back only
-// without a majority, or at a node that was away.
+// The history of plain clients is linearizable while real processes are killed and paused. Without a
+// majority, their reads are refused.
 func TestHistoryOfProcesses(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 3)
@@ -27,16 +25,14 @@ func TestHistoryOfProcesses(t *testing.T) {
 	h, stop := startHistory(t, nodes)
 	files := startFileHistory(t, nodes)
 	h.awaitMore(t, 5*operationsBetween)
-	require.Zero(t, h.fellBack.Load(), "on a healthy cluster")
+	require.Zero(t, h.refused.Load(), "on a healthy cluster")
 
 	leader := c.leader(root, c.nodes...)
 	leader.kill()
 	c.leader(root, c.others(leader)...)
 	files.revokeNext()
 	h.awaitMore(t, operationsBetween)
-	for _, p := range c.others(leader) {
-		require.Zero(t, p.metric(fallbacksMetric), "%s, during the election", p.name)
-	}
+	require.Zero(t, h.refused.Load(), "during the election")
 	leader.start()
 	c.waitReady(leader)
 
@@ -57,20 +53,13 @@ func TestHistoryOfProcesses(t *testing.T) {
 	for _, p := range c.others(last) {
 		p.kill()
 	}
-	before := last.metric(fallbacksMetric)
-	require.Equal(t, "local", root.servedLevel(t))
-	require.Greater(t, last.metric(fallbacksMetric), before)
+	require.Contains(t, string(root.must(t, http.MethodGet, "/scopes", nil, 503)), "consistency=local")
+	root.must(t, http.MethodGet, "/scopes?consistency=local", nil, 200)
 	c.nodes[1].start()
-	require.Eventually(t, func() bool { return root.servedLevel(t) == "linearizable" }, patience, 20*time.Millisecond)
-}
-
-// servedLevel reads without naming a level, and returns the level of the successful response.
-func (c *client) servedLevel(t *testing.T) string {
-	t.Helper()
-	got, err := c.ask(t.Context(), http.MethodGet, "/scopes", "", nil)
-	require.NoError(t, err)
-	require.Equal(t, http.StatusOK, got.status)
-	return got.header.Get("X-Dapple-Consistency")
+	require.Eventually(t, func() bool {
+		code, _, _ := root.do(t.Context(), http.MethodGet, "/scopes", nil)
+		return code == http.StatusOK
+	}, patience, 20*time.Millisecond)
 }
 
 // Two of five voters are cut off, and neither notices that the others have a new leader: the old leader hangs in a

@@ -204,7 +204,7 @@ func (h *fileHistory) send(token, method, path string, body any, insists bool) (
 
 func (h *fileHistory) read(name string) (out fileOutput) {
 	var answer []byte
-	out.status, answer = h.send("", http.MethodPost, "/replicas/list?consistency=linearizable", map[string]any{
+	out.status, answer = h.send("", http.MethodPost, "/replicas/list", map[string]any{
 		"dids": []any{map[string]string{"scope": fileScope, "name": name}}, "versions": true,
 	}, true)
 	var listed struct {

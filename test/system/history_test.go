@@ -1,7 +1,6 @@
 package system
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"math"
@@ -56,8 +55,8 @@ type history struct {
 	all   []porcupine.Operation
 	// gaveUp counts requests whose client did not wait for an answer any longer.
 	gaveUp atomic.Int64
-	// fellBack counts the reads that are left out, because their response names a weaker level.
-	fellBack atomic.Int64
+	// refused counts the reads that got 503, which says nothing about the data.
+	refused atomic.Int64
 }
 
 func (h *history) now() int64 { return int64(time.Since(h.start)) }
@@ -160,7 +159,7 @@ func (h *history) requireLinearizable(t *testing.T) {
 	checked := slices.DeleteFunc(slices.Clone(h.all), func(o porcupine.Operation) bool {
 		return o.Return == math.MaxInt64 && !seen[o.Input.(registerInput).value]
 	})
-	t.Logf("%d operations, %d unseen writes of unknown outcome, %d fallbacks", len(checked), len(h.all)-len(checked), h.fellBack.Load())
+	t.Logf("%d operations, %d unseen writes of unknown outcome, %d refused reads", len(checked), len(h.all)-len(checked), h.refused.Load())
 	require.Equal(t, porcupine.Ok, porcupine.CheckOperationsTimeout(registers, checked, checkTime), "the history is not linearizable")
 }
 
@@ -183,19 +182,18 @@ func (h *history) write(l *readLoad, id int, r *register, value int64) bool {
 	return got.status == http.StatusCreated
 }
 
-// read records a read unless it fell back, and reports whether it got a response.
+// read records a default read, whatever its headers say, and reports whether it got a response.
 func (h *history) read(l *readLoad, id int, r *register) bool {
 	call := h.now()
 	got, err := l.ask(l.node(), http.MethodGet, r.path(), "", nil)
 	switch {
 	case err != nil:
 		h.gaveUp.Add(1)
-	case got.header.Get("X-Dapple-Consistency") == "local":
-		h.fellBack.Add(1)
 	case got.status == http.StatusOK:
 		h.add(id, registerInput{r.name, 0}, got.value, call, h.now())
-	case got.status == http.StatusServiceUnavailable && bytes.Contains(got.body, []byte("has not caught up")): // a refusal says nothing about the data
-	case !bytes.Contains(got.body, []byte("still starting")):
+	case got.status == http.StatusServiceUnavailable:
+		h.refused.Add(1)
+	default: // such as 404, although the register exists
 		l.t.Errorf("read: %d %s", got.status, got.body)
 	}
 	return err == nil

@@ -86,7 +86,7 @@ var incidents = []incident{
 		return "n2"
 	}},
 	{"reads at an isolated node", "DappleReadsFallBack", func(s *scene) string {
-		c := s.cluster(3)
+		c := s.cluster(3, "--default-consistency", "fresh")
 		root := login(s.t, c.nodes[2])
 		c.nodes[0].kill()
 		c.nodes[1].kill()

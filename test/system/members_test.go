@@ -200,7 +200,7 @@ func TestReadReplicaNeverVotes(t *testing.T) {
 		code, _, err := at.do(ctx, http.MethodPost, "/replicas", registration("REPLICA", "replica", "two"))
 		return err == nil && code == http.StatusCreated
 	}, 5*time.Second, 200*time.Millisecond, "the replica has voted")
-	at.must(t, http.MethodGet, "/replicas/replica/one", nil, 200)
+	at.must(t, http.MethodGet, "/replicas/replica/one?consistency=local", nil, 200)
 	for _, p := range c.nodes[1:] {
 		p.start()
 	}

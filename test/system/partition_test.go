@@ -16,8 +16,8 @@ const refusalTime = 2 * time.Second
 func (l *lan) requireMinority(p *process) {
 	l.t.Helper()
 	c := l.root.at(p)
-	c.must(l.t, http.MethodGet, "/scopes/", nil, http.StatusOK)
-	for path, body := range map[string]any{"/scopes/?consistency=linearizable": nil, "/accounts/root/scopes/minority": map[string]any{}} {
+	c.must(l.t, http.MethodGet, "/scopes/?consistency=local", nil, http.StatusOK)
+	for path, body := range map[string]any{"/scopes/": nil, "/accounts/root/scopes/minority": map[string]any{}} {
 		method := http.MethodGet
 		if body != nil {
 			method = http.MethodPost

@@ -92,8 +92,8 @@ func TestWritesWithoutQuorum(t *testing.T) {
 				}
 				require.True(t, strings.Contains(text, "unreachable for"), text)
 			}
-			refused(t, at, http.MethodGet, "/replicas/quorum/second?consistency=linearizable", nil, 503)
-			at.must(t, http.MethodGet, "/accounts/root/scopes/", nil, 200) // the node still serves local reads
+			refused(t, at, http.MethodGet, "/replicas/quorum/second", nil, 503)
+			at.must(t, http.MethodGet, "/accounts/root/scopes/?consistency=local", nil, 200)
 			requireMissing(t, root, left, killed)
 
 			for _, p := range killed {

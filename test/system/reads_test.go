@@ -217,7 +217,7 @@ func TestLevelsOnBothSidesOfACut(t *testing.T) {
 	for i, n := range c.nodes {
 		cut := strings.HasSuffix(leader, string(rune('1'+i)))
 		for query, refusable := range map[string]bool{
-			"": false, "?consistency=session": false, "?consistency=bounded&max_stale=1h": false,
+			"": true, "?consistency=session": false, "?consistency=bounded&max_stale=1h": false,
 			"?consistency=bounded&max_stale=200ms": true, "?consistency=linearizable": true,
 		} {
 			if cut && refusable {

@@ -2,7 +2,6 @@ package system
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"crypto/tls"
 	"encoding/json"
@@ -38,8 +37,8 @@ type witness struct {
 	// files is the number of acknowledged files in the dataset w:all, and rule the id of the last one's rule.
 	files int
 	rule  string
-	// refused and fellBack count the responses of the troubled node to plain requests.
-	refused, fellBack int
+	// refused and leaderless count the plain requests that the troubled node has refused, because it lags or has no leader.
+	refused, leaderless int
 	// balancers has a client for each of the manual's load balancers.
 	balancers map[string]*client
 }
@@ -56,7 +55,7 @@ func newWitness(l *lan) *witness {
 	l.root.must(l.t, http.MethodPost, "/dids/w/all", map[string]string{"type": "DATASET"}, 201)
 	w.startBalancers()
 	w.round()
-	require.Zero(l.t, w.refused+w.fellBack, "on a healthy cluster")
+	require.Zero(l.t, w.refused+w.leaderless, "on a healthy cluster")
 	return w
 }
 
@@ -96,7 +95,7 @@ func (w *witness) write() {
 func (w *witness) round() {
 	w.write()
 	w.checkAtOnce()
-	w.checkGoClient(false)
+	w.checkGoClient()
 	for _, args := range [][]string{{"did", "files", "w:all"}, {"did", "show", "w:" + w.newest()}, {"dump", "--rse", "SITE", "-"}} {
 		out, warnings, code := w.run(args...)
 		require.Zero(w.t, code, "%v: %s", args, warnings)
@@ -129,8 +128,7 @@ func (w *witness) plainReads() []plainRead {
 	}
 }
 
-// checkRead sends a request once. A response that is no server error must be right. Only a list may instead be short,
-// if it is marked as a fallback and the node has no leader. The status is 0 if no response came.
+// checkRead sends a request once. A response that is no server error must be right. The status is 0 if no response came.
 func (w *witness) checkRead(c *client, r plainRead) (status int, header http.Header, body []byte) {
 	method := http.MethodGet
 	if r.body != "" {
@@ -143,10 +141,6 @@ func (w *witness) checkRead(c *client, r plainRead) (status int, header http.Hea
 	case err != nil:
 		return 0, nil, nil
 	case status >= http.StatusInternalServerError:
-	case status == http.StatusOK && header.Get("X-Dapple-Fallback") != "" && strings.HasSuffix(r.path, "/files"):
-		silence, err := strconv.ParseFloat(cmp.Or(header.Get("X-Dapple-Leader-Contact"), "inf"), 64)
-		assert.NoError(w.t, err)
-		assert.Greater(w.t, silence, 0.25, "a node that hears its leader fell back")
 	default:
 		assert.Equal(w.t, http.StatusOK, status, "%s: %s", request.URL, body)
 		assert.Contains(w.t, string(body), r.want, request.URL)
@@ -168,14 +162,14 @@ func (w *witness) checkAtOnce() {
 func (w *witness) checkPlain() {
 	for _, r := range w.plainReads() {
 		status, header, body := w.checkRead(w.root.at(w.troubled), r)
-		if header.Get("X-Dapple-Fallback") != "" {
-			w.fellBack++
-		}
 		if status >= http.StatusInternalServerError {
 			require.Equal(w.t, http.StatusServiceUnavailable, status, "%s: %s", r.path, body)
 			require.NotEmpty(w.t, header.Get("Retry-After"), r.path)
 			if bytes.Contains(body, []byte("has not caught up with the leader")) {
 				w.refused++
+			}
+			if bytes.Contains(body, []byte("no leader")) {
+				w.leaderless++
 			}
 		}
 	}
@@ -193,6 +187,21 @@ func (w *witness) checkBalancer(name string) {
 	}
 }
 
+// requireDroppedByBalancers waits until each balancer sends no request to the troubled node.
+func (w *witness) requireDroppedByBalancers() {
+	for name, c := range w.balancers {
+		require.Eventually(w.t, func() bool {
+			for range 2 * len(w.nodes) { // the node would serve these reads, so no retry can hide that it is in use
+				got, err := c.ask(w.t.Context(), http.MethodGet, "/scopes?consistency=local", "", nil)
+				if err != nil || got.node == w.troubled.name {
+					return false
+				}
+			}
+			return true
+		}, patience, 100*time.Millisecond, "%s keeps using the node", name)
+	}
+}
+
 func (w *witness) urls() (all []string) {
 	for _, p := range w.nodes {
 		all = append(all, p.url())
@@ -200,9 +209,8 @@ func (w *witness) urls() (all []string) {
 	return all
 }
 
-func (w *witness) checkGoClient(wantFallback bool) {
-	fellBack := false
-	c, err := api.New(api.Config{URLs: w.urls(), Token: w.root.token, OnFallback: func(context.Context, string) { fellBack = true }})
+func (w *witness) checkGoClient() {
+	c, err := api.New(api.Config{URLs: w.urls(), Token: w.root.token})
 	require.NoError(w.t, err)
 	defer c.Close()
 	files, err := api.Collect(c.ListContent(w.t.Context(), api.DIDName{Scope: "w", Name: "all"}))
@@ -210,7 +218,6 @@ func (w *witness) checkGoClient(wantFallback bool) {
 	require.Len(w.t, files, w.files)
 	_, err = c.GetRule(w.t.Context(), w.rule)
 	require.NoError(w.t, err)
-	require.Equal(w.t, wantFallback, fellBack)
 }
 
 // command returns a program that is to run with the URLs of all nodes, and root's login.
@@ -327,20 +334,21 @@ var troubles = map[string]func(*lan){
 		w.roundsUntil(&w.refused)
 		out, _, _ := w.run("cluster", "status", "--url", w.troubled.url())
 		require.Contains(l.t, out, "n1 is refusing reads")
-		w.isolate() // a refusing node that loses its leader falls back
-		w.roundsUntil(&w.fellBack)
+		w.isolate()
+		w.roundsUntil(&w.leaderless)
 	},
 	"is cut off": func(l *lan) {
 		w := newWitness(l)
 		feed := w.follow()
 		w.isolate()
-		w.roundsUntil(&w.fellBack)
+		w.roundsUntil(&w.leaderless)
+		w.requireDroppedByBalancers()
 		feed.await(w.newest())
 		out, _, _ := w.run("cluster", "status", "--url", w.troubled.url())
 		require.Contains(l.t, out, "writes have stopped at this node")
-		require.Contains(l.t, out, "reads at n1 fall back")
+		require.Contains(l.t, out, "n1 is refusing reads")
 		l.heal()
-		w.requireRecovery("reads fall back", "reads no longer fall back")
+		w.requireRecovery("is refusing reads: it knows no leader", "has stopped refusing reads")
 	},
 	"is removed": func(l *lan) {
 		w := newWitness(l)
@@ -356,7 +364,7 @@ var troubles = map[string]func(*lan){
 			p.kill()
 		}
 		w.checkWithoutMajority()
-		w.root.at(w.troubled).must(l.t, http.MethodGet, "/changes", nil, 200) // returns when the node ends the feed
+		w.root.at(w.troubled).must(l.t, http.MethodGet, "/changes?consistency=local", nil, 200) // returns when the node ends the feed
 		for _, p := range w.others(w.troubled) {
 			p.start()
 		}
@@ -366,19 +374,24 @@ var troubles = map[string]func(*lan){
 	},
 }
 
-// checkWithoutMajority checks that clients still find existing files, and that commands which need fresh data fail.
+// checkWithoutMajority checks that reads fail, unless they ask for old data.
 func (w *witness) checkWithoutMajority() {
-	require.Len(w.t, w.root.at(w.troubled).existing(w.t, "w", []string{w.newest()}), 1)
-	for name := range w.balancers {
-		w.checkBalancer(name)
+	file := "/dids/w/" + w.newest()
+	survivor := w.root.at(w.troubled)
+	require.Contains(w.t, string(survivor.must(w.t, http.MethodGet, file, nil, 503)), "consistency=local")
+	survivor.must(w.t, http.MethodGet, file+"?consistency=local", nil, 200)
+	for name, c := range w.balancers {
+		require.Eventually(w.t, func() bool {
+			status, _, _ := w.checkRead(c, plainRead{file + "?consistency=local", "", w.newest()})
+			return status == http.StatusOK
+		}, patience, 100*time.Millisecond, name)
 	}
-	w.checkGoClient(true)
-	out, warnings, code := w.run("did", "show", "w:"+w.newest())
+
+	out, warnings, code := w.run("did", "show", "w:"+w.newest(), "--consistency", "local")
 	require.Zero(w.t, code, warnings)
 	require.Contains(w.t, out, w.newest())
-	require.Equal(w.t, 1, strings.Count(warnings, "warning: the result may miss recent changes"), warnings)
 	for _, args := range [][]string{
-		{"did", "show", "w:unknown"},
+		{"did", "show", "w:" + w.newest()},
 		{"rule", "wait", w.rule},
 		{"trash", "empty", "--all", "--yes"},
 		{"rse", "release", "SITE", "--all"},
@@ -436,7 +449,8 @@ func TestTroubledNodeGivesNoWrongAnswer(t *testing.T) {
 	}
 }
 
-// Default reads at every ready node succeed, and are fresh, during a bulk load, a rolling restart and a failover.
+// Default reads at every ready node succeed, and are fresh, during a bulk load, a rolling restart,
+// and a freeze and a kill of the leader.
 func TestHealthyClusterRefusesNoRead(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 3)
@@ -479,6 +493,16 @@ func TestHealthyClusterRefusesNoRead(t *testing.T) {
 		readAt(p)
 		awaitReads()
 	}
+
+	frozen := c.leader(root, c.nodes...)
+	stops[frozen]()
+	resume := frozen.pause()
+	c.leader(root, c.others(frozen)...)
+	awaitReads()
+	resume()
+	c.waitReady(frozen)
+	readAt(frozen)
+
 	leader := c.leader(root, c.nodes...)
 	leader.kill()
 	c.leader(root, c.others(leader)...)

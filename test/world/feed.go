@@ -78,7 +78,7 @@ func (f *follower) catchUp() {
 	}
 }
 
-// read reads from one connection for some time. It reports whether a fresh feed has ended with a heartbeat.
+// read reads from one connection for some time. It reports whether the feed has ended with a heartbeat.
 func (f *follower) read(m *member, most time.Duration, query string) bool {
 	ctx, cancel := deadline(most)
 	defer cancel()
@@ -91,7 +91,7 @@ func (f *follower) read(m *member, most time.Duration, query string) bool {
 	for decoder := json.NewDecoder(response.Body); response.StatusCode == http.StatusOK; {
 		var c client.Change
 		if err := decoder.Decode(&c); err != nil {
-			return heartbeat && errors.Is(err, io.EOF) && !fellBack(response.Header)
+			return heartbeat && errors.Is(err, io.EOF)
 		}
 		f.since = c.Revision
 		if heartbeat = c.Kind == client.KindHeartbeat; !heartbeat {

@@ -41,7 +41,7 @@ func (o operator) leaderKnownTo(m *member) *member {
 	return nil
 }
 
-// caughtUp reports whether a node answers a read without falling back.
+// caughtUp reports whether a node answers a default read.
 func (o operator) caughtUp(m *member) bool {
-	return outcomeOf(fresh(o.ask(m, readRequest(0)))) == done
+	return outcomeOf(o.ask(m, readRequest(0))) == done
 }

@@ -88,7 +88,7 @@ func (w *world) expectNoCluster(emptied []*member) {
 	for _, m := range emptied {
 		if s := w.operator.fork(); s.logIn(m) == nil {
 			s.token = w.operator.token
-			if a, err := fresh(s.send(m, readRequest(0))); outcomeOf(a, err) == refused {
+			if a, err := s.send(m, readRequest(0)); outcomeOf(a, err) == refused {
 				w.abort("one cluster", "%s has a join token, and has formed a new cluster: it answers %s", m.name, a)
 			}
 		}

@@ -96,10 +96,10 @@ func (u *user) access() {
 	u.readRegister(u.node(), register)
 }
 
-// readRegister reads a register at a node. Unless it falls back, it shows at least what any client had seen before.
+// readRegister reads a register at a node. It shows at least what any client had seen before.
 func (u *user) readRegister(m *member, register int) {
 	from, least := time.Now().UnixNano(), u.world.newest.Load()
-	a, err := fresh(u.send(m, readRequest(register)))
+	a, err := u.send(m, readRequest(register))
 	if outcome := outcomeOf(a, err); outcome != done {
 		if outcome == refused {
 			u.world.fail("answer", "a read of register %d at %s is refused with %d %s", register, m.name, a.status, a.body)

@@ -62,20 +62,6 @@ func (a *answer) index() uint64 {
 	return index
 }
 
-// fellBack reports whether the response to a read without a level says that it may miss writes.
-func fellBack(header http.Header) bool {
-	level := header.Get("X-Dapple-Consistency")
-	return level != "" && level != "linearizable"
-}
-
-// fresh turns the result of a read that has fallen back into an error.
-func fresh(a *answer, err error) (*answer, error) {
-	if err == nil && fellBack(a.header) {
-		return nil, fmt.Errorf("the read has fallen back: %s", a)
-	}
-	return a, err
-}
-
 // web returns what sends HTTP requests from a host.
 func (h *host) web() *http.Transport {
 	return &http.Transport{

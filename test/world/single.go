@@ -195,7 +195,7 @@ func (s *single) write() *answer {
 // read returns the metadata of a dataset, or the response that it does not exist.
 func (s *single) read(name string) (a *answer) {
 	for range 10 {
-		a, _ = fresh(s.operator.send(s.server, request{method: http.MethodGet, path: "/dids/" + scope + "/" + name + "/meta"}))
+		a, _ = s.operator.send(s.server, request{method: http.MethodGet, path: "/dids/" + scope + "/" + name + "/meta"})
 		if a != nil && (a.status == http.StatusOK || a.status == http.StatusNotFound) {
 			return a
 		}

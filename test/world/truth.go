@@ -174,7 +174,7 @@ const (
 )
 
 func (w *world) findCanary(m *member) error {
-	a, err := fresh(w.operator.send(m, request{method: http.MethodGet, path: canaryPath}))
+	a, err := w.operator.send(m, request{method: http.MethodGet, path: canaryPath})
 	if outcomeOf(a, err) != done {
 		return cmp.Or(err, fmt.Errorf("a dataset with a lifetime of %s: %s", canaryLifetime, a))
 	}

@@ -125,11 +125,12 @@ func (u *user) write(f *file, q write, stop <-chan struct{}) {
 // read reads a file at any node, and finds what the user has written there. It returns the versions of
 // its replicas by RSE, or none without an answer.
 func (u *user) read(f *file) map[string]uint64 {
-	level := [...]string{"session", "linearizable"}[u.rand.IntN(2)]
-	header := http.Header{"X-Dapple-Consistency": {level}}
+	level := [...]string{"session", "default"}[u.rand.IntN(2)]
+	header := http.Header{}
 	least := u.world.newest.Load()
 	if level == "session" {
 		least = u.index
+		header.Set("X-Dapple-Consistency", level)
 		header.Set("X-Dapple-Min-Index", fmt.Sprint(least))
 	}
 	a, err := u.send(u.node(), request{http.MethodPost, "/replicas/list", map[string]any{"dids": []any{f.did()}, "all_states": true, "versions": true}, header})
@@ -139,7 +140,7 @@ func (u *user) read(f *file) map[string]uint64 {
 	case outcome == refused && a.status != http.StatusNotFound: // which shows no replicas
 		u.world.fail("answer", "a %s read of %s is refused with %d %s", level, f.name, a.status, a.body)
 		return nil
-	case outcome == done && a.index() < least:
+	case a.index() < least:
 		u.world.fail("stale read", "a %s read shows index %d after an answer with %d", level, a.index(), least)
 	}
 	found, versions := replicasIn(a.body)

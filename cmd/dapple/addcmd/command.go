@@ -60,7 +60,7 @@ func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 		return err
 	}
 	// Stale lists could hide a missing file, or let --accept rely on a copy that is gone.
-	return c.DoFresh(ctx, s, func(api *client.Client) error {
+	return c.Do(ctx, s, func(api *client.Client) error {
 		if err := api.RefuseConfined(ctx, "dapple add"); err != nil {
 			return err
 		}

@@ -34,14 +34,14 @@ type accountCmd struct {
 }
 
 type accountListCmd struct {
-	Caller `embed:""`
+	Viewer `embed:""`
 	Format `embed:""`
 	Limit  int `env:"-" help:"Maximum number of lines." placeholder:"N"`
 }
 
 // Run lists the active accounts.
 func (l *accountListCmd) Run(ctx context.Context, s *Streams) error {
-	return l.Do(ctx, s, func(api *client.Client) error {
+	return l.View(ctx, s, func(api *client.Client) error {
 		return PrintList(s, &l.Format, atMost(api.ListAccounts(ctx), l.Limit),
 			Col("ACCOUNT", func(a *client.ListedAccount) string { return a.Account }),
 			Col("TYPE", func(a *client.ListedAccount) string { return a.Type }),
@@ -51,7 +51,7 @@ func (l *accountListCmd) Run(ctx context.Context, s *Streams) error {
 }
 
 type accountShowCmd struct {
-	Caller `embed:""`
+	Viewer `embed:""`
 	Format `embed:""`
 	Name   string `arg:"" name:"account" help:"The account." predictor:"account"`
 }
@@ -67,7 +67,7 @@ type shownAccount struct {
 
 // Run shows the account.
 func (c *accountShowCmd) Run(ctx context.Context, s *Streams) error {
-	return c.Do(ctx, s, func(api *client.Client) error {
+	return c.View(ctx, s, func(api *client.Client) error {
 		found, err := api.GetAccount(ctx, c.Name)
 		if err != nil {
 			return err
@@ -151,7 +151,7 @@ func (d *accountDeleteCmd) Run(ctx context.Context, s *Streams) error {
 }
 
 type accountMayCmd struct {
-	Caller  `embed:""`
+	Viewer  `embed:""`
 	Format  `embed:""`
 	Name    string   `arg:"" name:"account" help:"The account." predictor:"account"`
 	Action  string   `arg:"" help:"The action, such as add_replicas."`
@@ -160,7 +160,7 @@ type accountMayCmd struct {
 
 // Run prints whether the account may perform the action, and why.
 func (m *accountMayCmd) Run(ctx context.Context, s *Streams) error {
-	return m.Do(ctx, s, func(api *client.Client) error {
+	return m.View(ctx, s, func(api *client.Client) error {
 		p, err := api.May(ctx, m.Name, m.Action, m.Objects...)
 		if err != nil {
 			return err

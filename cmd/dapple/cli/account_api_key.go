@@ -75,14 +75,19 @@ func (c *apiKeyAddCmd) warnOfRights(s *Streams, account string) {
 }
 
 type apiKeyListCmd struct {
-	Caller `embed:""`
+	Viewer `embed:""`
 	Format `embed:""`
 	Owner  string `env:"-" help:"Account of the keys; by default your own." placeholder:"ACCOUNT" predictor:"account"`
 }
 
 // Run lists the keys.
 func (c *apiKeyListCmd) Run(ctx context.Context, s *Streams) error {
-	return c.withLogin(ctx, s, func(api *client.Client, me client.Login) error {
+	return c.View(ctx, s, func(api *client.Client) error {
+		me, err := api.LogIn(ctx)
+		if err != nil {
+			return err
+		}
+
 		keys, err := api.APIKeys(ctx, cmp.Or(c.Owner, me.Account))
 		if err != nil {
 			return err

@@ -74,7 +74,7 @@ func (c *addApplicationCmd) Run(ctx context.Context, s *Streams) (err error) {
 	if c.Confined {
 		a.kind = client.AccountConfined
 	}
-	return c.DoFresh(ctx, s, func(api *client.Client) error {
+	return c.Do(ctx, s, func(api *client.Client) error {
 		a.api = api
 		if err := c.plan(ctx, s, a); err != nil {
 			return err

@@ -19,7 +19,7 @@ type removeApplicationCmd struct {
 
 // Run takes the rights away at those RSEs that list the application.
 func (c *removeApplicationCmd) Run(ctx context.Context, s *Streams) error {
-	return c.DoFresh(ctx, s, func(api *client.Client) error {
+	return c.Do(ctx, s, func(api *client.Client) error {
 		rses, err := selectRSEs(ctx, api, c.RSEs)
 		if err != nil {
 			return err

@@ -17,7 +17,7 @@ type accountGrantCmd struct {
 
 // Run adds or revokes the grant. An existing grant is no error.
 func (c *accountGrantCmd) Run(ctx context.Context, s *Streams) error {
-	return c.DoFresh(ctx, s, func(api *client.Client) error {
+	return c.Do(ctx, s, func(api *client.Client) error {
 		found, err := api.GetAccount(ctx, c.Name)
 		if err != nil {
 			return err

@@ -9,7 +9,7 @@ import (
 )
 
 type accountIdentityCmd struct {
-	Caller          `embed:""`
+	Viewer          `embed:""`
 	Format          `embed:""`
 	Delete          string `env:"-" help:"Identity to delete." placeholder:"IDENTITY"`
 	Type            upper  `env:"-" default:"" enum:"USERPASS,X509,OIDC," help:"USERPASS for a user name with a password, X509 for the subject of a certificate, or OIDC. By default, the command adds or deletes USERPASS, and lists all types." placeholder:"TYPE"`
@@ -27,6 +27,8 @@ func (c *accountIdentityCmd) Run(ctx context.Context, s *Streams) error {
 		return usageError("give an identity or --delete, not both")
 	case c.NewPasswordFile != "" && kind != "USERPASS":
 		return usageError("--type %s has no password: leave out --new-password-file", kind)
+	case c.ReadsOldData() && c.Identity+c.Delete != "":
+		return ErrChangeByOldData
 	case c.Identity != "":
 		return (&addIdentityCmd{Caller: c.Caller, NewPassword: NewPassword{c.NewPasswordFile}, Type: kind, Email: c.Email, Name: c.Name, Identity: c.Identity}).Run(ctx, s)
 	case c.Email != "" || c.NewPasswordFile != "":
@@ -34,7 +36,7 @@ func (c *accountIdentityCmd) Run(ctx context.Context, s *Streams) error {
 	case c.Delete != "":
 		return (&deleteIdentityCmd{Caller: c.Caller, Type: kind, Name: c.Name, Identity: c.Delete}).Run(ctx, s)
 	}
-	return c.Do(ctx, s, func(api *client.Client) error {
+	return c.View(ctx, s, func(api *client.Client) error {
 		all, err := client.Collect(api.Identities(ctx, c.Name))
 		if err != nil {
 			return err
@@ -80,7 +82,7 @@ type deleteIdentityCmd struct {
 
 // Run removes the identity from the account, unless no one could log in as root afterwards.
 func (d *deleteIdentityCmd) Run(ctx context.Context, s *Streams) error {
-	return d.DoFresh(ctx, s, func(api *client.Client) error {
+	return d.Do(ctx, s, func(api *client.Client) error {
 		if d.Name == "root" {
 			identities, err := collectIfPermitted(api.Identities(ctx, d.Name))
 			if err != nil {

@@ -29,7 +29,7 @@ func (c *addMoverCmd) Run(ctx context.Context, s *Streams) error {
 	if err != nil {
 		return err
 	}
-	return c.DoFresh(ctx, s, func(api *client.Client) error {
+	return c.Do(ctx, s, func(api *client.Client) error {
 		rses, err := selectRSEs(ctx, api, c.RSEs)
 		if err != nil {
 			return err

@@ -8,7 +8,7 @@ import (
 )
 
 type accountQuotaCmd struct {
-	Caller `embed:""`
+	Viewer `embed:""`
 	Format `embed:""`
 	Delete []string `env:"-" help:"RSEs whose quota to delete. Without a quota, the account can have no rules there." placeholder:"RSE"`
 	Name   string   `arg:"" name:"account" help:"The account." predictor:"account"`
@@ -32,7 +32,10 @@ func (c *accountQuotaCmd) Run(ctx context.Context, s *Streams) error {
 		changes = append(changes, [2]string{rse, size})
 	}
 	if changes == nil {
-		return (&usageCmd{Caller: c.Caller, Format: c.Format, Name: c.Name}).Run(ctx, s)
+		return (&usageCmd{Viewer: c.Viewer, Format: c.Format, Name: c.Name}).Run(ctx, s)
+	}
+	if c.ReadsOldData() {
+		return ErrChangeByOldData
 	}
 	return c.Do(ctx, s, func(api *client.Client) error {
 		for _, change := range changes {
@@ -87,7 +90,7 @@ func setQuota(ctx context.Context, s *Streams, api *client.Client, account, rse,
 
 // usageCmd shows the space that an account uses at each RSE.
 type usageCmd struct {
-	Caller `embed:""`
+	Viewer `embed:""`
 	Format `embed:""`
 	RSE    string `name:"rse" env:"-" help:"Only at this RSE." predictor:"rse"`
 	Name   string `arg:"" optional:"" name:"account" help:"The account; by default yours." predictor:"account"`
@@ -95,7 +98,7 @@ type usageCmd struct {
 
 // Run lists the usage by RSE.
 func (u *usageCmd) Run(ctx context.Context, s *Streams) error {
-	return u.Do(ctx, s, func(api *client.Client) error {
+	return u.View(ctx, s, func(api *client.Client) error {
 		usage, err := u.listUsage(ctx, api)
 		if err != nil {
 			return err

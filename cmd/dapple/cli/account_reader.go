@@ -28,7 +28,7 @@ func (c *addReaderCmd) Run(ctx context.Context, s *Streams) error {
 	if err != nil {
 		return err
 	}
-	return c.DoFresh(ctx, s, func(api *client.Client) error {
+	return c.Do(ctx, s, func(api *client.Client) error {
 		err := addReader(ctx, api, reader)
 		result, unprinted := reader.result(s, nil, !c.JSON)
 		delete(result, "rses")

@@ -131,7 +131,7 @@ func listedAccounts(attributes map[string]any, key string) []string {
 
 // addToList appends the account to an attribute of an RSE, unless it is listed there already.
 func (a *serviceAccount) addToList(ctx context.Context, api *client.Client, rse, key string) error {
-	attributes, err := Fresh(api).RSEAttributes(ctx, rse)
+	attributes, err := api.RSEAttributes(ctx, rse)
 	listed := listedAccounts(attributes, key)
 	if err != nil || slices.Contains(listed, a.name) {
 		return err

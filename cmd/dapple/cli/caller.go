@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/catalogue/apikey"
@@ -41,16 +40,17 @@ type Caller struct {
 
 // Do calls work with a client for the caller's account, once the cluster has shown the feature level of the previous
 // release. It is the commands' only check of the level. It adds an exit code and a readable message to the error.
+// The client's reads are fresh, so that no change and no all-clear rests on old data.
 func (c *Caller) Do(ctx context.Context, to *Streams, work func(*client.Client) error) error {
 	return c.DoAtAnyLevel(to, func(api *client.Client) error {
 		if err := apicheck.RequireLevel(ctx, api); err != nil {
 			return err
 		}
-		return work(api)
+		return work(Fresh(api))
 	})
 }
 
-// DoAtAnyLevel is Do without the check of the level. It is for three kinds of commands:
+// DoAtAnyLevel is Do without the check of the level, and with the node's default for reads. It is for three kinds of commands:
 //
 //   - those for logins, and those that show or repair a cluster, which may be below the level,
 //   - services that must start while the nodes are down, such as a mover, which checks the level itself,
@@ -59,25 +59,9 @@ func (c *Caller) DoAtAnyLevel(to *Streams, work func(*client.Client) error) erro
 	return c.DoAtAnyLevelAs(to, c.Account, work)
 }
 
-// DoFresh is like Do, but every read sees all acknowledged writes, or fails. Use it for a command that deletes or
-// replaces something because of what it reads, or that gives an all-clear.
-func (c *Caller) DoFresh(ctx context.Context, to *Streams, work func(*client.Client) error) error {
-	return c.Do(ctx, to, func(api *client.Client) error { return work(Fresh(api)) })
-}
-
-// Fresh returns a client like api whose reads never fall back.
+// Fresh returns a client like api whose reads see every acknowledged write or fail, whatever the node's default is.
 func Fresh(api *client.Client) *client.Client {
 	return api.Reading(client.Reads{Level: client.Linearizable})
-}
-
-// warnOfFallback returns a function for client.Config.OnFallback that prints one warning, at its first call.
-func warnOfFallback(s *Streams) func(context.Context, string) {
-	var once sync.Once
-	return func(_ context.Context, node string) {
-		once.Do(func() {
-			fmt.Fprintf(s.Err, "dapple: warning: the result may miss recent changes: %s knows no leader, and no other node gave a fresh response\n", node)
-		})
-	}
 }
 
 // DoAtAnyLevelAs is like Caller.DoAtAnyLevel for the given account. "" selects the account of the login.
@@ -141,8 +125,7 @@ func (c *Connection) ClientConfig(s *Streams, account string) (client.Config, er
 	if err != nil {
 		return client.Config{}, err
 	}
-	cfg := client.Config{URLs: c.nodeURLs(saved), Account: account, OnFallback: warnOfFallback(s)}
-	cfg.OnIgnored = s.warnOfIgnored()
+	cfg := client.Config{URLs: c.nodeURLs(saved), Account: account, OnIgnored: s.warnOfIgnored()}
 	if cfg.TLS, err = TLSConfig("", cmp.Or(c.CA, saved.CA), "", ""); err != nil {
 		return cfg, err
 	}

@@ -12,7 +12,7 @@ import (
 
 // changesCmd prints the catalogue's change feed.
 type changesCmd struct {
-	Caller `embed:""`
+	Viewer `embed:""`
 	Format `embed:""`
 	Follow bool    `short:"f" env:"-" help:"Print changes as they happen, until you press Ctrl-C. Without --since, only new changes are printed."`
 	Since  *uint64 `env:"-" help:"Start after this revision. 0 starts with the oldest retained change." placeholder:"REVISION"`
@@ -38,7 +38,7 @@ func (c *changesCmd) Run(ctx context.Context, s *Streams) error {
 			return err
 		}
 	}
-	err := c.Do(ctx, s, func(api *client.Client) error {
+	err := c.View(ctx, s, func(api *client.Client) error {
 		for change, err := range atMost(api.Changes(ctx, query), c.Limit) {
 			if err == nil {
 				err = show(&change)

@@ -54,7 +54,7 @@ type didDetachCmd struct {
 // Run detaches the DIDs from the collection, atomically.
 func (d *didDetachCmd) Run(ctx context.Context, s *Streams) error {
 	return d.Do(ctx, s, func(api *client.Client) error {
-		freshHost(s, api).WarnOfLeaving(ctx, []client.DIDName{client.DIDName(d.DID)}, clientNames(d.Children))
+		removalHost(s, api).WarnOfLeaving(ctx, []client.DIDName{client.DIDName(d.DID)}, clientNames(d.Children))
 		return s.confirmSuccess(api.Detach(ctx, client.DIDName(d.DID), clientNames(d.Children)), "detached %s from %s", describeDIDs(d.Children), d.DID)
 	})
 }
@@ -94,7 +94,7 @@ type didDeleteCmd struct {
 // It removes other files directly, because expiry would only detach them from their datasets.
 func (d *didDeleteCmd) Run(ctx context.Context, s *Streams) error {
 	return d.Do(ctx, s, func(api *client.Client) error {
-		host := freshHost(s, api)
+		host := removalHost(s, api)
 		files, ending, err := d.sortDIDs(ctx, host)
 		if err != nil {
 			return err
@@ -159,10 +159,9 @@ func (d *didDeleteCmd) deleteCollections(ctx context.Context, s *Streams, host r
 	}
 }
 
-// freshHost returns the access to the catalogue for a command that gives up copies. Its reads are linearizable: the
-// checks run in the client, and a node that lags may not know that a dataset was closed, or a rule locked.
-func freshHost(s *Streams, api *client.Client) removal.Host {
-	return removal.Host{API: Fresh(api), Err: s.Err}
+// removalHost returns the access to the catalogue for a command that gives up copies.
+func removalHost(s *Streams, api *client.Client) removal.Host {
+	return removal.Host{API: api, Err: s.Err}
 }
 
 // confirmLastCopies says what becomes of the collections' files, and asks on a terminal if last copies are given up. A

@@ -12,7 +12,7 @@ import (
 )
 
 type didLocationsCmd struct {
-	Caller `embed:""`
+	Viewer `embed:""`
 	Format `embed:""`
 	DID    didName `arg:"" name:"scope:name" help:"The dataset, container or file."`
 }
@@ -29,7 +29,7 @@ type location struct {
 
 // Run lists the RSEs that hold files of the DID, the most complete first.
 func (l *didLocationsCmd) Run(ctx context.Context, s *Streams) error {
-	return l.Do(ctx, s, func(api *client.Client) error {
+	return l.View(ctx, s, func(api *client.Client) error {
 		found, err := locationsOf(ctx, api, client.DIDName(l.DID))
 		if err != nil {
 			return err

@@ -15,7 +15,7 @@ import (
 )
 
 type didMetaCmd struct {
-	Caller `embed:""`
+	Viewer `embed:""`
 	Format `embed:""`
 	Delete []string  `env:"-" help:"Keys to delete. With checksum.sha256, an administrator drops a wrong SHA-256 of a file." placeholder:"KEY"`
 	Text   bool      `env:"-" help:"Store the values as text, even if they look like numbers, true, false or null."`
@@ -30,7 +30,7 @@ func (m *didMetaCmd) Run(ctx context.Context, s *Streams) error {
 		return usageError("--text is for the values to set: give KEY=VALUE")
 	}
 	did := client.DIDName(m.DID)
-	return m.Do(ctx, s, func(api *client.Client) error {
+	return m.ViewOrChange(ctx, s, len(m.Set)+len(m.Delete) > 0, func(api *client.Client) error {
 		if len(m.Set)+len(m.Delete) == 0 {
 			all, err := api.AllMetadata(ctx, did)
 			if err != nil {
@@ -96,7 +96,7 @@ func (m *didMetaCmd) convertAndConfirmLifetime(ctx context.Context, s *Streams, 
 		return fmt.Errorf("the key lifetime makes a DID expire, so give a measured value another name, such as my_lifetime: %w", err)
 	}
 	values["lifetime"] = seconds
-	host := freshHost(s, api)
+	host := removalHost(s, api)
 	found, err := host.API.GetDID(ctx, client.DIDName(m.DID))
 	if err != nil {
 		return err

@@ -34,7 +34,7 @@ func (c *didRenameCmd) Run(ctx context.Context, s *Streams) error {
 			return err
 		}
 
-		host := freshHost(s, api)
+		host := removalHost(s, api)
 		host.Servers = locations.Servers{Web: web, Hosts: c.Storage.Hosts}
 		if err := c.checkNewNames(ctx, host.API); err != nil {
 			return err

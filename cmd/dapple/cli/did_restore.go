@@ -23,7 +23,7 @@ type didRestoreCmd struct {
 // Run restores the collections atomically, and then their files. With --wait, the command can be repeated until
 // all files are restored.
 func (c *didRestoreCmd) Run(ctx context.Context, s *Streams) error {
-	return c.DoFresh(ctx, s, func(api *client.Client) error {
+	return c.Do(ctx, s, func(api *client.Client) error {
 		deletion, err := beginUndo(ctx, api, clientNames(c.DIDs), c.Waiting.Wait)
 		if errors.Is(err, client.ErrConflict) {
 			return &exitError{ExitConflict, fmt.Errorf("%w. Do not delete the new DID to free the name: only the latest deletion of a name "+

@@ -16,7 +16,7 @@ import (
 )
 
 type didListCmd struct {
-	Caller    `embed:""`
+	Viewer    `embed:""`
 	Format    `embed:""`
 	Type      string   `env:"-" default:"all" enum:"all,collection,dataset,container,file" help:"all, collection, dataset, container or file."`
 	Where     []string `env:"-" sep:"none" help:"Condition on the metadata, such as run_number=7, 'events>=1000' or project=None for no value. A DID must meet all conditions." placeholder:"KEY=VALUE"`
@@ -32,7 +32,7 @@ func (l *didListCmd) Run(ctx context.Context, s *Streams) error {
 		if len(l.Where) > 0 || l.UnreadFor > 0 || l.Limit > 0 || l.Type != "all" || l.Sort != "name" {
 			return usageError("without a scope, this command lists the scopes and takes no search flags; to search all scopes, add '*'")
 		}
-		return (&scopeListCmd{Caller: l.Caller, Format: l.Format}).Run(ctx, s)
+		return (&scopeListCmd{Viewer: l.Viewer, Format: l.Format}).Run(ctx, s)
 	}
 	search, err := l.buildSearch()
 	if err != nil {
@@ -47,7 +47,7 @@ func (l *didListCmd) Run(ctx context.Context, s *Streams) error {
 	if l.UnreadFor > 0 {
 		columns = append(columns, Col("LAST READ", func(d *client.FoundDID) string { return Moment(d.AccessedAt) }))
 	}
-	return l.Do(ctx, s, func(api *client.Client) error {
+	return l.View(ctx, s, func(api *client.Client) error {
 		found := onEmpty(findDIDs(ctx, api, search, s.Err, !l.ForPrograms()), func() {
 			explainEmpty(ctx, l.Where, sampleDIDs(api, search), where.Condition.Mismatch, s.Err)
 		})

@@ -28,7 +28,7 @@ type didCmd struct {
 }
 
 type didShowCmd struct {
-	Caller    `embed:""`
+	Viewer    `embed:""`
 	Format    `embed:""`
 	factsFlag `embed:""`
 	Complete  bool    `env:"-" help:"Say whether every file has a good copy, also in JSON and piped output."`
@@ -38,7 +38,7 @@ type didShowCmd struct {
 
 // Run shows the DID.
 func (c *didShowCmd) Run(ctx context.Context, s *Streams) error {
-	return c.Do(ctx, s, func(api *client.Client) error {
+	return c.View(ctx, s, func(api *client.Client) error {
 		get := api.GetDID
 		if c.Count {
 			get = api.CountDID
@@ -135,7 +135,7 @@ func formatExactSize(bytes *uint64) string {
 }
 
 type didContentCmd struct {
-	Caller `embed:""`
+	Viewer `embed:""`
 	Format `embed:""`
 	Limit  int     `env:"-" help:"Maximum number of lines." placeholder:"N"`
 	DID    didName `arg:"" name:"scope:name" help:"The dataset or container."`
@@ -143,7 +143,7 @@ type didContentCmd struct {
 
 // Run lists the children.
 func (c *didContentCmd) Run(ctx context.Context, s *Streams) error {
-	return c.Do(ctx, s, func(api *client.Client) error {
+	return c.View(ctx, s, func(api *client.Client) error {
 		return PrintList(s, &c.Format, atMost(api.ListContent(ctx, client.DIDName(c.DID)), c.Limit),
 			Col("NAME", func(d *client.Child) string { return d.Scope + ":" + d.Name }),
 			Col("TYPE", func(d *client.Child) string { return d.Type }),
@@ -173,7 +173,7 @@ func sizeOfChild(ctx context.Context, api *client.Client) func(*client.Child) st
 }
 
 type didFilesCmd struct {
-	Caller     `embed:""`
+	Viewer     `embed:""`
 	Format     `embed:""`
 	Limit      int     `env:"-" help:"Maximum number of lines." placeholder:"N"`
 	MD5Sum     bool    `name:"md5sum" env:"-" help:"Print a list for md5sum -c, with the paths that dapple get gives the files."`
@@ -189,7 +189,7 @@ func (c *didFilesCmd) Run(ctx context.Context, s *Streams) error {
 	if c.MD5Sum && (c.JSON || c.Output != "" || c.Limit != 0) {
 		return usageError("--md5sum prints all files in the format of md5sum: leave out --json, --output and --limit")
 	}
-	return c.Do(ctx, s, func(api *client.Client) error {
+	return c.View(ctx, s, func(api *client.Client) error {
 		if c.MD5Sum {
 			if err := printMD5Sums(ctx, s, api, client.DIDName(c.DID)); err != nil || c.IgnoreLost {
 				return err

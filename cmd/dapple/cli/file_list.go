@@ -18,7 +18,7 @@ import (
 
 // lsCmd has pointers as filters, so that an empty or zero value is refused instead of selecting all files.
 type lsCmd struct {
-	Caller          `embed:""`
+	Viewer          `embed:""`
 	Format          `embed:""`
 	Recursive       bool     `short:"r" env:"-" xor:"folders" help:"List the files in all subfolders, instead of the subfolders."`
 	Totals          bool     `env:"-" xor:"folders" help:"Show the number and the size of the selected files below each folder. The node reads them all."`
@@ -86,7 +86,7 @@ func (l *lsCmd) Run(ctx context.Context, s *Streams) error {
 	if l.Count || l.GroupBy != nil {
 		return l.printCounts(ctx, s, q)
 	}
-	return l.Do(ctx, s, func(api *client.Client) error {
+	return l.View(ctx, s, func(api *client.Client) error {
 		err := PrintList(s, &l.Format, onEmpty(api.FindFiles(ctx, q), func() { l.explainEmpty(ctx, api, q, s.Err) }), l.columns(q)...)
 		if l.Sort == "" || l.Limit != nil {
 			return err

@@ -172,7 +172,7 @@ func (l *logoutCmd) Run(ctx context.Context, s *Streams) error {
 
 // whoamiCmd shows the account that commands use.
 type whoamiCmd struct {
-	Caller `embed:""`
+	Viewer `embed:""`
 	Format `embed:""`
 }
 
@@ -188,7 +188,7 @@ type whoamiResult struct {
 
 // Run shows the current account. It queries a node, so it also verifies that the login still works.
 func (w *whoamiCmd) Run(ctx context.Context, s *Streams) error {
-	return w.DoAtAnyLevel(s, func(api *client.Client) error {
+	return w.ViewAtAnyLevel(s, func(api *client.Client) error {
 		account, err := api.Whoami(ctx)
 		if err != nil {
 			return err

@@ -26,7 +26,7 @@ type replicaCmd struct {
 }
 
 type replicaListCmd struct {
-	Caller    `embed:""`
+	Viewer    `embed:""`
 	Format    `embed:""`
 	RSE       string    `name:"rse" env:"-" help:"Only replicas at the RSEs of this expression." placeholder:"EXPRESSION"`
 	AllStates bool      `env:"-" help:"List replicas in all states, not only available ones."`
@@ -39,7 +39,7 @@ type replicaRow struct{ name, rse, state, pfn string }
 
 // Run prints one table row per replica or, with --json or --output, one item per file.
 func (l *replicaListCmd) Run(ctx context.Context, s *Streams) error {
-	return l.Do(ctx, s, func(api *client.Client) error {
+	return l.View(ctx, s, func(api *client.Client) error {
 		unknown := checkAllExist(ctx, api, l.DIDs)
 		files := atMost(explainExpressionErrors(api.ListReplicas(ctx, client.ReplicaQuery{DIDs: clientNames(l.DIDs), RSEs: l.RSE, AllStates: l.AllStates}), l.RSE), l.Limit)
 		if l.JSON || l.Output != "" {

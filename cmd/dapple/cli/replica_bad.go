@@ -87,7 +87,7 @@ func (c *replicaSuspiciousCmd) Run(ctx context.Context, s *Streams) error {
 }
 
 type replicaListBadCmd struct {
-	Caller  `embed:""`
+	Viewer  `embed:""`
 	Format  `embed:""`
 	State   upper    `env:"-" default:"BAD" enum:"BAD,SUSPICIOUS,TEMPORARY_UNAVAILABLE,RECOVERED,DELETED,LOST" placeholder:"STATE" help:"State of the declarations: BAD, SUSPICIOUS, TEMPORARY_UNAVAILABLE, RECOVERED, DELETED or LOST."`
 	RSE     string   `name:"rse" env:"-" help:"Only replicas at this RSE." predictor:"rse"`
@@ -102,7 +102,7 @@ func (l *replicaListBadCmd) Run(ctx context.Context, s *Streams) error {
 	if l.Younger > 0 {
 		query.Since = time.Now().Add(-time.Duration(l.Younger))
 	}
-	return l.Do(ctx, s, func(api *client.Client) error {
+	return l.View(ctx, s, func(api *client.Client) error {
 		return PrintList(s, &l.Format, atMost(api.ListDeclarations(ctx, query), l.Limit),
 			Col("NAME", func(d *client.Declaration) string { return d.Scope + ":" + d.Name }),
 			Col("RSE", func(d *client.Declaration) string { return d.RSE }),

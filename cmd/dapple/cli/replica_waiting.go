@@ -10,7 +10,7 @@ import (
 )
 
 type replicaListWaitingCmd struct {
-	Caller `embed:""`
+	Viewer `embed:""`
 	Format `embed:""`
 	RSE    string `name:"rse" env:"-" help:"Only copies to this RSE." predictor:"rse"`
 	Limit  int    `env:"-" help:"Maximum number of lines." placeholder:"N"`
@@ -25,7 +25,7 @@ type waitingCopy struct {
 
 // Run lists the copies that rules are waiting for, grouped by rule.
 func (l *replicaListWaitingCmd) Run(ctx context.Context, s *Streams) error {
-	return l.Do(ctx, s, func(api *client.Client) error {
+	return l.View(ctx, s, func(api *client.Client) error {
 		return PrintList(s, &l.Format, atMost(l.listCopies(ctx, api), l.Limit),
 			Col("NAME", func(w *waitingCopy) string { return w.Scope + ":" + w.Name }),
 			Col("RSE", func(w *waitingCopy) string { return w.RSE }),

@@ -55,7 +55,7 @@ func printLargest[T any](s *Streams, f *reportFormat, limit int, bytes func(T) u
 func formatUint(n uint64) string { return strconv.FormatUint(n, 10) }
 
 type reportUsageCmd struct {
-	Caller       `embed:""`
+	Viewer       `embed:""`
 	reportFormat `embed:""`
 	Owner        string `env:"-" help:"Only this account." placeholder:"ACCOUNT" predictor:"account"`
 	RSE          string `name:"rse" env:"-" help:"Only the RSEs of this expression." placeholder:"EXPRESSION" predictor:"rse"`
@@ -64,7 +64,7 @@ type reportUsageCmd struct {
 
 // Run shows the usage per account and RSE, largest first.
 func (r *reportUsageCmd) Run(ctx context.Context, s *Streams) error {
-	return r.Do(ctx, s, func(api *client.Client) error {
+	return r.View(ctx, s, func(api *client.Client) error {
 		rows, err := client.Collect(api.ReportUsage(ctx, client.ReportFilter{Account: r.Owner, RSEExpression: r.RSE}))
 		if err != nil {
 			return err
@@ -86,7 +86,7 @@ func useInReport(u *client.ReportedUsage) quotaUse {
 }
 
 type reportGrowthCmd struct {
-	Caller       `embed:""`
+	Viewer       `embed:""`
 	reportFormat `embed:""`
 	Weeks        int    `env:"-" default:"12" help:"Number of weeks, up to 52." placeholder:"N"`
 	Owner        string `env:"-" help:"Show the space that the rules of this account used instead." placeholder:"ACCOUNT" predictor:"account"`
@@ -95,7 +95,7 @@ type reportGrowthCmd struct {
 
 // Run shows the growth per week, oldest first.
 func (r *reportGrowthCmd) Run(ctx context.Context, s *Streams) error {
-	return r.Do(ctx, s, func(api *client.Client) error {
+	return r.View(ctx, s, func(api *client.Client) error {
 		weeks, err := api.ReportGrowth(ctx, client.ReportFilter{Account: r.Owner, RSEExpression: r.RSE}, r.Weeks)
 		if err != nil {
 			return err
@@ -124,7 +124,7 @@ func formatGrowth(bytes *int64) string {
 }
 
 type reportMovedCmd struct {
-	Caller       `embed:""`
+	Viewer       `embed:""`
 	reportFormat `embed:""`
 	Weeks        int    `env:"-" default:"4" help:"Number of weeks, up to 52, including the current one." placeholder:"N"`
 	By           string `env:"-" default:"site" enum:"site,rse,week" help:"Group the copies by site (an attribute of RSEs), by rse or by week."`
@@ -148,7 +148,7 @@ type movedWeek struct {
 
 // Run shows the copied files and bytes per week, or per source and destination.
 func (r *reportMovedCmd) Run(ctx context.Context, s *Streams) error {
-	return r.Do(ctx, s, func(api *client.Client) error {
+	return r.View(ctx, s, func(api *client.Client) error {
 		moved := api.ReportMoved(ctx, r.Weeks)
 		if r.By == "week" {
 			return r.printWeeks(s, moved)
@@ -222,7 +222,7 @@ func sumBy[K comparable](moved iter.Seq2[client.ReportedTraffic, error], key fun
 }
 
 type reportDatasetsCmd struct {
-	Caller       `embed:""`
+	Viewer       `embed:""`
 	reportFormat `embed:""`
 	Scope        string `env:"-" help:"Only datasets of this scope." placeholder:"SCOPE" predictor:"scope"`
 	Limit        int    `env:"-" default:"100" help:"Maximum number of lines, up to 1000." placeholder:"N"`
@@ -230,7 +230,7 @@ type reportDatasetsCmd struct {
 
 // Run lists the largest datasets.
 func (r *reportDatasetsCmd) Run(ctx context.Context, s *Streams) error {
-	return r.Do(ctx, s, func(api *client.Client) error {
+	return r.View(ctx, s, func(api *client.Client) error {
 		datasets, _, err := api.LargestDatasets(ctx, client.DatasetFilter{Scope: r.Scope}, r.Limit)
 		if err != nil {
 			return err
@@ -246,7 +246,7 @@ func (r *reportDatasetsCmd) Run(ctx context.Context, s *Streams) error {
 }
 
 type reportSpaceCmd struct {
-	Caller       `embed:""`
+	Viewer       `embed:""`
 	reportFormat `embed:""`
 	By           string `env:"-" default:"project" help:"Group by this metadata key, or by scope or account. Timestamps are grouped by month." placeholder:"KEY"`
 	Scope        string `env:"-" help:"Only datasets of this scope." placeholder:"SCOPE" predictor:"scope"`
@@ -255,7 +255,7 @@ type reportSpaceCmd struct {
 
 // Run shows the space that datasets use, grouped as --by says, largest first.
 func (r *reportSpaceCmd) Run(ctx context.Context, s *Streams) error {
-	return r.Do(ctx, s, func(api *client.Client) error {
+	return r.View(ctx, s, func(api *client.Client) error {
 		groups, _, err := api.ReportSpace(ctx, client.DatasetFilter{Scope: r.Scope}, r.By)
 		if err != nil {
 			return err

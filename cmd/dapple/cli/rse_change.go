@@ -89,7 +89,7 @@ func (a *rseAddCmd) addLocation(ctx context.Context, s *Streams) error {
 		return usageError("%w", err)
 	}
 	warnOfMissingBucket(s, protocol)
-	return a.DoFresh(ctx, s, func(api *client.Client) error {
+	return a.Do(ctx, s, func(api *client.Client) error {
 		if err := locations.Add(ctx, api, a.RSE, protocol, func(text string) { fmt.Fprintln(s.Err, text) }); err != nil {
 			return a.suggestName(err)
 		}
@@ -140,7 +140,7 @@ func (a *rseAddCmd) printRSE(ctx context.Context, s *Streams, api *client.Client
 }
 
 type rseAttributeCmd struct {
-	Caller `embed:""`
+	Viewer `embed:""`
 	Format `embed:""`
 	Delete []string  `env:"-" help:"Keys to delete." placeholder:"KEY"`
 	RSE    string    `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
@@ -149,7 +149,7 @@ type rseAttributeCmd struct {
 
 // Run changes the attributes, or shows them.
 func (a *rseAttributeCmd) Run(ctx context.Context, s *Streams) error {
-	return a.Do(ctx, s, func(api *client.Client) error {
+	return a.ViewOrChange(ctx, s, len(a.Set)+len(a.Delete) > 0, func(api *client.Client) error {
 		if len(a.Set)+len(a.Delete) == 0 {
 			all, err := api.RSEAttributes(ctx, a.RSE)
 			if err != nil {
@@ -203,7 +203,7 @@ func (u *rseUpdateCmd) Run(ctx context.Context, s *Streams) error {
 }
 
 type rseLimitCmd struct {
-	Caller `embed:""`
+	Viewer `embed:""`
 	Format `embed:""`
 	Delete []string    `env:"-" help:"Names of limits to delete." placeholder:"NAME"`
 	RSE    string      `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
@@ -228,7 +228,7 @@ func (l *sizeLimit) UnmarshalText(text []byte) error {
 
 // Run changes the limits, or shows them.
 func (l *rseLimitCmd) Run(ctx context.Context, s *Streams) error {
-	return l.Do(ctx, s, func(api *client.Client) error {
+	return l.ViewOrChange(ctx, s, len(l.Set)+len(l.Delete) > 0, func(api *client.Client) error {
 		if len(l.Set)+len(l.Delete) == 0 {
 			limits, err := api.RSELimits(ctx, l.RSE)
 			if err != nil {
@@ -273,7 +273,7 @@ func (i *rseImportCmd) Run(ctx context.Context, s *Streams) error {
 	if err != nil {
 		return err
 	}
-	return i.DoFresh(ctx, s, func(api *client.Client) error {
+	return i.Do(ctx, s, func(api *client.Client) error {
 		s.printWarnings(rseattr.DocumentNotes(document))
 		if !i.DryRun {
 			return s.confirmSuccess(api.ImportData(ctx, document), "imported %s", i.File)
@@ -343,7 +343,7 @@ func (d *rseDeleteCmd) deleteInParts(ctx context.Context, api *client.Client, be
 
 // Run deletes the RSE.
 func (d *rseDeleteCmd) Run(ctx context.Context, s *Streams) error {
-	return d.DoFresh(ctx, s, func(api *client.Client) error {
+	return d.Do(ctx, s, func(api *client.Client) error {
 		// Read the size of the RSE's trash while the RSE still exists. usage is nil if the server has no trash.
 		usage, err := api.TrashUsageAt(ctx, d.RSE)
 		if err != nil && !errors.Is(err, client.ErrNotFound) {

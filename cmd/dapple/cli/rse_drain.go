@@ -97,7 +97,7 @@ func (c *rseDrainCmd) Run(ctx context.Context, s *Streams) error {
 	if atEnd {
 		d.report = func(*drainedRule) error { return nil }
 	}
-	return c.DoFresh(ctx, s, func(api *client.Client) error { // operators switch sites off based on the result
+	return c.Do(ctx, s, func(api *client.Client) error {
 		d.api = api
 		err := d.run(ctx)
 		if atEnd {

@@ -45,14 +45,14 @@ type rseCmd struct {
 }
 
 type rseListCmd struct {
-	Caller     `embed:""`
+	Viewer     `embed:""`
 	Format     `embed:""`
 	Expression string `arg:"" optional:"" help:"RSE expression, such as 'country=CH&type=DISK'."`
 }
 
 // Run lists the RSEs.
 func (l *rseListCmd) Run(ctx context.Context, s *Streams) error {
-	return l.Do(ctx, s, func(api *client.Client) error {
+	return l.View(ctx, s, func(api *client.Client) error {
 		return PrintList(s, &l.Format, explainExpressionErrors(matchingRSEs(ctx, api, l.Expression), l.Expression),
 			Col("RSE", func(r *client.RSE) string { return r.RSE }),
 			Col("TYPE", func(r *client.RSE) string { return r.Type }),
@@ -111,7 +111,7 @@ func availableFor(r *client.RSE) string {
 }
 
 type rseShowCmd struct {
-	Caller    `embed:""`
+	Viewer    `embed:""`
 	Format    `embed:""`
 	factsFlag `embed:""`
 	RSE       string `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
@@ -127,7 +127,7 @@ type shownRSE struct {
 
 // Run shows the RSE.
 func (c *rseShowCmd) Run(ctx context.Context, s *Streams) error {
-	return c.Do(ctx, s, func(api *client.Client) error {
+	return c.View(ctx, s, func(api *client.Client) error {
 		details, err := api.GetRSE(ctx, c.RSE)
 		if err != nil {
 			return err
@@ -198,7 +198,7 @@ func usageText(u *client.Usage) string {
 }
 
 type rseUsageCmd struct {
-	Caller `embed:""`
+	Viewer `embed:""`
 	Format `embed:""`
 	RSE    string `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
 }
@@ -206,7 +206,7 @@ type rseUsageCmd struct {
 // Run lists the RSE's usage as reported by each source of figures, such as the catalogue's own count or the
 // storage.
 func (u *rseUsageCmd) Run(ctx context.Context, s *Streams) error {
-	return u.Do(ctx, s, func(api *client.Client) error {
+	return u.View(ctx, s, func(api *client.Client) error {
 		return PrintList(s, &u.Format, api.RSEUsage(ctx, u.RSE),
 			Col("SOURCE", func(u *client.Usage) string { return u.Source }),
 			Col("USED", func(u *client.Usage) string { return formatSize(u.Used) }),
@@ -218,14 +218,14 @@ func (u *rseUsageCmd) Run(ctx context.Context, s *Streams) error {
 
 // rseAccountsCmd shows each account's usage at an RSE.
 type rseAccountsCmd struct {
-	Caller `embed:""`
+	Viewer `embed:""`
 	Format `embed:""`
 	RSE    string `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
 }
 
 // Run lists the accounts, those that use most first.
 func (u *rseAccountsCmd) Run(ctx context.Context, s *Streams) error {
-	return u.Do(ctx, s, func(api *client.Client) error {
+	return u.View(ctx, s, func(api *client.Client) error {
 		accounts, err := client.Collect(api.RSEAccounts(ctx, u.RSE))
 		if err != nil {
 			return err
@@ -239,14 +239,14 @@ func (u *rseAccountsCmd) Run(ctx context.Context, s *Streams) error {
 }
 
 type rseExportCmd struct {
-	Caller      `embed:""`
+	Viewer      `embed:""`
 	NoDistances bool `env:"-" help:"Leave out the distances between RSEs."`
 	Accounts    bool `env:"-" help:"Add the accounts with their identities, without passwords. Beware: if Rucio imports the document, it deletes all other accounts."`
 }
 
 // Run prints the exported description of the RSEs as JSON.
 func (e *rseExportCmd) Run(ctx context.Context, s *Streams) error {
-	return e.Do(ctx, s, func(api *client.Client) error {
+	return e.View(ctx, s, func(api *client.Client) error {
 		document, err := api.ExportData(ctx, client.ExportQuery{NoDistances: e.NoDistances, Accounts: e.Accounts})
 		if err != nil {
 			return err

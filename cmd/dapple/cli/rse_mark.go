@@ -35,7 +35,7 @@ func (m *rseMarkCmd) Run(ctx context.Context, s *Streams) error {
 		return usageError("%w", err)
 	}
 	marking := locations.Marking{RSE: m.RSE, Folder: wanted.Prefix, DeclareLost: m.DeclareLost, Servers: locations.Servers{Web: web, Hosts: m.Storage.Hosts}}
-	return m.DoFresh(ctx, s, func(api *client.Client) error {
+	return m.Do(ctx, s, func(api *client.Client) error {
 		return marking.Mark(ctx, api, func(text string) { fmt.Fprintln(s.Err, text) })
 	})
 }

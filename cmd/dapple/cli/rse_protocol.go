@@ -14,14 +14,14 @@ import (
 )
 
 type rseProtocolsCmd struct {
-	Caller `embed:""`
+	Viewer `embed:""`
 	Format `embed:""`
 	RSE    string `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
 }
 
 // Run lists the RSE's protocols.
 func (l *rseProtocolsCmd) Run(ctx context.Context, s *Streams) error {
-	return l.Do(ctx, s, func(api *client.Client) error {
+	return l.View(ctx, s, func(api *client.Client) error {
 		rse, err := api.GetRSE(ctx, l.RSE)
 		if err != nil {
 			return err
@@ -68,7 +68,7 @@ func (c *rseSetProtocolCmd) Run(ctx context.Context, s *Streams) error {
 	if parts := strings.Split(c.Impl, "."); c.Impl != "" && (len(parts) < 2 || slices.Contains(parts, "")) {
 		return usageError("--impl %q is not MODULE.CLASS, such as rucio.rse.protocols.webdav.Default", c.Impl)
 	}
-	return c.DoFresh(ctx, s, func(api *client.Client) error {
+	return c.Do(ctx, s, func(api *client.Client) error {
 		known, err := findProtocol(ctx, api, c.RSE, wanted)
 		if err != nil {
 			return err
@@ -126,7 +126,7 @@ func (d *rseDeleteProtocolCmd) Run(ctx context.Context, s *Streams) error {
 	if err != nil {
 		return err
 	}
-	return d.DoFresh(ctx, s, func(api *client.Client) error {
+	return d.Do(ctx, s, func(api *client.Client) error {
 		if err := d.checkPrefix(ctx, api, protocol); err != nil {
 			return err
 		}
@@ -197,7 +197,7 @@ func addressOf(p *client.Protocol) string {
 // quota: the RSE's name alone lists them, further arguments set one, and --delete deletes one. It delegates to the
 // separate commands for each action.
 type rseProtocolCmd struct {
-	Caller  `embed:""`
+	Viewer  `embed:""`
 	Format  `embed:""`
 	Delete  string `env:"-" help:"Address of the protocol to delete. If you give a prefix, it must match." placeholder:"ADDRESS"`
 	Read    *int   `env:"-" name:"read-priority" help:"Priority for reading: 1 is tried first, 0 is off." placeholder:"N"`
@@ -214,6 +214,8 @@ func (c *rseProtocolCmd) Run(ctx context.Context, s *Streams) error {
 	switch {
 	case c.Address != "" && c.Delete != "":
 		return usageError("give an address or --delete, not both; --delete-priority sets the priority for deleting")
+	case c.ReadsOldData() && c.Address+c.Delete != "":
+		return ErrChangeByOldData
 	case c.Address != "":
 		return (&rseSetProtocolCmd{Caller: c.Caller, Read: c.Read, Write: c.Write, Delete: c.Remove, Only: c.Only, Impl: c.Impl, RSE: c.RSE, Address: c.Address}).Run(ctx, s)
 	case c.Read != nil || c.Write != nil || c.Remove != nil || c.Only != "" || c.Impl != "":
@@ -221,5 +223,5 @@ func (c *rseProtocolCmd) Run(ctx context.Context, s *Streams) error {
 	case c.Delete != "":
 		return (&rseDeleteProtocolCmd{Caller: c.Caller, RSE: c.RSE, Address: c.Delete}).Run(ctx, s)
 	}
-	return (&rseProtocolsCmd{Caller: c.Caller, Format: c.Format, RSE: c.RSE}).Run(ctx, s)
+	return (&rseProtocolsCmd{Viewer: c.Viewer, Format: c.Format, RSE: c.RSE}).Run(ctx, s)
 }

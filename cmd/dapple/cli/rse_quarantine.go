@@ -12,7 +12,7 @@ import (
 )
 
 type rseQuarantinedCmd struct {
-	Caller `embed:""`
+	Viewer `embed:""`
 	Format `embed:""`
 	Limit  int    `env:"-" help:"Maximum number of files." placeholder:"N"`
 	RSE    string `arg:"" name:"rse" help:"The RSE." predictor:"rse"`
@@ -20,7 +20,7 @@ type rseQuarantinedCmd struct {
 
 // Run lists the RSE's quarantined files by path.
 func (q *rseQuarantinedCmd) Run(ctx context.Context, s *Streams) error {
-	return q.Do(ctx, s, func(api *client.Client) error {
+	return q.View(ctx, s, func(api *client.Client) error {
 		return PrintList(s, &q.Format, atMost(api.ListQuarantined(ctx, q.RSE, time.Time{}), q.Limit),
 			Col("PATH", func(f *client.QuarantinedFile) string { return f.Path }),
 			Col("SIZE", func(f *client.QuarantinedFile) string {
@@ -49,7 +49,7 @@ func (r *rseReleaseCmd) Run(ctx context.Context, s *Streams) error {
 	if r.All == (len(r.Paths) > 0) {
 		return usageError("name the paths to release, or give --all")
 	}
-	return r.DoFresh(ctx, s, func(api *client.Client) error {
+	return r.Do(ctx, s, func(api *client.Client) error {
 		unknown := map[string]bool{}
 		for _, name := range r.Paths {
 			unknown[name] = true

@@ -14,7 +14,7 @@ import (
 )
 
 type rseDistanceCmd struct {
-	Caller      `embed:""`
+	Viewer      `embed:""`
 	Format      `embed:""`
 	Both        bool   `env:"-" help:"Also change the distance in the opposite direction."`
 	Delete      bool   `env:"-" help:"Delete the distance."`
@@ -32,7 +32,7 @@ func (d *rseDistanceCmd) Run(ctx context.Context, s *Streams) error {
 	case d.Both && !changes:
 		return usageError("--both changes the way back too: give a distance or --delete")
 	}
-	return d.Do(ctx, s, func(api *client.Client) error {
+	return d.ViewOrChange(ctx, s, changes, func(api *client.Client) error {
 		if !changes {
 			return PrintList(s, &d.Format, d.listDistances(ctx, api),
 				Col("FROM", func(d *client.Distance) string { return d.Source }),
@@ -76,7 +76,7 @@ func (d *rseDistanceCmd) listDistances(ctx context.Context, api *client.Client) 
 }
 
 type rseTransfersCmd struct {
-	Caller     `embed:""`
+	Viewer     `embed:""`
 	Format     `embed:""`
 	Max        *int64    `env:"-" help:"Maximum number of concurrent copies at each of these RSEs, or on each link. --max=-1 means unlimited." placeholder:"COPIES"`
 	Speed      *byteSize `env:"-" help:"Maximum average speed in bytes per second, such as 200MB. 0 means unlimited." placeholder:"BYTES"`
@@ -102,7 +102,7 @@ func (t *rseTransfersCmd) Run(ctx context.Context, s *Streams) error {
 	if t.From {
 		limit.Direction = "SOURCE"
 	}
-	return t.Do(ctx, s, func(api *client.Client) error {
+	return t.ViewOrChange(ctx, s, sets || t.Delete, func(api *client.Client) error {
 		switch {
 		case t.Delete:
 			return s.confirmSuccess(api.DeleteTransferLimit(ctx, limit), "deleted the limit of %s", t.Expression)
@@ -164,7 +164,7 @@ func (t *rseTransfersCmd) listLimits(ctx context.Context, api *client.Client) it
 }
 
 type rseSharesCmd struct {
-	Caller `embed:""`
+	Viewer `embed:""`
 	Format `embed:""`
 	Delete []string  `env:"-" help:"Activities whose share to delete." placeholder:"ACTIVITY"`
 	Set    []setting `arg:"" optional:"" name:"activity=share" help:"Shares to set, from 1 to 1000, such as Production=60. If you give neither this nor --delete, the command shows the shares."`
@@ -177,7 +177,7 @@ type activityShare struct {
 
 // Run changes or shows the share of transfers that each activity gets.
 func (a *rseSharesCmd) Run(ctx context.Context, s *Streams) error {
-	return a.Do(ctx, s, func(api *client.Client) error {
+	return a.ViewOrChange(ctx, s, len(a.Set)+len(a.Delete) > 0, func(api *client.Client) error {
 		for _, share := range a.Set {
 			if err := api.SetActivityShare(ctx, share.key, fmt.Sprint(share.value)); err != nil {
 				return err

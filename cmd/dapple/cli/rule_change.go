@@ -40,7 +40,7 @@ func (a *ruleAddCmd) Run(ctx context.Context, s *Streams) error {
 			return err
 		}
 	}
-	return a.DoFresh(ctx, s, func(api *client.Client) error {
+	return a.Do(ctx, s, func(api *client.Client) error {
 		rule := client.NewRule{
 			Copies: int(a.Copies), RSEExpression: a.Expression, Account: a.Owner, Lifetime: time.Duration(a.Lifetime), Grouping: string(a.Grouping),
 			Activity: a.Activity, Comment: a.Comment, AskApproval: a.AskApproval, Notify: string(a.Notify),
@@ -125,7 +125,7 @@ func (c *ruleWaitCmd) Run(ctx context.Context, s *Streams) error {
 	if err != nil {
 		return err
 	}
-	return c.DoFresh(ctx, s, func(api *client.Client) (err error) {
+	return c.Do(ctx, s, func(api *client.Client) (err error) {
 		ids := []string{""}
 		if scope, name, isDID := strings.Cut(c.Rule, ":"); !isDID {
 			ids[0], err = expandRuleID(ctx, api, c.Rule)
@@ -161,7 +161,7 @@ func (u *ruleUpdateCmd) Run(ctx context.Context, s *Streams) error {
 			update.PurgeReplicas = new(false)
 		}
 		if u.bringsEnd(ctx, api, id) {
-			freshHost(s, api).WarnOfRuleEnd(ctx, id, false)
+			removalHost(s, api).WarnOfRuleEnd(ctx, id, false)
 		}
 		return s.confirmSuccess(api.UpdateRule(ctx, id, update), "changed the rule %s", u.ID)
 	})
@@ -254,7 +254,7 @@ type ruleDeleteCmd struct {
 // scripts parse standard output.
 func (d *ruleDeleteCmd) Run(ctx context.Context, s *Streams) error {
 	return d.doRule(ctx, s, func(api *client.Client, id string) error {
-		freshHost(s, api).WarnOfRuleEnd(ctx, id, d.Purge)
+		removalHost(s, api).WarnOfRuleEnd(ctx, id, d.Purge)
 		err := api.DeleteRule(ctx, id, d.Purge)
 		if err == nil {
 			fmt.Fprintf(s.Err, "the rule ends within the hour, and works until then. To end it now: dapple rule update %s --lifetime 1s\n", d.ID)

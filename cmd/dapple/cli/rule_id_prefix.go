@@ -15,20 +15,25 @@ type ruleCaller struct {
 	ID     string `arg:"" name:"id" help:"Id of the rule, or its first digits." predictor:"rule"`
 }
 
-// doRule expands the rule id, which may be a prefix, and calls work with a client and the full id. All reads are
-// fresh, because a prefix that is unique at a stale node may select the wrong rule.
+// doRule expands the rule id, which may be a prefix, and calls work with a client and the full id.
 func (r *ruleCaller) doRule(ctx context.Context, s *Streams, work func(api *client.Client, id string) error) error {
-	return r.DoFresh(ctx, s, r.withFullID(ctx, work))
+	return r.Do(ctx, s, withFullRuleID(ctx, r.ID, work))
 }
 
-// showRule is like doRule for a command that changes nothing, so its reads may fall back.
-func (r *ruleCaller) showRule(ctx context.Context, s *Streams, work func(api *client.Client, id string) error) error {
-	return r.Do(ctx, s, r.withFullID(ctx, work))
+// ruleViewer is a Viewer with the rule id argument of the commands that show one rule.
+type ruleViewer struct {
+	Viewer `embed:""`
+	ID     string `arg:"" name:"id" help:"Id of the rule, or its first digits." predictor:"rule"`
 }
 
-func (r *ruleCaller) withFullID(ctx context.Context, work func(api *client.Client, id string) error) func(*client.Client) error {
+// showRule is like doRule for a command that changes nothing.
+func (r *ruleViewer) showRule(ctx context.Context, s *Streams, work func(api *client.Client, id string) error) error {
+	return r.View(ctx, s, withFullRuleID(ctx, r.ID, work))
+}
+
+func withFullRuleID(ctx context.Context, digits string, work func(api *client.Client, id string) error) func(*client.Client) error {
 	return func(api *client.Client) error {
-		id, err := expandRuleID(ctx, api, r.ID)
+		id, err := expandRuleID(ctx, api, digits)
 		if err != nil {
 			return err
 		}

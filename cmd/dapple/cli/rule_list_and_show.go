@@ -29,7 +29,7 @@ type ruleCmd struct {
 }
 
 type ruleListCmd struct {
-	Caller `embed:""`
+	Viewer `embed:""`
 	Format `embed:""`
 	Owner  string   `env:"-" help:"Only rules of this account." placeholder:"ACCOUNT" predictor:"account"`
 	DID    *didName `name:"did" env:"-" xor:"did" help:"Only rules on this DID." placeholder:"SCOPE:NAME"`
@@ -54,7 +54,7 @@ func (l *ruleListCmd) Run(ctx context.Context, s *Streams) error {
 	if l.DID != nil {
 		filters["scope"], filters["name"] = l.DID.Scope, l.DID.Name
 	}
-	return l.Do(ctx, s, func(api *client.Client) error {
+	return l.View(ctx, s, func(api *client.Client) error {
 		if l.Owner != "" && isTerminal(s.Err) {
 			if _, err := api.GetAccount(ctx, l.Owner); errors.Is(err, client.ErrNotFound) {
 				fmt.Fprintf(s.Err, "dapple: %v\n", explainError(withNearest(api, err)))
@@ -192,7 +192,7 @@ func rsesOf(ctx context.Context, api *client.Client, expression string) (names [
 }
 
 type ruleShowCmd struct {
-	ruleCaller `embed:""`
+	ruleViewer `embed:""`
 	Format     `embed:""`
 }
 
@@ -238,7 +238,7 @@ func (c *ruleShowCmd) Run(ctx context.Context, s *Streams) error {
 const shownStuck = 3
 
 type ruleLocksCmd struct {
-	ruleCaller `embed:""`
+	ruleViewer `embed:""`
 	Format     `embed:""`
 	State      upper `env:"-" placeholder:"STATE" enum:"OK,REPLICATING,STUCK," default:"" help:"Only locks in this state: OK, REPLICATING or STUCK."`
 	Limit      int   `env:"-" help:"Maximum number of lines." placeholder:"N"`

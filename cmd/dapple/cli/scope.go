@@ -14,14 +14,14 @@ type scopeCmd struct {
 }
 
 type scopeListCmd struct {
-	Caller `embed:""`
+	Viewer `embed:""`
 	Format `embed:""`
 	Owner  string `env:"-" help:"Only the scopes of this account." placeholder:"ACCOUNT" predictor:"account"`
 }
 
 // Run lists the scopes with their owners.
 func (l *scopeListCmd) Run(ctx context.Context, s *Streams) error {
-	return l.Do(ctx, s, func(api *client.Client) error {
+	return l.View(ctx, s, func(api *client.Client) error {
 		all, err := api.ScopeOwners(ctx)
 		if err != nil {
 			return err

@@ -23,7 +23,7 @@ type subscriptionCmd struct {
 }
 
 type subscriptionListCmd struct {
-	Caller `embed:""`
+	Viewer `embed:""`
 	Format `embed:""`
 	Owner  string `env:"-" help:"Only subscriptions of this account." placeholder:"ACCOUNT" predictor:"account"`
 	State  upper  `env:"-" placeholder:"STATE" enum:"ACTIVE,UPDATED,INACTIVE,BROKEN," default:"" help:"Only subscriptions in this state: ACTIVE, UPDATED, INACTIVE or BROKEN."`
@@ -31,7 +31,7 @@ type subscriptionListCmd struct {
 
 // Run lists the subscriptions.
 func (l *subscriptionListCmd) Run(ctx context.Context, s *Streams) error {
-	return l.Do(ctx, s, func(api *client.Client) error {
+	return l.View(ctx, s, func(api *client.Client) error {
 		wanted := filterItems(api.ListSubscriptions(ctx), func(u *client.Subscription) bool {
 			return (l.Owner == "" || u.Account == l.Owner) && (l.State == "" || u.State == string(l.State))
 		})
@@ -61,7 +61,7 @@ func (n *namedSubscription) resolveOwner(ctx context.Context, api *client.Client
 }
 
 type subscriptionShowCmd struct {
-	Caller            `embed:""`
+	Viewer            `embed:""`
 	Format            `embed:""`
 	namedSubscription `embed:""`
 }
@@ -75,7 +75,7 @@ type shownSubscription struct {
 
 // Run shows the subscription.
 func (c *subscriptionShowCmd) Run(ctx context.Context, s *Streams) error {
-	return c.Do(ctx, s, func(api *client.Client) error {
+	return c.View(ctx, s, func(api *client.Client) error {
 		owner, err := c.resolveOwner(ctx, api)
 		if err != nil {
 			return err

@@ -16,14 +16,14 @@ import (
 )
 
 type reportTransfersCmd struct {
-	Caller       `embed:""`
+	Viewer       `embed:""`
 	reportFormat `embed:""`
 	RSE          string `name:"rse" env:"-" help:"Only copies to the RSEs of this expression." placeholder:"EXPRESSION" predictor:"rse"`
 }
 
 // Run shows the pending transfers of each RSE, sorted by RSE name.
 func (r *reportTransfersCmd) Run(ctx context.Context, s *Streams) error {
-	return r.Do(ctx, s, func(api *client.Client) error {
+	return r.View(ctx, s, func(api *client.Client) error {
 		now := time.Now()
 		err := printReport(s, &r.reportFormat, api.ReportTransfers(ctx, r.RSE),
 			Col("RSE", func(t *client.ReportedTransfers) string { return t.RSE }),
@@ -59,14 +59,14 @@ func noteStuck(ctx context.Context, s *Streams, api *client.Client) error {
 }
 
 type reportLinksCmd struct {
-	Caller       `embed:""`
+	Viewer       `embed:""`
 	reportFormat `embed:""`
 	Limit        int `env:"-" default:"100" help:"Maximum number of lines." placeholder:"N"`
 }
 
 // Run shows the transfers per link (a pair of source and destination), the link with the most bytes first.
 func (r *reportLinksCmd) Run(ctx context.Context, s *Streams) error {
-	return r.Do(ctx, s, func(api *client.Client) error {
+	return r.View(ctx, s, func(api *client.Client) error {
 		return printLargest(s, &r.reportFormat, r.Limit, func(l client.ReportedLink) uint64 { return l.Bytes }, api.ReportLinks(ctx),
 			Col("FROM", func(l *client.ReportedLink) string { return siteOrRSE(nil, l.Source) }),
 			Col("TO", func(l *client.ReportedLink) string { return siteOrRSE(nil, l.Destination) }),
@@ -106,7 +106,7 @@ func formatAge(since *string, now time.Time) string {
 }
 
 type replicaHistoryCmd struct {
-	Caller `embed:""`
+	Viewer `embed:""`
 	Format `embed:""`
 	From   string   `env:"-" default:"*" help:"Only copies from the RSEs of this expression." placeholder:"EXPRESSION" predictor:"rse"`
 	To     string   `env:"-" default:"*" help:"Only copies to the RSEs of this expression." placeholder:"EXPRESSION" predictor:"rse"`
@@ -121,7 +121,7 @@ func (h *replicaHistoryCmd) Run(ctx context.Context, s *Streams) error {
 	if h.File != nil && (h.From != "*" || h.To != "*") {
 		return usageError("--from and --to select attempts of all files: leave out %s", h.File)
 	}
-	return h.Do(ctx, s, func(api *client.Client) error {
+	return h.View(ctx, s, func(api *client.Client) error {
 		attempts := api.CopyHistory(ctx, client.CopyHistoryQuery{From: h.From, To: h.To, Failed: h.Failed, Limit: h.Limit})
 		if h.File != nil {
 			attempts = filterItems(attemptsOf(ctx, api, client.DIDName(*h.File)), func(a *client.PastCopy) bool { return !h.Failed || a.State == "FAILED" })

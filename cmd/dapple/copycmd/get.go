@@ -22,7 +22,7 @@ import (
 
 // Get is `dapple get`.
 type Get struct {
-	cli.Caller `embed:""`
+	cli.Viewer `embed:""`
 	Arguments  []string `arg:"" name:"did-then-folder" sep:"none" help:"Files, datasets or containers as SCOPE:NAME, and then the folder to write to. A * in a name selects files, and stands for any text."`
 	Where      []string `env:"-" sep:"none" help:"Only files that meet this condition, as in dapple ls -r. Each DID is then a dataset, a container, a pattern, or else SCOPE[:PREFIX]." placeholder:"KEY=VALUE"`
 	RSEs       string   `name:"rses" env:"-" help:"Download only from the RSEs of this expression; by default from any RSE." placeholder:"EXPRESSION"`
@@ -63,6 +63,9 @@ func (c *Get) Run(ctx context.Context, s *cli.Streams) error {
 	if err != nil {
 		return cli.WithCode(cli.ExitUsage, fmt.Errorf("%w: write dapple get SCOPE:NAME... FOLDER", err))
 	}
+	if c.Overwrite && c.ReadsOldData() { // old checksums could replace a file with its earlier content
+		return cli.ErrChangeByOldData
+	}
 	conditions, err := where.ForFiles(c.Where, time.Local)
 	if err != nil {
 		return cli.WithCode(cli.ExitUsage, fmt.Errorf("--where %w", err))
@@ -71,10 +74,7 @@ func (c *Get) Run(ctx context.Context, s *cli.Streams) error {
 	if err != nil {
 		return err
 	}
-	return c.Do(ctx, s, func(api *client.Client) (err error) {
-		if c.Overwrite { // stale checksums could replace a file with its earlier content
-			api = cli.Fresh(api)
-		}
+	return c.View(ctx, s, func(api *client.Client) (err error) {
 		d := &download{Get: c, api: api, conditions: conditions, storages: newStorages(c.Options.Stall)}
 		if d.named, err = c.Options.openReplicas(api, web); err != nil {
 			return err
@@ -85,6 +85,9 @@ func (c *Get) Run(ctx context.Context, s *cli.Streams) error {
 		}
 		defer d.anywhere.Close()
 		d.reportFault = newFaultReporter(ctx, api, d.anywhere)
+		if c.ReadsOldData() { // a copy that differs from old data may be good
+			d.reportFault = func(*client.Replicas, string, string, string) {}
+		}
 		if d.usable, err = c.Options.usablePFNs(ctx, api); err != nil {
 			return err
 		}

@@ -98,7 +98,7 @@ func (c *Put) Run(ctx context.Context, s *cli.Streams) error {
 		return err
 	}
 	// A node that lags behind might not show a file that another run of put has already uploaded.
-	return c.DoFresh(ctx, s, func(api *client.Client) (err error) {
+	return c.Do(ctx, s, func(api *client.Client) (err error) {
 		if err := locations.RefuseReadOnlyKey(ctx, api); err != nil {
 			return err
 		}

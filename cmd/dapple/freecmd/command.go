@@ -86,7 +86,7 @@ func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 	if c.Stall <= 0 {
 		return usageError("--stall must be more than 0")
 	}
-	return c.DoFresh(ctx, s, func(api *client.Client) error {
+	return c.Do(ctx, s, func(api *client.Client) error {
 		if err := api.RefuseConfined(ctx, "dapple free"); err != nil {
 			return err
 		}

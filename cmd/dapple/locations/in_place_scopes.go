@@ -25,7 +25,7 @@ func IsForOthers(attributes map[string]any, scope string) bool {
 // Reserve records that an RSE holds files of a scope, by adding the scope to the attribute in_place_for. It does so
 // only if the RSE is an existing folder whose files were registered where they lie, and the account may change it.
 func Reserve(ctx context.Context, api *client.Client, rse, scope string) error {
-	attributes, err := api.Reading(client.Reads{Level: client.Linearizable}).RSEAttributes(ctx, rse)
+	attributes, err := api.RSEAttributes(ctx, rse)
 	if err != nil || attributes[InPlace] != true {
 		return err
 	}

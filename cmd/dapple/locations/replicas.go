@@ -53,10 +53,10 @@ func Replicas(ctx context.Context, api *client.Client, files []client.DIDName) (
 	return all, nil
 }
 
-// EachReplica calls visit for each replica at an RSE, until it fails. It reads fresh data, in pages of pageSize replicas.
+// EachReplica calls visit for each replica at an RSE, until it fails. It reads pages of pageSize replicas.
 func EachReplica(ctx context.Context, api *client.Client, rse string, pageSize int, visit func(dump.Replica) error) error {
 	for after := ""; ; {
-		page, err := api.Reading(client.Reads{Level: client.Linearizable}).DumpReplicaPage(ctx, rse, after, pageSize)
+		page, err := api.DumpReplicaPage(ctx, rse, after, pageSize)
 		if err != nil {
 			return err
 		}

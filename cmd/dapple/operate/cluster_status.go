@@ -62,7 +62,8 @@ func (c *clusterStatusCmd) printResult(ctx context.Context, s *cli.Streams, api 
 	// Ask whether deletions are paused only if the cluster accepts writes. Otherwise that request could block
 	// for a long time.
 	if status.Writes.Accepted {
-		if paused, _ := api.DeletionsPaused(ctx); paused {
+		ownState := api.Reading(client.Reads{Level: client.Local}) // the status needs no majority
+		if paused, _ := ownState.DeletionsPaused(ctx); paused {
 			fmt.Fprintln(s.Err, client.PauseAdvice)
 		}
 	}
@@ -176,7 +177,7 @@ func printStatus(s *cli.Streams, status client.ClusterStatus) error {
 		}
 		switch m.Reads {
 		case "refused":
-			fmt.Fprintf(w, "%s is refusing reads: it cannot catch up with the leader\n", m.Name)
+			fmt.Fprintf(w, "%s is refusing reads: it cannot catch up with a leader\n", m.Name)
 		case "fall_back":
 			fmt.Fprintf(w, "reads at %s fall back, and may miss recent writes: it knows no leader\n", m.Name)
 		}

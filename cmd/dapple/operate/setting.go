@@ -16,7 +16,7 @@ import (
 )
 
 type clusterSettingCmd struct {
-	cli.Caller `embed:""`
+	cli.Viewer `embed:""`
 	cli.Format `embed:""`
 	Reset      []string `env:"-" sep:"none" help:"Give this setting its default value." placeholder:"NAME"`
 	Yes        bool     `env:"-" help:"To resume deletions in a restored cluster: confirm that the original cluster has ended, because both share the storage."`
@@ -51,10 +51,14 @@ func (c *clusterSettingCmd) Run(ctx context.Context, s *cli.Streams) error {
 	if slices.ContainsFunc(changes, func(one setting) bool { return one.Name == "" }) {
 		return cli.WithCode(cli.ExitUsage, errors.New("the name of a setting is missing"))
 	}
+
+	if len(changes) == 0 {
+		return c.ViewAtAnyLevel(s, func(api *client.Client) error { return c.printSettings(ctx, s, api) })
+	}
+	if c.ReadsOldData() {
+		return cli.ErrChangeByOldData
+	}
 	return c.DoAtAnyLevel(s, func(api *client.Client) error {
-		if len(changes) == 0 {
-			return c.printSettings(ctx, s, api)
-		}
 		for _, one := range changes {
 			if err := c.changeSetting(ctx, s, api, one); err != nil {
 				return err

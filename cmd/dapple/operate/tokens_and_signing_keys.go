@@ -56,13 +56,13 @@ func fileExists(name string) bool {
 
 type listKeysCmd struct {
 	cli.Result `embed:""`
-	cli.Caller `embed:""`
+	cli.Viewer `embed:""`
 }
 
 // Run lists the keys that sign tokens, the newest last.
 func (l *listKeysCmd) Run(ctx context.Context, s *cli.Streams) error {
 	s = l.Text(s)
-	return l.Do(ctx, s, func(c *client.Client) error {
+	return l.View(ctx, s, func(c *client.Client) error {
 		keys, err := c.SigningKeys(ctx)
 		for _, key := range keys {
 			mark := ""

@@ -126,7 +126,7 @@ func (k *checkCmd) Run(ctx context.Context, s *cli.Streams) error {
 	if err != nil {
 		return cli.WithCode(exitUsage, err)
 	}
-	return k.Caller.DoFresh(ctx, s, func(c *client.Client) error {
+	return k.Caller.Do(ctx, s, func(c *client.Client) error {
 		if err := c.RefuseConfined(ctx, "dapple check"); err != nil {
 			return err
 		}

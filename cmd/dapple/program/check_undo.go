@@ -12,7 +12,7 @@ import (
 
 // undoLost makes replicas available again that an earlier check wrongly declared lost.
 func (k *checkCmd) undoLost(ctx context.Context, s *cli.Streams) error {
-	return k.Caller.DoFresh(ctx, s, func(c *client.Client) error {
+	return k.Caller.Do(ctx, s, func(c *client.Client) error {
 		if err := c.RefuseConfined(ctx, "dapple check"); err != nil {
 			return err
 		}

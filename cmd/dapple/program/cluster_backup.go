@@ -33,7 +33,7 @@ type clusterBackupCmd struct {
 	cli.Result `embed:""`
 	To         string `arg:"" help:"New file, existing folder, or s3://BUCKET/PREFIX. In a folder or bucket, the backup gets a name with cluster, time and index."`
 
-	cli.Caller `embed:""`
+	cli.Viewer `embed:""`
 	Store      storage.S3 `embed:""`
 }
 
@@ -54,7 +54,7 @@ func (b *clusterBackupCmd) Run(ctx context.Context, s *cli.Streams) error {
 	if err := checkNameUnused(ctx, place, name); err != nil {
 		return err
 	}
-	return b.DoAtAnyLevel(s, func(c *client.Client) error {
+	return b.ViewAtAnyLevel(s, func(c *client.Client) error {
 		from, err := c.Backup(ctx)
 		if err != nil {
 			return err

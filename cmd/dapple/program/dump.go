@@ -23,7 +23,7 @@ type dumpCmd struct {
 	Meta bool   `env:"-" help:"Also write the metadata of files and datasets, and the creation time of each file."`
 	JSON bool   `name:"json" env:"-" help:"Print the name of the file and the log index of the dump as JSON."`
 
-	Caller cli.Caller `embed:""`
+	Viewer cli.Viewer `embed:""`
 }
 
 // Run writes a dump. A file appears when it is complete.
@@ -39,7 +39,7 @@ func (d *dumpCmd) Run(ctx context.Context, s *cli.Streams) error {
 	case perRSE && isParquet: // one Parquet writer per RSE would buffer too many rows in memory
 		return cli.WithCode(exitUsage, fmt.Errorf("%s: a Parquet file has all RSEs; leave out %s", d.To, dump.Placeholder))
 	}
-	return d.Caller.Do(ctx, s, func(c *client.Client) error {
+	return d.Viewer.View(ctx, s, func(c *client.Client) error {
 		rses, err := d.listRSEs(ctx, c, perRSE)
 		if err != nil {
 			return err

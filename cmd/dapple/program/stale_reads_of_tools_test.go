@@ -46,7 +46,7 @@ func (l *laboratory) watchReads() func(code int, words string) map[string][]stri
 	}
 }
 
-// A node that is cut off refuses a linearizable read, whereas a read at the default level may fall back to stale data.
+// A node that is cut off refuses a linearizable read, whatever its default level is.
 func TestStorageCommandsAskOnlyForFreshData(t *testing.T) {
 	l := newLaboratory(t, map[string]string{"a": "1"})
 	readsOf := l.watchReads()

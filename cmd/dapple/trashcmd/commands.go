@@ -22,7 +22,7 @@ type Commands struct {
 }
 
 type listCmd struct {
-	cli.Caller `embed:""`
+	cli.Viewer `embed:""`
 	cli.Format `embed:""`
 	Selection  selection `embed:""`
 }
@@ -30,7 +30,7 @@ type listCmd struct {
 // Run lists the selected files in the trash.
 func (c *listCmd) Run(ctx context.Context, s *cli.Streams) error {
 	c.IfEmpty("the trash has no such files")
-	return c.Do(ctx, s, func(api *client.Client) error {
+	return c.View(ctx, s, func(api *client.Client) error {
 		var last lastCopies
 		if err := printEntries(s, &c.Format, last.counting(c.Selection.listEntries(ctx, api))); err != nil {
 			return err

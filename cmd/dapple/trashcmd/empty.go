@@ -41,7 +41,7 @@ func (c *emptyCmd) AfterApply(parsed *kong.Context) error {
 
 // Run lists the files, and after a confirmation lets movers destroy exactly those.
 func (c *emptyCmd) Run(ctx context.Context, s *cli.Streams) error {
-	return c.DoFresh(ctx, s, func(api *client.Client) error {
+	return c.Do(ctx, s, func(api *client.Client) error {
 		found, err := c.Selection.collectEntries(ctx, api, c.All)
 		if err != nil {
 			return err

@@ -35,7 +35,7 @@ func (c *restoreCmd) Validate() error {
 // Run asks the catalogue to restore the selected files from the trash, and prints their trash entries. An entry
 // that is refused does not stop the others.
 func (c *restoreCmd) Run(ctx context.Context, s *cli.Streams) error {
-	return c.DoFresh(ctx, s, func(api *client.Client) error {
+	return c.Do(ctx, s, func(api *client.Client) error {
 		if err := locations.RefuseReadOnlyKey(ctx, api); err != nil {
 			return err
 		}

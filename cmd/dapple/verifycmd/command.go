@@ -51,7 +51,7 @@ func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 	if err != nil {
 		return cli.WithCode(cli.ExitUsage, err)
 	}
-	return c.DoFresh(ctx, s, func(api *client.Client) error { // a stale list could lack a file that has no copy
+	return c.Do(ctx, s, func(api *client.Client) error {
 		r := &run{api: api, did: client.DIDName{Scope: scope, Name: name}, expression: c.RSEs, selected: map[string]map[string]bool{}, ignoredRules: map[string]bool{}}
 		folders, err := r.surveyFolders(ctx, c.Folder)
 		if err != nil {

@@ -53,7 +53,7 @@ func TestFileListLines(t *testing.T) {
 func TestFileListRefusesWhatItWouldIgnore(t *testing.T) {
 	ts := didServer(t)
 	for parameters, cause := range map[string]string{
-		"name=f*": "no query parameter 'name'", "prefix=a&prefix=b": "'prefix' occurs more than once", "delimiter=.": "'delimiter' must be /",
+		"name=f*": "unknown parameter 'name'", "prefix=a&prefix=b": "'prefix' occurs more than once", "delimiter=.": "'delimiter' must be /",
 		"delimiter=": "'delimiter'", "totals=true": "needs delimiter=/", "delimiter=/&totals=yes": "'totals'",
 		"fewer_copies_than=0": "at least 1", "fewer_copies_than=two": "at least 1", "fewer_copies_than=": "at least 1",
 		"rse=NONE": "an existing RSE", "rse=": "an existing RSE", "created_after=yesterday": "'created_after'", "created_before=": "'created_before'",

@@ -116,7 +116,7 @@ func TestEveryRouteRefusesUnknownNames(t *testing.T) {
 			takeAnyKey = append(takeAnyKey, r.route())
 		}
 
-		assert.NotContains(t, r.send(r.target, r.body).Body.String(), " has no key ", r.route())
+		assert.NotContains(t, r.send(r.target, r.body).Body.String(), "unknown key '", r.route())
 		if r.hasChanged() {
 			writes++
 		}
@@ -148,17 +148,17 @@ func TestRefusalSuggestsAName(t *testing.T) {
 	ts := newRoleServer(t)
 
 	for _, c := range []struct{ method, target, body, want string }{
-		{"GET", "/rses?expresion=DISK", "", "GET /rses has no query parameter 'expresion': the nearest known name is 'expression'"},
+		{"GET", "/rses?expresion=DISK", "", "unknown parameter 'expresion' for GET /rses: the nearest known name is 'expression'"},
 		{"GET", "/rules?acount=ann", "", "the nearest known name is 'account'"},
 		{"GET", "/files/own?prefx=a", "", "the nearest known name is 'prefix'"},
-		{"POST", "/replicas/list", `{"rse": "TAPE", ` + dids + `}`, "has no key 'rse': the nearest known name is 'rse_expression'"},
-		{"POST", "/replicas/list?all_states=true", `{` + dids + `}`, "'all_states': it belongs in the body"},
-		{"POST", "/replicas", `{"on_error": "report"}`, "'on_error': it belongs in the query"},
+		{"POST", "/replicas/list", `{"rse": "TAPE", ` + dids + `}`, "unknown key 'rse' for POST /replicas/list: the nearest known name is 'rse_expression'"},
+		{"POST", "/replicas/list?all_states=true", `{` + dids + `}`, "'all_states' for POST /replicas/list: it belongs in the body"},
+		{"POST", "/replicas", `{"on_error": "report"}`, "'on_error' for POST /replicas: it belongs in the query"},
 		{"POST", "/rules", `{"lock": true, "copies": 1, "rse_expression": "DISK", "account": "root", ` + dids + `}`, "is 'locked'"},
-		{"POST", "/rses/NEW", `{"keep_last_copies": true}`, "has no key 'keep_last_copies': the known names are ASN, ISP, availability"},
+		{"POST", "/rses/NEW", `{"keep_last_copies": true}`, ": the known names are ASN, ISP, availability"},
 		{"PUT", "/rses/DISK", `{"availabilty_write": false}`, "the nearest known name is 'availability_write'"},
 		{"PUT", "/accounts/ann", `{"e-mail": "a@b.c"}`, "the nearest known name is 'email'"},
-		{"DELETE", "/rses/EMPTY?force=true", "", "'force': leave it out"},
+		{"DELETE", "/rses/EMPTY?force=true", "", "'force' for DELETE /rses/:rse: leave it out"},
 		{"POST", "/dids/attachments", `{"attachments": [], "ignore\u005fduplicates": true}`, "is 'ignore_duplicate'"},
 	} {
 		got := ts.Do(c.method, c.target, c.body)
@@ -207,6 +207,15 @@ func TestSettingAllowsUnknownNames(t *testing.T) {
 	ts.Do("PUT", setting, `{"value": "yes"}`).Want(t, 400, "ValueError")
 	ts.Do("DELETE", setting, "").Want(t, 200, "")
 	ts.Do("POST", "/rses/OTHER?a=1", "").Want(t, 400, "ValueError")
+}
+
+func TestSettingAppliesToConfinedAccounts(t *testing.T) {
+	ts := newRoleServer(t)
+	ts.Do("POST", "/accounts/guest", `{"type": "CONFINED", "email": null}`).Want(t, 201, "")
+
+	got := ts.Do("GET", "/scopes?colour=red", "", apitest.As("guest")).Want(t, 400, "ValueError")
+	assert.Contains(t, got.Body.String(), "unknown parameter 'colour'")
+	ts.allowUnknownNames().Do("GET", "/scopes?colour=red", "", apitest.As("guest")).Want(t, 200, "")
 }
 
 // During an upgrade, a request must not depend on the node that gets it, and the setting cannot be changed yet.

@@ -30,6 +30,16 @@ type Names struct {
 	Any bool
 }
 
+// knowsAll reports whether all keys of given are among the listed names. It spares ordinary requests any allocation.
+func knowsAll[V any](names *Names, given map[string]V) bool {
+	for name := range given {
+		if !slices.Contains(names.Advised, name) && !slices.Contains(names.Accepted, name) {
+			return false
+		}
+	}
+	return true
+}
+
 // RefuseUnknownNames refuses a request with an unknown query parameter. If the handler reads no body, it checks the body too.
 func (req *Request) RefuseUnknownNames() error {
 	names := req.Route.Names
@@ -37,9 +47,9 @@ func (req *Request) RefuseUnknownNames() error {
 		return nil
 	}
 
-	if req.Request.URL.RawQuery != "" {
-		req.parseQuery()
-		err := req.refuseUnknown("query parameter", maps.Keys(req.query), &names.Parameters, &names.Keys, "the body")
+	req.parseQuery()
+	if !knowsAll(&names.Parameters, req.query) {
+		err := req.refuseUnknown("parameter", maps.Keys(req.query), &names.Parameters, &names.Keys, "the body")
 		if err != nil {
 			return err
 		}
@@ -86,8 +96,8 @@ func (req *Request) refuseUnknown(noun string, given iter.Seq[string], known, el
 	if slices.Contains(elsewhere.Advised, name) {
 		advice = "it belongs in " + otherPart
 	}
-	return req.UnlessUnknownAllowed(command.Errorf(command.CodeInvalidValue, "%s %s has no %s '%.64s': %s",
-		req.Route.Method, req.Route.Path, noun, name, advice))
+	return req.UnlessUnknownAllowed(command.Errorf(command.CodeInvalidValue, "unknown %s '%.64s' for %s %s: %s",
+		noun, name, req.Route.Method, req.Route.Path, advice))
 }
 
 // UnlessUnknownAllowed returns the refusal of an unknown name, or nil if the request may have unknown names. That depends
@@ -97,7 +107,7 @@ func (req *Request) UnlessUnknownAllowed(refusal error) error {
 		return nil
 	}
 
-	allowed, err := readView(req, brief|unconfined, kv.AllowsUnknownParameters)
+	allowed, err := readView(req, brief, kv.AllowsUnknownParameters)
 	if err != nil {
 		return err
 	}

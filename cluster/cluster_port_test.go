@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/cluster/core"
+	"github.com/dapple-catalogue/dapple/cluster/join"
 	"github.com/dapple-catalogue/dapple/cluster/nodefile"
 	"github.com/dapple-catalogue/dapple/cluster/watch"
 	"github.com/dapple-catalogue/dapple/cluster/write"
@@ -151,6 +152,14 @@ func TestKeylessServerNeedsAToken(t *testing.T) {
 
 	isInviting.Store(true)
 	k.waiting("b", "a new member needs a join token")
+
+	// A process that knows the server's id does not learn the cluster's id, with which it could act as that server.
+	id := k.nodes["a"].core.ServerID()
+	impostor := k.outsider(id, transport.ClusterID{}, false)
+	code, answer := k.joinAs(impostor, "a", join.Request{Name: "a", ServerID: id, Address: k.addrs["a"], HasState: true})
+	require.Equal(t, command.CodeAccessDenied, code, answer)
+	require.NotContains(t, answer, k.nodes["a"].core.Identity().Cluster)
+
 	k.give("b", "one")
 	k.ready("b")
 
@@ -230,14 +239,14 @@ func TestOutsidersWithAKey(t *testing.T) {
 			require.NoError(t, err)
 			require.Equal(t, command.CodeNotReady, code)
 		}
-		for _, join := range []string{
+		for _, request := range []string{
 			`{"name": "x", "server_id": "x@1", "address": "127.0.0.1:1"}`,
 			`{"name": "x", "server_id": "x@1", "address": "127.0.0.1:1", "passed": true, "proof": {"self": true, "listed": true, "covers": ["127.0.0.1:1"]}}`,
 			`{"name": "a", "server_id": "` + a.core.ServerID() + `", "address": "127.0.0.1:1", "has_state": true}`,
 		} {
-			code, body, err := ghost.Call(deadline(t), at, core.MethodJoin, []byte(join))
+			code, body, err := ghost.Call(deadline(t), at, core.MethodJoin, []byte(request))
 			require.NoError(t, err)
-			require.Equal(t, command.CodeAccessDenied, code, "%s: %s", join, body)
+			require.Equal(t, command.CodeAccessDenied, code, "%s: %s", request, body)
 			require.NotContains(t, string(body), a.core.Identity().Cluster)
 		}
 	}

@@ -89,7 +89,7 @@ func (m *Members) TakeIn(ctx context.Context, q join.Request) (join.Answer, erro
 			// Omit the cluster id from the response, because the node has not been authorized yet.
 			return join.Answer{Renew: true}, nil
 		case s.ID == id && s.Address == address:
-			return m.acceptKnownMember(ctx, q)
+			return m.acceptKnownMember(ctx, q, s)
 		case s.ID == id:
 			return m.changeAddress(ctx, q, s, move)
 		case core.NameOf(string(s.ID)) == q.Name:
@@ -142,8 +142,8 @@ func (m *Members) admitLearner(ctx context.Context, q join.Request, old []raft.S
 }
 
 // acceptKnownMember responds to a server that the membership already lists at the requested address.
-func (m *Members) acceptKnownMember(ctx context.Context, q join.Request) (join.Answer, error) {
-	if err := m.authorizeRepeatedJoin(q); err != nil {
+func (m *Members) acceptKnownMember(ctx context.Context, q join.Request, member raft.Server) (join.Answer, error) {
+	if err := m.authorizeRepeatedJoin(q, member); err != nil {
 		return join.Answer{}, err
 	}
 	// The joining node has no data yet, so the membership change that added it may still be uncommitted. Before

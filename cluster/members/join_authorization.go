@@ -51,12 +51,18 @@ func (m *Members) votersToBe() (count int) {
 
 // authorizeRepeatedJoin authorizes a join request from a server that is already a member at the requested address.
 // The server may have missed the response to its first request, which carries the cluster id. So it need not know
-// that id, and passing the certificate check is enough.
-func (m *Members) authorizeRepeatedJoin(q join.Request) *command.Error {
+// that id, and the key or a certificate is enough. Without these, a request may be from any process of the host. It
+// cannot be from a voter, which has received that response.
+func (m *Members) authorizeRepeatedJoin(q join.Request, member raft.Server) *command.Error {
 	if q.Proof.Self {
 		return nil
 	}
-	return m.securityMode().Certificate(q.Asker())
+
+	security := m.securityMode()
+	if security == (admission.Security{}) && member.Suffrage == raft.Voter {
+		return command.Errorf(command.CodeAccessDenied, "%s is a voter, and this node does not show that it is that voter", q.Name)
+	}
+	return security.Certificate(q.Asker())
 }
 
 // authorizeMove returns an error if a member may not change its address. It uses up the request's join token

@@ -114,7 +114,9 @@ func TestDeterministicRSERefusesAnotherPath(t *testing.T) {
 		refusal := ts.Do(method, "/replicas", withPath("elsewhere")).Want(t, 409, classDiffers).Body.String()
 		assert.Contains(t, refusal, computed)
 		assert.Contains(t, refusal, "Store the file at that path")
-		assert.Less(t, ts.Do(method, "/replicas", withPath(computed)).Code, 300)
+		accepted := ts.Do(method, "/replicas", withPath(computed))
+		assert.Less(t, accepted.Code, 300)
+		assert.Empty(t, accepted.Raw(edge.HeaderIgnored), method)
 		assert.Less(t, ts.Do(method, "/replicas", withPath("/"+computed)).Code, 300)
 	}
 

@@ -174,6 +174,8 @@ func TestHarmlessNamesAreAccepted(t *testing.T) {
 	for _, c := range [][4]string{
 		{"GET", "/rses?_=1700000000", "", "_"},
 		{"GET", "/rules?_=1700000000", "", "_"},
+		{"GET", "/accounts?_=1700000000", "", "_"},
+		{"GET", "/dids/own/dids/search?_=1700000000", "", "_"},
 		{"GET", "/files/own?_=1700000000", "", "_"},
 		{"GET", "/rses", "{}", ""},
 		{"GET", "/redirect/own/f?ip=192.0.2.1&fqdn=host", "", "fqdn, ip"},

@@ -19,7 +19,7 @@ type itemRefusals map[int]error
 
 // precheck returns the refused items of a registration. Without a report, it returns the first refusal as its error.
 func (w *replicaWrite) precheck(req *edge.Request, add *command.AddReplicas) (itemRefusals, error) {
-	refused, err := checkPaths(req, add, w.body.Paths)
+	refused, err := w.checkPaths(req, add)
 	if err != nil {
 		return nil, err
 	}
@@ -42,8 +42,8 @@ func (w *replicaWrite) precheck(req *edge.Request, add *command.AddReplicas) (it
 }
 
 // checkPaths returns the items whose path is not the one that the RSE computes.
-func checkPaths(req *edge.Request, add *command.AddReplicas, paths map[int]string) (itemRefusals, error) {
-	if len(paths) == 0 {
+func (w *replicaWrite) checkPaths(req *edge.Request, add *command.AddReplicas) (itemRefusals, error) {
+	if len(w.body.Paths) == 0 {
 		return nil, nil
 	}
 
@@ -53,8 +53,16 @@ func checkPaths(req *edge.Request, add *command.AddReplicas, paths map[int]strin
 			return nil, err
 		}
 
+		compares, err := kv.Reached(v, kv.Level20)
+		if err != nil {
+			return nil, err
+		}
+		if compares && element.Deterministic {
+			w.body.UsePaths()
+		}
+
 		refused := itemRefusals{}
-		for item, path := range paths {
+		for item, path := range w.body.Paths {
 			f := add.Files[item]
 			err := catalogue.CheckComputedPath(v, element, f.Scope, f.Name, path)
 			if command.CodeOf(err) == command.CodeReplicaDiffers {

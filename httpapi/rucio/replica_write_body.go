@@ -132,6 +132,9 @@ func (w *ReplicaWrite) notePath(item int, path string) {
 	w.Paths[item] = path
 }
 
+// UsePaths records that Paths were compared with the computed ones, so they do not count as ignored.
+func (w *ReplicaWrite) UsePaths() { w.unusedFields &^= fieldPath }
+
 // StateChanges builds the command that changes the states of at most limit replicas at an RSE. The command is
 // conditional if any file has if_version.
 func (w *ReplicaWrite) StateChanges(fields Object, limit int) (command.Type, proto.Message, error) {

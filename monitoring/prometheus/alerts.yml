@@ -62,7 +62,6 @@ groups:
           summary: "{{ $labels.instance }} cannot use the leader of {{ $labels.job }}. Its log and its /readyz say why."
           runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/operate/troubleshooting.md#a-node-has-no-leader
 
-      # The few fallbacks of an election leave the window before the alert fires.
       - alert: DappleReadsFallBack
         expr: sum by (job, instance) (rate(dapple_read_fallbacks_total[5m])) > 0
         for: 10m

@@ -148,7 +148,7 @@ func filledFolder(t *testing.T) (dir, content string) {
 		n.login()
 		if i == 0 {
 			for _, path := range []string{"/accounts/root/scopes/kept", "/rses/KEPT"} {
-				status, text := n.do(http.MethodPost, path, map[string]any{"deterministic": true})
+				status, text := n.do(http.MethodPost, path, map[string]any{})
 				require.Equal(t, http.StatusCreated, status, text)
 			}
 		}

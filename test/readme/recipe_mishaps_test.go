@@ -173,11 +173,12 @@ func cutOffNode(b *bench) {
 }
 
 // killAtEachStep makes the shell repeat each command that gives up content, until the killer lets it finish.
+// The file victim is never empty, or a late request of a killed process would get a lease of the full length.
 func killAtEachStep(b *bench) {
 	b.prelude += `
 dapple() {
 	case "$*" in free*|"did rename"*|"did delete"*|*--accept*) ;; *) command dapple "$@"; return; esac
-	while sh -c 'echo $$ > victim; exec dapple "$@"' sh "$@"; [ $? = 137 ]; do :; done
+	while sh -c 'echo $$ > next-victim; mv next-victim victim; exec dapple "$@"' sh "$@"; [ $? = 137 ]; do :; done
 	rm victim
 }`
 }

@@ -29,6 +29,7 @@ type didModel struct {
 	waits           map[string]bool      // files without a good replica
 	lost            map[string]bool      // files that waited when they lost their last replica
 	level9, level10 bool                 // files wait since kv.Level9
+	level20         bool
 }
 
 // endedModel models the data that the catalogue keeps of an expired collection besides its attachments.
@@ -43,7 +44,7 @@ func (m *didModel) clone() *didModel {
 	return &didModel{
 		kinds: maps.Clone(m.kinds), closed: maps.Clone(m.closed), mono: maps.Clone(m.mono), replicas: maps.Clone(m.replicas), edges: maps.Clone(m.edges), packed: maps.Clone(m.packed),
 		ended: maps.Clone(m.ended), kept: maps.Clone(m.kept), created: maps.Clone(m.created),
-		bad: maps.Clone(m.bad), waits: maps.Clone(m.waits), lost: maps.Clone(m.lost), level9: m.level9, level10: m.level10,
+		bad: maps.Clone(m.bad), waits: maps.Clone(m.waits), lost: maps.Clone(m.lost), level9: m.level9, level10: m.level10, level20: m.level20,
 	}
 }
 
@@ -122,8 +123,8 @@ func has(edges map[[2]string]bool, column int, name string) bool {
 	return false
 }
 
-// register adds replicas. It returns false if that is refused. Where files are attached, a bad replica does not matter
-// unless it was the last.
+// register adds replicas. It returns false if that is refused. Below feature level 20, a bad replica does not matter
+// where files are attached, unless it was the last.
 func (m *didModel) register(rse string, names []string, attached bool) bool {
 	skipped := 0
 	for _, name := range names {
@@ -135,6 +136,8 @@ func (m *didModel) register(rse string, names []string, attached bool) bool {
 			m.replicas[at] = true
 			delete(m.waits, name)
 			delete(m.lost, name)
+		} else if m.level20 && m.bad[at] {
+			return false // the registration calls the replica available
 		} else if m.waits[name] || m.level9 && m.bad[at] && !attached {
 			if !m.level10 || attached {
 				return false

@@ -43,7 +43,7 @@ func TestRandomCommandsAgainstModel(t *testing.T) {
 			bad:      map[[2]string]bool{},
 			waits:    map[string]bool{},
 			lost:     map[string]bool{},
-			level9:   level >= kv.Level9, level10: level >= kv.Level10,
+			level9:   level >= kv.Level9, level10: level >= kv.Level10, level20: level >= kv.Level20,
 		}
 		s.files("f0", "f1", "a.zip")
 		m.register("ONE", []string{"f0", "f1", "a.zip"}, false)

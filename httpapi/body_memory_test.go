@@ -92,7 +92,7 @@ func TestDenseBodiesOfHonestClients(t *testing.T) {
 	indented := `{"scope":"s","name":"h#","meta":` + strings.ReplaceAll(bins, ",", ",\n      ") + "}"
 	ts.Do("POST", "/dids/bulkdidsmeta", `{"dids":[`+repeatedJSON(indented, 20)+"]}").Want(t, 201, "")
 	require.NotContains(t, ts.Do("POST", "/dirac/addfiles", `{"lfns":[],"parents_metadata":{`+repeatedJSON(`"/vo/#":`+bins, 20)+"}}").Body.String(), "JSON values")
-	ts.Do("POST", "/replicas/list", `{"dids": [],`+repeatedJSON(`"k#":1`, 400_000)+"}").Want(t, 200, "")
+	ts.Do("POST", "/replicas/list", `{"dids": [],`+repeatedJSON(`"_#":1`, 400_000)+"}").Want(t, 200, "")
 	// These two get as far as the catalogue.
 	ts.Do("POST", "/replicas", register("m", repeatedJSON(`"k#":1`, 32), 10_000), apitest.As("joe")).Want(t, 401, "AccessDenied")
 	rule := "/rules/" + strings.Repeat("1", 32)

@@ -155,6 +155,9 @@ func (p bodyPlace) samples() (all []any) {
 var refusedForMeaning = regexp.MustCompile(`does not match the expected PFNs|a new protocol needs 'impl'|needs a valid client certificate|belongs to no protocol|` +
 	`accounts.root: (READER|CONFINED)|deliberate deletion of .* needs a lifetime`)
 
+// refusedBySetting matches the refusals of unknown names. A schema cannot state them, because a cluster setting allows such names.
+var refusedBySetting = regexp.MustCompile(`unknown key 'unknown' for |an RSE has no setting 'unknown'`)
+
 // Each example is varied at each place of its schema. If the server calls a body malformed, the schema must refuse it too.
 func TestAllowedShapesAreAccepted(t *testing.T) {
 	testrun.Slow(t)
@@ -166,6 +169,9 @@ func TestAllowedShapesAreAccepted(t *testing.T) {
 				sent++
 				body := jsonText(t, p.with(sample))
 				got := e.send(body)
+				if refusedBySetting.MatchString(got.Body.String()) {
+					continue
+				}
 				if got.Code != 400 && got.Code != 500 || refusedForMeaning.MatchString(got.Body.String()) {
 					continue
 				}

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
+from contextlib import suppress
 from itertools import islice
 from typing import Any
 
 from ._encoding import HTTP_SCHEMES, from_json
 from ._response import list_of
-from ._session import Session
+from ._session import FRESH, Session
 from .errors import NotFound
 from .model import FileStatus
 
@@ -45,16 +46,21 @@ def look_up(session: Session, dids: Iterable[Mapping[str, str]],
 
 
 def find_sources(session: Session, scope: str, name: str) -> Mapping[str, Any]:
-    """Return the item of /replicas/list for a download."""
+    """Return the item of /replicas/list for a download. Only a fresh read can show that the file is missing."""
     body = {
         "dids": [{"scope": scope, "name": name}], "schemes": ["file", *HTTP_SCHEMES], "verdicts": True,
         "all_states": True, "ignore_availability": False, "resolve_archives": False,
     }
 
-    listed = list_of(session.request("POST", "/replicas/list", body, {"page_size": 1}))
-    if not listed or (listed[0]["scope"], listed[0]["name"]) != (scope, name):  # a dataset lists its files
-        raise NotFound(f"there is no file {scope}:{name}")
-    return dict(listed[0])
+    def ask(headers: Mapping[str, str] | None) -> Mapping[str, Any]:
+        listed = list_of(session.request("POST", "/replicas/list", body, {"page_size": 1}, headers))
+        if not listed or (listed[0]["scope"], listed[0]["name"]) != (scope, name):  # a dataset lists its files
+            raise NotFound(f"there is no file {scope}:{name}")
+        return dict(listed[0])
+
+    with suppress(NotFound):
+        return ask(None)
+    return ask(FRESH)
 
 
 def best_first(listed: Mapping[str, Any]) -> list[str]:

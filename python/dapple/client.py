@@ -22,7 +22,7 @@ from ._lookup import find_sources, look_up
 from ._nodes import Nodes
 from ._publication import Publication
 from ._response import list_of
-from ._session import Session
+from ._session import FRESH, Session
 from ._upload import Source, upload
 from .errors import Conflict, DappleError, NotFound
 from .model import Change, Count, File, FileStatus, Folder, Group, NewFile, Page, Response
@@ -40,7 +40,8 @@ class Client:
     `url`, `user`, `password`, `account`, `ca` and `folder` default to DAPPLE_URL, DAPPLE_USER and so on. `url` and
     `folder` take a list, or a text with commas. `token` replaces the user and the password, and is not renewed.
     An API key needs no user. After a failed login, the client reads DAPPLE_PASSWORD_FILE again.
-    With `consistency="local"`, reads need no majority, but can return old data.
+    With `consistency="local"`, reads need no majority, but can return old data. Only to raise NotFound, `stat` and
+    `open` still need one.
     `timeout` is the longest silence of a server in seconds. After `retry_for` seconds, a request tries each node
     a last time. Keep that far below the nodes' --idempotency-window.
     """
@@ -149,6 +150,9 @@ class Client:
     def stat(self, scope: str, name: str) -> FileStatus:
         """Return one file, or raise NotFound."""
         if file := next(self.stat_many(scope, name), None):
+            return file
+        # The node's or the client's default level may miss recent writes, so it cannot show that a file is missing.
+        if file := next(look_up(self._session, _dids(scope, name), FRESH), None):
             return file
         raise NotFound(f"there is no file {scope}:{name}")
 

@@ -117,3 +117,14 @@ def test_slow_request_gets_the_full_timeout(monkeypatch):
 
     with serve(respond) as url:
         assert dapple.Client([url, url], token="secret").request("GET", "/scopes").status == 200
+
+
+@pytest.mark.parametrize("method", ["stat", "open"])
+def test_only_a_fresh_read_shows_that_a_file_is_missing(method):
+    def lagging_node(request):  # with --default-consistency session
+        if request.headers["X-Dapple-Consistency"] == "linearizable":
+            return reply(503, {"X-Dapple-Node": "n1", "Retry-After": "1"})
+        return reply(200, {"X-Dapple-Node": "n1", "Content-Type": "application/json"}, b"[]")
+
+    with serve(lagging_node) as url, pytest.raises(dapple.Unavailable):
+        getattr(dapple.Client(url, token="secret", retry_for=0), method)("lab", "new")

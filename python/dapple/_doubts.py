@@ -15,6 +15,8 @@ from .model import Response
 
 # NumPy converts these types to integers, because Python's times end at microseconds.
 _FINE_TIME = re.compile(r"(datetime|timedelta)64\[[npfa]s]")
+_SUFFIXES = {"<": ".lt", "<=": ".lte", ">": ".gt", ">=": ".gte", "!=": ".ne", "=": "", "==": ""}
+_KEY_WITH_OPERATOR = re.compile(r"(.+?) *([<>]|[<>!=]?=) *")
 _ZONE_ADVICE = ("has no zone, so it would count as UTC, not as local time: "
                 "write datetime.now(timezone.utc), or give the time a tzinfo")
 
@@ -42,6 +44,12 @@ def refuse_filters(filters: Mapping[str, Any]) -> None:
         if filters.get(key, "") is None:
             raise ValueError(f"{key}=None is not a filter, so it would select files with any checksum: "
                              "omit the argument if you mean that")
+
+    where = filters.get("where")
+    for key in where if isinstance(where, Mapping) else ():
+        if parts := _KEY_WITH_OPERATOR.fullmatch(str(key)):
+            raise ValueError(f"the key {key!r} ends in an operator: write {parts[1] + _SUFFIXES[parts[2]]!r}, "
+                             f"or {key + '.in'!r} with a list if you mean that very key")
 
     refuse_numpy_times(filters)
 

@@ -20,6 +20,16 @@ def test_delete_meta_takes_no_list(name, key):
         dapple.Client(token="secret").delete_meta("lab", name, key)
 
 
+@pytest.mark.parametrize("key, meant", [
+    ("bytes>", "bytes.gt"), ("bytes >= ", "bytes.gte"), ("t<", "t.lt"), ("t<=", "t.lte"), ("t!=", "t.ne"), ("t==", "t"),
+])
+def test_key_of_a_condition_has_no_operator(key, meant):
+    client = dapple.Client(token="secret")
+    with pytest.raises(ValueError, match=f"write '{meant}'"):
+        client.files("lab", where={key: 1})
+    client.files("lab", where={key + ".in": [1], meant: 1})  # sends nothing before the first iteration
+
+
 def test_mistakes_with_pandas(cluster, scope):
     register_implementation("dapple", DappleFileSystem, clobber=True)
     login = {"url": cluster.urls, "user": scope, "password": PASSWORD}

@@ -41,7 +41,7 @@ func newContradictedServer(t *testing.T, level uint32, state string) *testServer
 
 func TestEveryRegistrationRefusesAContradiction(t *testing.T) {
 	for _, c := range []struct{ state, path, remedy, kept string }{
-		{"A", "new", "send PUT /replicas with 'path'", "path_kept"},
+		{"A", "new", "send PUT /replicas with the replica's 'state' and the new 'path'", "path_kept"},
 		{"C", "old", "set the state with PUT /replicas", "state_kept"},
 		{"U", "old", "set the state with PUT /replicas", "state_kept"},
 		{"T", "old", "set the state with PUT /replicas", "state_kept"},
@@ -82,6 +82,16 @@ func TestAnEqualRegistrationSucceeds(t *testing.T) {
 }
 
 func TestTheRemediesOfAContradictionWork(t *testing.T) {
+	for _, state := range []string{"A", "C", "U", "T"} {
+		ts := newContradictedServer(t, kv.Level20, state)
+		moved := registrationsOf(`"state": "` + state + `", "pfn": "` + storeFolder + `new"`)["/replicas"]
+		ts.Do("POST", "/replicas", moved).Want(t, 409, classDiffers)
+
+		move := `{"rse": "STORE", "files": [{"scope": "s", "name": "/vo/s/d/f", "state": "` + state + `", "path": "new"}]}`
+		ts.Do("PUT", "/replicas", move).Want(t, 200, "")
+		ts.Do("POST", "/replicas", moved).Want(t, 201, "")
+	}
+
 	ts := newContradictedServer(t, kv.Level20, "C")
 	moved := registrationsOf(`"pfn": "` + storeFolder + `new"`)["/replicas"]
 	ts.Do("POST", "/replicas", moved).Want(t, 409, classDiffers)

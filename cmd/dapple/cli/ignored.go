@@ -13,7 +13,7 @@ const warningsPerKey = 10
 
 // keptRemedies says how to change a value that a registration has kept. It is never modified.
 var keptRemedies = map[string]string{
-	"pfn":       "keep the stored file at the URL that dapple replica list shows, or move the replica with PUT /replicas and 'path'",
+	"pfn":       "keep the stored file at the URL that dapple replica list shows, or move the replica by sending its 'state' and the new 'path' to PUT /replicas",
 	"state":     "if the stored file is complete, change the state with dapple replica state",
 	"meta":      "change the metadata with dapple did meta",
 	"tombstone": "change it with PUT /replicas/tombstone",

@@ -176,7 +176,7 @@ func (h *rehearsal) lookUpItems(ctx context.Context, items []*item) error {
 	for rse, some := range pfns {
 		err = errors.Join(err, h.lookUpPaths(ctx, rse, some))
 	}
-	return err
+	return errors.Join(err, h.lookUpMovedFiles(ctx, items))
 }
 
 func (h *rehearsal) lookUpPaths(ctx context.Context, rse string, pfns []string) error {
@@ -210,6 +210,7 @@ func (h *rehearsal) checkRegistration(ctx context.Context, items []*item, accept
 	if err := h.lookUpItems(ctx, items); err != nil {
 		return err
 	}
+	kept := map[string][]client.DIDName{}
 	for _, i := range items {
 		for n := range i.replicas {
 			one := &i.replicas[n]
@@ -223,12 +224,16 @@ func (h *rehearsal) checkRegistration(ctx context.Context, items []*item, accept
 			h.run.tally.replicas.Add(1)
 			d, _ := h.earlier.Get(i.didName())
 			d.register(&i.file)
-			h.earlier.Add(i.didName(), d)
-			if path, ok := storedPath(one); ok {
+			if h.keepsOtherPath(i, one) {
+				kept[one.rse] = append(kept[one.rse], i.didName())
+			} else if path, ok := storedPath(one); ok {
 				h.paths.Add([2]string{one.rse, path}, i.didName())
+				d.addRSEs(one.rse)
 			}
+			h.earlier.Add(i.didName(), d)
 		}
 	}
+	h.reportKept(ctx, kept)
 	return nil
 }
 
@@ -290,7 +295,7 @@ func (h *rehearsal) checkReplica(ctx context.Context, i *item, one *replica) err
 	if !ok {
 		return itemError{fmt.Errorf("the PFN %s belongs to no protocol of %s", one.pfn, at.Name)}
 	}
-	if owner, taken := h.paths.Get([2]string{one.rse, path}); taken && owner != i.didName() {
+	if owner, taken := h.paths.Get([2]string{one.rse, path}); taken && owner != i.didName() && !h.keepsOtherPath(i, one) {
 		elsewhere, err := h.isAtOtherPath(ctx, i, one, owner)
 		if err != nil {
 			return err

@@ -25,7 +25,7 @@ type knownDID struct {
 	MD5     string
 	SHA256  string
 	Open    bool
-	// rses and pfns describe the file's replicas. Only lookUpReplicas sets them.
+	// rses and pfns describe the file's replicas. Only lookUpReplicas sets them, and a dry run adds to rses.
 	rses, pfns []string
 }
 

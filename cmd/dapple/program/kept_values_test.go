@@ -82,6 +82,33 @@ func TestImportNamesKeptValues(t *testing.T) {
 	}
 }
 
+func TestDryRunNamesKeptPFNs(t *testing.T) {
+	testrun.Slow(t)
+	u := userWithKeptFile(t, kv.NewestFeatureLevel)
+	u.prints("rse add OTHER --non-deterministic --protocol https://other.example.org:443/data/")
+	u.prints("scope add paths --path-names")
+
+	for _, c := range []struct{ rows, kept string }{
+		{"lab,a,5,STORE,old\nlab,a,5,OTHER,new\nlab,b,5,STORE,b\nlab,b,5,STORE,b", ""},
+		{"paths,a b,5,STORE,a b\npaths,a%20b,5,STORE,a%20b\npaths,why?,5,STORE,why?\nlab,e,5,STORE,e%41", ""},
+		{"lab,a,5,STORE,new\nlab,c,5,STORE,new2", "lab:a at STORE"},
+		{"lab,a,5,STORE,b", "lab:a at STORE"}, // the path of another file
+		{"lab,d,5,STORE,first\nlab,d,5,STORE,second", "lab:d at STORE"},
+	} {
+		table := filepath.Join(t.TempDir(), "files.csv")
+		require.NoError(t, os.WriteFile(table, []byte("scope,name,bytes,rse,path\n"+c.rows+"\n"), 0o600))
+
+		for _, command := range []string{"import --dry-run ", "import ", "import --dry-run "} {
+			warnings := u.warningsOf(command + table)
+			if c.kept == "" {
+				require.NotContains(t, warnings, "keeps another value", command+c.rows)
+			} else {
+				require.Contains(t, warnings, "keeps another value of 'pfn' for "+c.kept+": keep the stored file", command+c.rows)
+			}
+		}
+	}
+}
+
 func TestAConfinedAccountLearnsWhyItsRegistrationIsRefused(t *testing.T) {
 	l, as := newTeams(t)
 	l.prints("rse add STORE --non-deterministic --protocol " + keptFolder)

@@ -35,7 +35,7 @@ func ForFiles(arguments []string, clock *time.Location) (json.RawMessage, error)
 	for _, argument := range arguments {
 		var err error
 		if IsObject(argument) {
-			err = checkBounds(argument)
+			err = checkObject(argument, clock)
 		} else {
 			_, err = parseWithoutDoubt(argument, clock)
 		}
@@ -63,6 +63,15 @@ func CheckZone(text string, clock *time.Location) error {
 	return err
 }
 
+// CheckZoneOf is CheckZone for the value of a metadata key. Only the built-in keys for times are checked, because the
+// others store any text as it is.
+func CheckZoneOf(key, text string, clock *time.Location) error {
+	if !slices.Contains(timeKeys, key) {
+		return nil
+	}
+	return CheckZone(text, clock)
+}
+
 // oneQuotedText matches a value that the user has marked as text, but not "x" b="y".
 var oneQuotedText = regexp.MustCompile(`^("[^"]*"|'[^']*')$`)
 
@@ -75,10 +84,8 @@ func parseWithoutDoubt(argument string, clock *time.Location) (Condition, error)
 	}
 
 	c := written.withAPIValue()
-	if slices.Contains(timeKeys, c.Plain().Key) {
-		if err := CheckZone(strings.Trim(written.Value, `"'`), clock); err != nil {
-			return c, err
-		}
+	if err := CheckZoneOf(c.Plain().Key, strings.Trim(written.Value, `"'`), clock); err != nil {
+		return c, err
 	}
 
 	if doubt := c.Doubt(); doubt != "" && !oneQuotedText.MatchString(c.Value) {
@@ -87,14 +94,26 @@ func parseWithoutDoubt(argument string, clock *time.Location) (Condition, error)
 	return c, nil
 }
 
-// checkBounds refuses the bounds in a JSON object of conditions that only look like times.
-func checkBounds(object string) error {
+// keyWithOperator splits a key such as bytes>=, which the API would take for the name of a custom key.
+var keyWithOperator = regexp.MustCompile(`^(.+?) *([<>]|[<>!=]?=) *$`)
+
+// checkObject refuses the doubtful members of a JSON object of conditions: keys that end in an operator, times without
+// a zone, and bounds that only look like times.
+func checkObject(object string, clock *time.Location) error {
 	var conditions map[string]any
 	_ = json.Unmarshal([]byte(object), &conditions) // JoinForFiles refuses invalid JSON
 
 	for _, key := range slices.Sorted(maps.Keys(conditions)) {
+		if parts := keyWithOperator.FindStringSubmatch(key); parts != nil {
+			return fmt.Errorf("the key %q ends in an operator: write %q, or %q with a list if you mean that very key",
+				key, parts[1]+suffixes[parts[2]], key+".in")
+		}
+
 		text, _ := conditions[key].(string)
 		c := Condition{Key: key, Operator: "=", Value: text}.Plain()
+		if err := CheckZoneOf(c.Key, text, clock); err != nil {
+			return err
+		}
 
 		doubt := c.DoubtOfDigits()
 		if c.isOrdering() && rangetime.IsUnreadable(text) {

@@ -65,3 +65,15 @@ func TestBoundsInJSONMustNotOnlyLookLikeTimes(t *testing.T) {
 		assert.NoError(t, err, object)
 	}
 }
+
+func TestJSONIsRefusedLikeOtherConditions(t *testing.T) {
+	for object, remedy := range map[string]string{
+		`{"created_at.gte": "2030-01-01 12:00:00"}`: "+09:00", `{"bytes>": 1}`: `"bytes.gt"`, `{"t <= ": 1}`: `"t.lte"`,
+	} {
+		_, err := ForFiles([]string{object}, tokyo)
+		assert.ErrorContains(t, err, remedy, object)
+	}
+
+	_, err := ForFiles([]string{`{"created_at.gte": "2030-01-01T12:00:00Z", "taken": "2030-01-01 12:00", "a>.in": [1]}`}, tokyo)
+	assert.NoError(t, err)
+}

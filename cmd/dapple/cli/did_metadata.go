@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/dapple-catalogue/dapple/catalogue/where"
 	"github.com/dapple-catalogue/dapple/client"
@@ -29,6 +30,12 @@ func (m *didMetaCmd) Run(ctx context.Context, s *Streams) error {
 	if m.Text && len(m.Set) == 0 {
 		return usageError("--text is for the values to set: give KEY=VALUE")
 	}
+	for _, set := range m.Set {
+		if err := where.CheckZoneOf(set.key, set.text, time.Local); err != nil {
+			return WithCode(ExitUsage, fmt.Errorf("%s: %w", set.key, err))
+		}
+	}
+
 	did := client.DIDName(m.DID)
 	return m.ViewOrChange(ctx, s, len(m.Set)+len(m.Delete) > 0, func(api *client.Client) error {
 		if len(m.Set)+len(m.Delete) == 0 {

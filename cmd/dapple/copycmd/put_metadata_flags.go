@@ -8,6 +8,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"time"
 	"unicode/utf8"
 
 	"github.com/dapple-catalogue/dapple/catalogue/did"
@@ -29,6 +30,10 @@ func (u *upload) parseMetadata(warnings io.Writer) error {
 		if !found {
 			return fmt.Errorf("--meta %q is not KEY=VALUE", pair)
 		}
+		if err := where.CheckZoneOf(key, text, time.Local); err != nil {
+			return fmt.Errorf("--meta %s: %w", key, err)
+		}
+
 		var warning string
 		if u.meta[key], warning = where.MetadataValue(key, text, "--meta-file"); warning != "" {
 			fmt.Fprintln(warnings, "warning:", warning)

@@ -28,7 +28,7 @@ func TestWhereMixesBuiltInAndOwnKeys(t *testing.T) {
 		got := u.prints("did list s -o {{.name}} --where " + strings.ReplaceAll(conditions, " ", " --where "))
 		require.Equal(t, want, strings.ReplaceAll(got, "\n", ""), conditions)
 	}
-	u.prints("did meta s:c created_at=2020-01-01T00:00:00")
+	u.prints("did meta s:c created_at=2020-01-01T00:00:00Z")
 	require.Equal(t, "c\n", u.prints("did list s -o {{.name}} --where temp>9 --unread-for 1d"))
 	u.fails(cli.ExitUsage, "write a number without a unit", "did list s --where temp>10C")
 	u.fails(cli.ExitUsage, "comma", "did list s --where temp>=9,5")

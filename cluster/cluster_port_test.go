@@ -149,6 +149,7 @@ func TestKeylessServerNeedsAToken(t *testing.T) {
 	k.ready("a")
 	k.start("b")
 	k.waiting("b", "no answer from")
+	k.waiting("b", "run 'dapple cluster join'")
 
 	isInviting.Store(true)
 	k.waiting("b", "a new member needs a join token")

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 )
 
 // Silence collects the errors of calls to other nodes that got no response, so that an error message can list them.
@@ -17,6 +18,8 @@ import (
 type Silence struct {
 	mu  sync.Mutex
 	why []string
+	// hasHangUp is set once an address has accepted a connection, and closed it.
+	hasHangUp bool
 }
 
 // Add records the error of a call to an address.
@@ -24,6 +27,14 @@ func (s *Silence) Add(address string, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.why = append(s.why, address+": "+reasonOf(err))
+	s.hasHangUp = s.hasHangUp || errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
+}
+
+// HasHangUp reports whether an address has closed the connection without a response, as Config.IsClosed makes it do.
+func (s *Silence) HasHangUp() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.hasHangUp
 }
 
 // String returns the addresses and their errors as a suffix for another message, or "" if there are none.

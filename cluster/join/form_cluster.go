@@ -68,8 +68,16 @@ func (j *Joiner) greetAll() ([]helloMessage, string) {
 		})
 	}
 	asking.Wait()
+
+	if silence.HasHangUp() && !j.Config.IsProtected() {
+		return responses, silence.String() + singleServerHint
+	}
 	return responses, silence.String()
 }
+
+// singleServerHint is for a node that a single server without a cluster key has turned away, which it does without a word.
+const singleServerHint = "; if that is a single server, it closes connections until you invite a node: " +
+	"run 'dapple cluster join' there, and start this node as it says"
 
 // rememberPeers takes the greeting of another node, and adds its address and the peers that it knows to the
 // addresses that this node contacts. So each new node needs the address of only one other. It ignores a sender that

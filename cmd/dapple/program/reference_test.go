@@ -24,12 +24,13 @@ You can give each setting as a flag, as an environment variable, or as a key of 
 If the column "shared" says yes, give all nodes the same value.
 The other commands are in [Commands](commands.md).
 
-Two secrets have a variable and no flag, because every user of a host can see the flags of a process:
+These variables have no flag. Two are secrets, and every user of a host can see the flags of a process:
 
 | variable | meaning |
 |---|---|
 | ` + "`" + rootPasswordVariable + "` | Password of root's first identity, instead of `--root-password-file`. |\n" +
-	"| `" + joinTokenVariable + "` | Token that lets this node join a cluster, instead of `--join-token-file`. |\n"
+	"| `" + joinTokenVariable + "` | Token that lets this node join a cluster, instead of `--join-token-file`. |\n" +
+	"| `" + httpHostVariable + "` | Host of `--http-addr` and `--admin-addr` if they have only a port. The container image sets it to `0.0.0.0`. |\n"
 
 // flagSections divide the flags of serve by name. A flag belongs to the first section that matches.
 var flagSections = []struct{ title, names string }{

@@ -13,8 +13,8 @@ import (
 	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
 
-// The history of plain clients is linearizable while real processes are killed and paused. Without a
-// majority, their reads are refused.
+// The history of plain clients is linearizable while real processes are killed, stopped and paused.
+// Without a majority, their reads are refused.
 func TestHistoryOfProcesses(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 3)
@@ -25,19 +25,23 @@ func TestHistoryOfProcesses(t *testing.T) {
 	h, stop := startHistory(t, nodes)
 	files := startFileHistory(t, nodes)
 	h.awaitMore(t, 5*operationsBetween)
-	require.Zero(t, h.refused.Load(), "on a healthy cluster")
+	require.Empty(t, h.refusedReads(), "on a healthy cluster")
 
 	leader := c.leader(root, c.nodes...)
-	leader.kill()
-	c.leader(root, c.others(leader)...)
+	h.requireReadsThrough(t, nodes, leader, leader.kill)
 	files.revokeNext()
 	h.awaitMore(t, operationsBetween)
-	require.Zero(t, h.refused.Load(), "during the election")
 	leader.start()
 	c.waitReady(leader)
 
+	stopped := c.leader(root, c.nodes...)
+	h.requireReadsThrough(t, nodes, stopped, stopped.terminate)
+	stopped.start()
+	c.waitReady(stopped)
+
 	for _, p := range []*process{c.leader(root, c.nodes...), leader} {
-		resume := p.pause()
+		var resume func()
+		h.requireReadsThrough(t, nodes, p, func() { resume = p.pause() })
 		c.leader(root, c.others(p)...)
 		files.revokeNext()
 		h.awaitMore(t, pauseRounds)

@@ -55,8 +55,12 @@ type history struct {
 	all   []porcupine.Operation
 	// gaveUp counts requests whose client did not wait for an answer any longer.
 	gaveUp atomic.Int64
-	// refused counts the reads that got 503, which says nothing about the data.
-	refused atomic.Int64
+	// earlier are the nodes of the previous release, whose default reads may fall back.
+	earlier []*client
+	// lastServed has the start of each node's latest read with the status 200, by the node's URL.
+	lastServed map[string]int64
+	// refusals are the reads that got 503, which says nothing about the data.
+	refusals []refusedRead
 }
 
 func (h *history) now() int64 { return int64(time.Since(h.start)) }
@@ -109,6 +113,7 @@ func TestHistoryIsLinearizable(t *testing.T) {
 			}
 		})
 		h.awaitMore(t, operationsBetween)
+		h.awaitReads(t, c.nodes)
 	}
 	stop()
 	h.requireLinearizable(t)
@@ -116,8 +121,8 @@ func TestHistoryIsLinearizable(t *testing.T) {
 }
 
 // startHistory runs clients that write and read a few registers at random nodes, until stop is called or the test
-// ends. They send neither a consistency level nor cookies.
-func startHistory(t *testing.T, nodes []*client) (h *history, stop func()) {
+// ends. They send neither a consistency level nor cookies. earlier are those of the nodes that run the previous release.
+func startHistory(t *testing.T, nodes []*client, earlier ...*client) (h *history, stop func()) {
 	t.Helper()
 	l := &readLoad{t: t, nodes: nodes}
 	nodes[0].must(t, http.MethodPost, "/accounts/root/scopes/"+loadScope, nil, 201)
@@ -125,7 +130,7 @@ func startHistory(t *testing.T, nodes []*client) (h *history, stop func()) {
 	for range 4 {
 		all = append(all, l.newRegister())
 	}
-	h = &history{start: time.Now()}
+	h = &history{start: time.Now(), earlier: earlier}
 	var stopped atomic.Bool
 	var clients sync.WaitGroup
 	for id := range 12 {
@@ -159,7 +164,8 @@ func (h *history) requireLinearizable(t *testing.T) {
 	checked := slices.DeleteFunc(slices.Clone(h.all), func(o porcupine.Operation) bool {
 		return o.Return == math.MaxInt64 && !seen[o.Input.(registerInput).value]
 	})
-	t.Logf("%d operations, %d unseen writes of unknown outcome, %d refused reads", len(checked), len(h.all)-len(checked), h.refused.Load())
+	t.Logf("%d operations, %d unseen writes of unknown outcome, %d refused reads", len(checked), len(h.all)-len(checked), len(h.refusals))
+	require.NotEmpty(t, h.lastServed, "no read was served")
 	require.Equal(t, porcupine.Ok, porcupine.CheckOperationsTimeout(registers, checked, checkTime), "the history is not linearizable")
 }
 
@@ -182,17 +188,19 @@ func (h *history) write(l *readLoad, id int, r *register, value int64) bool {
 	return got.status == http.StatusCreated
 }
 
-// read records a default read, whatever its headers say, and reports whether it got a response.
+// read records a default read, and reports whether it got a response. No header excuses a node of this release.
 func (h *history) read(l *readLoad, id int, r *register) bool {
-	call := h.now()
-	got, err := l.ask(l.node(), http.MethodGet, r.path(), "", nil)
+	node, call := l.node(), h.now()
+	got, err := l.ask(node, http.MethodGet, r.path(), "", nil)
 	switch {
 	case err != nil:
 		h.gaveUp.Add(1)
+	case slices.Contains(h.earlier, node) && got.header.Get("X-Dapple-Consistency") == "local": // that release promises nothing
 	case got.status == http.StatusOK:
 		h.add(id, registerInput{r.name, 0}, got.value, call, h.now())
-	case got.status == http.StatusServiceUnavailable:
-		h.refused.Add(1)
+		h.noteServed(node, call)
+	case got.status == http.StatusServiceUnavailable && isNotFresh(got.body):
+		h.noteRefusal(node, call, got.body)
 	default: // such as 404, although the register exists
 		l.t.Errorf("read: %d %s", got.status, got.body)
 	}

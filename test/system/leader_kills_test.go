@@ -28,7 +28,7 @@ func TestHistoryAcrossLeaderKills(t *testing.T) {
 	for i := 0; i*each < *historyKills; i++ {
 		nodes := sizes[i%len(sizes)]
 		t.Run(fmt.Sprintf("%d nodes", nodes), func(t *testing.T) {
-			newCluster(t, nodes).failLeaders(min(each, *historyKills-i*each), killUntilRepair)
+			newCluster(t, nodes).failLeaders(min(each, *historyKills-i*each), killUntilRepair, othersServe)
 		})
 	}
 }
@@ -47,7 +47,7 @@ func TestHistoryAcrossSilentLeaders(t *testing.T) {
 		fault, nodes := faults[i%len(faults)], sizes[i%len(sizes)]
 		t.Run(fmt.Sprintf("%s, %d nodes", fault.name, nodes), func(t *testing.T) {
 			c, fail := fault.prepare(t, nodes)
-			c.failLeaders(min(each, *silentLeaders-i*each), fail)
+			c.failLeaders(min(each, *silentLeaders-i*each), fail, othersServe)
 		})
 	}
 }
@@ -94,26 +94,45 @@ func deadHosts(t *testing.T, nodes int) (*cluster, leaderFault) {
 	}
 }
 
-// failLeaders requires that the surviving nodes accept a write after each fault, and that the history is linearizable.
-func (c *cluster) failLeaders(faults int, fail leaderFault) {
+// readsInFault says what the other nodes may do with default reads while the leader fails.
+type readsInFault int
+
+const (
+	othersServe     readsInFault = iota
+	othersMayRefuse              // the fault may hit them too
+)
+
+// failLeaders requires that the surviving nodes accept a write after each fault, that all nodes serve reads between the
+// faults, and that the history is linearizable.
+func (c *cluster) failLeaders(faults int, fail leaderFault, reads readsInFault) {
 	t := c.t
 	c.start()
 	root := login(t, c.nodes[0])
 	c.waitVoters(root, len(c.nodes))
-	var nodes []*client
+	var nodes, earlier []*client
 	for _, p := range c.nodes {
-		nodes = append(nodes, root.at(p))
+		node := root.at(p)
+		nodes = append(nodes, node)
+		if p.program != "" {
+			earlier = append(earlier, node)
+		}
 	}
-	h, stop := startHistory(t, nodes)
+	h, stop := startHistory(t, nodes, earlier...)
 	for i := range faults {
 		h.awaitMore(t, operationsBetween)
 		leader := c.leader(root, c.nodes...)
-		repair := fail(leader)
+		var repair func()
+		if reads == othersServe {
+			h.requireReadsThrough(t, nodes, leader, func() { repair = fail(leader) })
+		} else {
+			repair = fail(leader)
+		}
 		for _, p := range c.others(leader) {
 			root.at(p).must(t, http.MethodPost, fmt.Sprintf("/accounts/root/scopes/kill%d%s", i, p.name), nil, http.StatusCreated)
 		}
 		repair()
 		c.waitReady(leader)
+		h.awaitReads(t, nodes)
 	}
 	h.awaitMore(t, operationsBetween)
 	stop()

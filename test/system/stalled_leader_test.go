@@ -97,7 +97,7 @@ func TestHistoryAcrossStalls(t *testing.T) {
 			for _, p := range s.nodes {
 				s.freeze[p], s.thaw[p] = p.freezable()
 			}
-			s.failLeaders(min(stallScenes, *historyStalls-i*stallScenes), s.stall)
+			s.failLeaders(min(stallScenes, *historyStalls-i*stallScenes), s.stall, othersMayRefuse)
 			handovers := 0
 			for _, p := range s.nodes {
 				log, err := os.ReadFile(p.dir + ".log")

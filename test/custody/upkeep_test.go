@@ -400,6 +400,9 @@ func (u *upkeep) deleteAndRestore(f *result) {
 		account = root
 	}
 	_, ok := u.command(account, args...)
+	if !ok && args[0] == "did" { // the command refuses a partial restore, which must not bring back earlier content either
+		u.command(account, append(args, "--allow-partial")...)
+	}
 	u.moveAll()
 	u.count("upkeep: restores by name", 1)
 	switch found := u.versionOf(f); {

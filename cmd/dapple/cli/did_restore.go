@@ -16,7 +16,7 @@ import (
 type didRestoreCmd struct {
 	Caller       `embed:""`
 	Waiting      localcopies.RestoreFlags `embed:""`
-	AllowPartial bool                     `env:"-" help:"Do not fail if some files cannot be restored."`
+	AllowPartial bool                     `env:"-" help:"Restore the rest if some files cannot be restored, and do not fail for them."`
 	DIDs         []didName                `arg:"" name:"scope:name" help:"The datasets and containers."`
 }
 
@@ -24,11 +24,7 @@ type didRestoreCmd struct {
 // all files are restored.
 func (c *didRestoreCmd) Run(ctx context.Context, s *Streams) error {
 	return c.Do(ctx, s, func(api *client.Client) error {
-		deletion, err := beginUndo(ctx, api, clientNames(c.DIDs), c.Waiting.Wait)
-		if errors.Is(err, client.ErrConflict) {
-			return &exitError{ExitConflict, fmt.Errorf("%w. Do not delete the new DID to free the name: only the latest deletion of a name "+
-				"can be undone. Restore the old files with dapple trash restore, and attach them with dapple did attach", explainError(err))}
-		}
+		deletion, err := c.beginUndo(ctx, api)
 		if err != nil {
 			return err
 		}
@@ -36,9 +32,6 @@ func (c *didRestoreCmd) Run(ctx context.Context, s *Streams) error {
 		err = deletion.restoreFiles(ctx, &files)
 		if err == nil && c.Waiting.Wait {
 			err = files.Wait(ctx)
-		}
-		if err == nil && !c.Waiting.Wait && len(files.Accepted) > 0 {
-			fmt.Fprintf(s.Err, "movers will bring back %d copies from the trash; to wait for them, repeat the command with --wait\n", len(files.Accepted))
 		}
 		if len(deletion.missingRules) > 0 {
 			fmt.Fprintln(s.Err, "rules are not restored; once the files are back, add the rules again:")
@@ -49,8 +42,31 @@ func (c *didRestoreCmd) Run(ctx context.Context, s *Streams) error {
 		if err == nil {
 			err = c.judgeShortfall(s, deletion.shortfall(&files))
 		}
+		if err == nil && !c.Waiting.Wait && len(files.Accepted) > 0 {
+			fmt.Fprintf(s.Err, "movers will bring back %d copies from the trash; to wait for them, repeat the command with --wait\n", len(files.Accepted))
+		}
 		return s.confirmSuccess(err, "restored %s", describeDIDs(c.DIDs))
 	})
+}
+
+// beginUndo restores the collections, unless they would lack files and the user does not allow that.
+func (c *didRestoreCmd) beginUndo(ctx context.Context, api *client.Client) (*deletionUndo, error) {
+	deletion, err := prepareUndo(ctx, api, clientNames(c.DIDs))
+	if err != nil {
+		return nil, err
+	}
+	if !c.AllowPartial {
+		if err = deletion.refusePartial(ctx); err != nil {
+			return nil, err
+		}
+	}
+
+	err = deletion.restoreCollections(ctx, c.Waiting.Wait)
+	if errors.Is(err, client.ErrConflict) {
+		return nil, &exitError{ExitConflict, fmt.Errorf("%w. Do not delete the new DID to free the name: only the latest deletion of a name "+
+			"can be undone. Restore the old files with dapple trash restore, and attach them with dapple did attach", explainError(err))}
+	}
+	return deletion, err
 }
 
 // judgeShortfall returns the error of a partial restore, or prints it as a warning if the user allows that.

@@ -20,7 +20,8 @@ type deletionUndo struct {
 	// missingRules are the rules that were deleted with the collections, and have not been added again.
 	missingRules []client.Rule
 
-	api *client.Client
+	api         *client.Client
+	collections []client.DIDName
 	// rules are all rules that were deleted with the collections.
 	rules []client.Rule
 	// absent holds the files that the datasets had when they were deleted, and that neither have a
@@ -30,10 +31,9 @@ type deletionUndo struct {
 	unfinished error
 }
 
-// beginUndo restores the collections atomically. If resume is set, and an earlier attempt has restored the
-// collections but not their rules, beginUndo continues that attempt instead of failing.
-func beginUndo(ctx context.Context, api *client.Client, collections []client.DIDName, resume bool) (*deletionUndo, error) {
-	d := &deletionUndo{api: api, absent: map[client.DIDName]bool{}}
+// prepareUndo reads which files the deleted collections had. It changes nothing.
+func prepareUndo(ctx context.Context, api *client.Client, collections []client.DIDName) (*deletionUndo, error) {
+	d := &deletionUndo{api: api, collections: collections, absent: map[client.DIDName]bool{}}
 	for _, c := range collections {
 		for child, err := range client.Lines[client.Child](ctx, api, []string{"dids", c.Scope, c.Name, "dids", "history"}, nil, nil) {
 			if err != nil {
@@ -44,17 +44,23 @@ func beginUndo(ctx context.Context, api *client.Client, collections []client.DID
 			}
 		}
 	}
-	refusal := api.Resurrect(ctx, collections)
+	return d, nil
+}
+
+// restoreCollections restores the collections atomically. If resume is set, and an earlier attempt has restored the
+// collections but not their rules, it continues that attempt instead of failing.
+func (d *deletionUndo) restoreCollections(ctx context.Context, resume bool) error {
+	refusal := d.api.Resurrect(ctx, d.collections)
 	if refusal != nil && (!resume || !errors.Is(refusal, client.ErrNotFound)) {
-		return nil, refusal
+		return refusal
 	}
-	for _, c := range collections {
+	for _, c := range d.collections {
 		before := len(d.rules)
 		if err := d.readRules(ctx, c); err != nil || refusal != nil && len(d.rules) == before {
-			return nil, cmp.Or(refusal, err)
+			return cmp.Or(refusal, err)
 		}
 	}
-	return d, nil
+	return nil
 }
 
 // readRules records the rules that were deleted with a collection. It waits until they have released all their
@@ -101,8 +107,13 @@ func (d *deletionUndo) shortfall(restore *localcopies.Restore) error {
 	case d.unfinished != nil || len(d.absent) == 0:
 		return d.unfinished
 	}
+	return errLacking(d.absent)
+}
+
+// errLacking returns the error for files that a restore cannot bring back.
+func errLacking(files map[client.DIDName]bool) error {
 	var names []string
-	for file := range d.absent {
+	for file := range files {
 		names = append(names, file.Scope+":"+file.Name)
 	}
 	return fmt.Errorf("the restore lacks %d of the files, which are not in the trash; the first is %s",

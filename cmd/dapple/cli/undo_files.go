@@ -99,6 +99,15 @@ type tombstoneRemoval struct {
 	Tombstone *string `json:"tombstone"`
 }
 
+// fileReplicas is a line of the response to POST /replicas/exists with details.
+type fileReplicas struct {
+	client.DIDName
+	Replicas []struct {
+		RSE, State string
+		Tombstone  *string
+	}
+}
+
 // findTombstoned examines the replicas of a rule's files at the rule's RSEs. It returns those that
 // movers may delete, and counts those whose deletion has begun.
 func (d *deletionUndo) findTombstoned(ctx context.Context, r *client.Rule) (doomed []tombstoneRemoval, deleting int, err error) {
@@ -108,13 +117,6 @@ func (d *deletionUndo) findTombstoned(ctx context.Context, r *client.Rule) (doom
 			return nil, 0, err
 		}
 		files = append(files, client.DIDName{Scope: file.Scope, Name: file.Name})
-	}
-	type fileReplicas struct {
-		client.DIDName
-		Replicas []struct {
-			RSE, State string
-			Tombstone  *string
-		}
 	}
 	for some := range slices.Chunk(files, filesAtOnce) {
 		body := map[string]any{"dids": some, "rse_expression": r.RSEExpression, "details": true}
@@ -148,7 +150,7 @@ func (d *deletionUndo) selectEntries(ctx context.Context) (selected []client.Tra
 			delete(d.absent, client.DIDName{Scope: e.Scope, Name: e.Name})
 		}
 	}
-	ofAbsent, err := d.listAbsent(ctx)
+	ofAbsent, err := d.listEntriesOf(ctx, d.absent)
 	if err != nil {
 		return nil, err
 	}
@@ -163,19 +165,19 @@ func (d *deletionUndo) selectEntries(ctx context.Context) (selected []client.Tra
 
 func isNone(*client.TrashEntry) bool { return false }
 
-// listAbsent returns the trash entries of each absent file that has any, the oldest first. For many files, one list
+// listEntriesOf returns the trash entries of each file that has any, the oldest first. For many files, one list
 // of the whole trash is faster than a request for each.
-func (d *deletionUndo) listAbsent(ctx context.Context) (map[client.DIDName][]client.TrashEntry, error) {
+func (d *deletionUndo) listEntriesOf(ctx context.Context, files map[client.DIDName]bool) (map[client.DIDName][]client.TrashEntry, error) {
 	queries := []client.TrashQuery{{}}
-	if len(d.absent) <= filesByName {
+	if len(files) <= filesByName {
 		queries = nil
-		for file := range d.absent {
+		for file := range files {
 			queries = append(queries, client.TrashQuery{Scope: file.Scope, Name: file.Name})
 		}
 	}
 	found := map[client.DIDName][]client.TrashEntry{}
 	for _, q := range queries {
-		entries, err := d.listRestorable(ctx, q, func(e *client.TrashEntry) bool { return d.absent[client.DIDName{Scope: e.Scope, Name: e.Name}] })
+		entries, err := d.listRestorable(ctx, q, func(e *client.TrashEntry) bool { return files[client.DIDName{Scope: e.Scope, Name: e.Name}] })
 		if err != nil {
 			return nil, err
 		}

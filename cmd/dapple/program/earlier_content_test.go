@@ -179,6 +179,7 @@ func TestNoSelectionRestoresAnUnmarkedEarlierCopy(t *testing.T) {
 		require.Contains(t, said, "give the id of its entry")
 	}
 	l.fails(cli.ExitFailure, "the restore lacks 1 of the files", "did restore --wait lab:all")
+	l.fails(0, "the restore lacks 1 of the files", "did restore --wait lab:all --allow-partial")
 	require.Empty(t, l.stored("b"))
 	require.Empty(t, l.names("lab:all"))
 }

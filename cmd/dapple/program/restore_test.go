@@ -174,7 +174,10 @@ func TestRestoreSaysWhatItCannotBringBack(t *testing.T) {
 	l.prints(moveAll)
 	l.prints("trash empty lab:one --yes")
 	l.prints(moveAll)
-	l.fails(cli.ExitFailure, "lacks 1 of the files, which are not in the trash; the first is lab:one", "did restore lab:all --wait")
+	for _, words := range []string{"did restore lab:all", "did restore lab:all --wait"} {
+		l.fails(cli.ExitFailure, "lacks 1 of the files, which are not in the trash; the first is lab:one", words)
+	}
+	l.fails(0, "the first is lab:one", "did restore lab:all --wait --allow-partial")
 	require.Equal(t, []string{"deep/three", "two 2"}, l.names("lab:all"))
 
 	l.prints("did delete lab:all")
@@ -182,25 +185,23 @@ func TestRestoreSaysWhatItCannotBringBack(t *testing.T) {
 	l.fails(cli.ExitConflict, "Do not delete the new DID", "did restore lab:all")
 }
 
-func TestPartialRestoreFails(t *testing.T) {
-	l := newLaboratory(t, nil)
-	l.prints("rse add A a")
-	l.prints("scope add lab")
+func TestPartialRestoreIsRefusedBeforeItBegins(t *testing.T) {
+	l := newLaboratory(t, map[string]string{"emptied": "1", "kept": "22"})
 	for _, words := range []string{
-		"replica add A lab:f-NAME 1", "did add lab:NAME lab:f-NAME", "rule add lab:NAME 1 A", "did delete lab:NAME", "replica delete A lab:f-NAME",
+		"rse add A a", "put data lab:all --rse A", "did delete lab:all", "mover --once --folder a", "trash empty lab:emptied --yes", "mover --once --folder a",
 	} {
-		l.prints(strings.ReplaceAll(words, "NAME", "strict"))
-		l.prints(strings.ReplaceAll(words, "NAME", "allowed"))
+		l.prints(words)
 	}
 
-	code, _, said := l.run("did restore lab:strict")
-	require.Equal(t, cli.ExitFailure, code, said)
-	require.Contains(t, said, "restored lab:strict only in part: the restore lacks 1 of the files")
-	require.Contains(t, said, "dapple rule add lab:strict 1 A")
-	l.prints("did show lab:strict")
+	l.fails(cli.ExitFailure, "the first is lab:emptied", "did restore lab:all")
+	l.fails(cli.ExitFailure, "pass --allow-partial", "did restore lab:all --wait")
+	l.fails(cli.ExitNotFound, "lab:all", "did show lab:all")
+	l.prints("mover --once --folder a")
+	require.Empty(t, l.stored("a"))
 
-	l.fails(0, "warning: the restore lacks 1 of the files", "did restore lab:allowed --allow-partial")
-	l.fails(cli.ExitNotFound, "not found", "did restore lab:allowed")
+	l.fails(0, "warning: the restore lacks 1 of the files", "did restore lab:all --allow-partial")
+	l.prints("did restore lab:all --wait")
+	require.Equal(t, []string{"kept"}, l.names("lab:all"))
 }
 
 func TestRestoreWaitsForAMoverOutsideNamedFolders(t *testing.T) {

@@ -286,6 +286,7 @@ func TestDIDsAndReplicas(t *testing.T) {
 	u.prints("did delete s:d")
 	u.fails(cli.ExitNotFound, "s:d", "did show s:d")
 	u.fails(cli.ExitFailure, "the first is s:f1", "did restore s:d") // that file is lost
+	u.prints("did restore s:d --allow-partial")
 	require.Equal(t, "NAME TYPE SIZE\ns:f1 FILE 1.0 kB\n", u.prints("did content s:d"))
 }
 

@@ -13,14 +13,14 @@ const LinkLeadsOut = SymbolicLink + " that leads out of the folder"
 
 // Links judges the symbolic links that Walk skips. It is not safe for concurrent use.
 type Links struct {
-	// Folders have the files that the caller stores. Their paths are absolute, and have no symbolic links.
-	Folders []string
+	// Stored are the folders and files that the caller stores. Their paths are absolute, and have no symbolic links.
+	Stored []string
 
 	// hasHung is set once the disk of a target has not answered. Further links would each wait for it again.
 	hasHung bool
 }
 
-// LeadsOut reports whether a link leads to a path outside all folders, so that the caller does not store its data.
+// LeadsOut reports whether a link leads to a path outside all of Stored, so that the caller does not store its data.
 // That path need not exist, because its disk may be unmounted. A link that cannot be read counts too.
 func (l *Links) LeadsOut(ctx context.Context, link string) bool {
 	target, err := l.findTarget(ctx, link)
@@ -28,8 +28,8 @@ func (l *Links) LeadsOut(ctx context.Context, link string) bool {
 		return true
 	}
 
-	return !slices.ContainsFunc(l.Folders, func(folder string) bool {
-		below, err := filepath.Rel(folder, target)
+	return !slices.ContainsFunc(l.Stored, func(stored string) bool {
+		below, err := filepath.Rel(stored, target)
 		return err == nil && filepath.IsLocal(below)
 	})
 }

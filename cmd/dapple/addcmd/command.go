@@ -59,7 +59,6 @@ func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 	if err != nil {
 		return err
 	}
-	// Stale lists could hide a missing file, or let --accept rely on a copy that is gone.
 	return c.Do(ctx, s, func(api *client.Client) error {
 		if err := api.RefuseConfined(ctx, "dapple add"); err != nil {
 			return err
@@ -74,7 +73,7 @@ func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 		if err := r.prepareTarget(ctx, c.RSE, protocol, func(text string) { fmt.Fprintln(s.Err, text) }); err != nil {
 			return err
 		}
-		r.links.Folders = []string{r.root}
+		r.links.Stored = []string{r.root}
 		if c.Accept {
 			if err := c.acceptDifferences(ctx, s, r); err != nil {
 				// --accept has failed. Still record the changed and missing files in the catalogue, but ignore an

@@ -70,6 +70,8 @@ type file struct {
 	Available, InDataset bool
 	// Awaited is set if the replica is still COPYING or UNAVAILABLE.
 	Awaited bool
+	// Unavailable is set if the replica is UNAVAILABLE. Unless a rule needs the replica, nothing ends that state.
+	Unavailable bool
 	// BeingDeleted is set if a mover has begun to delete the replica, or has failed to.
 	BeingDeleted bool
 	// Doubted is set if the catalogue has recorded the replica as damaged, missing or changed.
@@ -192,6 +194,7 @@ func (r *run) listReplicas(ctx context.Context, dids []client.DIDName) iter.Seq2
 			f := file{
 				Path: path, DID: client.DIDName{Scope: one.Scope, Name: one.Name}, Available: one.States[r.place.Name] == "AVAILABLE",
 				Awaited:      slices.Contains([]string{"COPYING", "UNAVAILABLE"}, one.States[r.place.Name]),
+				Unavailable:  one.States[r.place.Name] == "UNAVAILABLE",
 				BeingDeleted: one.States[r.place.Name] == "BEING_DELETED",
 				Doubted:      slices.Contains([]client.Verdict{client.VerdictSuspect, client.VerdictChanged}, one.Verdicts[r.place.Name]),
 				Sums:         filetree.Sums{Bytes: one.Bytes, Adler32: strings.ToLower(one.Adler32), MD5: strings.ToLower(one.MD5), SHA256: strings.ToLower(one.SHA256)},
@@ -294,6 +297,10 @@ func (r *run) examineFile(ctx context.Context, f *file) (one readFile, wanted bo
 	if f.Available && (!same || f.Doubted) {
 		r.toRecord.Store(f.DID, true)
 	}
+	if same && f.Unavailable {
+		r.reportUnavailable(f)
+		return one, false
+	}
 	if same && f.Copied {
 		r.addFinding(skipped, f.Path, fmt.Sprintf("Dapple has copied it here; to include it: dapple did attach %s %s",
 			locations.Quote(r.dataset.Scope+":"+r.dataset.Name), locations.Quote(f.DID.Scope+":"+f.DID.Name)))
@@ -309,6 +316,16 @@ func (r *run) examineFile(ctx context.Context, f *file) (one readFile, wanted bo
 		return one, false
 	}
 	return readFile{*f, content}, same
+}
+
+// reportUnavailable reports an intact file whose replica does not count as a copy. add does not change the state,
+// because an administrator may have set it on purpose.
+func (r *run) reportUnavailable(f *file) {
+	if r.differences != nil { // the file must not stop --accept, whose second scan reports it
+		return
+	}
+	r.addFinding(notAdded, f.Path, fmt.Sprintf("it matches the catalogue, but its replica is UNAVAILABLE; to use it: dapple replica state %s %s AVAILABLE",
+		r.place.Name, locations.Quote(f.DID.Scope+":"+f.DID.Name)))
 }
 
 // readNew computes the checksums of a file that the catalogue lacks. It returns false if the file is unreadable or
@@ -343,7 +360,7 @@ func (r *run) readNew(ctx context.Context, path string) (content filetree.File, 
 
 // compareFile reports whether a file on the disk has the size and checksums that the catalogue has for it. It skips
 // reading the file if a cache from earlier runs shows that the file is unchanged, unless the catalogue has recorded
-// the replica as damaged, missing or changed.
+// the replica as damaged, missing, changed or unavailable.
 func (r *run) compareFile(ctx context.Context, f *file) (content filetree.File, same bool) {
 	local := r.localPath(f.Path)
 	info, err := filetree.Await(ctx, local, func() (fs.FileInfo, error) { return os.Lstat(local) })
@@ -361,7 +378,7 @@ func (r *run) compareFile(ctx context.Context, f *file) (content filetree.File, 
 	case uint64(info.Size()) != f.Bytes:
 		r.reportDifference(f, fmt.Sprintf("it has %d bytes, the catalogue says %d", info.Size(), f.Bytes))
 	default:
-		if content = (filetree.File{Sums: f.Sums, Modified: info.ModTime()}); !f.Doubted && r.stamps.has(f.Path, content) {
+		if content = (filetree.File{Sums: f.Sums, Modified: info.ModTime()}); !f.Doubted && !f.Unavailable && r.stamps.has(f.Path, content) {
 			return content, true
 		}
 		content, err = r.hashFile(ctx, f.Path, f.SHA256 != "")

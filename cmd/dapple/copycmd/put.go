@@ -97,7 +97,6 @@ func (c *Put) Run(ctx context.Context, s *cli.Streams) error {
 	if err != nil {
 		return err
 	}
-	// A node that lags behind might not show a file that another run of put has already uploaded.
 	return c.Do(ctx, s, func(api *client.Client) (err error) {
 		if err := locations.RefuseReadOnlyKey(ctx, api); err != nil {
 			return err
@@ -158,13 +157,19 @@ func (u *upload) parseArguments() (err error) {
 			return err
 		}
 		one := input{path: name, size: info.Size()}
-		if info.IsDir() {
+		switch {
+		case info.IsDir():
 			if one.folder, err = locations.Canonical(name); err != nil {
 				return err
 			}
-			u.links.Folders = append(u.links.Folders, one.folder)
-		} else if !info.Mode().IsRegular() {
+			u.links.Stored = append(u.links.Stored, one.folder)
+		case !info.Mode().IsRegular():
 			return fmt.Errorf("%s is neither a regular file nor a folder", name)
+		case !u.isExcluded(filepath.Base(name)):
+			// A file may be readable without a canonical path, as /dev/stdin is if its file was deleted.
+			if file, unknown := locations.Canonical(name); unknown == nil {
+				u.links.Stored = append(u.links.Stored, file)
+			}
 		}
 		u.inputs = append(u.inputs, one)
 	}

@@ -43,3 +43,29 @@ func TestOnlyLinksThatLeadOutFailAddAndPut(t *testing.T) {
 	l.fails(exitFailure, "such as out, which is a symbolic link", "add data lab:all --dry-run")
 	l.fails(exitFailure, "1 skipped file could not be added", "add data lab:all --accept")
 }
+
+func TestPutAcceptsALinkToAFileThatItUploads(t *testing.T) {
+	l := newLaboratory(t, map[string]string{"top": "1", "k/b": "2"})
+	l.prints("rse add STORE store")
+	require.NoError(t, os.Symlink("../top", "data/k/link"))
+
+	l.fails(exitFailure, "upload its target", "put data/top data/k lab:all --exclude top")
+	l.prints("put data/top data/k lab:all")
+	l.prints("put data/k data/top lab:all")
+	require.Equal(t, []string{"b", "top"}, l.names("lab:all"))
+}
+
+func TestAddFailsForAnUnavailableReplica(t *testing.T) {
+	l := newLaboratory(t, map[string]string{"a": "1", "b": "2"})
+	l.prints("add data lab:all")
+	l.prints("replica state DATA lab:a UNAVAILABLE")
+	const remedy = "replica state DATA lab:a AVAILABLE"
+
+	for _, words := range []string{"lab:all", "lab:all --dry-run", "lab:all --accept", "lab:second"} {
+		l.expect("add data "+words, exitFailure, "dapple "+remedy)
+	}
+
+	l.prints(remedy)
+	l.expect("add data lab:all", 0, "2 unchanged")
+	l.expect("add data lab:second", 0, "added 1 file")
+}

@@ -140,18 +140,23 @@ func (l *folderListing) visitLink(ctx context.Context, name string, as File) err
 		}
 		return fmt.Errorf("cannot follow the symbolic link %s: %w; mount its target, or remove the link if that is gone for good", name, err)
 	}
+	target, err := filepath.EvalSymlinks(name)
+	if errors.Is(err, fs.ErrNotExist) && !info.IsDir() { // deleted just now
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+
+	as.Alias = as.Alias || foldersOverlap(target, l.root) || slices.ContainsFunc(l.following, func(f string) bool { return foldersOverlap(target, f) })
 	if !info.IsDir() {
 		as.Modified = info.ModTime()
 		return l.visit(as)
 	}
-	target, err := filepath.EvalSymlinks(name)
-	if err != nil {
-		return err
-	}
+
 	if slices.Contains(l.following, target) {
 		return nil
 	}
-	as.Alias = as.Alias || foldersOverlap(target, l.root) || slices.ContainsFunc(l.following, func(f string) bool { return foldersOverlap(target, f) })
 	if !as.Alias {
 		if other, found := l.outside[target]; found {
 			return errSameFiles(other, name)

@@ -40,7 +40,7 @@ type checkCmd struct {
 	Prefix      []string `help:"Folder of the RSE in the listing; by default the prefixes of its protocols." placeholder:"PATH"`
 	Output      string   `help:"The results are in PATH.lost and PATH.dark; by default PATH is the name of the RSE." placeholder:"PATH"`
 	JSON        bool     `name:"json" help:"Print the summary as JSON."`
-	Strict      bool     `name:"fail-on-findings" default:"true" negatable:"" help:"Exit with code 21 if a file is missing or dark, or if its listed size or checksum differs from the catalogue."`
+	Strict      *bool    `name:"fail-on-findings" negatable:"" help:"Exit with code 21 if a file is missing or dark, or if its listed size or checksum differs from the catalogue. This is the default, except for dark files in a catalogued folder."`
 
 	DeclareLost    bool               `help:"Declare replicas bad if the storage confirms that their files are missing."`
 	Reason         string             `default:"${reason_missing}" help:"Reason to record for the replicas that are declared bad."`
@@ -93,6 +93,8 @@ type checkResult struct {
 	witnesses storagecheck.Witnesses
 	// suspects is set if the check reports the lost files as suspicious.
 	suspects bool
+	// inPlace is set if the RSE is a person's folder, whose files dapple add has registered where they are.
+	inPlace bool
 }
 
 // addWarning prints a warning, and keeps it for the JSON output.
@@ -143,17 +145,25 @@ func (k *checkCmd) Run(ctx context.Context, s *cli.Streams) error {
 		if err != nil {
 			return err
 		}
-		if !k.Strict {
-			return nil
-		}
-		return result.findingsError()
+		return k.judgeFindings(&result)
 	})
 }
 
-// findingsError returns the error of a check that has found differences, or nil.
-func (r *checkResult) findingsError() error {
+// countFaultyDark returns the number of dark files that are a fault. A person's folder may have files that dapple add
+// has left out on purpose, or will add at its next run. So they are a fault only if the user says so.
+func (k *checkCmd) countFaultyDark(r *checkResult) int64 {
+	if r.inPlace && k.Strict == nil {
+		return 0
+	}
+	return r.Dark
+}
+
+// judgeFindings returns the error of a check that has found faults, or nil.
+func (k *checkCmd) judgeFindings(r *checkResult) error {
 	switch {
-	case r.Lost+r.Dark > 0:
+	case k.Strict != nil && !*k.Strict:
+		return nil
+	case r.Lost+k.countFaultyDark(r) > 0:
 		return cli.WithCode(exitFindings, fmt.Errorf("%d files are lost and %d are dark at %s", r.Lost, r.Dark, r.RSE))
 	case r.Differing > 0:
 		return cli.WithCode(exitFindings, fmt.Errorf("%d files at %s differ from the catalogue", r.Differing, r.RSE))
@@ -166,7 +176,11 @@ func (k *checkCmd) checkStorage(ctx context.Context, s *cli.Streams, c *client.C
 	if result.suspects, err = k.checkIdentity(ctx, c, tree); err != nil {
 		return result, err
 	}
-	result.RSE = k.RSE
+	attributes, err := c.RSEAttributes(ctx, k.RSE)
+	if err != nil {
+		return result, err
+	}
+	result.RSE, result.inPlace = k.RSE, attributes[rseattr.InPlace] == true
 	result.LostFile, result.DarkFile = k.listPaths()
 	doubts := unconfirmedLosses{warn: func(format string, args ...any) { result.addWarning(s.Err, format, args...) }}
 	if result.Summary, err = k.writeLists(ctx, s.Err, c, tree, &result, doubts.add); err != nil {
@@ -181,6 +195,9 @@ func (k *checkCmd) checkStorage(ctx context.Context, s *cli.Streams, c *client.C
 	}
 	if result.Foreign > 0 {
 		fmt.Fprintf(s.Err, "%d files belong to other RSEs with an overlapping prefix, and are not dark\n", result.Foreign)
+	}
+	if result.inPlace && result.Dark > 0 {
+		fmt.Fprintf(s.Err, "%s is a catalogued folder: its dark files are new, or dapple add has left them out\n", k.RSE)
 	}
 	result.warnOfSummary(s.Err)
 	err = k.actOnFindings(ctx, s, c, tree, &result)
@@ -358,7 +375,8 @@ func (k *checkCmd) actOnFindings(ctx context.Context, s *cli.Streams, c *client.
 	if k.DeclareLost {
 		lost = k.declareLost(ctx, s, c, exists, result)
 	}
-	if k.QuarantineDark {
+	keepsDark := k.scheduled && result.inPlace // a person's own files are quarantined only on request
+	if k.QuarantineDark && !keepsDark {
 		dark = k.quarantineDark(ctx, s, c, exists, result)
 	}
 	return errors.Join(lost, dark)
@@ -387,15 +405,11 @@ func (k *checkCmd) declareLost(ctx context.Context, s *cli.Streams, c *client.Cl
 	if err := k.MaxLost.Check(result.Lost, result.Replicas); err != nil {
 		return fmt.Errorf("nothing was declared bad: %w; %s --max-lost", err, adviceLimit)
 	}
-	attributes, err := c.RSEAttributes(ctx, k.RSE)
-	if err != nil {
-		return err
-	}
 	// At an RSE with the attribute in_place, users' existing files are registered without being moved. There, start
 	// the reason for declaring a replica bad with command.ReasonMissing. If the file reappears, that tells movers
 	// that it had only gone missing, and that no user has discarded it.
 	reason := k.Reason
-	if attributes[rseattr.InPlace] == true && !command.IsAutomaticReason(reason) {
+	if result.inPlace && !command.IsAutomaticReason(reason) {
 		reason = command.ReasonMissing + ": " + reason
 	}
 	return readDumpFile(result.LostFile, func(from io.Reader) (err error) {

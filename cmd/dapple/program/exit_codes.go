@@ -92,7 +92,8 @@ const (
 	exitRemoved = 20
 	// exitFindings means that stored files are damaged, changed, unreadable, missing or dark. `dapple add`,
 	// `dapple verify`, `dapple check` and `dapple mover --once` return 21 if they find such a file. A mover that
-	// neither scrubs nor checks does so only if the fault remains.
+	// neither scrubs nor checks does so only if the fault remains. Dark files in a catalogued folder count only with
+	// `--fail-on-findings`.
 	// For `verify`, a required copy that does not exist yet counts too. `dapple free` returns 21 if it has kept a file.
 	//
 	// Read the summary, and see docs/use/damaged-files.md.

@@ -47,7 +47,7 @@ type moverCmd struct {
 	Storage  storageAccess `embed:"" prefix:"storage-"`
 	Verbose  bool          `help:"Also log each file that was copied or deleted."`
 	JSON     bool          `name:"json" env:"-" help:"Print the summary as JSON."`
-	Strict   *bool         `name:"fail-on-findings" negatable:"" help:"With --once, exit with code 21 if a file is damaged, changed, missing, unreadable or dark, even if the mover repairs it. This is the default with --scrub-every or --check-every."`
+	Strict   *bool         `name:"fail-on-findings" negatable:"" help:"With --once, exit with code 21 if a file is damaged, changed, missing, unreadable or dark, even if the mover repairs it. This is the default with --scrub-every or --check-every, except for dark files in a catalogued folder."`
 
 	MaxLost storagecheck.Limit `default:"1%" help:"With --check-every, declare no replica bad if more files than this are missing: a number, or a share of the replicas at the RSE."`
 }
@@ -210,8 +210,12 @@ type moverSummary struct {
 		Failed int64 `json:"failed"`
 		Lost   int64 `json:"lost"`
 		Dark   int64 `json:"dark"`
+		// Unreached is the number of RSEs that were due, and whose storage the mover cannot list.
+		Unreached int64 `json:"unreached_rses"`
 	} `json:"check"`
 
+	// faultyDark is the part of Check.Dark that counts as a fault.
+	faultyDark int64
 	// paused is set if copies wait while deletions are paused.
 	paused bool
 }
@@ -229,6 +233,7 @@ func newMoverSummary(work *mover.Mover, checks *checkTotals) *moverSummary {
 	s := &moverSummary{Copied: done.Copied, Direct: done.Direct, Deleted: done.Deleted, Failed: done.Failed, Declared: done.Damaged, Scrub: work.Findings()}
 	s.Trash = work.TrashProgress()
 	s.Check.RSEs, s.Check.Failed, s.Check.Lost, s.Check.Dark = checks.checked.Load(), checks.failed.Load(), checks.lost.Load(), checks.dark.Load()
+	s.Check.Unreached, s.faultyDark = checks.unreached.Load(), checks.faultyDark.Load()
 	return s
 }
 
@@ -271,14 +276,17 @@ func (m *moverCmd) printOutcome(v *serviceOutput, s *moverSummary, err error) er
 }
 
 // judgeSingleRun returns the error with which a mover with --once ends. By default, a run that looks for faults
-// fails for all that it finds. Any other run fails only for the faults that it leaves unrepaired.
+// fails for all that it finds. Any other run fails only for the faults that it leaves unrepaired. Work that was not
+// done fails every run.
 func (m *moverCmd) judgeSingleRun(s *moverSummary) error {
-	failsForFound, failsForLeft := m.Scrub > 0 || m.Check > 0, true
+	looksForFaults := m.Scrub > 0 || m.Check > 0
+	failsForFound := looksForFaults
 	if m.Strict != nil {
-		failsForFound, failsForLeft = *m.Strict, *m.Strict
+		failsForFound = *m.Strict
 	}
+	failsForLeft := failsForFound || !looksForFaults
 
-	found := s.Scrub.Damaged + s.Scrub.Changed + s.Scrub.Missing + s.Scrub.Unreadable + s.Check.Lost + s.Check.Dark
+	found := s.Scrub.Damaged + s.Scrub.Changed + s.Scrub.Missing + s.Scrub.Unreadable + s.Check.Lost + s.faultyDark
 	switch {
 	case failsForFound && found > 0:
 		return cli.WithCode(exitFindings, errors.New("not all files are as the catalogue says; the log names them"))
@@ -288,14 +296,25 @@ func (m *moverCmd) judgeSingleRun(s *moverSummary) error {
 		return fmt.Errorf("%d jobs failed; they are tried again later", s.Failed)
 	case s.Check.Failed > 0:
 		return fmt.Errorf("%d storage checks failed; the log says why", s.Check.Failed)
-	case failsForFound && s.Scrub.Unfinished+s.Scrub.Unreached > 0:
-		return fmt.Errorf("%d RSEs were not read to the end; select those to read with --rses", s.Scrub.Unfinished+s.Scrub.Unreached)
-	case failsForLeft && s.Retrying > 0:
+	case s.Scrub.Unfinished > 0:
+		return fmt.Errorf("%d RSEs were not read to the end; the log says why", s.Scrub.Unfinished)
+	case s.Scrub.Unreached+s.Check.Unreached > 0:
+		return m.errUnreached()
+	case s.Retrying > 0:
 		return fmt.Errorf("%d copies are still missing, because they have failed before; they are tried again later, and dapple rule wait says why", s.Retrying)
 	case failsForLeft && s.NotGood > 0:
 		return cli.WithCode(exitFindings, fmt.Errorf("%d copies are damaged, changed or missing, and stay so; dapple replica list-bad --state SUSPICIOUS names them", s.NotGood))
 	}
 	return nil
+}
+
+// errUnreached returns the error of a single scrub or check that has skipped an RSE.
+func (m *moverCmd) errUnreached() error {
+	const problem = "this mover does not reach all of its RSEs; give it access, for example with --folder"
+	if m.RSEs != "" {
+		return errors.New(problem + ", or select fewer RSEs")
+	}
+	return errors.New(problem + ", or select its RSEs with --rses")
 }
 
 func (s *moverSummary) printWork(w io.Writer) {
@@ -332,6 +351,7 @@ func (m *moverCmd) printFindings(w io.Writer, s *moverSummary) {
 	if m.Once {
 		note(f.Unfinished, "RSEs were not read to the end; the log says why")
 		note(f.Unreached, "RSEs were not read, because this mover does not reach their files; a file:// RSE needs --folder")
+		note(s.Check.Unreached, "RSEs were not checked, because this mover cannot list their files; it lists only folders and WebDAV servers")
 		note(int64(s.Waiting), "copies still wait: dapple rule show ID says why; "+s.describeLikelyCause())
 	}
 }

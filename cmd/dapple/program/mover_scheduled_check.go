@@ -48,6 +48,8 @@ const (
 // unregistered (dark).
 type checkTotals struct {
 	checked, failed, lost, dark, declared atomic.Int64
+	// faultyDark counts the dark files that are a fault. unreached counts the due RSEs that the mover cannot list.
+	faultyDark, unreached atomic.Int64
 }
 
 // checkStorages checks each of the mover's RSEs at the interval of --check-every until ctx ends. With
@@ -172,14 +174,18 @@ func (m *moverCmd) checkIfDue(ctx context.Context, c *client.Client, web storage
 	defer func() { _ = os.RemoveAll(folder) }()
 	check := &checkCmd{
 		RSE: rse, Output: filepath.Join(folder, rse), DeclareLost: true, QuarantineDark: true, Reason: command.ReasonMissing,
-		MaxLost: m.MaxLost, MinAge: cli.Duration(24 * time.Hour), Access: m.Storage, scheduled: true, web: &web,
+		MaxLost: m.MaxLost, MinAge: cli.Duration(24 * time.Hour), Access: m.Storage, Strict: m.Strict, scheduled: true, web: &web,
 	}
 	if err := check.MaxDark.UnmarshalText([]byte("1%")); err != nil {
 		return err
 	}
 	tree, err := m.openTree(ctx, c, check)
-	if err != nil || tree == nil {
+	if err != nil {
 		return err
+	}
+	if tree == nil {
+		totals.unreached.Add(1)
+		return nil
 	}
 	if err := c.SetOption(ctx, checkSection, rse, time.Now()); err != nil {
 		return err
@@ -190,6 +196,7 @@ func (m *moverCmd) checkIfDue(ctx context.Context, c *client.Client, web storage
 	totals.checked.Add(1)
 	totals.lost.Add(result.Lost)
 	totals.dark.Add(result.Dark)
+	totals.faultyDark.Add(check.countFaultyDark(&result))
 	totals.declared.Add(result.Declared)
 	if result.Lost > 0 {
 		logFirstPaths(log, "lost file", rse, result.LostFile)

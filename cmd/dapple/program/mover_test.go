@@ -53,7 +53,7 @@ func TestMover(t *testing.T) {
 		{"failure", "gone", args("--folder", folder), exitFailure, []string{"0 copied, 0 deleted, 1 failed", "no such file", "tried again later"}},
 		{"check", "", args("--folder", folder, "--check-every", "7d", "--scrub-every", "90d"), exitFindings, []string{"1 lost", "1 declared bad", "path=gone", "rse=TWO"}},
 		{"findings", "", args("--folder", folder, "--scrub-every", "1ms"), exitFindings, []string{"read 2 files, 0 damaged, 1 changed, 0 missing, 0 without a checksum"}},
-		{"without an exit code", "", args("--folder", folder, "--scrub-every", "1ms", "--no-fail-on-findings"), 0, []string{"1 changed"}},
+		{"only the failed copy counts", "", args("--folder", folder, "--scrub-every", "1ms", "--no-fail-on-findings"), exitFailure, []string{"1 changed", "1 copies are still missing"}},
 		{"as an exit code", "", args("--folder", folder, "--scrub-every", "1ms", "--fail-on-findings", "--json"), exitFindings, []string{`"changed": 1`}},
 		{"nothing in reach", "", args("--scrub-every", "1ms"), exitFailure, []string{"read 0 files", "2 RSEs were not read"}},
 		{"no folder", "", args("--folder", "/no/such"), exitFailure, []string{"0 copied", "the folder /no/such is missing"}},
@@ -82,6 +82,7 @@ func TestMover(t *testing.T) {
 		})
 	}
 	var out bytes.Buffer
-	require.Zero(t, run(ctx, args("--folder", folder, "--check-every", "7d", "--no-fail-on-findings"), &out, &out))
+	require.Equal(t, exitFailure, run(ctx, args("--folder", folder, "--check-every", "7d", "--no-fail-on-findings"), &out, &out))
+	require.Contains(t, out.String(), "1 copies are still missing")
 	require.NotContains(t, out.String(), "storage check", "it is not due")
 }

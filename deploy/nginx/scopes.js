@@ -52,11 +52,11 @@ function scopesOf(r) {
   return Object.keys(found);
 }
 
-// askAll sends the request to all clusters as a GET with a query, and calls done with their answers.
+// askAll sends the request to all clusters as a GET with a query and no body, and calls done with their answers.
 function askAll(r, args, done) {
   const answers = [];
   let pending = names.length;
-  names.forEach((name, i) => r.subrequest('/_ask/' + name, { method: 'GET', args }, (answer) => {
+  names.forEach((name, i) => r.subrequest('/_ask/' + name, { method: 'GET', args, body: '' }, (answer) => {
     answers[i] = {
       status: answer.status,
       type: answer.headersOut['Content-Type'],

@@ -33,6 +33,10 @@ const locationBatch = 20
 // page loads this part after it has opened.
 func showLocations(p *page) error {
 	l := containerLocations{Scope: p.r.PathValue("scope"), Name: p.r.PathValue("name")}
+	if l.Name == "" {
+		return errNoPage
+	}
+
 	partial, err := p.withTimeout(p.searchTimeout(), func() error { return l.countDatasets(p) })
 	l.Partial = partial
 	if err == nil && !partial && (l.Files <= countedFiles || p.Query(queryWhole) != "") {

@@ -16,17 +16,16 @@ func (p *page) mayShowOldData() bool {
 	return p.token != "" && p.r.Method == http.MethodGet && !p.showsCluster() && !strings.HasPrefix(p.r.URL.Path, Root+"actions/")
 }
 
-// ShowsOldData reports whether the page reads this node's own data, which may lack recent changes. The parts that a
-// page's JavaScript loads follow their page.
-func (p *page) ShowsOldData() bool {
-	if !p.mayShowOldData() {
-		return false
-	}
-	if asksForOldData(p.r.URL) {
+// ShowsOldData reports whether the page reads this node's own data, which may lack recent changes.
+func (p *page) ShowsOldData() bool { return p.wantsOldData && p.mayShowOldData() }
+
+// wantsOldData reports whether the user has asked for old data. The parts that a page's JavaScript loads follow their page.
+func wantsOldData(r *http.Request) bool {
+	if asksForOldData(r.URL) {
 		return true
 	}
 
-	opener, err := url.Parse(p.r.Header.Get(headerPage))
+	opener, err := url.Parse(r.Header.Get(headerPage))
 	return err == nil && asksForOldData(opener) && !strings.HasPrefix(opener.Path, Root+"actions/")
 }
 

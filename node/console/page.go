@@ -22,6 +22,8 @@ type page struct {
 	// place is nil unless the page only reads. weight is the bytes since the page last passed the heap's gate.
 	place  *heapgate.Read
 	weight int
+	// wantsOldData is read from the request once, because a page may call the API for each of its rows.
+	wantsOldData bool
 
 	// Title is the page's heading, and Section the menu entry that the page belongs to.
 	Title, Section string
@@ -57,7 +59,7 @@ var errNoPage = refuse(http.StatusNotFound, "the console has no such page")
 // publicHandler adapts a handler that needs no login.
 func (c *Console) publicHandler(h handler) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		p := &page{console: c, w: w, r: r}
+		p := &page{console: c, w: w, r: r, wantsOldData: wantsOldData(r)}
 		if err := h(p); err != nil {
 			p.renderError(err)
 		}

@@ -125,7 +125,7 @@ func TestSourceWithoutDetailsEndsTheMigration(t *testing.T) {
 				return nil, err
 			}
 			r = r.Clone(r.Context())
-			r.Body = io.NopCloser(bytes.NewReader(bytes.Replace(body, []byte("details"), []byte("unknown"), 1)))
+			r.Body = io.NopCloser(bytes.NewReader(bytes.Replace(body, []byte("details"), []byte("_detail"), 1)))
 		}
 		return http.DefaultTransport.RoundTrip(r)
 	})

@@ -63,12 +63,19 @@ func (c *Client) sendWithRetries(ctx context.Context, r request) (*http.Response
 			break
 		}
 	}
+	return nil, fmt.Errorf("%s %s: %w", r.method, r.path, r.finalError(last, refusal))
+}
 
-	// A node that is down says less about the failure of a read than a node that has refused it.
-	if _, answered := errors.AsType[*Error](last); !answered && refusal != nil && r.isReadOnly() {
-		last = refusal
+// finalError chooses between the error of the last attempt and the latest refusal, which may be nil. A node that is
+// down says less about the failure of a read than a node that has refused it.
+func (r *request) finalError(last, refusal error) error {
+	if refusal == nil || !r.isReadOnly() {
+		return last
 	}
-	return nil, fmt.Errorf("%s %s: %w", r.method, r.path, last)
+	if _, answered := errors.AsType[*Error](last); answered {
+		return last
+	}
+	return refusal
 }
 
 // awaitNextAttempt pauses after a failed attempt, and reports whether another one follows.

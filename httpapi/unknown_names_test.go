@@ -156,7 +156,7 @@ func TestRefusalSuggestsAName(t *testing.T) {
 		{"POST", "/replicas", `{"on_error": "report"}`, "'on_error' for POST /replicas: it belongs in the query"},
 		{"POST", "/rules", `{"lock": true, "copies": 1, "rse_expression": "DISK", "account": "root", ` + dids + `}`, "is 'locked'"},
 		{"POST", "/rses/NEW", `{"keep_last_copies": true}`, ": the known names are ASN, ISP, availability"},
-		{"PUT", "/rses/DISK", `{"availabilty_write": false}`, "the nearest known name is 'availability_write'"},
+		{"PUT", "/rses/DISK", `{"availability_wrte": false}`, "the nearest known name is 'availability_write'"},
 		{"PUT", "/accounts/ann", `{"e-mail": "a@b.c"}`, "the nearest known name is 'email'"},
 		{"DELETE", "/rses/EMPTY?force=true", "", "'force' for DELETE /rses/:rse: leave it out"},
 		{"POST", "/dids/attachments", `{"attachments": [], "ignore\u005fduplicates": true}`, "is 'ignore_duplicate'"},
@@ -287,7 +287,7 @@ func TestImportRefusesMisspeltSettings(t *testing.T) {
 	ts := newRoleServer(t)
 
 	for document, want := range map[string]string{
-		`{"rses": {"DISK": {"availabilty_write": false}}}`:                      "rses.DISK: an RSE has no setting 'availabilty_write': the nearest known name is 'availability_write'",
+		`{"rses": {"DISK": {"availability_wrte": false}}}`:                      "rses.DISK: an RSE has no setting 'availability_wrte': the nearest known name is 'availability_write'",
 		`{"rses": {"DISK": {"keep_last_copies": true}}}`:                        "no setting 'keep_last_copies'",
 		`{"rses": {"DISK": {"protocols": [{` + protocol + `, "prefx": "/"}]}}}`: "rses.DISK.protocols[0]: the key 'prefx' is unknown",
 		`{"accounts": [{"account": "ann", "emails": "a@b.c"}]}`:                 "accounts[0]: the key 'emails' is unknown",
@@ -304,6 +304,6 @@ func TestImportRefusesMisspeltSettings(t *testing.T) {
 	ts.Do("POST", "/import", ts.Do("GET", "/export?accounts=true", "").Want(t, 200, "").Body.String()).Want(t, 201, "")
 	ts.Do("POST", "/import", `{"rses": {"DISK": {"_note": 1, "protocols": [{`+protocol+`, "prefix": "/", "colour": 1}]}}}`).Want(t, 201, "")
 
-	got := ts.allowUnknownNames().Do("POST", "/import", `{"rses": {"DISK": {"availabilty_write": false}}}`).Want(t, 201, "")
-	assert.Equal(t, "availabilty_write", got.Header().Get(edge.HeaderIgnored))
+	got := ts.allowUnknownNames().Do("POST", "/import", `{"rses": {"DISK": {"availability_wrte": false}}}`).Want(t, 201, "")
+	assert.Equal(t, "availability_wrte", got.Header().Get(edge.HeaderIgnored))
 }

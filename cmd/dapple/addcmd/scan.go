@@ -120,20 +120,35 @@ func sendValue[T any](ctx context.Context, to chan<- T, value T) error {
 	}
 }
 
+// visitMembers visits the files that the dataset has in the folder, and returns the sorted keys of their paths.
+func (r *run) visitMembers(ctx context.Context, visit func(file) error) (listed keys, _ error) {
+	if !r.hadFiles || r.lacksDataset {
+		return nil, nil
+	}
+
+	for f, err := range cli.Spool(r.listReplicas(ctx, []client.DIDName{r.dataset})) {
+		if err != nil {
+			return nil, err
+		}
+
+		f.InDataset = true
+		listed = append(listed, keyOf(f.Path))
+		if err := visit(f); err != nil {
+			return nil, err
+		}
+	}
+
+	listed.sort()
+	return listed, nil
+}
+
 // listFiles visits the files that the dataset has in the folder, and then the other files of the folder.
 func (r *run) listFiles(ctx context.Context, visit func(file) error) error {
-	var listed keys
-	if r.hadFiles && !r.lacksDataset {
-		for f, err := range cli.Spool(r.listReplicas(ctx, []client.DIDName{r.dataset})) {
-			if f.InDataset = true; err == nil {
-				listed, err = append(listed, keyOf(f.Path)), visit(f)
-			}
-			if err != nil {
-				return err
-			}
-		}
-		listed.sort()
+	listed, err := r.visitMembers(ctx, visit)
+	if err != nil {
+		return err
 	}
+
 	var paths []string
 	for e := range filetree.Walk(ctx, r.folder, r.exclude, r.explainSkip) {
 		path := strings.TrimSuffix(r.below+e.Path, "/.")

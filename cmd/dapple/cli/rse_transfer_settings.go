@@ -90,10 +90,11 @@ type rseTransfersCmd struct {
 // Run shows the limits on transfers to or from RSEs, or changes one.
 func (t *rseTransfersCmd) Run(ctx context.Context, s *Streams) error {
 	sets := t.Max != nil || t.Speed != nil
+	changes := sets || t.Delete
 	switch {
 	case t.Delete && sets:
 		return usageError("--delete deletes the limit: leave out --max and --speed")
-	case t.Expression == "" && (sets || t.Delete):
+	case t.Expression == "" && changes:
 		return usageError("name the RSEs of the limit")
 	case t.From && t.Source != "":
 		return usageError("--source limits the copies from there to the RSEs of the limit: leave out --from")
@@ -102,7 +103,7 @@ func (t *rseTransfersCmd) Run(ctx context.Context, s *Streams) error {
 	if t.From {
 		limit.Direction = "SOURCE"
 	}
-	return t.ViewOrChange(ctx, s, sets || t.Delete, func(api *client.Client) error {
+	return t.ViewOrChange(ctx, s, changes, func(api *client.Client) error {
 		switch {
 		case t.Delete:
 			return s.confirmSuccess(api.DeleteTransferLimit(ctx, limit), "deleted the limit of %s", t.Expression)

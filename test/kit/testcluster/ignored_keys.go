@@ -58,7 +58,7 @@ func (h ignoredKeys) Handle(_ context.Context, r slog.Record) error {
 
 	for key := range strings.SplitSeq(values["keys"], ", ") {
 		kept := slices.Contains(registrations, route) && slices.Contains(keptKeys, key)
-		if !kept && key != "unknown" { // a test sends that key on purpose
+		if !kept && !strings.HasPrefix(key, "_") { // a test sends such a key on purpose
 			h.t.Errorf("%s has ignored the key %q", route, key)
 		}
 	}

@@ -34,7 +34,7 @@ func (f findings) anyUnknown() bool {
 // compareResponses returns the differences between Dapple's response to a request and Rucio's.
 func (s *Shadow) compareResponses(e *exchange, got *reply) (all findings) {
 	for _, what := range s.findDifferences(e, got) {
-		all = append(all, finding{what, whyKnown(e, what)})
+		all = append(all, finding{what, whyKnown(e, got, what)})
 	}
 	return all
 }

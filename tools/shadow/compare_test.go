@@ -56,6 +56,14 @@ func TestJudge(t *testing.T) {
 		"exception":                 {path: "/dids/s/n", rucio: says(404, "X", ""), dapple: says(404, "Y", ""), want: "Rucio 404 X, Dapple 404 Y"},
 		"an exception without name": {path: "/dids/s/n", rucio: says(400, "", "no"), dapple: says(400, "KeyError", "")},
 		"not served":                {path: "/export", rucio: says(200, "", "{}"), dapple: says(404, "UnsupportedOperation", ""), want: "Rucio 200, Dapple 404 UnsupportedOperation", known: "serve"},
+		"unknown key": {
+			path: "/rses/R", rucio: says(200, "", "{}"), dapple: says(400, "ValueError", `{"ExceptionMessage": "unknown key 'k' for GET /rses/:rse"}`),
+			want: "Rucio 200, Dapple 400 ValueError", known: "keys are refused",
+		},
+		"another refusal": {
+			path: "/rses/R", rucio: says(200, "", "{}"), dapple: says(400, "ValueError", `{"ExceptionMessage": "no"}`),
+			want: "Rucio 200, Dapple 400 ValueError",
+		},
 		"unknown file": {
 			path: "/replicas/s/n", rucio: says(200, "", ""), dapple: says(404, "DataIdentifierNotFound", ""),
 			want: "Rucio 200 empty, Dapple 404 DataIdentifierNotFound", known: "unknown DID",

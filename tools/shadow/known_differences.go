@@ -2,7 +2,9 @@ package shadow
 
 import (
 	"bytes"
+	"net/http"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -80,8 +82,15 @@ var knownDifferences = [...]knownDifference{
 	{"POST /rses/{rse}/attr/{key}", "Rucio 201, Dapple 400 ValueError", endsInAlgorithm, "unknown path algorithms are refused"},
 }
 
-// whyKnown returns the explanation of an intended difference, or "" for an unexpected one.
-func whyKnown(e *exchange, what string) string {
+// unknownName matches Dapple's refusal of a name that Rucio does not know either, and ignores.
+var unknownName = regexp.MustCompile(`"unknown (key|parameter) '`)
+
+// whyKnown returns the explanation of an intended difference from Dapple's response, or "" for an unexpected one.
+func whyKnown(e *exchange, dapple *reply, what string) string {
+	if dapple.status == http.StatusBadRequest && unknownName.Match(dapple.body) {
+		return "unknown parameters and keys are refused"
+	}
+
 	for _, known := range knownDifferences {
 		if matchesPattern(known.route, e.formatRoute()) && matchesPattern(known.what, what) && (known.when == nil || known.when(e)) {
 			return known.why

@@ -15,6 +15,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/node"
 	"github.com/dapple-catalogue/dapple/test/kit/testcluster"
 	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 	"github.com/dapple-catalogue/dapple/transport"
@@ -177,7 +178,7 @@ func TestNoFrameStopsTheCluster(t *testing.T) {
 // TestLeadersCommandsFromTheWire proposes commands that only a leader may make, and commands
 // without an account.
 func TestLeadersCommandsFromTheWire(t *testing.T) {
-	cluster := testcluster.Start(t, 1)
+	cluster := testcluster.Start(t, 1, func(cfg *node.Config) { cfg.ClusterInsecure = true }) // or it responds to no peer
 	c := &client{t: t, base: cluster.URLs()[0]}
 	c.login()
 	p := newPeer(t, c)

@@ -61,10 +61,13 @@ func TestRevokedLoginCannotWriteAtALaggingNode(t *testing.T) {
 		return u
 	}
 	revocations := map[string]func(user){
-		"token":    func(u user) { root.must(http.MethodPost, "/auth/revoke", object{"token": u.token}) },
-		"account":  func(u user) { root.must(http.MethodPost, "/auth/revoke", object{"account": u.name}) },
-		"identity": func(u user) { root.must(http.MethodDelete, "/accounts/"+u.name+"/identities", u.identity) },
-		"status":   func(u user) { root.must(http.MethodPut, "/accounts/"+u.name, object{"status": "SUSPENDED"}) },
+		"token":   func(u user) { root.must(http.MethodPost, "/auth/revoke", object{"token": u.token}) },
+		"account": func(u user) { root.must(http.MethodPost, "/auth/revoke", object{"account": u.name}) },
+		"identity": func(u user) {
+			identity := object{"identity": u.identity["identity"], "authtype": u.identity["authtype"]}
+			root.must(http.MethodDelete, "/accounts/"+u.name+"/identities", identity)
+		},
+		"status": func(u user) { root.must(http.MethodPut, "/accounts/"+u.name, object{"status": "SUSPENDED"}) },
 		"password": func(u user) {
 			root.must(http.MethodPut, "/auth/password", object{"identity": u.name, "password": "another password"})
 		},

@@ -265,6 +265,13 @@ func TestOlderCopyThatMoves(t *testing.T) {
 	t.Parallel()
 	everySecurity(t, func(t *testing.T, security string) {
 		m := newMoving(t, security, "a", "b", "c")
+		secure := m.tweak
+		m.tweak = func(c *Config) {
+			if secure != nil {
+				secure(c)
+			}
+			c.RecallTime = patience // a node that gets no response in time starts without the check
+		}
 		m.startAll()
 		m.voters(3)
 		name := m.followers()[0]

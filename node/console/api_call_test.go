@@ -116,6 +116,7 @@ func TestPartsFollowTheirPageToOldData(t *testing.T) {
 		p := pageOn(nil, "/ui/timelines/s/a")
 		p.token = "token"
 		p.r.Header.Set(headerPage, opener)
+		p.wantsOldData = wantsOldData(p.r)
 		require.Equal(t, want, p.ShowsOldData(), opener)
 	}
 }

@@ -20,6 +20,7 @@ type cli struct {
 	Bodies  bodiesCmd  `cmd:"" help:"Send many bodies of the costliest shapes at once to a node under a memory limit. It may not be killed."`
 	Crowd   crowdCmd   `cmd:"" help:"Send crowds of lists and idle connections to a node under a memory limit. It may not be killed, and may cut no list."`
 	Routes  routesCmd  `cmd:"" help:"Send a crowd of ordinary requests to each route of a node under a memory limit. It may not be killed, and must respond to all."`
+	Matrix  matrixCmd  `cmd:"" help:"Send crowds of lookups, lists, long headers and registrations with each protocol to a node under a memory limit. It must respond to all."`
 	Share   shareCmd   `cmd:"" help:"Let an ordinary account load files, and measure the small writes of it and of another account at every node."`
 	Bench   benchCmd   `cmd:"" help:"Run workloads of dapple bench against a new cluster."`
 	Soak    soakCmd    `cmd:"" help:"Keep a cluster and a mover at work while faults come and go. Nothing may be lost, and latency, memory and disk must stay level."`

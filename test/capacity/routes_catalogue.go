@@ -24,6 +24,8 @@ type routeUser struct {
 	name, token string
 	// rule and subscription are the ids of the dataset's rule, and of a subscription that matches nothing.
 	rule, subscription string
+	// subject, if set, is the DID that requests name instead of the dataset and the file.
+	subject string
 }
 
 func (u routeUser) guid() string {

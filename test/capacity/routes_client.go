@@ -55,7 +55,11 @@ func (c *routeClient) send(ctx context.Context, r routeRequest) routeResponse {
 	}
 	defer response.Body.Close()
 	_, err = io.Copy(io.Discard, response.Body)
+	return outcomeOf(response, err)
+}
 
+// outcomeOf returns the outcome of a response whose body has been read, with the error of that read.
+func outcomeOf(response *http.Response, err error) routeResponse {
 	status := response.StatusCode
 	isLimit := status == http.StatusTooManyRequests || status == http.StatusServiceUnavailable
 	return routeResponse{

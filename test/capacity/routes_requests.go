@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"regexp"
@@ -57,19 +58,20 @@ const wholeBody = "body"
 func ownValues(route string, user routeUser) object {
 	transfers := object{"?request_states": "Q", "?src_rse": rseName(0), "?dst_rse": rseName(1)}
 	file := object{"scope": user.name, "name": "file"}
+	set := cmp.Or(user.subject, "set")
 
 	return map[string]object{
 		"GET /accounts/{account}/permissions/{action}": {"{action}": "add_rse"},
 		"GET /changes":                       {"?since": 0, "?scope": user.name},
-		"GET /completeness":                  {"?name": "set"},
+		"GET /completeness":                  {"?name": set},
 		"GET /credentials/signurl":           {"?url": user.url("davs")},
-		"GET /dids/{scope}/{name}/dids":      {"{name}": "set"},
+		"GET /dids/{scope}/{name}/dids":      {"{name}": set},
 		"GET /docs/{file}":                   {"{file}": "page.js"},
 		"GET /requests/history/list":         transfers,
 		"GET /requests/list":                 transfers,
 		"GET /requests/{scope}/{name}/{rse}": {"{rse}": rseName(1)},
 		"GET /subscriptions/id/{id}":         {"{id}": user.subscription},
-		"POST /locks/bulk_locks_for_dids":    {".dids[].name": "set"},
+		"POST /locks/bulk_locks_for_dids":    {".dids[].name": set},
 
 		"POST /config":                                 {wholeBody: object{"site": object{"k": "1"}}},
 		"POST /dids/sample":                            {".input_scope": user.name, ".input_name": "set", ".output_scope": user.name, ".output_name": "sample"},
@@ -91,7 +93,7 @@ func ownValues(route string, user routeUser) object {
 // usualValues returns the values of parameters and fields by their names.
 func usualValues(o *requests.Operation, user routeUser) object {
 	values := object{
-		"account": user.name, "scope": user.name, "name": "file", "rule": user.rule, "rule_id": user.rule, "lfn": user.name + ":file",
+		"account": user.name, "scope": user.name, "name": cmp.Or(user.subject, "file"), "rule": user.rule, "rule_id": user.rule, "lfn": user.name + ":file",
 		"rse": rseName(0), "destination": rseName(1), "src_rse": rseName(0), "dst_rse": rseName(1), "expression": rseName(0), "rse_expression": rseName(0),
 		"scheme": "davs", "hostname": routeHost(0), "port": 443, "pfn": user.url("davs"), "pfns": user.url("https"),
 		"key": "k", "section": "site", "option": "k", "follow": false, "plugin": "ALL", "adler32": "0cc737eb", "email": "someone@example.org",

@@ -13,11 +13,19 @@ import (
 func isFallback(header http.Header) bool { return header.Get("X-Dapple-Fallback") != "" }
 
 // screenFallback turns the result of an attempt into the 503 of a node with default settings, if that result is a
-// fallback. It lets logins pass, and a fallback that the caller accepts with Config.OnFallback.
+// fallback. It lets logins pass unless they were refused, and a fallback that the caller accepts with Config.OnFallback.
 func (c *Client) screenFallback(ctx context.Context, r *request, node, attempt int, response *http.Response, err error) (*http.Response, error) {
 	nodeName, fellBack := fallbackIn(response, err)
-	isLogin := strings.HasPrefix(r.path, "/auth/") || neverSent(err)
-	if !fellBack || isLogin {
+	if !fellBack {
+		return response, err
+	}
+
+	// Only nodes of an earlier release refuse credentials from old data.
+	if errors.Is(err, ErrUnauthenticated) {
+		return nil, refusalOfFallback(nodeName,
+			"this node cannot catch up, so it cannot tell whether the credentials are valid; check them, retry, or ask another node")
+	}
+	if isLogin := strings.HasPrefix(r.path, "/auth/") || neverSent(err); isLogin {
 		return response, err
 	}
 	r.reads = true // only reads fall back, and Call cannot tell whether a POST is one
@@ -31,11 +39,13 @@ func (c *Client) screenFallback(ctx context.Context, r *request, node, attempt i
 	if err == nil {
 		response.Body.Close()
 	}
-	return nil, &Error{
-		Status: http.StatusServiceUnavailable, Class: "ResourceTemporaryUnavailable", Node: nodeName, RetryAfter: time.Second,
-		Message: "this node knows no leader, and could miss recent writes; retry, or ask another node; " +
-			"to read this node's data although it may be old, ask with consistency=local",
-	}
+	return nil, refusalOfFallback(nodeName, "this node knows no leader, and could miss recent writes; retry, or ask another node; "+
+		"to read this node's data although it may be old, ask with consistency=local")
+}
+
+// refusalOfFallback returns a node's 503 with a message.
+func refusalOfFallback(nodeName, message string) *Error {
+	return &Error{Status: http.StatusServiceUnavailable, Class: "ResourceTemporaryUnavailable", Node: nodeName, RetryAfter: time.Second, Message: message}
 }
 
 // fallbackIn reports whether the result of an attempt is a fallback, and the name of its node.
@@ -47,10 +57,4 @@ func fallbackIn(response *http.Response, err error) (nodeName string, fellBack b
 		return answered.Node, answered.fellBack
 	}
 	return "", false
-}
-
-// isStaleLoginRefusal reports whether a node has refused a login because of a state that may be old.
-func isStaleLoginRefusal(err error) bool {
-	answered, ok := errors.AsType[*Error](err)
-	return ok && answered.fellBack && errors.Is(answered, ErrUnauthenticated)
 }

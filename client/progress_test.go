@@ -241,10 +241,17 @@ func TestWriteLogsInElsewhereAfterARefusalFromOldData(t *testing.T) {
 		}
 		stale, cfg := withHeader("X-Dapple-Fallback", "true", fresh), Config{User: "u", Password: "p"}
 		require.NoError(t, post(t, connectByPipes(t, cfg, stale, stale, acceptAll), 1))
-		for want, nodes := range map[int32][]http.HandlerFunc{1: {stale}, 2: {stale, fresh, acceptAll}, 3: {stale, stale, stale}} {
-			refusals.Store(0)
-			require.ErrorIs(t, post(t, connectByPipes(t, cfg, nodes...), 1), ErrUnauthenticated)
-			require.Equal(t, want, refusals.Load())
+
+		refusals.Store(0)
+		require.ErrorIs(t, post(t, connectByPipes(t, cfg, stale, fresh, acceptAll), 1), ErrUnauthenticated)
+		require.EqualValues(t, 2, refusals.Load())
+
+		cfg.OnFallback = func(context.Context, string) { t.Error("old data cannot refuse a login") }
+		for _, nodes := range [][]http.HandlerFunc{{stale}, {stale, stale, stale}} {
+			err := post(t, connectByPipes(t, cfg, nodes...), 1)
+			require.ErrorIs(t, err, ErrBusy)
+			require.NotErrorIs(t, err, ErrUnauthenticated)
+			require.NotErrorIs(t, err, ErrUnknownOutcome)
 		}
 	})
 }

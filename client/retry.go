@@ -23,7 +23,7 @@ func (c *Client) sendWithRetries(ctx context.Context, r request) (*http.Response
 	if r.write = c.write; r.write == nil && !r.isReadOnly() {
 		r.write = &pendingWrite{key: uuid.NewString()}
 	}
-	first, renewed, staleLogins := c.next.Load(), false, 0
+	first, renewed := c.next.Load(), false
 	var last, refusal error
 	for attempt := range c.cfg.Attempts {
 		if c.cfg.Wait != nil {
@@ -45,9 +45,6 @@ func (c *Client) sendWithRetries(ctx context.Context, r request) (*http.Response
 			c.tokens.drop()
 			renewed = true
 			continue
-		case isStaleLoginRefusal(err) && staleLogins+1 < len(c.nodes):
-			// Old data has refused the login. The count keeps a wrong password from using all attempts.
-			staleLogins++
 		case !c.mayRetry(&r, err):
 			if r.isReadOnly() {
 				c.next.Store(uint32(node))

@@ -195,6 +195,24 @@ func TestFallbackDeniesNoDIDReplicaOrRule(t *testing.T) {
 	}
 }
 
+// A node that is cut off may lack the account or the new password, and a mover exits after a 401.
+func TestFallbackRefusesNoLoginForGood(t *testing.T) {
+	behindLeader(t, func(t *testing.T, ts *routeServer) {
+		refuse := func(req *edge.Request) { req.Fail(command.Errorf(command.CodeCannotAuthenticate, "wrong password")) }
+		ts.route(edge.Get("/auth/x509", refuse).Public().Fresh(edge.FreshIfPossible))
+
+		ts.leaderFails(apitest.Fault(command.CodeNoLeader))
+		got := ts.Do("GET", "/auth/x509", "")
+		require.Equal(t, 503, got.Code)
+		require.NotEmpty(t, got.Header().Get("Retry-After"))
+		require.Contains(t, got.Body.String(), "wrong password")
+
+		ts.leaderFails(nil)
+		ts.advanceInASecond(9)
+		require.Equal(t, 401, ts.Do("GET", "/auth/x509", "").Code)
+	})
+}
+
 func TestImpatientClientIsRefusedAtOnceNextTime(t *testing.T) {
 	behindLeader(t, func(t *testing.T, ts *routeServer) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)

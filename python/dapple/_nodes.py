@@ -15,7 +15,7 @@ from functools import partial
 from urllib.parse import unquote_to_bytes, urlsplit
 
 from ._http import NETWORK_ERRORS, Connections, PerProcess, is_untrusted, never_sent
-from ._response import is_fallback, is_temporary, read_body, refusal_of_fallback
+from ._response import is_temporary, read_body, refusal_of_fallback
 from ._silence import Frozen, send_unless_frozen
 from .errors import Unavailable
 from .model import Response
@@ -95,7 +95,7 @@ class Nodes:
     def _try_each(self, call: Call, last_round: bool) -> Response:
         """Return the first response that is final, or else the most telling refusal."""
         failures: dict[str, Exception] = {}
-        refusal, busy, stale_login, first = None, None, None, self._current
+        refusal, busy, first = None, None, self._current
         for node in [*range(first, len(self._urls)), *range(first)]:
             began = time.monotonic()
             try:
@@ -108,17 +108,13 @@ class Nodes:
                 if time.monotonic() - began >= _PATIENCE and self._is_alive(self._urls[node], _PROBE_TIMEOUT):
                     call.slow = True
                 continue
-            if is_fallback(response) and response.status == 401:  # another node may know a newer password
-                stale_login = response
-            elif is_temporary(response):
+            if is_temporary(response):
                 call.log_failure(self._urls[node], f"HTTP status {response.status}")
                 refusal = response
                 busy = response if "X-Dapple-Node" in response.headers else busy
             else:
                 self._current = node
                 return response
-        if stale_login and (last_round or not busy):  # a busy node may soon accept the login
-            return stale_login
         if refusal:
             return busy or refusal
         causes = "; ".join(f"{url}: {error}" for url, error in failures.items())
@@ -140,9 +136,10 @@ class Nodes:
         with self._sessions_lock.get():
             for name, index in _SESSION_COOKIE.findall(raw.headers.get("Set-Cookie", "")):
                 self._sessions[name] = max(int(index), self._sessions.get(name, 0))
-        if "X-Dapple-Fallback" in raw.headers and not call.target.startswith("/auth/"):
+        may_fall_back = call.target.startswith("/auth/") and raw.status != 401  # the node may lack a new password
+        if "X-Dapple-Fallback" in raw.headers and not may_fall_back:
             raw.close()
-            return refusal_of_fallback(raw.headers)
+            return refusal_of_fallback(raw.status, raw.headers)
         if call.streams and raw.status == 200:
             call.streams.callback(raw.close)
             return Response(raw.status, raw.headers, raw)

@@ -104,8 +104,8 @@ def test_login_may_fall_back():
     refused = reply(401, {**FALLBACK, "ExceptionClass": "CannotAuthenticate"}, b"{}")
     with node(refused) as one, node(reply(200, {**FALLBACK, "X-Rucio-Auth-Token": "token"})) as two:
         assert dapple.Client([one, two], user="joe", password="new").request("GET", "/scopes").data == "data"
-        with pytest.raises(dapple.LoginFailed):
-            dapple.Client(one, user="joe", password="wrong").request("GET", "/scopes")
+        with pytest.raises(dapple.Unavailable, match="credentials"):
+            dapple.Client(one, user="joe", password="new", retry_for=0).request("GET", "/scopes")
 
 
 def test_slow_request_gets_the_full_timeout(monkeypatch):

@@ -65,7 +65,7 @@ func (c Config) checkStaysLocal(setting, address string) error {
 	}
 
 	if host == "" && isFromEarlierRelease(c.DataDir) {
-		return fmt.Errorf("%s is %s, which the earlier release that made %s opened to other hosts; if the node has only local clients, set it to 127.0.0.1:%s",
+		return fmt.Errorf("%s is %s, which the earlier release that made the data in %s opened to other hosts; if the node has only local clients, set it to 127.0.0.1:%s",
 			setting, address, c.DataDir, port)
 	}
 	if host != "" && !isLoopbackHost(host) {
@@ -88,8 +88,8 @@ func checkAdvertisesLoopback(text string) error {
 	return nil
 }
 
-// isFromEarlierRelease reports whether a release that listened on all interfaces by default has made a data folder.
-// An unreadable folder stops the node later, with its own exit code.
+// isFromEarlierRelease reports whether a release that listened on all interfaces by default has made a data folder,
+// or the backup in it. An unreadable folder stops the node later, with its own exit code.
 func isFromEarlierRelease(dataDir string) bool {
 	own, err := nodefile.LoadIdentity(dataDir)
 	return err == nil && !own.LoopbackByDefault

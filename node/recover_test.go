@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/cluster/nodefile"
 	"github.com/dapple-catalogue/dapple/cluster/recovery"
 	"github.com/dapple-catalogue/dapple/fsm"
@@ -163,13 +164,34 @@ func TestInterruptedRecovery(t *testing.T) {
 	require.ErrorIs(t, err, os.ErrNotExist)
 }
 
+// The clients of an earlier release's cluster may be on other hosts, although its settings name no address.
+func TestRestoredFolderIsAsOldAsItsBackup(t *testing.T) {
+	testrun.Slow(t)
+	t.Parallel()
+	for level, isLoopback := range map[uint64]bool{kv.Level19: false, kv.Level20: true} {
+		c := &client{t: t, base: testcluster.Start(t, 1, func(cfg *node.Config) { cfg.FeatureLevel = new(level) }).URLs()[0]}
+		c.login()
+		file, dir := c.must(http.MethodGet, "/cluster/backup", nil), t.TempDir()
+
+		restored, err := node.Restorer{}.Restore(t.Context(), bytes.NewReader([]byte(file)), dir, "node1")
+		require.NoError(t, err)
+		require.Equal(t, level, restored.Backup.Header.Features)
+
+		own, err := nodefile.LoadIdentity(dir)
+		require.NoError(t, err)
+		require.Equal(t, isLoopback, own.LoopbackByDefault, level)
+	}
+}
+
 // TestUnfinishedRestore starts no node from a folder whose restore was interrupted, and lets the
 // next restore have it.
 func TestUnfinishedRestore(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	require.NoError(t, recovery.Begin(pinned.Unchecked(dir), "node1", "restore"))
-	_, err := node.Start(t.Context(), node.Config{
+	identity, err := nodefile.NewIdentity("node1")
+	require.NoError(t, err)
+	require.NoError(t, recovery.Begin(pinned.Unchecked(dir), identity, "restore"))
+	_, err = node.Start(t.Context(), node.Config{
 		NodeID: "node1", DataDir: dir, HTTPAddr: "127.0.0.1:0", ClusterAddr: "127.0.0.1:0", ClusterAdvertise: "127.0.0.1:1",
 	})
 	require.ErrorContains(t, err, "'dapple cluster restore' did not end here")
@@ -184,7 +206,7 @@ func TestUnfinishedRestore(t *testing.T) {
 	require.ErrorIs(t, err, node.ErrFolderNotEmpty)
 	require.FileExists(t, filepath.Join(dir, "mine"))
 	require.NoError(t, os.Remove(filepath.Join(dir, "mine")))
-	require.NoError(t, recovery.Begin(pinned.Unchecked(dir), "node1", "restore"))
+	require.NoError(t, recovery.Begin(pinned.Unchecked(dir), identity, "restore"))
 	running, err := fsm.Open(fsm.Config{Dir: filepath.Join(dir, "state")})
 	require.NoError(t, err)
 	_, err = node.Restorer{}.Restore(t.Context(), bytes.NewReader([]byte(text)), dir, "node1")

@@ -36,8 +36,8 @@ type matrixRequest struct {
 	length int64
 }
 
-// matrixConnection is a client's connection. Unlike a Transport, it never repeats a request, and opens no second
-// connection if its streams are taken. It connects again if the node has closed it between requests.
+// matrixConnection is a client's connection. It opens no second one if its streams are taken, but connects again if the
+// node has closed it. It repeats a request only if HTTP/2 says that the node has not begun it.
 type matrixConnection struct {
 	transport       *http.Transport
 	scheme, address string
@@ -56,12 +56,18 @@ func (s *matrixSite) newConnection(p protocol, n int) *matrixConnection {
 
 	// Seven addresses let every account connect from each of them.
 	dialer := &net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, byte(2+n%7))}}
-	return &matrixConnection{scheme: p.scheme(), address: s.node.HTTP, transport: &http.Transport{
+	transport := &http.Transport{
 		DialContext: dialer.DialContext, DisableCompression: true, Protocols: &versions,
 		// Like OpenSSL, the client sends a long request in TLS records of the largest size.
 		WriteBufferSize: 32 << 10,
 		TLSClientConfig: &tls.Config{RootCAs: s.certificate.pool, DynamicRecordSizingDisabled: true, CurvePreferences: []tls.CurveID{tls.X25519}},
-	}}
+	}
+
+	// With MaxConnsPerHost, the end of a ClientConn would panic in net/http.
+	if p == tlsHTTP2 {
+		transport.MaxConnsPerHost, transport.HTTP2 = 1, &http.HTTP2Config{StrictMaxConcurrentRequests: true}
+	}
+	return &matrixConnection{scheme: p.scheme(), address: s.node.HTTP, transport: transport}
 }
 
 func (p protocol) scheme() string {
@@ -71,7 +77,12 @@ func (p protocol) scheme() string {
 	return "https"
 }
 
-func (c *matrixConnection) connect(ctx context.Context) (*http.ClientConn, error) {
+// connect returns the way for a request. With HTTP/1, the transport would hide a broken connection by repeating a GET.
+func (c *matrixConnection) connect(ctx context.Context) (http.RoundTripper, error) {
+	if c.transport.Protocols.HTTP2() {
+		return c.transport, nil
+	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.open != nil && c.open.Err() == nil {
@@ -84,6 +95,8 @@ func (c *matrixConnection) connect(ctx context.Context) (*http.ClientConn, error
 }
 
 func (c *matrixConnection) close() {
+	c.transport.CloseIdleConnections()
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.open != nil {

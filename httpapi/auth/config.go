@@ -4,18 +4,18 @@ import (
 	"errors"
 	"time"
 
-	"github.com/dapple-catalogue/dapple/httpapi/edge"
+	"github.com/dapple-catalogue/dapple/httpapi/limits"
 )
 
 // The names of this package's limits, which label refusals in metrics.
 const (
-	limitLogin      edge.Limit = "login"        // failed logins of one user from one source address
-	limitLoginQueue edge.Limit = "login_queue"  // logins that wait for their password check
-	limitHashQueue  edge.Limit = "new_password" // new passwords that wait to be hashed
-	limitIssuerKeys edge.Limit = "oidc_keys"    // rate of requests for an OIDC issuer's keys and configuration
+	limitLogin      limits.Limit = "login"        // failed logins of one user from one source address
+	limitLoginQueue limits.Limit = "login_queue"  // logins that wait for their password check
+	limitHashQueue  limits.Limit = "new_password" // new passwords that wait to be hashed
+	limitIssuerKeys limits.Limit = "oidc_keys"    // rate of requests for an OIDC issuer's keys and configuration
 	// limitIssuerLogins names the limit on concurrent logins from one client network that wait for a response from
 	// an OIDC issuer.
-	limitIssuerLogins edge.Limit = "oidc_logins"
+	limitIssuerLogins limits.Limit = "oidc_logins"
 )
 
 // Config configures the logins and tokens of a Service.

@@ -9,7 +9,7 @@ import (
 	lru "github.com/hashicorp/golang-lru/v2"
 	"golang.org/x/time/rate"
 
-	"github.com/dapple-catalogue/dapple/httpapi/edge"
+	"github.com/dapple-catalogue/dapple/httpapi/limits"
 )
 
 // loginLimit slows down clients that guess passwords. Each user from each source address may fail burst
@@ -56,7 +56,7 @@ func newLoginLimit(burst int, interval time.Duration, queue int) (*loginLimit, e
 	return &loginLimit{burst: burst, interval: interval, queue: queue, now: time.Now, seen: seen}, err
 }
 
-// reserveAttempt returns a function that finishes the attempt and must be called, or an edge.LimitError if too
+// reserveAttempt returns a function that finishes the attempt and must be called, or an limits.Error if too
 // many attempts have failed. If the result depends on attempts in flight, it waits for them until the
 // context ends.
 func (l *loginLimit) reserveAttempt(ctx context.Context, source, user string) (settle func(failed bool), err error) {
@@ -74,7 +74,7 @@ func (l *loginLimit) reserveAttempt(ctx context.Context, source, user string) (s
 				return nil, l.errLoginsOpen()
 			}
 			after := time.Duration(missing * float64(l.interval))
-			return nil, edge.TooOften(limitLogin, after,
+			return nil, limits.TooOften(limitLogin, after,
 				"too many failed logins; try again in %s (the limit is %d in a row, then one per %s: --login-failures, --login-interval)",
 				max(after, time.Second).Round(time.Second), l.burst, l.interval)
 		}
@@ -102,7 +102,7 @@ func (l *loginLimit) reserveAttempt(ctx context.Context, source, user string) (s
 }
 
 func (l *loginLimit) errLoginsOpen() error {
-	return edge.OverShare(limitLogin, 0, "other logins of this user are being checked; try again later "+
+	return limits.OverShare(limitLogin, 0, "other logins of this user are being checked; try again later "+
 		"(the limit is %d at once, less recent failures: --login-failures)", l.burst)
 }
 

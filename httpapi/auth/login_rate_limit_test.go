@@ -95,7 +95,7 @@ func TestNewPasswordsDoNotStopLogins(t *testing.T) {
 // One source takes at most half of the places at the password check.
 func TestOneSourceCannotFillTheLoginQueue(t *testing.T) {
 	ts := newLoginServer(t, func(c *loginConfig) { c.Auth.Logins, c.Limits.Wait = 4, time.Minute })
-	_, err := ts.who.loginQueue.clients.TakeMany(t.Context(), "1.1.1.1", ts.who.loginQueue.most)
+	_, err := ts.who.loginQueue.clients.Take(t.Context(), "1.1.1.1", ts.who.loginQueue.clients.Share)
 	require.NoError(t, err)
 	ts.Limits().Wait = 10 * time.Millisecond
 	require.Equal(t, 503, ts.login("1.1.1.1", "ddmlab", "secret"))
@@ -164,7 +164,7 @@ func TestWrongPasswordsAreSlowedDown(t *testing.T) {
 
 // takeAllPermits occupies a queue, and returns the function that frees one permit.
 func takeAllPermits(t *testing.T, queue *passwordQueue) (leave func()) {
-	for i := range cap(queue.permits) {
+	for i := range int(queue.running.Total) {
 		var err error
 		leave, err = queue.acquireSlot(t.Context(), strconv.Itoa(i))
 		require.NoError(t, err)

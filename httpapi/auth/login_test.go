@@ -75,12 +75,13 @@ func TestLoginsAreBounded(t *testing.T) {
 	got := ts.Do("GET", "/auth/userpass", "", login).Want(t, 503, "ResourceTemporaryUnavailable")
 	require.Equal(t, "1", got.Header().Get("Retry-After"))
 	// While one waits, another is sent away at once.
-	ts.who.loginQueue.waiting.Add(1)
+	place, err := ts.who.loginQueue.waiting.TryTake("other", 1)
+	require.NoError(t, err)
 	ts.Limits().Wait = time.Hour
 	ts.Do("GET", "/auth/userpass", "", login).Want(t, 503, "ResourceTemporaryUnavailable")
-	ts.who.loginQueue.waiting.Add(-1)
+	place.Release()
 	leave()
 	ts.Do("GET", "/auth/userpass", "", login).Want(t, 200, "")
 	require.EqualValues(t, 2, apitest.CounterValue(t, ts.Registry(), "dapple_http_logins_total", "outcome", "overloaded"))
-	require.Zero(t, ts.who.loginQueue.waiting.Load())
+	require.Zero(t, ts.who.loginQueue.waiting.Used())
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
+	"github.com/dapple-catalogue/dapple/httpapi/limits"
 )
 
 // maxExchangesPerSource is the maximum number of concurrent logins from one client network that may wait for an
@@ -54,11 +55,11 @@ func (s *Service) identifyUser(req *edge.Request, login *oidcLogin) error {
 	if failure := req.Query("error"); failure != "" {
 		return errCannotAuthenticate("%s answers: %.256s", login.Issuer, cmp.Or(req.Query("error_description"), failure))
 	}
-	source := req.ClientNetwork()
-	if !s.exchanges.Take(source, 1) {
-		return edge.OverShare(limitIssuerLogins, 0, "too many logins from your network wait for %s; try again later (the limit is %d)", login.Issuer, maxExchangesPerSource)
+	place, err := s.exchanges.TryTake(req.ClientNetwork(), 1)
+	if err != nil {
+		return limits.OverShare(limitIssuerLogins, 0, "too many logins from your network wait for %s; try again later (the limit is %d)", login.Issuer, maxExchangesPerSource)
 	}
-	defer s.exchanges.Release(source, 1)
+	defer place.Release()
 	login.Identity, err = s.exchangeCode(req.Context(), client, req.Query("code"), login)
 	login.Verifier, login.Nonce = "", ""
 	return err
@@ -200,7 +201,7 @@ func (c *oidcClient) setCookie(req *edge.Request, name, path, value string, ends
 func (s *Service) writeFailurePage(req *edge.Request, login *oidcLogin, err error) {
 	status, _ := req.StatusOf(edge.CodeOf(err))
 	var choice *ambiguousAccountError
-	var over *edge.LimitError
+	var over *limits.Error
 	switch {
 	case !strings.Contains(req.GetHeader("Accept"), "text/html"), errors.As(err, &over),
 		status >= http.StatusInternalServerError && edge.CodeOf(err) != command.CodeOverloaded:

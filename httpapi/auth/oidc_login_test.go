@@ -376,8 +376,9 @@ func TestLoginAtABrokenIssuer(t *testing.T) {
 // exchangesOf runs a test while a source has as many logins as it may.
 func (l *issuerLogins) exchangesOf(t *testing.T, source string, run func()) {
 	t.Helper()
-	require.True(t, l.who.exchanges.Take(source, maxExchangesPerSource))
-	defer l.who.exchanges.Release(source, maxExchangesPerSource)
+	places, err := l.who.exchanges.TryTake(source, maxExchangesPerSource)
+	require.NoError(t, err)
+	defer places.Release()
 	run()
 }
 

@@ -16,7 +16,7 @@ type passwordAttempt struct {
 	finish func(failed bool)
 }
 
-// beginAttempt returns an edge.LimitError if too many attempts for the user name have failed.
+// beginAttempt returns an limits.Error if too many attempts for the user name have failed.
 func (s *Service) beginAttempt(req *edge.Request, username string) (passwordAttempt, error) {
 	ctx, cancel := context.WithTimeout(req.Context(), s.shared.Limits().Wait)
 	defer cancel()

@@ -7,6 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
+	"github.com/dapple-catalogue/dapple/httpapi/limits"
 	"github.com/dapple-catalogue/dapple/internal/settings"
 )
 
@@ -20,7 +21,7 @@ type Service struct {
 	issuers    map[string]*oidcIssuer
 	scopes     []string // scopes that OIDC tokens must have
 	clients    []*oidcClient
-	exchanges  *edge.Shares // limits, per client network, the logins that wait for an OIDC issuer's response
+	exchanges  limits.Pool // limits, per client network, the logins that wait for an OIDC issuer's response
 	// clientAuthorities is a function, because the node reloads the authorities.
 	clientAuthorities func() *x509.CertPool
 	// passwordLength is the minimum number of characters in a new password.
@@ -39,7 +40,7 @@ func New(shared *edge.Shared, clientAuthorities func() *x509.CertPool, cfg Confi
 	settings.SetDefaults(&cfg.Limits)
 	s := &Service{
 		shared: shared, clientAuthorities: clientAuthorities, passwordLength: cfg.PasswordLength, scopes: cfg.OIDCScopes,
-		exchanges:  edge.NewShares(maxExchangesPerSource),
+		exchanges:  limits.Pool{Share: maxExchangesPerSource},
 		loginQueue: newPasswordQueue(limitLoginQueue, cfg.Logins, cfg.Hashes), hashQueue: newPasswordQueue(limitHashQueue, maxWaitingHashes, cfg.Hashes),
 		failedLogins:  edge.NewRefusalLog(shared.Logger(), "a login has failed"),
 		refusedTokens: edge.NewRefusalLog(shared.Logger(), "a revoked or invalid token or API key was refused"),

@@ -45,11 +45,12 @@ type feedReader struct {
 // per account runs it at a time, so an account uses at most one processor. It closes its view of the store before
 // it returns.
 func (f *feedReader) readChunk(b []byte) (_ []byte, tail bool, err error) {
-	free, err := f.feeds.permits.Take(f.ctx, f.req.Issuer())
-	if err != nil {
+	permit, _ := f.feeds.permits.Take(f.ctx, f.req.Issuer(), 1) // it fails only if the context ends
+	defer permit.Release()
+	if err := f.ctx.Err(); err != nil {
 		return b, false, err
 	}
-	defer free()
+
 	v, err := f.feeds.reader.View()
 	if err != nil {
 		return b, false, err

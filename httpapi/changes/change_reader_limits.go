@@ -13,9 +13,9 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
+	"github.com/dapple-catalogue/dapple/httpapi/limits"
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 	"github.com/dapple-catalogue/dapple/internal/settings"
-	"github.com/dapple-catalogue/dapple/internal/slots"
 )
 
 // feedRetry is the Retry-After delay for a client that is refused because the change feed has too many readers. It
@@ -24,8 +24,8 @@ const feedRetry = 10 * time.Second
 
 // The names of the change feed's limits, which label refusals in metrics.
 const (
-	limitFeeds     edge.Limit = "changes"       // maximum number of readers of the change feed on this node
-	limitFeedShare edge.Limit = "changes_share" // maximum number of readers of the change feed per account
+	limitFeeds     limits.Limit = "changes"       // maximum number of readers of the change feed on this node
+	limitFeedShare limits.Limit = "changes_share" // maximum number of readers of the change feed per account
 )
 
 // Limits bounds the requests that follow the change feed. A zero field takes its default.
@@ -39,8 +39,8 @@ type Limits struct {
 type Feeds struct {
 	reader  state.Reader
 	limits  Limits
-	shares  *edge.Shares    // counts and limits the readers of the change feed per account
-	permits *slots.Slots    // limits how many readers may read from the store concurrently
+	shares  limits.Pool     // counts and limits the readers of the change feed per account
+	permits limits.Pool     // limits how many readers may read from the store concurrently
 	ctx     context.Context // is canceled when the HTTP server shuts down
 	stop    context.CancelFunc
 	sent    prometheus.Counter
@@ -49,18 +49,19 @@ type Feeds struct {
 	readers atomic.Int64
 
 	mu   sync.Mutex
-	open map[*feedReader]struct{}
+	open map[*feedReader]*limits.Hold
 }
 
 // NewFeeds returns the change feed of a node. It fails if the node has one already.
-func NewFeeds(shared *edge.Shared, limits Limits) (*Feeds, error) {
-	settings.SetDefaults(&limits)
-	limits.ReadersPerAccount = cmp.Or(limits.ReadersPerAccount, max(2, limits.Readers/4))
+func NewFeeds(shared *edge.Shared, cfg Limits) (*Feeds, error) {
+	settings.SetDefaults(&cfg)
+	cfg.ReadersPerAccount = cmp.Or(cfg.ReadersPerAccount, max(2, cfg.Readers/4))
 
 	ctx, stop := context.WithCancel(context.Background())
 	f := &Feeds{
-		reader: shared.Reader(), limits: limits, ctx: ctx, stop: stop, open: map[*feedReader]struct{}{},
-		shares: edge.NewShares(int64(limits.ReadersPerAccount)), permits: slots.New(1, max(2, runtime.GOMAXPROCS(0)-1)),
+		reader: shared.Reader(), limits: cfg, ctx: ctx, stop: stop, open: map[*feedReader]*limits.Hold{},
+		shares:  limits.Pool{Share: int64(cfg.ReadersPerAccount)},
+		permits: limits.Pool{Share: 1, Total: int64(max(2, runtime.GOMAXPROCS(0)-1))},
 		sent: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "dapple_changes_events_sent_total", Help: "Events of the change feed sent to readers.",
 		}),
@@ -73,17 +74,18 @@ func NewFeeds(shared *edge.Shared, limits Limits) (*Feeds, error) {
 // Stop ends the responses of all readers. Call it when the HTTP server shuts down.
 func (f *Feeds) Stop() { f.stop() }
 
-// admitReader registers a reader, or returns an edge.LimitError if the node or the account has too many.
+// admitReader registers a reader, or returns an limits.Error if the node or the account has too many.
 func (f *Feeds) admitReader(r *feedReader) error {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if most := f.limits.Readers; len(f.open) >= most {
-		return edge.OverLimit(limitFeeds, feedRetry, "%d readers follow the changes on this node already (--changes-readers)", most)
+		return limits.OverLimit(limitFeeds, feedRetry, "%d readers follow the changes on this node already (--changes-readers)", most)
 	}
-	if !f.shares.Take(r.req.Issuer(), 1) {
-		return edge.OverShare(limitFeedShare, feedRetry, "%d readers of the account follow the changes on this node already (--changes-readers-per-account)", f.shares.Most)
+	place, err := f.shares.TryTake(r.req.Issuer(), 1)
+	if err != nil {
+		return limits.OverShare(limitFeedShare, feedRetry, "%d readers of the account follow the changes on this node already (--changes-readers-per-account)", f.shares.Share)
 	}
-	f.open[r] = struct{}{}
+	f.open[r] = &place
 	f.readers.Add(1)
 	return nil
 }
@@ -91,11 +93,11 @@ func (f *Feeds) admitReader(r *feedReader) error {
 func (f *Feeds) removeReader(r *feedReader) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
+	f.open[r].Release()
 	delete(f.open, r)
 	if f.readers.Add(-1) == 0 {
 		f.recent.dropWindow()
 	}
-	f.shares.Release(r.req.Issuer(), 1)
 }
 
 // slowestPosition returns the number of clients that read the change feed, and the revision that the slowest of

@@ -44,7 +44,7 @@ func (permits GUIDScans) listParentsByGUID(req *edge.Request) {
 			return err
 		}
 		if !indexed {
-			req.ReleaseViewPermit()
+			req.Ticket().Pause(0)
 			select {
 			case permits <- struct{}{}:
 				defer func() { <-permits }()

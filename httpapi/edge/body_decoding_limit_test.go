@@ -62,9 +62,9 @@ func (ts *holdingServer) finish(t *testing.T) map[int]int {
 	for status := range ts.statuses {
 		counts[status]++
 	}
-	require.Zero(t, ts.bodies.used.Load())
-	require.Zero(t, ts.decoding.used.Load())
-	require.Zero(t, ts.pending.bytes.Load())
+	require.Zero(t, ts.Gate.Bodies.Used())
+	require.Zero(t, ts.Gate.Decoded.Used())
+	require.Zero(t, ts.Gate.PendingBytes.Load())
 	return counts
 }
 

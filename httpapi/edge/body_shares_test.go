@@ -36,11 +36,7 @@ func TestOneClientCannotUseAllBodyMemory(t *testing.T) {
 	ts := writeServer(t, Limits{Body: size, BodiesInFlight: 4 * size, Stall: time.Hour, BodyTime: time.Hour})
 	url := ts.Start()
 	answers := make(chan int, 6)
-	held := func() int64 {
-		ts.bodyShares.mu.Lock()
-		defer ts.bodyShares.mu.Unlock()
-		return ts.bodyShares.held["account joe"]
-	}
+	held := func() int64 { return ts.Gate.BodyShares.Held("account joe") }
 	for i := range cap(answers) {
 		if i == 2 { // two bodies are all that one client may hold
 			require.Eventually(t, func() bool { return held() == 2*(size-firstBuffer) }, time.Minute, time.Millisecond)
@@ -62,7 +58,7 @@ func TestOneClientCannotUseAllBodyMemory(t *testing.T) {
 	ts.Do("POST", "/w", large, apitest.As("root")).Want(t, 200, "")
 	ts.Do("POST", "/w", large, apitest.As("joe")).Want(t, 503, "ResourceTemporaryUnavailable")
 	ts.Do("POST", "/w", `{}`, apitest.As("joe")).Want(t, 200, "")
-	require.Eventually(t, func() bool { return ts.pending.bytes.Load() == ts.bodies.used.Load() }, time.Minute, time.Millisecond,
+	require.Eventually(t, func() bool { return ts.Gate.PendingBytes.Load() == ts.Gate.Bodies.Used() }, time.Minute, time.Millisecond,
 		"refused bodies are not pending, and no others are forgotten")
 	require.EqualValues(t, cap(answers)-1, apitest.CounterValue(t, ts.registry, "dapple_http_limit_refusals_total", "limit", "bodies_share"))
 }
@@ -76,14 +72,14 @@ func TestBodyIsChargedAsItGrows(t *testing.T) {
 	ts.Do("POST", "/w", "", func(r *http.Request) {
 		r.ContentLength = size
 		r.Body = io.NopCloser(io.MultiReader(strings.NewReader(strings.Repeat(" ", come)), readFunc(func([]byte) (int, error) {
-			charged = ts.bodies.used.Load()
+			charged = ts.Gate.Bodies.Used()
 			return 0, io.ErrUnexpectedEOF
 		})))
 	})
 	require.GreaterOrEqual(t, charged, int64(come))
 	require.Less(t, charged, int64(come)*3/2)
-	require.Zero(t, ts.bodies.used.Load())
-	require.Empty(t, ts.bodyShares.held)
+	require.Zero(t, ts.Gate.Bodies.Used())
+	require.Zero(t, ts.Gate.BodyShares.Used())
 }
 
 type readFunc func([]byte) (int, error)
@@ -147,11 +143,12 @@ func TestRefusedBodyHoldsNoMemory(t *testing.T) {
 	const largest, competitor = 256 << 10, 400 << 10
 	ts := newRouteServer(t, nil, func(c *Config) { c.Limits = Limits{Body: largest, BodiesInFlight: 2 * largest} })
 	ts.route(Post("/w", func(req *Request) { req.DecodeObject() }))
-	require.True(t, ts.bodies.reserveBytes(competitor))
+	_, err := ts.Gate.Bodies.TryTake("", competitor)
+	require.NoError(t, err)
 	r, response := httptest.NewRequest(http.MethodPost, "/w", strings.NewReader(strings.Repeat(" ", largest))), httptest.NewRecorder()
 	apitest.As("root")(r)
 	var used int64
-	ts.Handler().ServeHTTP(deadlineWatcher{response, func() { used = ts.bodies.used.Load() }}, r)
+	ts.Handler().ServeHTTP(deadlineWatcher{response, func() { used = ts.Gate.Bodies.Used() }}, r)
 	require.Equal(t, http.StatusServiceUnavailable, response.Code)
 	require.EqualValues(t, competitor, used)
 }

@@ -80,7 +80,7 @@ func TestBodies(t *testing.T) {
 		before := done.Load()
 		ts.Do("POST", tt.path, tt.body).Want(t, tt.status, tt.class)
 		require.Equal(t, tt.status == 200, done.Load() > before, "%s %.40q", tt.path, tt.body)
-		require.Zero(t, ts.bodies.used.Load(), "the memory must be given back")
+		require.Zero(t, ts.Gate.Bodies.Used(), "the memory must be given back")
 	}
 }
 
@@ -98,7 +98,7 @@ func TestBodySize(t *testing.T) {
 		got := ts.Do("POST", "/x", object(size), chunked).Want(t, 413, "InvalidRequest")
 		require.Contains(t, got.Body.String(), fmt.Sprint(limit), "the answer must name the limit")
 	}
-	require.Zero(t, ts.bodies.used.Load())
+	require.Zero(t, ts.Gate.Bodies.Used())
 }
 
 // A client that announces less than it sends, to a server without net/http in front, must not get
@@ -115,13 +115,14 @@ func TestBodiesInFlight(t *testing.T) {
 	big := `{"a":"` + strings.Repeat("x", budget) + `"}`
 	got := ts.Do("POST", "/x", big).Want(t, 503, "ResourceTemporaryUnavailable")
 	require.Equal(t, "1", got.Header().Get("Retry-After"))
-	require.Zero(t, ts.bodies.used.Load())
+	require.Zero(t, ts.Gate.Bodies.Used())
 
 	// Others hold all of it: even a small one has to wait; and it is served as soon as they are
 	// done.
-	require.True(t, ts.bodies.reserveBytes(budget))
+	others, err := ts.Gate.Bodies.TryTake("", budget)
+	require.NoError(t, err)
 	ts.Do("POST", "/x", `{}`).Want(t, 503, "ResourceTemporaryUnavailable")
-	ts.bodies.releaseBytes(budget)
+	others.Release()
 	ts.Do("POST", "/x", `{}`).Want(t, 200, "")
 }
 

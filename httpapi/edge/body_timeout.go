@@ -4,6 +4,8 @@ import (
 	"errors"
 	"os"
 	"time"
+
+	"github.com/dapple-catalogue/dapple/httpapi/limits"
 )
 
 // bodyRate is the minimum number of body bytes that must arrive per second, on average over each
@@ -24,7 +26,7 @@ func newBodyProgress(limits Limits) bodyProgress {
 }
 
 // nextDeadline returns the deadline for the next read, given that have bytes have arrived so far. It
-// returns a LimitError if the body arrives too slowly.
+// returns a limits.Error if the body arrives too slowly.
 func (p *bodyProgress) nextDeadline(have int) (until time.Time, err error) {
 	now := time.Now()
 	if elapsed := now.Sub(p.window); elapsed >= p.stall {
@@ -40,7 +42,7 @@ func (p *bodyProgress) nextDeadline(have int) (until time.Time, err error) {
 	return until, nil
 }
 
-// explainTimeout converts a timeout while reading a request body into a "too slow" LimitError, if the total time
+// explainTimeout converts a timeout while reading a request body into a "too slow" limits.Error, if the total time
 // allowed for the body (Limits.BodyTime) has passed. It returns other errors unchanged, so the client is told that
 // a body which stalled before that limit was incomplete.
 func (p *bodyProgress) explainTimeout(err error) error {
@@ -51,11 +53,11 @@ func (p *bodyProgress) explainTimeout(err error) error {
 }
 
 func (p *bodyProgress) tooSlowError() error {
-	return OverShare(limitSlowBody, 0,
+	return limits.OverShare(limits.SlowBody, 0,
 		"the body came too slowly: send at least %d bytes per second and all of it within %s (--body-timeout)", bodyRate, p.timeout)
 }
 
 func isSlow(err error) bool {
-	var over *LimitError
-	return errors.As(err, &over) && over.limit == limitSlowBody
+	var over *limits.Error
+	return errors.As(err, &over) && over.Limit == limits.SlowBody
 }

@@ -101,11 +101,11 @@ func TestBrokenStreamsReturnTheirCompressors(t *testing.T) {
 	conn := apitest.RawRequest(t, ts.Start(), "GET /x HTTP/1.1\r\nHost: x\r\nAccept-Encoding: gzip\r\n\r\n")
 	_, err := io.ReadFull(conn, make([]byte, 1000))
 	require.NoError(t, err)
-	require.EqualValues(t, 1, ts.compressors.inUse.Load())
+	require.EqualValues(t, 1, ts.Gate.Compressors.Used())
 
 	require.NoError(t, conn.Close())
 	<-released
-	require.Zero(t, ts.compressors.inUse.Load())
+	require.Zero(t, ts.Gate.Compressors.Used())
 }
 
 func TestPanickingStreamReturnsItsCompressor(t *testing.T) {
@@ -113,7 +113,7 @@ func TestPanickingStreamReturnsItsCompressor(t *testing.T) {
 	ts.route(Get("/list", func(req *Request) {
 		req.StreamLines(func(_ state.View, st *Stream) error {
 			require.NoError(t, st.Put(append(st.Open(), make([]byte, streamBuffer)...)))
-			require.EqualValues(t, 1, ts.compressors.inUse.Load())
+			require.EqualValues(t, 1, ts.Gate.Compressors.Used())
 			panic("a fault in the query")
 		})
 	}).Public())
@@ -121,5 +121,5 @@ func TestPanickingStreamReturnsItsCompressor(t *testing.T) {
 	request := httptest.NewRequest(http.MethodGet, "/list", nil)
 	request.Header.Set("Accept-Encoding", "gzip")
 	require.PanicsWithValue(t, "a fault in the query", func() { ts.Handler().ServeHTTP(httptest.NewRecorder(), request) })
-	require.Zero(t, ts.compressors.inUse.Load())
+	require.Zero(t, ts.Gate.Compressors.Used())
 }

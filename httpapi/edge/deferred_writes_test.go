@@ -47,7 +47,7 @@ func TestDeferredWritesReturnOldestFirst(t *testing.T) {
 		}
 		write("root", "/lease?name=lease", 1)
 		write("ann", "/flood?name=ann", 1)
-		require.False(t, s.isSlowed("root"))
+		require.False(t, s.Gate.IsSlowed("root"))
 		flood.Wait()
 	})
 }

@@ -5,12 +5,14 @@ import (
 	"errors"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"testing"
 
 	"github.com/gin-gonic/gin"
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/httpapi/limits"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 	"github.com/dapple-catalogue/dapple/test/kit/apitest"
 )
@@ -59,8 +61,7 @@ func (ts *routeServer) route(rows ...Route) {
 
 func (ts *routeServer) handle(c *gin.Context) {
 	req := &Request{Gin: c, Shared: ts.Shared, Route: ts.routes[c.Request.Method+c.Request.URL.Path]}
-	defer req.ReleaseBody()
-	defer req.ReleasePage()
+	defer req.Release()
 	req.Status(http.StatusOK)
 	if req.Route == nil {
 		req.Fail(command.Errorf(command.CodeNoRoute, "no such route"))
@@ -70,6 +71,13 @@ func (ts *routeServer) handle(c *gin.Context) {
 		req.Principal = &Principal{Account: account}
 	}
 	req.Route.Handler(req)
+}
+
+// ticketOf returns the ticket of a request that no handler serves.
+func (ts *routeServer) ticketOf(ctx context.Context, account string) *limits.Ticket {
+	r := httptest.NewRequestWithContext(ctx, http.MethodGet, "/", nil)
+	req := &Request{Gin: &gin.Context{Request: r}, Shared: ts.Shared, Principal: &Principal{Account: account}}
+	return req.Ticket()
 }
 
 // Handler returns the HTTP handler.

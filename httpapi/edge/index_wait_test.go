@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/dapple-catalogue/dapple/httpapi/limits"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 	"github.com/dapple-catalogue/dapple/test/kit/apitest"
 )
@@ -23,22 +24,18 @@ func TestPlacesToWait(t *testing.T) {
 		req.WriteEmpty()
 	}
 	ts.route(Get("/x", wait), Get("/public", wait).Public())
-	ts.waits.Most, ts.anonymousWaits.Most = 1, 1
+	ts.Gate.Waits.Share, ts.Gate.AnonymousWaits.Share = 1, 1
 	done := make(chan apitest.Answer, 2)
-	waits := func(shares *Shares) {
-		require.Eventually(t, func() bool {
-			shares.mu.Lock()
-			defer shares.mu.Unlock()
-			return len(shares.held) == 1
-		}, 20*time.Second, time.Millisecond)
+	waits := func(pool *limits.Pool) {
+		require.Eventually(t, func() bool { return pool.Used() == 1 }, 20*time.Second, time.Millisecond)
 	}
 	go func() { done <- ts.Do("GET", "/x", "", apitest.As("joe")) }()
-	waits(ts.waits)
+	waits(&ts.Gate.Waits)
 	refused := ts.Do("GET", "/x", "", apitest.As("joe")).Want(t, 503, "ResourceTemporaryUnavailable")
 	require.Regexp(t, `the limit is \d+, half of --max-connections`, refused.Body.String())
 
 	go func() { done <- ts.Do("GET", "/public", "") }()
-	waits(ts.anonymousWaits)
+	waits(&ts.Gate.AnonymousWaits)
 	ts.Do("GET", "/x", "", apitest.Header(rucio.HeaderToken, "unknown")).Want(t, 503, "ResourceTemporaryUnavailable")
 	ts.Do("GET", "/public", "").Want(t, 503, "ResourceTemporaryUnavailable")
 	require.EqualValues(t, 3, apitest.CounterValue(t, ts.registry, "dapple_http_limit_refusals_total", "limit", "waits"))
@@ -48,7 +45,7 @@ func TestPlacesToWait(t *testing.T) {
 		(<-done).Want(t, 200, "")
 	}
 	ts.Do("GET", "/x", "", apitest.As("joe")).Want(t, 200, "")
-	require.Empty(t, ts.waits.held)
+	require.Zero(t, ts.Gate.Waits.Used())
 }
 
 func TestWriteStopsWaitingAtANodeThatCannotCatchUp(t *testing.T) {

@@ -49,14 +49,16 @@ func TestFewListsStartAtOnce(t *testing.T) {
 			lists.Go(func() { s.Do("GET", "/held-lookup", "", apitest.As("eve")) })
 		}
 		synctest.Wait()
-		require.EqualValues(t, 8+64+8, started.Load(), "the first lookups skip the queue")
+		require.EqualValues(t, 8+21, started.Load(), "the lookups get two thirds of the memory that is left")
 		s.Do("GET", "/lookup", "", apitest.As("bob")).Want(t, 200, "")
 
 		close(send)
 		synctest.Wait()
-		require.EqualValues(t, 150, started.Load(), "a list that has begun, or waits for a slot, holds up no other")
+		require.Greater(t, started.Load(), int64(100), "a list that has begun, or waits for a slot, holds little")
+		s.Do("GET", "/lookup", "", apitest.As("bob")).Want(t, 200, "")
 		close(end)
 		lists.Wait()
+		require.EqualValues(t, 150, started.Load())
 	})
 }
 

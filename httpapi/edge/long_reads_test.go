@@ -1,15 +1,17 @@
 package edge
 
 import (
-	"context"
 	"net/http"
 	"strconv"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/dapple-catalogue/dapple/httpapi/limits"
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 	"github.com/dapple-catalogue/dapple/test/kit/apitest"
 )
@@ -85,10 +87,9 @@ func TestLongReadsHavePlaces(t *testing.T) {
 
 	s.hold("bob")
 	s.hold("carol")
-	s.longReads.meanDuration = 5*time.Second - time.Millisecond
 	refused := s.Do("GET", "/long", "", apitest.As("dave")).Want(t, 503, "ResourceTemporaryUnavailable")
 	require.Regexp(t, `--max-long-reads is \d+`, refused.Body.String())
-	require.Equal(t, "5", refused.Raw("Retry-After"))
+	require.Equal(t, "1", refused.Raw("Retry-After"))
 	require.EqualValues(t, 1, apitest.CounterValue(t, s.Registry(), "dapple_http_limit_refusals_total", "limit", "long_reads"))
 	s.Do("GET", "/short", "", apitest.As("alice")).Want(t, 200, "")
 	s.Do("GET", "/administration", "", apitest.As("alice")).Want(t, 200, "")
@@ -109,43 +110,63 @@ func TestLargeAnswerIsLong(t *testing.T) {
 	s.Do("GET", "/large", "").Want(t, 503, "ResourceTemporaryUnavailable")
 }
 
-// Reads whose clients are slow leave their permits to others, and an account with many reads does not
-// keep the permits from others.
-func TestPermitsOfLongReads(t *testing.T) {
-	permits := cpuPermits()
-	l := newLongReads(&Limits{LongReads: 20 * permits, Refusal: time.Minute})
-	begin := func(account string) *longRead {
-		r, err := l.beginRead(t.Context(), account)
-		require.NoError(t, err)
-		return r
-	}
-	var all []*longRead
-	for range permits {
-		all = append(all, begin("alice"))
-	}
-	l.limits.Refusal = 10 * time.Millisecond
-	_, err := l.beginRead(t.Context(), "bob")
-	require.ErrorAs(t, err, new(*LimitError), "all permits are taken")
-	soon, cancel := context.WithTimeout(t.Context(), 10*time.Millisecond)
-	defer cancel()
+func TestRefusalNamesTheUsualTimeOfALongRead(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSlowReads(t, 2)
+		s.hold("alice")
+		time.Sleep(8*5*time.Second - time.Millisecond) // the first read counts an eighth
+		s.release <- struct{}{}
+		synctest.Wait()
 
-	all[0].releasePermit()
-	l.limits.Refusal = time.Minute
-	all = append(all, begin("bob"))
-	require.ErrorIs(t, all[0].awaitPermit(soon), context.DeadlineExceeded, "bob has the permit")
-	for _, r := range all {
-		r.releaseSlot()
-	}
-	require.Zero(t, l.open.Load())
-	for i := range 20 * permits {
-		_, err := l.slots.Take(t.Context(), []string{"alice", "bob"}[i%2])
-		require.NoError(t, err, "all places are free")
-	}
-	require.True(t, l.permits.TryAcquire(int64(permits)), "all permits are free")
+		s.hold("alice")
+		refused := s.Do("GET", "/long", "", apitest.As("alice")).Want(t, 503, "ResourceTemporaryUnavailable")
+		require.Equal(t, "5", refused.Raw("Retry-After"))
+	})
+}
+
+// Reads whose clients are slow leave their processors to others, and an account with many reads does not keep the
+// processors from others.
+func TestPermitsOfLongReads(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newRouteServer(t, nil, func(c *Config) { c.Limits.LongReads = 1000 })
+		computing := make(chan string, 1000)
+		next := make(chan struct{})
+		begin := func(account string) {
+			read, err := s.ticketOf(t.Context(), account).BeginLongRead()
+			require.NoError(t, err)
+			go func() {
+				defer read.End()
+				assert.NoError(t, read.Compute())
+				computing <- account
+				<-next
+			}()
+			synctest.Wait()
+		}
+
+		processors := int(s.Gate.Processors.Total)
+		for range processors + 20 {
+			begin("alice")
+		}
+		begin("bob")
+		require.Len(t, computing, processors, "all processors are taken")
+		for range processors {
+			<-computing
+		}
+
+		next <- struct{}{}
+		next <- struct{}{}
+		require.Contains(t, []string{<-computing, <-computing}, "bob")
+
+		close(next)
+		synctest.Wait()
+		require.Zero(t, s.Gate.Slots.Used())
+		require.Zero(t, s.Gate.Processors.Used())
+	})
 }
 
 // A slow client's read is cut off only if another client needs its slot.
 func TestSlowClientOfALongRead(t *testing.T) {
+	const minResponseRate = 16 << 10
 	for name, c := range map[string]struct {
 		bytes  int
 		lacked bool
@@ -154,17 +175,16 @@ func TestSlowClientOfALongRead(t *testing.T) {
 		"slow": {minResponseRate * 59, false, true}, "slow, and others wait": {minResponseRate * 59, true, false}, "fast enough": {minResponseRate * 60, true, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := newLongReads(&Limits{LongReads: 2, Refusal: time.Minute, Stall: time.Minute})
-			r, err := l.beginRead(t.Context(), "alice")
+			s := newRouteServer(t, nil, func(c *Config) { c.Limits = Limits{LongReads: 2, Refusal: time.Millisecond, Stall: time.Minute} })
+			r, err := s.ticketOf(t.Context(), "alice").BeginLongRead()
 			require.NoError(t, err)
-			defer r.releaseSlot()
+			defer r.End()
 			if c.lacked {
-				l.limits.Refusal = time.Millisecond
-				_, err := l.beginRead(t.Context(), "alice")
-				require.ErrorAs(t, err, new(*LimitError))
+				_, err := s.ticketOf(t.Context(), "alice").BeginLongRead()
+				require.ErrorAs(t, err, new(*limits.Error))
 			}
-			require.True(t, r.keepsUp(c.bytes/2, 30*time.Second), "not long enough to tell")
-			require.Equal(t, c.keeps, r.keepsUp(c.bytes-c.bytes/2, 30*time.Second), strconv.Itoa(c.bytes))
+			require.True(t, r.KeepsUp(c.bytes/2, 30*time.Second), "not long enough to tell")
+			require.Equal(t, c.keeps, r.KeepsUp(c.bytes-c.bytes/2, 30*time.Second), strconv.Itoa(c.bytes))
 		})
 	}
 }

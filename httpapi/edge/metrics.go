@@ -9,6 +9,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
+
+	"github.com/dapple-catalogue/dapple/httpapi/limits"
 )
 
 const (
@@ -53,7 +55,7 @@ type servedMetrics struct {
 	latency  prometheus.Observer
 }
 
-func newMetrics(registry *prometheus.Registry, version string, bodies *bodyBudget, reads *longReads) (*Metrics, error) {
+func newMetrics(registry *prometheus.Registry, version string, gate *limits.Gate) (*Metrics, error) {
 	m := &Metrics{
 		known: map[servedSeries]servedMetrics{},
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
@@ -102,11 +104,11 @@ func newMetrics(registry *prometheus.Registry, version string, bodies *bodyBudge
 	held := prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Namespace: namespace, Subsystem: subsystem, Name: "body_bytes_in_flight",
 		Help: "Memory held by request bodies.",
-	}, func() float64 { return float64(bodies.used.Load()) })
+	}, func() float64 { return float64(gate.Bodies.Used()) })
 	long := prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Namespace: namespace, Subsystem: subsystem, Name: "long_reads",
 		Help: "Lists and searches in progress that scan or return many records. --max-long-reads limits their number.",
-	}, func() float64 { return float64(reads.open.Load()) })
+	}, func() float64 { return float64(gate.Slots.Used()) })
 	m.startAtZero()
 
 	for _, c := range slices.Concat(m.ofReads.newCollectors("read"), m.ofWrites.newCollectors("write"), []prometheus.Collector{
@@ -135,18 +137,18 @@ func (m *Metrics) startAtZero() {
 		}
 	}
 
-	m.AddLimits(edgeLimits[:]...)
+	m.AddLimits(limits.All[:]...)
 }
 
 // AddLimits starts the series of refusals by these limits at 0. A package calls it for the limits that it defines.
-func (m *Metrics) AddLimits(limits ...Limit) {
-	for _, limit := range limits {
+func (m *Metrics) AddLimits(names ...limits.Limit) {
+	for _, limit := range names {
 		m.refusals.WithLabelValues(string(limit))
 	}
 }
 
 // countRefusal counts a request or a connection that a limit has refused.
-func (m *Metrics) countRefusal(by Limit) { m.refusals.WithLabelValues(string(by)).Inc() }
+func (m *Metrics) countRefusal(by limits.Limit) { m.refusals.WithLabelValues(string(by)).Inc() }
 
 // Served counts a request at its end.
 func (m *Metrics) Served(req *Request, elapsed time.Duration) {

@@ -11,7 +11,7 @@ func (req *Request) NameSchema() (*names.Schema, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer req.closeView(v)
+	defer v.Close()
 	return names.SchemaOf(v)
 }
 
@@ -21,7 +21,7 @@ func (req *Request) HasPathNames(scope string) bool {
 	if err != nil {
 		return false
 	}
-	defer req.closeView(v)
+	defer v.Close()
 	paths, err := account.HasPathNames(v, scope)
 	return err == nil && paths
 }

@@ -25,7 +25,7 @@ func TestSlowCommandPausesOnlyItsAccount(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				ts := newBubbleServer(t, func(string) command.Result { return command.Result{} })
 				pace := &share.Pace{}
-				ts.pace = pace
+				ts.Gate.Pace = pace
 				pace.Begin("eve", time.Now())
 				require.Zero(t, ts.start("eve", 1, 0)(201).took, "the command is not slow yet")
 				time.Sleep(100 * ms)
@@ -43,27 +43,28 @@ func TestSlowCommandPausesOnlyItsAccount(t *testing.T) {
 func TestSlowCommandDoesNotPauseALoneAccount(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ts := newBubbleServer(t, func(string) command.Result { return command.Result{} })
-		ts.pace = &share.Pace{}
-		ts.pace.Begin("eve", time.Now())
+		ts.Gate.Pace = &share.Pace{}
+		ts.Gate.Pace.Begin("eve", time.Now())
 		time.Sleep(time.Second)
-		ts.pace.End(time.Second, 100_000)
+		ts.Gate.Pace.End(time.Second, 100_000)
 		require.Zero(t, ts.start("eve", 1, 0)(201).took)
-		ts.pace.NoteWrite("ann") // as apply does for a write through another node
+		ts.Gate.Pace.NoteWrite("ann") // as apply does for a write through another node
 		require.Equal(t, time.Second, ts.start("eve", 1, 0)(201).took)
 	})
 }
 
 func TestLongReadsOfAPausedAccountSlowDown(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		reads := newLongReads(&Limits{LongReads: 4, Refusal: time.Second})
-		reads.pace = &share.Pace{}
-		reads.pace.Begin("eve", time.Now())
-		reads.pace.End(time.Second, 100_000)
-		for account, want := range map[string]time.Duration{"eve": pauseBeforeSlice, "ann": 0} {
+		ts := newRouteServer(t, nil)
+		ts.Gate.Pace = &share.Pace{}
+		ts.Gate.Pace.Begin("eve", time.Now())
+		ts.Gate.Pace.End(time.Second, 100_000)
+		for account, want := range map[string]time.Duration{"eve": 2 * time.Millisecond, "ann": 0} {
 			began := time.Now()
-			read, err := reads.beginRead(t.Context(), account)
+			read, err := ts.ticketOf(t.Context(), account).BeginLongRead()
 			require.NoError(t, err)
-			read.releaseSlot()
+			require.NoError(t, read.Compute())
+			read.End()
 			require.Equal(t, want, time.Since(began), account)
 		}
 	})
@@ -72,9 +73,9 @@ func TestLongReadsOfAPausedAccountSlowDown(t *testing.T) {
 func TestDebtInMemoryKeepsWritesOutOfTheLog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ts := newBubbleServer(t, func(string) command.Result { return command.Result{} })
-		ts.pace = &share.Pace{}
+		ts.Gate.Pace = &share.Pace{}
 		charge := func(records int) {
-			ts.pace.Charge(share.Applied{Account: "eve", Records: records, Rate: 1000, Logged: time.Now(), Started: time.Now()})
+			ts.Gate.Pace.Charge(share.Applied{Account: "eve", Records: records, Rate: 1000, Logged: time.Now(), Started: time.Now()})
 		}
 		charge(2100)
 		require.Zero(t, ts.start("eve", 1, 0)(201).took, "no other account writes")
@@ -82,7 +83,7 @@ func TestDebtInMemoryKeepsWritesOutOfTheLog(t *testing.T) {
 		require.Equal(t, 2*time.Second, ts.start("eve", 1, 0)(201).took)
 
 		charge(20_000)
-		ts.pace.NoteWrite("ann")
+		ts.Gate.Pace.NoteWrite("ann")
 		ts.holdWritePermit("ann")
 		refused := ts.start("eve", 1, 0)(429)
 		require.Equal(t, "20", refused.Header().Get("Retry-After"))

@@ -43,8 +43,8 @@ func withPageServer(t *testing.T, test func(*testing.T, pageServer)) {
 		}))
 		test(t, s)
 		time.Sleep(time.Hour)
-		for _, class := range s.pages {
-			require.True(t, class.all.TryAcquire(2*class.accountBytes), "all memory is free again")
+		for _, class := range s.Gate.Pages {
+			require.Zero(t, class.Used(), "all memory is free again")
 		}
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/httpapi/limits"
 )
 
 // RequestOutcome says how a request has ended. Its status cannot: Rucio reports some mistakes of clients with 500 or
@@ -102,10 +103,10 @@ func (req *Request) setOutcome(outcome RequestOutcome) {
 
 // noteError sets the outcome of a request that gets an error response. row is the error's row for this request.
 func (req *Request) noteError(err error, row errorRow) {
-	over, isOverLimit := errors.AsType[*LimitError](err)
+	over, isOverLimit := errors.AsType[*limits.Error](err)
 
 	switch {
-	case isOverLimit && over.isOwnShare, req.ending.awaitedFuture:
+	case isOverLimit && over.IsOwnShare, req.ending.awaitedFuture:
 		req.setOutcome(OutcomeClientError)
 	case isMistake(row.code) && req.Context().Err() != nil: // such as a body that has broken off
 		req.setOutcome(OutcomeClientLeft)

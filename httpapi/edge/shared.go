@@ -11,11 +11,10 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
-	"github.com/dapple-catalogue/dapple/catalogue/share"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/httpapi/limits"
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 	"github.com/dapple-catalogue/dapple/internal/heapgate"
-	"github.com/dapple-catalogue/dapple/internal/slots"
 )
 
 // Shared holds the state that all requests share: the local copy of the catalogue, the proposer of
@@ -26,6 +25,8 @@ type Shared struct {
 	Authenticator Authenticator
 	// CheckLevel is Config.CheckLevel, but never nil.
 	CheckLevel func() error
+	// Gate has the limits of all requests.
+	Gate *limits.Gate
 	// Metrics counts all requests.
 	Metrics *Metrics
 	// KeepingUp says whether the node can catch up with the cluster.
@@ -47,28 +48,10 @@ type Shared struct {
 	// confined says by name whether an account is confined, which never changes.
 	confined sync.Map
 
-	bodies          bodyBudget
-	bodyShares      *Shares    // limits the memory of request bodies per account and per source address
-	growing         sync.Mutex // held while a large body is counted against bodies and bodyShares
-	decoding        *decodingBudget
-	pending         pendingWrites
-	delayedRefusals atomic.Int64 // requests whose overload error is being held back to slow client retries
-	// waits counts, per account, the requests that wait for this node to catch up, or for the account's earlier
-	// requests. anonymousWaits counts them per source address if the account is unknown.
-	waits, anonymousWaits *Shares
-	deniedWrites          *deniedWrites
+	heap        *heapgate.Gate
+	compressors *compressors
+	buffers     streamBuffers
 
-	nextWrites         sync.Map     // maps a throttled account to the time.Time at which it may write again
-	writePermits       *slots.Slots // per-account semaphore that limits concurrent large or throttled writes
-	deferredWrites     *slots.Slots // queues the writes that a full log entry has deferred
-	pace               *share.Pace  // pauses accounts whose writes are slow to apply; nil if apply time is not measured
-	longReads          *longReads
-	pages              pageBudget
-	heap               *heapgate.Gate
-	slotWaits          slotWaits
-	viewPermits        *viewPermits
-	compressors        *compressors
-	buffers            streamBuffers
 	trustedProxies     []netip.Prefix
 	certificateProxies []netip.Prefix
 	unknownProxies     struct {
@@ -93,35 +76,38 @@ func NewShared(cfg Config) (*Shared, error) {
 
 		clusterID: cfg.ClusterID, proposer: cfg.Proposer, reader: cfg.Reader, freshness: cfg.Freshness, limits: cfg.Limits,
 		log: cfg.Logger, registry: cfg.Registry, catalogue: cfg.CatalogueRegistry, trustedProxies: cfg.TrustedProxies, certificateProxies: cfg.CertificateProxies,
-		bodies: bodyBudget{limit: cfg.Limits.BodiesInFlight}, bodyShares: NewShares(max(cfg.Limits.BodiesInFlight/2, cfg.Limits.Body+1)),
-		waits: NewShares(int64(max(1, cfg.Limits.Connections/2))), anonymousWaits: NewShares(anonymousWaits), writePermits: slots.New(writePermitsPerAccount, 0),
+		heap: cfg.Heap, requestIDs: newRequestIDs(),
 	}
-	n.decoding = newDecodingBudget(cfg.Limits.BodiesInFlight)
-	n.pages = newPageBudget(cfg.Limits.BodiesInFlight)
-	if n.heap = cfg.Heap; n.heap == nil {
+	if n.heap == nil {
 		n.heap = newHeapGate(&cfg)
 	}
-	room := n.heap.Room()
-	n.compressors, n.viewPermits, n.slotWaits = newCompressors(room), newViewPermits(room), newSlotWaits(room)
-	n.deferredWrites = slots.New(returningWrites, 0)
-	n.requestIDs, n.longReads = newRequestIDs(), newLongReads(&n.limits)
-	n.pace = cfg.Reader.Pace()
-	n.longReads.pace = n.pace
 	if cfg.AuditLog != nil {
 		n.audit = newAuditLog(cfg.AuditLog)
 	}
+
 	var err error
-	if n.deniedWrites, err = newDeniedWrites(); err != nil {
+	if n.Gate, err = newGate(&cfg, n.heap); err != nil {
 		return nil, err
 	}
+	n.compressors = newCompressors(&n.Gate.Compressors)
+
 	if err = cfg.Registry.Register(n.heap.Collector()); err != nil {
 		return nil, err
 	}
 	if err = cfg.Registry.Register(n.compressors.shortages); err != nil {
 		return nil, err
 	}
-	n.Metrics, err = newMetrics(cfg.Registry, cfg.Version, &n.bodies, n.longReads)
+	n.Metrics, err = newMetrics(cfg.Registry, cfg.Version, n.Gate)
 	return n, err
+}
+
+func newGate(cfg *Config, heap *heapgate.Gate) (*limits.Gate, error) {
+	l := &cfg.Limits
+	return limits.NewGate(limits.Config{
+		Heap: heap, Pace: cfg.Reader.Pace(), AdmitCommand: cfg.Proposer.Admit,
+		Body: l.Body, BodiesInFlight: l.BodiesInFlight, Connections: l.Connections, LongReads: l.LongReads, HeaderBytes: l.HeaderBytes,
+		Write: l.Write, Stall: l.Stall, Refusal: l.Refusal, ReadHeader: l.ReadHeader,
+	})
 }
 
 // Reader returns the reader of this node's copy of the catalogue.
@@ -156,8 +142,8 @@ func (s *Shared) Leave() { s.leaving.Store(true) }
 func (s *Shared) Leaving() bool { return s.leaving.Load() }
 
 // Refused records in the metrics that a request was refused because it exceeded the given limit. Call it for
-// refusals that are not sent as a LimitError, which is counted automatically.
-func (s *Shared) Refused(by Limit) { s.Metrics.countRefusal(by) }
+// refusals that are not sent as a limits.Error, which is counted automatically.
+func (s *Shared) Refused(by limits.Limit) { s.Metrics.countRefusal(by) }
 
 // RequireCluster returns CodeNotReady until this node knows its cluster. A restarted member does not
 // know it until it has applied its log. Until then it knows no accounts, and must not report a token as

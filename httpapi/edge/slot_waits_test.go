@@ -6,53 +6,75 @@ import (
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
+	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/httpapi/state"
-	"github.com/dapple-catalogue/dapple/internal/heapgate"
 	"github.com/dapple-catalogue/dapple/test/kit/apitest"
 )
 
-func TestFewReadsWaitForASlot(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		s := newRouteServer(t, nil, func(c *Config) {
-			c.Limits.LongReads = 2
-			c.Heap = heapgate.New(heapgate.Config{MemoryLimit: 256 << 20, StoreBytes: 64 << 20, Heap: emptyHeap{}})
+// newListServer returns a small node. Its list of over 64 KiB calls send, which stands for the time that the client takes.
+func newListServer(t *testing.T, send func()) *routeServer {
+	s := newPermitServer(t)
+	list := func(_ state.View, st *Stream) error {
+		err := st.Line(append(st.Open(), make([]byte, streamBuffer)...))
+		if err == nil {
+			send()
+		}
+		return err
+	}
+	s.route(
+		Get("/list", func(req *Request) { req.StreamLines(list) }).Long(),
+		Get("/lookup", func(req *Request) { req.StreamLines(listOf(1)) }).Long(),
+	)
+	return s
+}
+
+func TestCrowdOfListsIsServedWithinTheBudget(t *testing.T) {
+	for _, accounts := range [][]string{{"ann"}, {"ann", "bob"}, {"ann", "bob", "cyd", "dan", "eve"}} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newListServer(t, func() { time.Sleep(300 * time.Millisecond) })
+			var lists sync.WaitGroup
+			for i := range 1900 {
+				lists.Go(func() { assert.Equal(t, 200, s.Do("GET", "/list", "", apitest.As(accounts[i%len(accounts)])).Code) })
+			}
+			synctest.Wait()
+
+			began := time.Now()
+			s.Do("GET", "/lookup", "", apitest.As("fay")).Want(t, 200, "")
+			require.Zero(t, time.Since(began), "another account does not wait")
+
+			lists.Wait()
+			require.Zero(t, s.Gate.Turns.Used())
 		})
-		s.reader = manyReader{s.reader}
+	}
+}
+
+func TestListsBehindStalledClientsAreRefusedAfterASecond(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
 		end := make(chan struct{})
-		s.route(Get("/list", func(req *Request) {
-			req.StreamLines(func(_ state.View, st *Stream) error {
-				if err := st.Line(append(st.Open(), make([]byte, streamBuffer)...)); err != nil {
-					return err
-				}
-				<-end
-				return nil
-			})
-		}).Long())
+		s := newListServer(t, func() { <-end })
 
 		var lists sync.WaitGroup
 		var refused atomic.Int64
-		refusedAtOnce := func(account string, count int) int64 {
-			before := refused.Load()
-			for range count {
-				lists.Go(func() {
-					if s.Do("GET", "/list", "", apitest.As(account)).Code == http.StatusServiceUnavailable {
-						refused.Add(1)
-					}
-				})
-			}
-			synctest.Wait()
-			return refused.Load() - before
+		for range 1000 {
+			lists.Go(func() {
+				if s.Do("GET", "/list", "", apitest.As("ann")).Code == http.StatusServiceUnavailable {
+					refused.Add(1)
+				}
+			})
 		}
 		defer lists.Wait()
 		defer close(end)
+		synctest.Wait()
+		require.Zero(t, refused.Load())
 
-		require.Zero(t, refusedAtOnce("ann", 1))
-		require.EqualValues(t, 300-256, refusedAtOnce("ann", 300))
-		require.Zero(t, refusedAtOnce("bob", 1))
-		require.Zero(t, refusedAtOnce("bob", 250))
-		require.EqualValues(t, 4, refusedAtOnce("eve", 10))
+		began := time.Now()
+		s.Do("GET", "/lookup", "", apitest.As("ann")).Want(t, 200, "")
+		require.Equal(t, time.Second, time.Since(began))
+		synctest.Wait()
+		require.EqualValues(t, 1000-64, refused.Load())
 	})
 }

@@ -58,7 +58,7 @@ func (req *Request) RefuseUnknownNames() error {
 	if names.ReadsBody || !req.hasBodyToCheck() {
 		return nil
 	}
-	defer req.ReleaseBody()
+	defer req.Ticket().ReleaseBody()
 	return req.checkUnreadBody()
 }
 

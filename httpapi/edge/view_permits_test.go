@@ -30,7 +30,7 @@ import (
 
 // viewsWithoutPermit has the files of the API that open a view without a request's permit, and how often.
 var viewsWithoutPermit = map[string]int{
-	"edge/view_permits.go": 1, // openView itself
+	"edge/view.go": 1, // openView itself
 	// Authentication reads a few small records, mostly before the account is known.
 	"auth/api_key_login.go": 1, "auth/api_key_verify.go": 1, "auth/identity_password.go": 1, "auth/login.go": 1,
 	"auth/oidc_callback.go": 2, "auth/oidc_login.go": 1, "auth/oidc_token.go": 1, "auth/token_renew.go": 1,
@@ -144,8 +144,7 @@ func TestEveryViewTakesAPermit(t *testing.T) {
 
 				close(end)
 				crowd.Wait()
-				require.False(t, s.viewPermits.queue.HasOthers(""), "a permit was not given back")
-				require.Zero(t, s.viewPermits.skipped.Load())
+				require.Zero(t, s.Gate.Turns.Used(), "a turn was not given back")
 			})
 		})
 	}
@@ -173,29 +172,13 @@ func TestAWaitForTheLogReleasesThePermit(t *testing.T) {
 	})
 }
 
-// holdAllPermits lets five accounts take every permit of the node, also those that skip the queue, until release is called.
+// holdAllPermits takes all memory for turns, until release is called.
 func holdAllPermits(t *testing.T, s *routeServer, routes ...Route) (release func()) {
 	t.Helper()
-	end := make(chan struct{})
-	hold := func(req *Request) {
-		req.ReadJSON(func(state.View) (any, error) { <-end; return nil, nil })
-	}
-	s.route(append(routes, Get("/hold", hold).Long())...)
-
-	var crowd sync.WaitGroup
-	for _, account := range []string{"ann", "bob", "cyd", "dan", "eve"} {
-		for range 80 { // enough for its 8 permits, even if it is the one whose requests skip the queue
-			crowd.Go(func() { assert.Equal(t, 200, s.Do("GET", "/hold", "", apitest.As(account)).Code) })
-		}
-	}
-	synctest.Wait()
-	require.Equal(t, s.viewPermits.maxSkipped, s.viewPermits.skipped.Load())
-	require.Nil(t, s.viewPermits.queue.TryTake("fay"), "a permit is still free")
-
-	return func() {
-		close(end)
-		crowd.Wait()
-	}
+	s.route(routes...)
+	all, err := s.Gate.Turns.TryTake("others", s.Gate.Turns.Total)
+	require.NoError(t, err)
+	return all.Release
 }
 
 func TestProbesAndDiagnosisNeverQueue(t *testing.T) {
@@ -210,7 +193,7 @@ func TestProbesAndDiagnosisNeverQueue(t *testing.T) {
 	})
 }
 
-// HasPathNames and other checks have no error to return.
+// Some checks have no error to return.
 func TestARequestThatMissedACheckProposesNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newPermitServer(t)
@@ -227,7 +210,7 @@ func TestARequestThatMissedACheckProposesNothing(t *testing.T) {
 			defer cancel()
 			connected := req.Request
 			req.Request = connected.WithContext(ctx)
-			assert.False(t, req.HasPathNames("s"))
+			_, _ = ReadLocal(req, func(kv.View) (any, error) { return nil, nil })
 			assert.Error(t, ctx.Err(), "the check did not wait")
 
 			release()

@@ -37,12 +37,12 @@ func (*pausedBody) Close() error { return nil }
 // never are.
 func TestPendingBodies(t *testing.T) {
 	ts := newRouteServer(t, nil)
-	at := func() [2]int64 { return [2]int64{ts.pending.requests.Load(), ts.pending.bytes.Load()} }
+	at := func() [2]int64 { return [2]int64{ts.Gate.PendingWrites.Load(), ts.Gate.PendingBytes.Load()} }
 	var read, decoded [2]int64
 	handler := func(req *Request) {
 		if _, ok := req.DecodeObject(); ok {
 			decoded = at()
-			req.endPending()
+			req.Ticket().EndPending()
 			require.Zero(t, at(), "it is a command now")
 			req.WriteEmpty()
 		}
@@ -88,7 +88,8 @@ func TestRefusalIsHeld(t *testing.T) {
 	cancel()
 	ts.Do("POST", "/w", "{}", func(r *http.Request) { *r = *r.WithContext(gone) })
 
-	ts.delayedRefusals.Store(int64(ts.limits.Connections / 4)) // others have all the places
+	_, err := ts.Gate.HeldRefusals.TryTake("", int64(ts.limits.Connections/4)) // others have all the places
+	require.NoError(t, err)
 	ts.Do("POST", "/w", "{}").Want(t, 503, "ResourceTemporaryUnavailable")
 }
 
@@ -99,12 +100,12 @@ func TestHeldRefusalHoldsNoBody(t *testing.T) {
 	defer cancel()
 	ts.route(Post("/w", func(req *Request) {
 		if _, ok := req.DecodeObject(); ok {
-			require.NotZero(t, ts.bodies.used.Load())
+			require.NotZero(t, ts.Gate.Bodies.Used())
 			cancel()
 			req.Fail(apitest.Fault(command.CodeQueueFull))
-			require.Zero(t, ts.bodies.used.Load())
+			require.Zero(t, ts.Gate.Bodies.Used())
 		}
 	}))
 	ts.Do("POST", "/w", "{}", func(r *http.Request) { *r = *r.WithContext(gone) }).Want(t, 503, "ResourceTemporaryUnavailable")
-	require.Zero(t, ts.bodies.used.Load())
+	require.Zero(t, ts.Gate.Bodies.Used())
 }

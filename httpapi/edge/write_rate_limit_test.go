@@ -20,6 +20,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/httpapi/limits"
 	"github.com/dapple-catalogue/dapple/test/kit/apitest"
 	"github.com/dapple-catalogue/dapple/test/kit/testmemory"
 )
@@ -53,9 +54,9 @@ func TestCountedBody(t *testing.T) {
 	require.NoError(t, err)
 	second, err := read()
 	require.ErrorContains(t, err, "too many request bodies")
-	first.ReleaseBody()
-	second.ReleaseBody()
-	require.Zero(t, ts.bodies.used.Load())
+	first.Release()
+	second.Release()
+	require.Zero(t, ts.Gate.Bodies.Used())
 }
 
 func TestCommandThatRepeatsATextIsNotEncoded(t *testing.T) {
@@ -135,7 +136,7 @@ func owing(wait time.Duration) command.Result {
 
 // holdWritePermit makes a heavy write of an account last until the test ends.
 func (ts bubbleServer) holdWritePermit(account string) {
-	_, err := ts.writePermits.Take(ts.t.Context(), account)
+	_, err := ts.Gate.WritePermits.Take(ts.t.Context(), account, 1)
 	require.NoError(ts.t, err)
 }
 
@@ -156,7 +157,7 @@ func TestWriteThatWouldWaitTooLongIsRefusedAtOnce(t *testing.T) {
 			require.Contains(t, got.Body.String(), "250000 records per second (cluster setting share/work)")
 		}
 		time.Sleep(time.Second)
-		for _, size := range []int{0, heavyBody} {
+		for _, size := range []int{0, limits.HeavyBody} {
 			got := ts.start("eve", size, 0)(429)
 			require.Zero(t, got.took)
 			require.Equal(t, "19", got.Header().Get("Retry-After"))
@@ -173,7 +174,7 @@ func TestLoneWriteWaitsForItsShareBeyondTheTimeout(t *testing.T) {
 			results = results[1:]
 			return result
 		})
-		for _, answer := range []func(int) *written{ts.start("eve", 0, 0), ts.start("eve", 0, 0), ts.start("eve", heavyBody, 0)} {
+		for _, answer := range []func(int) *written{ts.start("eve", 0, 0), ts.start("eve", 0, 0), ts.start("eve", limits.HeavyBody, 0)} {
 			require.Equal(t, 23*time.Second, answer(201).took)
 		}
 	})
@@ -188,13 +189,13 @@ func TestWaitingWritesLeaveConnectionsToOthers(t *testing.T) {
 			}
 			return command.Result{}
 		})
-		ts.waits.Most = 1
+		ts.Gate.Waits.Share = 1
 		first, second := ts.start("eve", 0, 0), ts.start("eve", 0, 0)
 		require.Contains(t, ts.start("eve", 0, 0)(503).Body.String(), "half of --max-connections")
-		require.Zero(t, ts.start("ann", heavyBody, 0)(201).took)
+		require.Zero(t, ts.start("ann", limits.HeavyBody, 0)(201).took)
 		first(201)
 		second(201)
-		require.Empty(t, ts.waits.held)
+		require.Zero(t, ts.Gate.Waits.Used())
 	})
 }
 

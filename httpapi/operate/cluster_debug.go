@@ -37,6 +37,13 @@ func (o *Operator) sendDebugArchive(req *edge.Request) {
 		return
 	}
 
+	hold, err := req.Shared.Gate.HoldArchive(len(archive))
+	if err != nil {
+		req.Fail(err)
+		return
+	}
+	defer hold.Release()
+
 	req.Header("Content-Disposition", `attachment; filename="dapple-debug.tar.gz"`)
 	req.Write(http.StatusOK, "application/gzip", archive)
 }

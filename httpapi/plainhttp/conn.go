@@ -16,9 +16,10 @@ import (
 )
 
 const (
-	// smallBuffer is the size of an idle connection's read buffer. maxPlain is the maximum size of a request that this
-	// package serves itself, instead of handing it to net/http.
-	smallBuffer, maxPlain = 4 << 10, 16 << 10
+	// MaxRequest is the maximum size of a request that this package serves itself, instead of handing it to net/http.
+	MaxRequest = 16 << 10
+	// smallBuffer is the size of an idle connection's read buffer.
+	smallBuffer = 4 << 10
 	// minRequestBytes is the number of bytes that must arrive on a kept-alive connection before they count as the
 	// start of the next request. The value matches the behaviour of net/http.
 	minRequestBytes = 4
@@ -134,10 +135,17 @@ func (c *conn) closeIfIdle() {
 	}
 }
 
+// secureConn is a *tls.Conn, or a wrapper of one.
+type secureConn interface {
+	net.Conn
+	HandshakeContext(ctx context.Context) error
+	ConnectionState() tls.ConnectionState
+}
+
 // handshakeTLS completes the TLS handshake, if the connection uses TLS. It returns false if the
 // handshake fails or negotiates another protocol than HTTP/1.1.
 func (c *conn) handshakeTLS() bool {
-	over, ok := c.Conn.(*tls.Conn)
+	over, ok := c.Conn.(secureConn)
 	if !ok {
 		return true
 	}
@@ -234,17 +242,21 @@ func (c *conn) markBusy() bool {
 }
 
 // largeBuffers pools the buffers for requests above smallBuffer, so that idle connections do not hold them.
-var largeBuffers = sync.Pool{New: func() any { return new([maxPlain]byte) }}
+var largeBuffers = sync.Pool{New: func() any { return new([MaxRequest]byte) }}
 
 // fillBuffer reads more bytes from the connection into its buffer. If the request is too large for the buffer
-// (maxPlain bytes), it returns errNotPlain, so that net/http serves the request.
+// (MaxRequest bytes), it returns errNotPlain, so that net/http serves the request.
 func (c *conn) fillBuffer() error {
 	unread := c.buffer[c.from:c.to]
 	switch len(unread) {
-	case maxPlain:
+	case MaxRequest:
 		return errNotPlain
 	case len(c.buffer):
-		c.buffer = largeBuffers.Get().(*[maxPlain]byte)[:]
+		// An empty read lets the connection wait for the memory of a large header while it has only the small buffer.
+		if _, err := c.Read(nil); err != nil {
+			return err
+		}
+		c.buffer = largeBuffers.Get().(*[MaxRequest]byte)[:]
 	}
 	c.from, c.to = 0, copy(c.buffer, unread)
 	n, err := c.Read(c.buffer[c.to:])
@@ -260,6 +272,7 @@ func (c *conn) callHandler(r *http.Request) (again bool) {
 		return false
 	}
 	c.response.resetWriter()
+	c.detachBody()
 	c.watch.startWatching(c)
 	c.server.Handler.ServeHTTP(&c.response, r)
 	c.watch.stopWatching(c)
@@ -267,7 +280,7 @@ func (c *conn) callHandler(r *http.Request) (again bool) {
 	if !c.response.finishResponse() {
 		return false
 	}
-	c.body.Reset(nil)
+	c.body.rest = nil
 	c.watch.keepSpare(c)
 	c.releaseLargeBuffer()
 	if c.tls != nil {
@@ -278,13 +291,22 @@ func (c *conn) callHandler(r *http.Request) (again bool) {
 	return !c.listener.isClosed()
 }
 
+// detachBody returns a large buffer before the handler runs, which may wait for long. The body is then a copy, which lasts
+// only until the handler has read it.
+func (c *conn) detachBody() {
+	if len(c.buffer) == MaxRequest {
+		c.body.rest = bytes.Clone(c.body.rest)
+		c.releaseLargeBuffer()
+	}
+}
+
 // releaseLargeBuffer moves the unread bytes to the small buffer, if they fit.
 func (c *conn) releaseLargeBuffer() {
-	if len(c.buffer) != maxPlain || c.to-c.from >= smallBuffer {
+	if len(c.buffer) != MaxRequest || c.to-c.from >= smallBuffer {
 		return
 	}
 	unread := copy(c.small[:], c.buffer[c.from:c.to])
-	largeBuffers.Put((*[maxPlain]byte)(c.buffer))
+	largeBuffers.Put((*[MaxRequest]byte)(c.buffer))
 	c.buffer, c.from, c.to = c.small[:], 0, unread
 }
 

@@ -181,7 +181,7 @@ func TestStopBeforeTheBodyIsThere(t *testing.T) {
 // The memory that a large request needed is released.
 func TestIdleConnectionsAreSmall(t *testing.T) {
 	s := serve(t, func(w http.ResponseWriter, r *http.Request) { _, _ = io.Copy(w, r.Body) })
-	body := strings.Repeat("x", maxPlain-1000)
+	body := strings.Repeat("x", MaxRequest-1000)
 	_, answers := s.send("POST / HTTP/1.1\r\nHost: x\r\nContent-Length: " + strconv.Itoa(len(body)) + "\r\n\r\n" + body)
 	require.Equal(t, body, read(t, answers))
 	s.plain.mu.Lock()

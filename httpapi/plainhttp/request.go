@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"io"
 	"net/http"
 	"net/url"
 	"strings"
@@ -74,7 +75,7 @@ func (c *conn) parseRequest() (*http.Request, missing, error) {
 	rest = rest[len(known.text):]
 	length := int(known.request.ContentLength)
 	if len(rest) < length {
-		return nil, missingBody, refuseIf(len(in)-len(rest)+length > maxPlain)
+		return nil, missingBody, refuseIf(len(in)-len(rest)+length > MaxRequest)
 	}
 	uri := string(target)
 	address, err := parseTarget(uri)
@@ -86,7 +87,7 @@ func (c *conn) parseRequest() (*http.Request, missing, error) {
 	r := known.request.WithContext(ctx)
 	r.Method, r.RequestURI, r.URL, r.RemoteAddr, r.TLS, r.Body = method, uri, address, c.remote, c.tls, http.NoBody
 	if length > 0 {
-		c.body.Reset(rest[:length])
+		c.body.rest = rest[:length]
 		r.Body = &c.body
 	}
 	c.from, c.posted = c.to-len(rest)+length, method == http.MethodPost
@@ -194,7 +195,7 @@ func (h *heads) parseHead(text []byte, line int) *head {
 
 // isPlain reports whether this package can serve requests with this header itself, and http.Server would accept them.
 func isPlain(r *http.Request) bool {
-	if r.Close || len(r.TransferEncoding) > 0 || len(r.Trailer) > 0 || r.ContentLength > maxPlain || r.Host == "" || !httpguts.ValidHostHeader(r.Host) {
+	if r.Close || len(r.TransferEncoding) > 0 || len(r.Trailer) > 0 || r.ContentLength > MaxRequest || r.Host == "" || !httpguts.ValidHostHeader(r.Host) {
 		return false
 	}
 	for name, values := range r.Header {
@@ -219,7 +220,20 @@ func isPlain(r *http.Request) bool {
 }
 
 // body is a request body that is completely in the connection's buffer.
-type body struct{ bytes.Reader }
+type body struct{ rest []byte }
+
+// Read implements io.Reader.
+func (b *body) Read(p []byte) (int, error) {
+	if len(b.rest) == 0 {
+		return 0, io.EOF
+	}
+
+	n := copy(p, b.rest)
+	if b.rest = b.rest[n:]; len(b.rest) == 0 {
+		b.rest = nil // even an empty slice keeps its array in memory
+	}
+	return n, nil
+}
 
 // Close implements io.Closer.
 func (b *body) Close() error { return nil }

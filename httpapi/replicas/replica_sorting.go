@@ -13,5 +13,5 @@ func sortingContext(req *edge.Request, places *geo.Places) context.Context {
 	if places == nil { // nothing is resolved, so spare the lookups an allocation
 		return req.Context()
 	}
-	return geo.WithBeforeResolve(req.Context(), req.ReleaseViewPermit)
+	return geo.WithBeforeResolve(req.Context(), func() { req.Ticket().Pause(0) })
 }

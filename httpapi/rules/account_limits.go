@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/limit"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
@@ -152,7 +153,7 @@ func listGlobalLimits(req *edge.Request) {
 
 // resolveOrEmpty returns the RSEs of a stored expression. It returns none, instead of an error, if the
 // expression no longer selects any.
-func resolveOrEmpty(v state.View, expression string) ([]*rse.RSE, error) {
+func resolveOrEmpty(v kv.View, expression string) ([]*rse.RSE, error) {
 	selected, err := rse.ResolveExpression(v, expression)
 	if edge.CodeOf(err) == command.CodeInvalidRSEExpression {
 		return nil, nil

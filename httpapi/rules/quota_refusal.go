@@ -13,7 +13,6 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/catalogue/rule"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/httpapi/state"
 )
 
 // Advice that is appended to a quota refusal if the actual quotas cannot be shown.
@@ -24,7 +23,7 @@ const (
 
 // ExplainQuota is an edge.QuotaExplainer: it returns details to append to a quota refusal of a command
 // that creates or changes rules. It names the quotas only if the issuer may read them.
-func ExplainQuota(v state.View, issuer string, refused proto.Message, code command.Code) (string, error) {
+func ExplainQuota(v kv.View, issuer string, refused proto.Message, code command.Code) (string, error) {
 	wanted, err := requestedRules(v, refused)
 	if err != nil || len(wanted) == 0 {
 		return "", err
@@ -62,7 +61,7 @@ func ExplainQuota(v state.View, issuer string, refused proto.Message, code comma
 }
 
 // requestedRules returns the account and the RSE expression of each rule that a command asks for. An empty account is the issuer.
-func requestedRules(v state.View, c proto.Message) (wanted []*command.RuleOptions, err error) {
+func requestedRules(v kv.View, c proto.Message) (wanted []*command.RuleOptions, err error) {
 	switch c := c.(type) {
 	case *command.AddRules:
 		wanted = append(wanted, c.Options)
@@ -88,7 +87,7 @@ func requestedRules(v state.View, c proto.Message) (wanted []*command.RuleOption
 
 // requestedByExisting returns the account and RSE expression whose quota a change to the existing rule id needs.
 // holder and expression are the new account and RSE expression. If one is empty, the rule's current value is used.
-func requestedByExisting(v state.View, id []byte, holder, expression string) ([]*command.RuleOptions, error) {
+func requestedByExisting(v kv.View, id []byte, holder, expression string) ([]*command.RuleOptions, error) {
 	r, err := rule.Get(v, hex.EncodeToString(id))
 	if err != nil {
 		return nil, err

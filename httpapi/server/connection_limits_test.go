@@ -14,7 +14,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
-	"github.com/dapple-catalogue/dapple/internal/connlimit"
 	"github.com/dapple-catalogue/dapple/test/kit/apitest"
 )
 
@@ -86,7 +85,7 @@ func newConnectionServer(t *testing.T, configure func(*edge.Config)) *connection
 	})
 	require.NoError(t, err)
 	s.http.ConnState = func(c net.Conn, state http.ConnState) {
-		connlimit.NoteState(c, state)
+		noteState(c, state)
 		if state == http.StateIdle {
 			s.idle <- c.RemoteAddr().String()
 		}

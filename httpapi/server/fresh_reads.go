@@ -11,6 +11,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
+	"github.com/dapple-catalogue/dapple/httpapi/limits"
 	"github.com/dapple-catalogue/dapple/internal/timing"
 )
 
@@ -48,7 +49,7 @@ var (
 	errBehind = command.Errorf(command.CodeNotReady,
 		"this node has not caught up with the leader, and could miss recent writes; retry, or ask another node")
 	errNoLeader = command.Errorf(command.CodeNoLeader, "this node knows no leader, and could miss recent writes; retry, or ask another node")
-	errNoSlot   = edge.OverShare("waits", 0,
+	errNoSlot   = limits.OverShare(limits.Waits, 0,
 		"too many reads of one client wait for this node to catch up (the limit is half of --max-connections); retry, or ask another node")
 )
 
@@ -64,7 +65,7 @@ type freshReads struct {
 	// timeout ends the waits of reads after Limits.Wait.
 	timeout sharedTimeout
 	// slots counts the waiting requests per client. Requests that wait for a cookie or a token have other slots.
-	slots     *edge.Shares
+	slots     limits.Pool
 	fallbacks prometheus.Counter
 
 	mode atomic.Int32 // a readMode; changed under mu
@@ -82,7 +83,7 @@ func newFreshReads(shared *edge.Shared, defaultLevel consistencyLevel) (*freshRe
 	f := &freshReads{
 		shared:       shared,
 		defaultLevel: defaultLevel,
-		slots:        edge.NewShares(int64(max(1, shared.Limits().Connections/2))),
+		slots:        limits.Pool{Share: shared.Gate.Waits.Share},
 		fallbacks: prometheus.NewCounter(prometheus.CounterOpts{
 			Namespace: "dapple", Name: "read_fallbacks_total",
 			Help: "Reads that may have missed writes, because the node has --default-consistency fresh and knew no leader. Logins do not count.",
@@ -201,10 +202,11 @@ func (f *freshReads) catchUp(ctx context.Context, client string) error {
 	if err != nil || index <= f.shared.Reader().AppliedIndex() {
 		return err
 	}
-	if !f.slots.Take(client, 1) {
+	slot, err := f.slots.TryTake(client, 1)
+	if err != nil {
 		return errNoSlot
 	}
-	defer f.slots.Release(client, 1)
+	defer slot.Release()
 	return f.shared.AwaitUnlessStalled(ctx, index)
 }
 

@@ -1,12 +1,14 @@
 package server
 
 import (
+	"errors"
 	"net/http"
 	"time"
 
 	"github.com/gin-gonic/gin"
 
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
+	"github.com/dapple-catalogue/dapple/httpapi/limits"
 )
 
 // serveNonAPI serves a request with a handler that was registered with Handle, such as the console.
@@ -16,17 +18,35 @@ func (s *Server) serveNonAPI(handler http.Handler, w http.ResponseWriter, r *htt
 	r.Header = r.Header.Clone()
 	r.Header.Set(edge.HeaderRequestID, req.ID()) // API requests that the handler makes get the same id
 	s.setSecurityHeaders(req, w.Header())
+
+	defer req.Release()
+	if err := s.enter(req, w); err != nil {
+		handler = s.refusalPage(err)
+	}
 	if r.ContentLength != 0 {
 		r.Body = req.CountedBody()
-		defer req.ReleaseBody()
 	}
+
 	if s.accessLog == nil {
 		handler.ServeHTTP(w, r)
+		flushStream(w, r)
 		return
 	}
 	counted, begin := &countingWriter{ResponseWriter: w, request: r, status: http.StatusOK}, time.Now()
 	defer func() { s.logAccess(req, begin, time.Since(begin), counted.status, counted.size) }()
 	handler.ServeHTTP(counted, r)
+	flushStream(w, r)
+}
+
+// refusalPage responds with the refusal of a limit as plain text.
+func (s *Server) refusalPage(err error) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		if over, ok := errors.AsType[*limits.Error](err); ok {
+			s.Refused(over.Limit)
+			w.Header().Set("Retry-After", over.RetryAfter())
+		}
+		http.Error(w, err.Error(), http.StatusServiceUnavailable)
+	})
 }
 
 // countingWriter records the status and size of a response for the access log.

@@ -16,6 +16,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
+	"github.com/dapple-catalogue/dapple/httpapi/limits"
 	"github.com/dapple-catalogue/dapple/test/kit/apitest"
 )
 
@@ -95,9 +96,9 @@ func TestOutcomesOfRequests(t *testing.T) {
 		"unknown item":            {edge.Get("/x", failWithCode(command.CodeDIDNotFound)), readsAll, "read client_error", 404},
 		"mistake with status 500": {edge.Put("/replicas", failWithCode(command.CodeStateForbidden)), readsAll, "write client_error", 500},
 		"closed RSE":              {edge.Post("/x", failWithCode(command.CodeRSEBlocked)), readsAll, "write client_error", 503},
-		"own share":               {edge.Get("/x", failWith(edge.OverShare("l", 0, "no"))), readsAll, "read client_error", 503},
-		"too often":               {edge.Get("/x", failWith(edge.TooOften("l", 0, "no"))), readsAll, "read client_error", 429},
-		"limit of the node":       {edge.Get("/x", failWith(edge.OverLimit("l", 0, "no"))), readsAll, "read failed", 503},
+		"own share":               {edge.Get("/x", failWith(limits.OverShare("l", 0, "no"))), readsAll, "read client_error", 503},
+		"too often":               {edge.Get("/x", failWith(limits.TooOften("l", 0, "no"))), readsAll, "read client_error", 429},
+		"limit of the node":       {edge.Get("/x", failWith(limits.OverLimit("l", 0, "no"))), readsAll, "read failed", 503},
 		"no leader":               {edge.Put("/x", failWithCode(command.CodeNoLeader)), readsAll, "write failed", 503},
 		"full disk":               {edge.Put("/x", failWithCode(command.CodeDiskLow)), readsAll, "write failed", 507},
 		"timeout of the node":     {edge.Get("/x", failWith(context.DeadlineExceeded)), readsAll, "read failed", 503},

@@ -20,7 +20,6 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/plainhttp"
 	"github.com/dapple-catalogue/dapple/httpapi/traffic"
 	"github.com/dapple-catalogue/dapple/internal/certfiles"
-	"github.com/dapple-catalogue/dapple/internal/connlimit"
 	"github.com/dapple-catalogue/dapple/internal/heapgate"
 )
 
@@ -85,10 +84,10 @@ func New(cfg edge.Config) (*Server, error) {
 		ReadHeaderTimeout: node.Limits().ReadHeader,
 		IdleTimeout:       node.Limits().Idle,
 		MaxHeaderBytes:    node.Limits().HeaderBytes,
-		ConnState:         connlimit.NoteState,
+		ConnState:         noteState,
 		ConnContext:       edge.WithConn,
 		Protocols:         httpVersions(cfg.HTTP2),
-		HTTP2:             http2Limits(),
+		HTTP2:             http2Limits(node.Gate.Arrivals.Total),
 		ErrorLog:          slog.NewLogLogger(node.Logger().Handler(), slog.LevelDebug),
 	}
 	if s.certificates != nil {
@@ -186,7 +185,7 @@ func (s *Server) serveListener(listener net.Listener) error {
 	if s.certificates != nil {
 		listener = tls.NewListener(listener, s.tlsConfig())
 	}
-	err := s.http.Serve(s.withPlainHTTP(listener))
+	err := s.http.Serve(s.withPlainHTTP(s.Gate.Listen(listener, s.sourceOf)))
 	if errors.Is(err, http.ErrServerClosed) {
 		return nil
 	}

@@ -75,8 +75,21 @@ func New(cfg Config) *Gate {
 // Room returns the bytes that the heap may take, apart from the store.
 func (g *Gate) Room() int64 { return g.levels.room }
 
-// IsHalfFull reports whether a read should call Pass before its response begins. It never waits.
+// IsHalfFull reports whether memory that is merely convenient should be freed. It never waits.
 func (g *Gate) IsHalfFull() bool { return g.cfg.Heap.Live() >= g.levels.half }
+
+// StopsReads reports whether a read should call Pass before its response begins, while it can still be refused. It never
+// waits.
+func (g *Gate) StopsReads() bool {
+	if !g.IsHalfFull() {
+		return false
+	}
+
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.measure()
+	return g.isFull() || g.needsCollection()
+}
 
 // Work takes little memory if it ends within briefWork. With fewer than smallWork bytes, it is more likely to be waiting
 // for a disk or a processor, so briefSmallWork applies.

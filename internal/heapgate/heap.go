@@ -36,7 +36,7 @@ func readMetric(name string) int64 {
 type levels struct {
 	usual    int64 // nobody is charged for the heap up to this size
 	tight    int64 // from here on, heavy accounts take turns
-	half     int64 // from here on, a list meets the gate before its response begins
+	half     int64 // from here on, connections give up their large buffers
 	crowded  int64 // from here on, the number of reads without a slot is limited
 	full     int64 // from here on, reads wait and end
 	busyFull int64 // replaces full while other work runs

@@ -8,8 +8,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/dapple-catalogue/dapple/httpapi/limits"
 	"github.com/dapple-catalogue/dapple/internal/heapgate"
-	"github.com/dapple-catalogue/dapple/internal/slots"
 	"github.com/dapple-catalogue/dapple/node/console/load"
 )
 
@@ -44,17 +44,17 @@ type Console struct {
 	pages  templates
 	assets *assets
 	load   load.History
-	slots  *slots.Slots // limits how many pages are built concurrently
+	slots  *limits.Pool // limits how many pages are built concurrently
 	// searches allows each account only one search at a time. A search makes many short API requests, which the
 	// API's own limits do not restrict.
-	searches *slots.Slots
+	searches *limits.Pool
 	// confinedTemplates returns the pages for confined accounts, which most clusters never need.
 	confinedTemplates func() (templates, error)
 }
 
 // New returns a console. An error indicates a bug, such as an invalid template.
 func New(cfg Config) (*Console, error) {
-	c := &Console{Config: cfg, slots: newPageSlots(cfg.LongReads), searches: slots.New(1, 0)}
+	c := &Console{Config: cfg, slots: newPageSlots(cfg.LongReads), searches: &limits.Pool{Share: 1}}
 	var err error
 	if c.assets, err = newAssets(); err == nil {
 		c.pages, err = parseTemplates(c.assets, false)

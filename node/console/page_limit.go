@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dapple-catalogue/dapple/internal/slots"
+	"github.com/dapple-catalogue/dapple/httpapi/limits"
 )
 
 const (
@@ -24,11 +24,9 @@ const (
 // newPageSlots returns the limiter on the number of console pages rendered at once, because each holds API responses
 // in memory. longReads is the API's limit on concurrent long-running reads. The limiter admits a quarter as many
 // pages, and one account may have a quarter of those pages.
-func newPageSlots(longReads int) *slots.Slots { return slots.New(pageLimits(longReads)) }
-
-func pageLimits(longReads int) (perAccount, total int) {
-	total = max(cmp.Or(longReads, 128)/4, 2)
-	return max(total/4, 1), total
+func newPageSlots(longReads int) *limits.Pool {
+	total := int64(max(cmp.Or(longReads, 128)/4, 2))
+	return &limits.Pool{Total: total, Share: max(total/4, 1)}
 }
 
 // awaitBody reads the whole request body. Call it before takeSlot, so that a slow client does not count against
@@ -52,13 +50,14 @@ func (p *page) takeSlot() (free func(), err error) {
 	}
 	ctx, cancel := context.WithTimeout(p.ctx(), slotWait)
 	defer cancel()
-	if free, err = p.console.slots.Take(ctx, p.Account); err != nil {
+	slot, err := p.console.slots.Take(ctx, p.Account, 1)
+	if err != nil {
 		p.w.Header().Set("Retry-After", "1")
-		perAccount, total := pageLimits(p.console.LongReads)
 		return nil, refuse(http.StatusTooManyRequests, "too many pages are in progress: the limit is a quarter of "+
-			"--max-long-reads (%d), and a quarter of that for one account (%d). A small memory limit lowers both; try again later", total, perAccount)
+			"--max-long-reads (%d), and a quarter of that for one account (%d). A small memory limit lowers both; try again later",
+			p.console.slots.Total, p.console.slots.Share)
 	}
-	return free, nil
+	return slot.Release, nil
 }
 
 // takeSearchPermit waits until the account has no other search running. The caller must call free when its search
@@ -66,11 +65,12 @@ func (p *page) takeSlot() (free func(), err error) {
 func (p *page) takeSearchPermit() (free func(), err error) {
 	ctx, cancel := context.WithTimeout(p.ctx(), slotWait)
 	defer cancel()
-	if free, err = p.console.searches.Take(ctx, p.Account); err != nil {
+	permit, err := p.console.searches.Take(ctx, p.Account, 1)
+	if err != nil {
 		p.w.Header().Set("Retry-After", "1")
 		return nil, refuse(http.StatusTooManyRequests, "other searches of this account are in progress, and the limit is one at a time; try again later")
 	}
-	return free, nil
+	return permit.Release, nil
 }
 
 // checkSearched refuses a search text that is longer than any name or PFN.

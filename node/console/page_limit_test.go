@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/internal/slots"
+	"github.com/dapple-catalogue/dapple/httpapi/limits"
 )
 
 func TestPagesOfOneAccountLeaveSlotsToOthers(t *testing.T) {
@@ -45,7 +45,7 @@ func TestSearchOfALongTextAsksNothing(t *testing.T) {
 }
 
 func TestAnAccountHasOneSearchAtATime(t *testing.T) {
-	c := &Console{searches: slots.New(1, 0)}
+	c := &Console{searches: &limits.Pool{Share: 1}}
 	search := func(ctx context.Context, account string) *page {
 		return &page{console: c, w: httptest.NewRecorder(), r: httptest.NewRequestWithContext(ctx, http.MethodGet, searchPath("x"), nil), Account: account}
 	}
@@ -72,7 +72,7 @@ func (b watchedBody) Read(p []byte) (int, error) {
 // The server awaits the rest of any body before it sends a response, whether the page has read it or not.
 func TestSlowSenderHoldsNoSlot(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c := &Console{slots: slots.New(1, 0)}
+		c := &Console{slots: &limits.Pool{Share: 1}}
 		c.API = http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, `{"account": "root"}`) })
 		isFree := func() bool {
 			free, err := (&page{console: c, w: httptest.NewRecorder(), r: httptest.NewRequest(http.MethodGet, Root, nil), Account: "root"}).takeSlot()

@@ -76,6 +76,10 @@ func mayImport(pkg, imported string) bool {
 		return false
 	}
 
+	if pkg == "node/console" && imported == "httpapi/limits" { // its pages wait as the API's requests do
+		return true
+	}
+
 	for folder, banned := range apart {
 		if within(pkg, folder) && slices.Contains(banned, topFolder(imported)) {
 			return false

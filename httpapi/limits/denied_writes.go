@@ -1,4 +1,4 @@
-package edge
+package limits
 
 import (
 	"sync"
@@ -21,30 +21,28 @@ const (
 	refusedAccounts = 4096
 )
 
-// deniedWrites rate-limits accounts whose writes are repeatedly denied for lack of permission. Permissions are
+// DeniedWrites rate-limits accounts whose writes are repeatedly denied for lack of permission. Permissions are
 // checked only when the state machine applies a command, so each denied write adds a useless entry to the Raft log.
-// A successful write resets the account's limit. deniedWrites is safe for concurrent use.
-type deniedWrites struct {
-	now func() time.Time
-
+// A successful write resets the account's limit. DeniedWrites is safe for concurrent use.
+type DeniedWrites struct {
 	mu   sync.Mutex
 	seen *lru.Cache[string, *rate.Limiter]
 }
 
-func newDeniedWrites() (*deniedWrites, error) {
+func newDeniedWrites() (*DeniedWrites, error) {
 	seen, err := lru.New[string, *rate.Limiter](refusedAccounts)
-	return &deniedWrites{now: time.Now, seen: seen}, err
+	return &DeniedWrites{seen: seen}, err
 }
 
-// admitWrite returns a LimitError if the account's writes have been denied for lack of permission too often in a row.
-func (r *deniedWrites) admitWrite(account string) error {
+// Admit returns an Error if the account's writes have been denied for lack of permission too often in a row.
+func (r *DeniedWrites) Admit(account string) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	known, found := r.seen.Peek(account)
 	if !found {
 		return nil
 	}
-	left := known.TokensAt(r.now())
+	left := known.TokensAt(time.Now())
 	if left >= 1 {
 		return nil
 	}
@@ -53,8 +51,8 @@ func (r *deniedWrites) admitWrite(account string) error {
 		"(the limit is %d in a row, then one per %s)", account, refusedBurst, refusedInterval)
 }
 
-// recordOutcome counts a denied write against the account's limit, and resets the limit after a success.
-func (r *deniedWrites) recordOutcome(account string, code command.Code) {
+// Record counts a denied write against the account's limit, and resets the limit after a success.
+func (r *DeniedWrites) Record(account string, code command.Code) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	known, found := r.seen.Get(account)
@@ -67,6 +65,6 @@ func (r *deniedWrites) recordOutcome(account string, code command.Code) {
 		r.seen.Add(account, known)
 		fallthrough
 	default:
-		known.ReserveN(r.now(), 1)
+		known.ReserveN(time.Now(), 1)
 	}
 }

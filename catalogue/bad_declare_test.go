@@ -63,6 +63,17 @@ func (s *didStore) pfn(rseName, name string) string {
 	return r.Protocols[0].PFN(r.Path("s", name))
 }
 
+func TestInvariantOfReplicasDeclaredBad(t *testing.T) {
+	s := newReplicaStore(t)
+	s.add("ONE", newFile("a"))
+	ref, d, err := did.Find(s.tx, "s", "a")
+	require.NoError(t, err)
+
+	key := did.BadKey{RSE: d.Replicas[0].RSE, Ref: ref, Revision: 1}
+	did.PutBadReplica(s.tx, key, &did.BadReplica{State: command.BadStateBad, Account: d.Account})
+	require.ErrorContains(t, invariants.Check(s.tx), "declared bad, but available")
+}
+
 func TestDeclareBad(t *testing.T) {
 	s := newReplicaStore(t)
 	s.add("ONE", newFile("a"), newFile("b"))

@@ -70,9 +70,9 @@ func TestInvariantsAreNoticed(t *testing.T) {
 		"number of no account": func(tx *txtest.Tx) { tx.Put(kv.IDKey(kv.TableAccountID, 99), []byte("no")) },
 		"RSE's name":           func(tx *txtest.Tx) { tx.Delete(kv.TextKey(kv.TableRSEName, "TWO")) },
 		"name of another RSE":  func(tx *txtest.Tx) { tx.Put(kv.TextKey(kv.TableRSEName, "THREE"), kv.AppendID(nil, 1)) },
-		"declaration's index":  func(tx *txtest.Tx) { tx.Delete(did.BadStateKey('B', 1, ref("g"), 0)) },
-		"declaration's state":  func(tx *txtest.Tx) { tx.Put(did.BadStateKey('S', 1, ref("g"), 0), nil) },
-		"index of nothing":     func(tx *txtest.Tx) { tx.Put(did.BadStateKey('B', 1, ref("f"), 0), nil) },
+		"declaration's index":  func(tx *txtest.Tx) { tx.Delete(did.BadStateKey('S', 1, ref("g"), 0)) },
+		"declaration's state":  func(tx *txtest.Tx) { tx.Put(did.BadStateKey('B', 1, ref("g"), 0), nil) },
+		"index of nothing":     func(tx *txtest.Tx) { tx.Put(did.BadStateKey('S', 1, ref("f"), 0), nil) },
 		"malformed record":     func(tx *txtest.Tx) { tx.Put(did.Key(ref("g")), []byte{1}) },
 		"malformed key":        func(tx *txtest.Tx) { tx.Put([]byte{kv.TableAttachment, 0, 0}, nil) },
 		"padded encoding": func(tx *txtest.Tx) {
@@ -91,7 +91,7 @@ func TestInvariantsAreNoticed(t *testing.T) {
 			s.attach("cont", "ds")
 			didDo(s, "root", catalogue.AttachDIDs, pack("a.zip", sized("packed", 3)))
 			didDo(s, "root", catalogue.SetMetadata, &command.SetMetadata{Dids: []*command.DIDMetadata{{Scope: "s", Name: "f", Set: map[string]string{"k": "1"}}}})
-			did.PutBadReplica(s.tx, did.BadKey{RSE: 1, Ref: ref("g")}, &did.BadReplica{State: command.BadStateBad, Account: 1})
+			did.PutBadReplica(s.tx, did.BadKey{RSE: 1, Ref: ref("g")}, &did.BadReplica{State: command.BadStateSuspicious, Account: 1})
 			require.NoError(t, invariants.Check(s.tx))
 			damage(s.tx)
 			require.Error(t, invariants.Check(s.tx))

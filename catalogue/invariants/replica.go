@@ -49,9 +49,26 @@ func (c *invariants) checkBadReplica(key, value []byte) {
 
 func (c *invariants) checkBadState(key, value []byte) {
 	state, rest := splitFirstByte(key)
-	r := mustGet(did.MustLoadBadReplica(c.v, mustGet(did.ParseBadKey(rest))))
+	k := mustGet(did.ParseBadKey(rest))
+	r := mustGet(did.MustLoadBadReplica(c.v, k))
 	require(byte(r.State) == state, "the declaration has state %s", r.State)
 	requireCanonical(value, nil)
+	if r.State == command.BadStateBad {
+		c.checkNotAvailable(k)
+	}
+}
+
+// checkNotAvailable checks that a replica that is declared bad is not AVAILABLE. A new declaration relies on that,
+// and looks for no earlier one at such a replica.
+func (c *invariants) checkNotAvailable(k did.BadKey) {
+	d, found := mustGet2(did.Load(c.v, k.Ref))
+	if !found {
+		return
+	}
+
+	if i, there := d.Replica(k.RSE); there {
+		require(d.Replicas[i].State != command.StateAvailable, "the replica is declared bad, but available")
+	}
 }
 
 // splitFirstByte returns the first byte of a key, which is a type or a state, and the rest of the key.

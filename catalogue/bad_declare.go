@@ -41,7 +41,7 @@ func (t *badTarget) unknownMessage() string {
 }
 
 // findTargets returns the replicas that a request names, each once. strange lists the PFNs that belong to no RSE.
-func findTargets(v kv.View, pfns []string, replicas []*command.ReplicaAt) (targets []badTarget, strange []string, err error) {
+func findTargets(edits *ReplicaEdits, pfns []string, replicas []*command.ReplicaAt) (targets []badTarget, strange []string, err error) {
 	if len(pfns) > 0 && len(replicas) > 0 {
 		return nil, nil, command.Errorf(command.CodeInvalidType, "The replicas must be specified either as a list of PFNs (strings) or list of dicts")
 	}
@@ -52,7 +52,7 @@ func findTargets(v kv.View, pfns []string, replicas []*command.ReplicaAt) (targe
 			targets = append(targets, t)
 		}
 	}
-	finder, err := did.NewPFNFinder(v)
+	finder, err := edits.newPFNFinder()
 	if err != nil {
 		return nil, nil, err
 	}
@@ -74,7 +74,7 @@ func findTargets(v kv.View, pfns []string, replicas []*command.ReplicaAt) (targe
 		}
 		add(t)
 	}
-	rses := rseCache{v: v}
+	rses := rseCache{v: edits.v}
 	for _, r := range replicas {
 		rse, err := rses.findRSE(r.Rse, r.RseId)
 		if err != nil {
@@ -83,6 +83,24 @@ func findTargets(v kv.View, pfns []string, replicas []*command.ReplicaAt) (targe
 		add(badTarget{rse: rse, scope: r.Scope, name: r.Name})
 	}
 	return targets, strange, nil
+}
+
+// newPFNFinder returns a finder for the PFNs of the replicas to be edited. Since feature level 20, it reads through e,
+// so that the command reads each record once.
+func (e *ReplicaEdits) newPFNFinder() (*did.PFNFinder, error) {
+	finder, err := did.NewPFNFinder(e.v)
+	if err != nil {
+		return nil, err
+	}
+
+	level20, err := kv.Reached(e.v, kv.Level20)
+	if level20 {
+		finder.HasReplica = func(element *rse.RSE, ref kv.Ref) (bool, error) {
+			_, found, err := e.FindRef(element, ref)
+			return found, err
+		}
+	}
+	return finder, err
 }
 
 func schemeOf(pfn string) string {
@@ -123,7 +141,8 @@ func DeclareBad(tx changes.Tx, at kv.Stamp, c *command.DeclareBad) ([]byte, erro
 	if err != nil {
 		return nil, err
 	}
-	targets, strange, err := findTargets(tx, c.Pfns, c.Replicas)
+	edits := NewReplicaEdits(tx, at)
+	targets, strange, err := findTargets(edits, c.Pfns, c.Replicas)
 	if err != nil {
 		return nil, err
 	}
@@ -135,7 +154,6 @@ func DeclareBad(tx changes.Tx, at kv.Stamp, c *command.DeclareBad) ([]byte, erro
 		return nil, err
 	}
 	var (
-		edits     = NewReplicaEdits(tx, at)
 		answer    notDeclared
 		unchecked = groupTargets(targets)
 	)
@@ -175,7 +193,7 @@ func declareBad(edits *ReplicaEdits, t *badTarget, declaration did.BadReplica, f
 	if err != nil || !found {
 		return unknownReplica, err
 	}
-	known, err := did.IsDeclaredBad(edits.v, t.rse.ID, r.ref)
+	known, err := edits.isDeclaredBad(r)
 	if err != nil {
 		return "", err
 	}
@@ -193,6 +211,20 @@ func declareBad(edits *ReplicaEdits, t *badTarget, declaration did.BadReplica, f
 	}
 	edits.SetState(r, command.StateBad)
 	return "", nil
+}
+
+// isDeclaredBad reports whether the store has a declaration that the replica is bad. An AVAILABLE replica has none,
+// as the invariants check, so since feature level 20 it costs no read.
+func (e *ReplicaEdits) isDeclaredBad(r EditedReplica) (bool, error) {
+	level20, err := kv.Reached(e.v, kv.Level20)
+	if err != nil {
+		return false, err
+	}
+	if level20 && r.Replica.State == command.StateAvailable {
+		return false, nil
+	}
+
+	return did.IsDeclaredBad(e.v, r.rse.ID, r.ref)
 }
 
 // reportSuspicious stores a client's report that a replica is suspicious. Since feature level 11, if the account is

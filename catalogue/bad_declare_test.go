@@ -1,6 +1,7 @@
 package catalogue_test
 
 import (
+	"bytes"
 	"strings"
 	"testing"
 
@@ -72,6 +73,41 @@ func TestInvariantOfReplicasDeclaredBad(t *testing.T) {
 	key := did.BadKey{RSE: d.Replicas[0].RSE, Ref: ref, Revision: 1}
 	did.PutBadReplica(s.tx, key, &did.BadReplica{State: command.BadStateBad, Account: d.Account})
 	require.ErrorContains(t, invariants.Check(s.tx), "declared bad, but available")
+}
+
+// badReads counts the reads of DIDs, and the searches for declarations in the state BAD.
+type badReads struct {
+	changes.Tx
+	records, searches int
+}
+
+func (r *badReads) Get(key []byte) ([]byte, bool, error) {
+	if key[0] == kv.TableDID {
+		r.records++
+	}
+	return r.Tx.Get(key)
+}
+
+func (r *badReads) Scan(low, high []byte, visit func(key, value []byte) (bool, error)) error {
+	if bytes.HasPrefix(low, []byte{kv.TableBadState, byte(command.BadStateBad)}) {
+		r.searches++
+	}
+	return r.Tx.Scan(low, high, visit)
+}
+
+func TestDeclareBadReadsTheRecordOnceFromLevel20(t *testing.T) {
+	for level, want := range map[uint64][]int{kv.Level19: {2, 1}, kv.Level20: {1, 0}} {
+		s := newReplicaStore(t)
+		s.level(level)
+		s.add("ONE", newFile("a"))
+		declaration := &command.DeclareBad{Pfns: []string{s.pfn("ONE", "a")}, Reason: "broken"}
+
+		reads := &badReads{Tx: s.tx}
+		_, err := catalogue.DeclareBad(reads, s.at("root"), declaration)
+		require.NoError(t, err)
+		require.Equal(t, want, []int{reads.records, reads.searches}, level)
+		require.Equal(t, []string{"ONE: s:a Already declared"}, declaredAs(s, "root", catalogue.DeclareBad, declaration), level)
+	}
 }
 
 func TestDeclareBad(t *testing.T) {

@@ -32,7 +32,7 @@ func DeclareBadPFNs(tx changes.Tx, at kv.Stamp, c *command.DeclareBadPFNs) ([]by
 		declaration = did.BadReplica{State: command.BadState(c.State), Account: account.ID, Reason: c.Reason, Expires: c.ExpiresAt}
 		kept        []string
 	)
-	finder, err := did.NewPFNFinder(tx)
+	finder, err := edits.newPFNFinder()
 	if err != nil {
 		return nil, err
 	}

@@ -23,14 +23,12 @@ func DeclareSuspicious(tx changes.Tx, at kv.Stamp, c *command.DeclareSuspicious)
 	if err != nil {
 		return nil, err
 	}
-	targets, strange, err := findTargets(tx, c.Pfns, c.Replicas)
+	edits := NewReplicaEdits(tx, at)
+	targets, strange, err := findTargets(edits, c.Pfns, c.Replicas)
 	if err != nil {
 		return nil, err
 	}
-	var (
-		edits  = NewReplicaEdits(tx, at)
-		answer notDeclared
-	)
+	var answer notDeclared
 	for _, pfn := range strange {
 		answer.add(unknownRSE, pfn)
 	}

@@ -123,11 +123,11 @@ func decodeTargets(fields *rucio.Fields, limit int, keys ...string) (pfns []stri
 		for _, item := range items {
 			switch item[0] {
 			case '"':
-				pfn, err := rucio.DecodeField[string](item, key, "a string")
+				pfn, err := rucio.DecodeField[*string](item, key, "a string") // the scanner reads a pointer without encoding/json
 				if err != nil {
 					return nil, nil, err
 				}
-				pfns = append(pfns, pfn)
+				pfns = append(pfns, *pfn)
 			case '{':
 				replica, err := decodeReplicaAt(fields, item)
 				if err != nil {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/metaindex"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
@@ -27,6 +28,11 @@ func RaiseFeatures(tx changes.Tx, at kv.Stamp, c *command.RaiseFeatures) ([]byte
 	}
 	if level < kv.Level11 && c.Level >= kv.Level11 {
 		kv.PutLevel11Time(tx, at.Time)
+	}
+	if level < kv.Level20 && c.Level >= kv.Level20 {
+		if err := metaindex.ScheduleFacts(tx); err != nil {
+			return nil, err
+		}
 	}
 	kv.PutFeatureLevel(tx, uint64(c.Level))
 	return nil, nil

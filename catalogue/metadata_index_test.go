@@ -11,11 +11,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/catalogue"
+	"github.com/dapple-catalogue/dapple/catalogue/confine"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/invariants"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/metaindex"
 	"github.com/dapple-catalogue/dapple/catalogue/query"
+	"github.com/dapple-catalogue/dapple/catalogue/txtest"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
@@ -261,6 +263,61 @@ func TestInvariantsOfTheIndex(t *testing.T) {
 		damage(tx)
 		require.ErrorContains(t, invariants.Check(tx), want)
 	}
+}
+
+func TestInvariantsOfTheFactsInTheIndex(t *testing.T) {
+	s := newDIDStore(t)
+	s.level(kv.Level20)
+	didDo(s, "root", catalogue.SetSetting, set(metaindex.Setting, "project"))
+	s.index(100)
+	s.withGUIDs(0, 1)
+	ref, _, err := did.Find(s.tx, "s", "f00000")
+	require.NoError(t, err)
+
+	putEntry := func(facts metaindex.Facts) func(*txtest.Tx) {
+		term, err := did.SearchTerm("project", "p", command.TypeFile).WithFacts(s.tx, facts)
+		require.NoError(t, err)
+		return func(tx *txtest.Tx) { term.Put(tx, ref) }
+	}
+	for _, c := range []struct {
+		want   string
+		damage func(*txtest.Tx)
+	}{
+		{"the entry has the facts", putEntry(metaindex.Facts{Bytes: 2, Value: `"p"`})},
+		{"the entry has the facts", putEntry(metaindex.Facts{Bytes: 1, Value: `"q"`})},
+		{"the entry has the facts", func(tx *txtest.Tx) { kv.PutFeatureLevel(tx, kv.Level19) }},
+		{"lacks the file's size and value", putEntry(metaindex.Facts{})},
+		{"has no such value", func(tx *txtest.Tx) { tx.Delete(did.Key(ref)); tx.Delete(did.MetadataKey(ref)) }},
+	} {
+		tx := s.tx.Clone()
+		c.damage(tx)
+		require.ErrorContains(t, invariants.Check(tx), c.want)
+	}
+}
+
+// Whatever range a lookup covers, a confined account gets no facts of another scope's files.
+func TestIndexShowsNoFactsOfOtherScopes(t *testing.T) {
+	s := newDIDStore(t)
+	s.level(kv.Level20)
+	didDo(s, "root", catalogue.SetSetting, set(metaindex.Setting, "project"))
+	s.index(100)
+	s.withGUIDs(0, 3)
+	own := &command.NewFile{Scope: "a", Name: "own", Bytes: 7, Adler32: "0cc737eb", Meta: map[string]string{"project": `"p"`}}
+	didDo(s, "root", catalogue.AddReplicas, &command.AddReplicas{Rse: "ONE", Files: []*command.NewFile{own}})
+
+	sizeShownBy := func(v kv.View) (size uint64) {
+		lookup := metaindex.Lookup{Terms: []metaindex.Term{did.SearchTerm("project", "p", command.TypeFile)}}
+		lookup.Preview = func(_ []byte, facts metaindex.Facts) (bool, error) {
+			size += facts.Bytes
+			return false, nil
+		}
+		require.NoError(t, lookup.Scan(v, []byte{kv.TableDID}, []byte{kv.TableDID + 1}, nil))
+		return size
+	}
+	access, err := confine.AccessOf(s.tx, "alice")
+	require.NoError(t, err)
+	require.EqualValues(t, 10, sizeShownBy(s.tx))
+	require.EqualValues(t, 7, sizeShownBy(&confine.View{Store: s.tx, Access: access}))
 }
 
 func TestSettingOfIndexedKeys(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/metaindex"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/catalogue/rseattr"
 	"github.com/dapple-catalogue/dapple/catalogue/rule"
@@ -31,6 +32,8 @@ func (v *View) show(key, value []byte) (_ []byte, shown bool, err error) {
 		return v.showRSE(value)
 	case kv.TableTransfer:
 		return v.showTransfer(key, value)
+	case kv.TableMetadataIndex:
+		return v.showFacts(key, value), true, nil
 	}
 	switch policies[key[0]] {
 	case downward, upward:
@@ -82,6 +85,15 @@ func (v *View) showListed(key, value []byte) (_ []byte, shown bool, err error) {
 		return value, v.readsAt(key, 1+afterID), nil
 	}
 	return nil, false, nil
+}
+
+// showFacts empties an entry of the metadata index if its DID is in another scope. A reader then asks for the DID's
+// record, which is refused.
+func (v *View) showFacts(key, value []byte) []byte {
+	if !v.readsAt(metaindex.EncodedRef(key), 0) {
+		return nil
+	}
+	return value
 }
 
 // showDID omits the first parent, which a DID's own record holds, if it is in another scope.

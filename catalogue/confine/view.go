@@ -23,7 +23,7 @@ type policy byte
 const (
 	refused   policy = iota // the default, also of every future table
 	common                  // not ordered by scope; only the list of routes limits what is shown of it
-	candidate               // an index whose readers only use it to Get records
+	candidate               // an index whose rows of other scopes only let readers Get records
 	inScope                 // keys begin with a scope, which a read must stay in
 	downward                // like inScope; fails at a child of another scope
 	upward                  // like inScope; omits the parents of other scopes

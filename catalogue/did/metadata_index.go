@@ -53,11 +53,53 @@ func updateMetadataIndex(tx kv.Writer, ref kv.Ref, d *DID, old, delta []Metadata
 		if before != "" {
 			tx.Delete(storedTerm(key, before, d.Type).Entry(ref))
 		}
-		if value != "" {
-			batch.Add(tx, storedTerm(key, value, d.Type), ref)
+		if value == "" {
+			continue
 		}
+		term, err := entryTerm(tx, key, value, d.Type, d.Bytes)
+		if err != nil {
+			return err
+		}
+		batch.Add(tx, term, ref)
 	}
 	return err
+}
+
+// IndexNewSize rewrites a file's entries in the index for metadata searches, which hold its size since feature level
+// 20. d is the file's record with the new size.
+func IndexNewSize(tx kv.Writer, ref kv.Ref, d *DID) error {
+	level20, err := kv.Reached(tx, kv.Level20)
+	if err != nil {
+		return err
+	}
+	if !level20 || !d.HasMetadata {
+		return nil
+	}
+
+	keys, err := metaindex.Keys(tx)
+	if err != nil {
+		return err
+	}
+	if keys = metaindex.WithoutGUID(keys); len(keys) == 0 {
+		return nil
+	}
+
+	meta, err := LoadMetadata(tx, ref, d)
+	if err != nil {
+		return err
+	}
+	for _, key := range keys {
+		value, found := FindMetadata(meta, key)
+		if !found {
+			continue
+		}
+		term, err := entryTerm(tx, key, value, d.Type, d.Bytes)
+		if err != nil {
+			return err
+		}
+		term.Put(tx, ref)
+	}
+	return chargeKeys(tx, len(meta))
 }
 
 // SearchTerm returns the lookup key in the metadata index for a value in a search: a text without quotes, a number or a
@@ -77,6 +119,11 @@ func storedTerm(key, value string, t command.DIDType) metaindex.Term {
 	return SearchTerm(key, value, t)
 }
 
+// entryTerm is storedTerm with the facts that the entry of a DID with this type and size holds.
+func entryTerm(v kv.View, key, value string, t command.DIDType, size uint64) (metaindex.Term, error) {
+	return storedTerm(key, value, t).WithFacts(v, metaindex.Facts{Bytes: size, Value: value})
+}
+
 // TermsOf decodes a DID's metadata record, and returns one metadata-index lookup key for each of the given keys
 // that has a value.
 func TermsOf(v kv.View, ref kv.Ref, record []byte, keys []string) (terms []metaindex.Term, err error) {
@@ -84,22 +131,40 @@ func TermsOf(v kv.View, ref kv.Ref, record []byte, keys []string) (terms []metai
 	if err != nil {
 		return nil, kv.RecordError(err, "metadata", ref.Name)
 	}
-	t, typed := command.TypeFile, false
+	t, size, typed := command.TypeFile, uint64(0), false
 	for _, key := range keys {
 		value, found := FindMetadata(meta, key)
 		if !found {
 			continue
 		}
 		if !typed && key != metaindex.GUID {
-			own, _, err := v.Get(Key(ref))
-			if err != nil {
+			if t, size, err = loadTypeAndSize(v, ref); err != nil {
 				return nil, err
 			}
-			t, typed = TypeOf(own), true
+			typed = true
 		}
-		terms = append(terms, storedTerm(key, value, t))
+		term, err := entryTerm(v, key, value, t, size)
+		if err != nil {
+			return nil, err
+		}
+		terms = append(terms, term)
 	}
 	return terms, nil
+}
+
+// loadTypeAndSize returns the type of a DID and, if it is a file, its size.
+func loadTypeAndSize(v kv.View, ref kv.Ref) (command.DIDType, uint64, error) {
+	record, _, err := v.Get(Key(ref))
+	if err != nil {
+		return 0, 0, err
+	}
+	if t := TypeOf(record); t != command.TypeFile {
+		return t, 0, nil
+	}
+
+	var file FileSummary
+	err = file.Parse(record)
+	return command.TypeFile, file.Bytes, kv.RecordError(err, "DID", ref.Name)
 }
 
 // normalizeValue maps all values that a search treats as equal, such as 5 and 5.0, to the same text. The stored

@@ -125,8 +125,7 @@ func (c *invariants) checkMetadata(key, value []byte) {
 }
 
 func (c *invariants) checkIndexEntry(key, value []byte) {
-	must(c.index.Entry(append([]byte{kv.TableMetadataIndex}, key...)))
-	requireCanonical(value, nil)
+	must(c.index.Entry(append([]byte{kv.TableMetadataIndex}, key...), value))
 }
 
 func (c *invariants) checkIndexChunk(key, _ []byte) {

@@ -175,7 +175,7 @@ func findRenamed(v kv.View, ref kv.Ref, old *trash.Snapshot, effort searchEffort
 	}
 	text, _ := did.TextOf(guid)
 	terms, low, looks := []metaindex.Term{did.SearchTerm(metaindex.GUID, text, command.TypeFile)}, []byte{kv.TableDID}, guidLooks
-	err = metaindex.Scan(v, terms, low, kv.PrefixEnd(low), func(key, record []byte) (bool, error) {
+	err = metaindex.Lookup{Terms: terms}.Scan(v, low, kv.PrefixEnd(low), func(key, record []byte) (bool, error) {
 		other, err := kv.ParseRef(key[1:])
 		if err != nil {
 			return false, err

@@ -15,9 +15,36 @@ const (
 	systemClearing = "unindexed/"
 )
 
+// systemFacts names the progress of adding Facts to the entries from before feature level 20. The record exists only
+// while that work remains.
+const systemFacts = "index-facts"
+
 // Start marks the index of the files' GUID metadata as complete. Call it for a new catalogue, which has no DIDs to
 // index yet.
 func Start(tx kv.Writer) { kv.PutIndexProgress(tx, systemBuilt+GUID, nil, true) }
+
+// ScheduleFacts lets Step add Facts to the existing entries. Call it when the cluster rises to feature level 20.
+func ScheduleFacts(tx kv.Writer) error {
+	setting, err := kv.GetSetting(tx, Setting)
+	if setting != "" {
+		kv.PutIndexProgress(tx, systemFacts, nil, false)
+	}
+	return err
+}
+
+// awaitsFacts reports whether Step has yet to add Facts to entries from before feature level 20.
+func awaitsFacts(v kv.View) (bool, error) {
+	level20, err := kv.Reached(v, kv.Level20)
+	if err != nil {
+		return false, err
+	}
+	if !level20 {
+		return false, nil
+	}
+
+	_, found, err := v.Get(kv.SystemKey(systemFacts))
+	return found, err
+}
 
 // ChangeKeys handles a change, from old to value, of the cluster setting that lists the indexed metadata keys. It
 // schedules the deletion of the index entries of each key that is no longer listed.
@@ -47,8 +74,8 @@ func clearingKeys(v kv.View) ([]string, error) {
 	return kv.List(v, prefix, func(key, _ []byte) (string, error) { return string(key[len(prefix):]), nil })
 }
 
-// Built reports whether the index of every configured metadata key is complete, and the index entries of keys that
-// are no longer configured are deleted. Entries of recent bulk registrations may still be queued for insertion.
+// Built reports whether the index of every configured metadata key is complete and has its Facts, and the entries of keys
+// that are no longer configured are deleted. Entries of recent bulk registrations may still be queued for insertion.
 func Built(v kv.View) (bool, error) {
 	keys, err := Keys(v)
 	if err != nil {
@@ -59,13 +86,18 @@ func Built(v kv.View) (bool, error) {
 			return false, err
 		}
 	}
+	awaits, err := awaitsFacts(v)
+	if err != nil {
+		return false, err
+	}
+
 	clearing, err := clearingKeys(v)
-	return len(clearing) == 0, err
+	return !awaits && len(clearing) == 0, err
 }
 
 // Step does background work on the index, about as much as reading limit records. It deletes the entries of keys that
-// are no longer indexed, builds the indexes of new keys, and moves queued entries into the index. This order ensures
-// that a key which is removed and added again is cleared before it is rebuilt.
+// are no longer indexed, builds the indexes of new keys, moves queued entries into the index, and adds Facts to old
+// entries. This order ensures that a key which is removed and added again is cleared before it is rebuilt.
 func Step(tx kv.Writer, limit uint32, termsOf TermsOf) error {
 	keys, err := Keys(tx)
 	if err != nil || len(keys) == 0 {
@@ -82,11 +114,14 @@ func Step(tx kv.Writer, limit uint32, termsOf TermsOf) error {
 		}
 	}
 	for _, key := range keys {
-		if err := w.buildKey(key); err != nil {
+		if _, err := w.build(systemBuilt+key, []string{key}); err != nil {
 			return err
 		}
 	}
-	return w.drainQueue()
+	if err := w.drainQueue(); err != nil {
+		return err
+	}
+	return w.addFacts()
 }
 
 // work holds the state of one round of background maintenance of the metadata index (a call of Step), including
@@ -105,7 +140,7 @@ const bytesPerRead, readsPerEntry = 256, 2
 func (w *work) chargeRead(size int) { w.left -= 1 + int64(size/bytesPerRead) }
 
 func (w *work) putEntry(t Term, ref kv.Ref) {
-	w.tx.Put(t.Entry(ref), nil)
+	t.Put(w.tx, ref)
 	w.left -= readsPerEntry
 }
 
@@ -145,18 +180,35 @@ func (w *work) clearKey(key string) error {
 	return err
 }
 
-func (w *work) buildKey(key string) error {
-	_, err := w.resumeScan(systemBuilt+key, []byte{kv.TableMetadata}, func(stored, record []byte) error {
+// build continues to write the entries of all DIDs for some keys. name is that of its progress.
+func (w *work) build(name string, keys []string) (ended bool, err error) {
+	return w.resumeScan(name, []byte{kv.TableMetadata}, func(stored, record []byte) error {
 		w.chargeRead(len(record))
 		ref, err := kv.ParseRef(stored[1:])
 		if err != nil {
 			return err
 		}
-		terms, err := w.termsOf(w.tx, ref, record, []string{key})
+		terms, err := w.termsOf(w.tx, ref, record, keys)
 		for _, t := range terms {
 			w.putEntry(t, ref)
 		}
 		return err
 	})
+}
+
+// addFacts builds the indexes of the setting's keys once more, in one pass. Searches go on using them meanwhile.
+func (w *work) addFacts() error {
+	awaits, err := awaitsFacts(w.tx)
+	if err != nil {
+		return err
+	}
+	if !awaits {
+		return nil
+	}
+
+	ended, err := w.build(systemFacts, WithoutGUID(w.keys))
+	if ended {
+		w.tx.Delete(kv.SystemKey(systemFacts))
+	}
 	return err
 }

@@ -62,25 +62,59 @@ func (c *Check) Metadata(ref kv.Ref, record []byte) error {
 		if err != nil {
 			return err
 		}
-		if !found && (done || bytes.Compare(kv.AppendRef([]byte{kv.TableMetadata}, ref), last) <= 0) {
+		if !found && (done || hasPassed(last, ref)) {
 			return fmt.Errorf("%w: the value of %q is not in the index", kv.ErrRecord, t.key)
 		}
 	}
 	return nil
 }
 
-// Entry checks one key of kv.TableMetadataIndex: the DID that it names must have the indexed value. It skips the
-// entries of metadata keys whose index is being deleted.
-func (c *Check) Entry(entry []byte) error {
+// Entry checks one record of kv.TableMetadataIndex: the DID that it names must have the indexed value, and the facts
+// that it states. It skips the entries of metadata keys whose index is being deleted.
+func (c *Check) Entry(entry, facts []byte) error {
 	key, ref, err := parseEntry(entry)
 	if err != nil || len(c.keys) == 0 || slices.Contains(c.clearing, key) {
 		return err
 	}
 	terms, _, err := c.termsOf.loadTerms(c.v, ref, c.keys)
-	if err == nil && !slices.ContainsFunc(terms, func(t Term) bool { return bytes.Equal(entry, t.Entry(ref)) }) {
-		err = fmt.Errorf("%w: the DID has no such value of an indexed key", kv.ErrRecord)
+	if err != nil {
+		return err
 	}
-	return err
+
+	i := slices.IndexFunc(terms, func(t Term) bool { return bytes.Equal(entry, t.Entry(ref)) })
+	if i < 0 {
+		return fmt.Errorf("%w: the DID has no such value of an indexed key", kv.ErrRecord)
+	}
+	return c.checkFacts(ref, facts, terms[i].facts)
+}
+
+// checkFacts compares the value of a DID's entry with the facts that belong there. The value may be empty until
+// addFacts has reached the DID.
+func (c *Check) checkFacts(ref kv.Ref, stored []byte, want Facts) error {
+	if bytes.Equal(stored, want.encode()) {
+		return nil
+	}
+	if len(stored) > 0 {
+		return fmt.Errorf("%w: the entry has the facts %q, not %q", kv.ErrRecord, stored, want.encode())
+	}
+
+	awaits, err := awaitsFacts(c.v)
+	if err != nil {
+		return err
+	}
+	last, _, err := kv.IndexProgress(c.v, systemFacts)
+	if err != nil {
+		return err
+	}
+	if !awaits || hasPassed(last, ref) {
+		return fmt.Errorf("%w: the entry lacks the file's size and value", kv.ErrRecord)
+	}
+	return nil
+}
+
+// hasPassed reports whether a backfill has passed a DID, given the key of the last metadata record that it has read.
+func hasPassed(last []byte, ref kv.Ref) bool {
+	return bytes.Compare(kv.AppendRef([]byte{kv.TableMetadata}, ref), last) <= 0
 }
 
 // Chunk checks a key of kv.TableIndexQueue, which stores pending entries of the metadata index in numbered chunks.

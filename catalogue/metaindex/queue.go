@@ -80,7 +80,7 @@ func (b *Batch) Keys(v kv.View) (keys []string, err error) {
 // or if the DID is not a file.
 func (b *Batch) Add(tx kv.Writer, t Term, ref kv.Ref) {
 	if b == nil || !t.files {
-		tx.Put(t.Entry(ref), nil)
+		t.Put(tx, ref)
 		return
 	}
 	b.entries = append(b.entries, queuedEntry{t, ref})
@@ -103,7 +103,7 @@ func (b *Batch) Write(tx kv.Writer) error {
 		q.putBounds(tx)
 	}
 	for _, e := range rest {
-		tx.Put(e.term.Entry(e.ref), nil)
+		e.term.Put(tx, e.ref)
 	}
 	// Count the queued entries against the command's work limit too. Otherwise an account could evade that limit
 	// by having its index entries queued instead of written.

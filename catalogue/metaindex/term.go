@@ -1,6 +1,7 @@
 package metaindex
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"strings"
 
@@ -35,6 +36,9 @@ func Keys(v kv.View) ([]string, error) {
 	return append([]string{GUID}, SplitKeys(setting)...), err
 }
 
+// WithoutGUID returns those of the result of Keys whose entries can have Facts.
+func WithoutGUID(keys []string) []string { return keys[min(1, len(keys)):] }
+
 // termSize is the length in bytes of the hash that stands for a metadata value in the search index. Among a billion
 // entries, one lookup in 280,000 hits a hash collision.
 const termSize = 6
@@ -45,6 +49,8 @@ type Term struct {
 	key    string
 	digest [termSize]byte
 	files  bool
+	// facts are stored in the term's entry. A lookup ignores them.
+	facts Facts
 }
 
 // NewTerm returns the index's lookup key for a value of a metadata key. The value must be normalized: 5 and 5.0, for
@@ -79,6 +85,15 @@ func (t Term) keyPrefix() []byte {
 
 // Entry returns the key of the index entry that records that a DID has this metadata value.
 func (t Term) Entry(ref kv.Ref) []byte { return kv.AppendRef(t.keyPrefix(), ref) }
+
+// Put writes the index entry that records that a DID has this metadata value.
+func (t Term) Put(tx kv.Writer, ref kv.Ref) { tx.Put(t.Entry(ref), t.facts.encode()) }
+
+// EncodedRef returns the end of a key of kv.TableMetadataIndex, which is the DID's scope number and name.
+func EncodedRef(entry []byte) []byte {
+	_, rest, _ := bytes.Cut(entry, []byte{0})
+	return rest[min(termSize, len(rest)):]
+}
 
 // parseEntry decodes a key of kv.TableMetadataIndex.
 func parseEntry(entry []byte) (key string, ref kv.Ref, err error) {

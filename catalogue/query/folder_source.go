@@ -21,12 +21,12 @@ func (w *folderWalk) chooseSource(v kv.View) (source kv.Source, seeks bool, err 
 	if w.Dataset != "" {
 		return w.scanMembers, false, nil
 	}
-	terms, err := lookupTerms(v, w.Filter.Where)
+	key, terms, err := lookupTerms(v, w.Filter.Where)
 	switch {
 	case err != nil:
 		return nil, false, err
 	case terms != nil:
-		return sourceOf(terms), false, nil
+		return metaindex.Lookup{Terms: terms, Preview: w.previewOf(key)}.Scan, false, nil
 	case w.Filter.RSE != 0:
 		return rseindex.Source([]uint32{w.Filter.RSE}), true, nil
 	case slices.ContainsFunc(w.Filter.Where, func(c FileCondition) bool { return c.needsMetadata() }):
@@ -35,23 +35,43 @@ func (w *folderWalk) chooseSource(v kv.View) (source kv.Source, seeks bool, err 
 	return kv.View.Scan, true, nil
 }
 
-// lookupTerms returns the index terms of the first condition that the metadata index can serve, or nil.
-func lookupTerms(v kv.View, conditions []FileCondition) ([]metaindex.Term, error) {
+// previewOf returns the function that gets the facts in the index of a metadata key. They spare the matcher the file's
+// metadata for that key. A count, or a sort by size, often needs no record at all.
+func (w *folderWalk) previewOf(indexed string) func(key []byte, facts metaindex.Facts) (needsRecord bool, err error) {
+	collectsSizes := w.collect != nil && !w.Folders && (w.Sort.By == ByName || w.Sort.By == ByBytes)
+	factsSuffice := collectsSizes && w.Filter.hasOnlyWhere()
+
+	return func(key []byte, facts metaindex.Facts) (bool, error) {
+		w.matcher.known = did.MetadataEntry{Key: indexed, Value: facts.Value}
+		if !factsSuffice || facts.Value == "" {
+			return true, nil
+		}
+
+		matches, err := w.matcher.matchesSize(key, facts.Bytes)
+		if !matches {
+			return false, err
+		}
+		return false, w.collect(&w.matcher)
+	}
+}
+
+// lookupTerms returns the key and the index terms of the first condition that the metadata index can serve, or no terms.
+func lookupTerms(v kv.View, conditions []FileCondition) (key string, terms []metaindex.Term, err error) {
 	for _, c := range conditions {
 		if c.lookups == nil || len(c.lookups) > maxLookups {
 			continue
 		}
 		indexed, err := metaindex.Has(v, c.key)
 		if err != nil {
-			return nil, err
+			return "", nil, err
 		}
 		if indexed {
 			terms := make([]metaindex.Term, len(c.lookups))
 			for i, text := range c.lookups {
 				terms[i] = did.SearchTerm(c.key, text, command.TypeFile)
 			}
-			return terms, nil
+			return c.key, terms, nil
 		}
 	}
-	return nil, nil
+	return "", nil, nil
 }

@@ -86,7 +86,8 @@ func filesByGUID(v kv.View, guid string, proceed func() error) iter.Seq2[kv.Ref,
 func lookUpGUID(v kv.View, want string, yield func(kv.Ref) bool) error {
 	text, _ := did.TextOf(want)
 	low := []byte{kv.TableDID}
-	return metaindex.Scan(v, []metaindex.Term{did.SearchTerm(keyGUID, text, command.TypeFile)}, low, kv.PrefixEnd(low), func(key, _ []byte) (bool, error) {
+	lookup := metaindex.Lookup{Terms: []metaindex.Term{did.SearchTerm(keyGUID, text, command.TypeFile)}}
+	return lookup.Scan(v, low, kv.PrefixEnd(low), func(key, _ []byte) (bool, error) {
 		ref, err := kv.ParseRef(key[1:])
 		if err != nil {
 			return false, err

@@ -39,9 +39,7 @@ func sourceOf(terms []metaindex.Term) kv.Source {
 	if terms == nil {
 		return kv.View.Scan
 	}
-	return func(v kv.View, low, high []byte, visit func(key, value []byte) (bool, error)) error {
-		return metaindex.Scan(v, terms, low, high, visit)
-	}
+	return metaindex.Lookup{Terms: terms}.Scan
 }
 
 // indexedCondition returns a search condition of the group that the metadata index can serve: a test for equality

@@ -51,13 +51,17 @@ func newMetadataHistory(t *testing.T, seed uint64, happened map[string]int) *met
 	h.must(command.TypeAddScope, &command.AddScope{Name: "a", Account: "alice"})
 	h.must(command.TypeSetRSEAttribute, &command.SetRSEAttribute{Rse: "TWO", Key: rseattr.InPlace, Value: "true"})
 	h.must(command.TypeSetSetting, &command.SetSetting{Setting: &command.Setting{Name: catalogue.SettingLostGrace, Value: "0s"}})
-	one := new(int32(1))
-	h.must(command.TypeAddProtocol, &command.AddProtocol{Rse: "ONE", Protocol: &command.ProtocolSettings{
-		Scheme: new("davs"), Hostname: new("one.example"), Port: new(int32(443)), Prefix: new("/x"), Impl: new("rucio.rse.protocols.gfal.Default"),
-		Wan: &command.ProtocolPriorities{Read: one, Write: one, Delete: one},
-	}})
+	h.must(command.TypeAddProtocol, davsProtocol("ONE"))
 	h.indexKeys("k")
 	return h
+}
+
+func davsProtocol(element string) *command.AddProtocol {
+	one := new(int32(1))
+	return &command.AddProtocol{Rse: element, Protocol: &command.ProtocolSettings{
+		Scheme: new("davs"), Hostname: new("one.example"), Port: new(int32(443)), Prefix: new("/x"), Impl: new("rucio.rse.protocols.gfal.Default"),
+		Wan: &command.ProtocolPriorities{Read: one, Write: one, Delete: one},
+	}}
 }
 
 // as applies a command to both machines.

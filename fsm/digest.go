@@ -20,7 +20,7 @@ const keptDigests = 16
 
 const (
 	// Hashing the state in the background sleeps for digestRest after each digestWork of work, so it uses a tenth
-	// of a processor. Hashing it for a backup sleeps for copyRest instead, and uses half of a processor.
+	// of a processor. Hashing it for a backup, or scanning its names, sleeps for copyRest, and uses half of one.
 	digestWork = 10 * time.Millisecond
 	digestRest = 9 * digestWork
 	copyRest   = digestWork
@@ -35,11 +35,17 @@ func Digest(ctx context.Context, v kv.View) (string, error) {
 
 // gentleDigest computes the SHA-256 of the replicated state in v, as Digest does. To limit its CPU use, it sleeps
 // for pause each time that it has hashed for the duration digestWork.
-//
-//nolint:forbidigo // reading the clock is safe here: it only times the sleeps, and does not affect the hash
 func gentleDigest(ctx context.Context, v kv.View, pause time.Duration) (string, error) {
+	return digestOf(v, gentleSteps(ctx, pause))
+}
+
+// gentleSteps returns a function that a long scan calls after each key. The function sleeps for pause after each
+// digestWork of work, and fails once ctx has ended.
+//
+//nolint:forbidigo // reading the clock is safe here: it only times the sleeps, and does not affect the scan's result
+func gentleSteps(ctx context.Context, pause time.Duration) func() error {
 	keys, since := 0, time.Now()
-	return digestOf(v, func() error {
+	return func() error {
 		if keys++; keys%digestKeys != 0 || time.Since(since) < digestWork {
 			return ctx.Err()
 		}
@@ -51,7 +57,7 @@ func gentleDigest(ctx context.Context, v kv.View, pause time.Duration) (string, 
 		}
 		since = time.Now()
 		return ctx.Err()
-	})
+	}
 }
 
 // digestOf computes Digest, and calls next after each key. An error from next aborts the digest.

@@ -77,6 +77,7 @@ func (m *Machine) noteWrite(c *change) {
 	m.reader.unflushed.addKey(c.key)
 	m.counters.recordChange(c)
 	if c.kind == changePut {
+		m.reader.names.addKey(c.key)
 		m.reader.gaps.Put(c.key)
 	}
 }

@@ -71,6 +71,13 @@ func (r *sequentialReader) continuesRun(key []byte) bool {
 	return true
 }
 
+// skipKey records that a key needed no read. The few reads between such keys are far apart, so they begin no run.
+func (r *sequentialReader) skipKey() {
+	if r.iter == nil {
+		r.count = 0
+	}
+}
+
 // seekKey moves the iterator to the first key at or after key. If the keys being read are too far apart for an
 // iterator to pay off, it stops using the iterator and returns false.
 func (r *sequentialReader) seekKey(db pebble.Reader, key []byte) (near bool, err error) {

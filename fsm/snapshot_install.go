@@ -79,6 +79,7 @@ func (m *Machine) installSnapshot(from *receivedSnapshot) error {
 	if err := m.reader.releaseIterators(); err != nil {
 		m.cfg.Logger.Warn("last read of the replaced store", "error", err)
 	}
+	m.reader.names.drop()
 	m.reference.endGeneration()
 	m.stores.replaceLive(s, m.folder)
 	m.adoptStore(s, st)

@@ -3,6 +3,7 @@ package fsm
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"sync/atomic"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
@@ -25,7 +26,11 @@ type dbReader struct {
 	// unflushed tells whether a key may be in Pebble's memtables (its writes that are not yet in table files), so
 	// that most reads need not search the memtables. It is nil except in the reader that applies commands.
 	unflushed *unflushedFilter
-	gaps      gapSet // key ranges known to hold no live keys; only the reader that applies commands uses them
+	// names tells that the store lacks a DID, without a read. It is nil except in the reader that applies commands.
+	names *nameFilter
+	// checksNames makes Get search the store even so, and fail if the filter was wrong.
+	checksNames bool
+	gaps        gapSet // key ranges known to hold no live keys; only the reader that applies commands uses them
 	// emptyScans counts, by table, the searches that have found no key since the last call of widenGap.
 	emptyScans [256]uint8
 	// gets and scans count the searches in the store.
@@ -41,6 +46,31 @@ func (r *dbReader) Get(key []byte) ([]byte, bool, error) {
 	if err := r.releaseValue(); err != nil {
 		return nil, false, err
 	}
+	if !r.names.isNew(key) {
+		return r.searchStore(key)
+	}
+
+	r.sequential.skipKey()
+	if r.checksNames {
+		return nil, false, r.checkAbsent(key)
+	}
+	return nil, false, nil
+}
+
+// checkAbsent fails if the store has a key. It relies on none of the reader's filters and iterators.
+func (r *dbReader) checkAbsent(key []byte) error {
+	_, closer, err := r.db.Get(key)
+	if errors.Is(err, pebble.ErrNotFound) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	return errors.Join(fmt.Errorf("%w: %x", errNameMissed, key), closer.Close())
+}
+
+// searchStore reads a key in the cheapest way that applies to it.
+func (r *dbReader) searchStore(key []byte) ([]byte, bool, error) {
 	if value, found, served, err := r.sequential.getInRun(r.db, key); served || err != nil {
 		return value, found, err
 	}

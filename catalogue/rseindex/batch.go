@@ -17,6 +17,9 @@ import (
 // single keys are cheaper than reading and rewriting the run.
 const minRun = 16
 
+// maxSingles is the largest number of entries that get single keys after one search for a run, from feature level 20.
+const maxSingles = 8 * minRun
+
 // rseBytes is the length in bytes of the RSE's numeric id, with which each entry in the index of files by RSE
 // starts.
 const rseBytes = 4
@@ -45,20 +48,30 @@ func (b *Batch) Write(tx kv.Writer) error {
 	if len(b.added)+len(b.removed) == 0 {
 		return nil
 	}
-	if reached, err := kv.Reached(tx, kv.Level11); err != nil || !reached {
+	level, err := kv.FeatureLevel(tx)
+	if err != nil {
 		return err
 	}
+	if level < kv.Level11 {
+		return nil
+	}
+
 	slices.Sort(b.removed)
 	slices.Sort(b.added)
 	if err := removeEntries(tx, b.removed); err != nil {
 		return err
 	}
-	return addEntries(tx, b.added)
+	if level < kv.Level20 {
+		return addEntries(tx, b.added, minRun)
+	}
+	return addEntries(tx, b.added, maxSingles)
 }
 
 // addEntries adds sorted entries to the index of files by RSE. It packs neighbouring entries into runs, records
-// that hold many entries. It looks up a run at most once per minRun entries, so that scattered names stay cheap.
-func addEntries(tx kv.Writer, entries []string) error {
+// that hold many entries. If a search finds too few neighbours, the next minRun entries get single keys. That number
+// doubles with each further such search, up to mostSingles, so that scattered names cost few searches.
+func addEntries(tx kv.Writer, entries []string, mostSingles int) error {
+	singles := minRun
 	for len(entries) > 0 {
 		var r run
 		n, err := 0, error(nil)
@@ -68,7 +81,8 @@ func addEntries(tx kv.Writer, entries []string) error {
 			}
 		}
 		if n < minRun {
-			n = min(minRun, len(entries))
+			n = min(singles, len(entries))
+			singles = min(2*singles, mostSingles)
 			for _, entry := range entries[:n] {
 				tx.Put(kv.TextKey(kv.TableRSEFile, entry), nil)
 			}
@@ -78,6 +92,7 @@ func addEntries(tx kv.Writer, entries []string) error {
 				return err
 			}
 			putRuns(tx, slices.Compact(mergeSorted(held, entries[:n])), r.end)
+			singles = minRun
 		}
 		entries = entries[n:]
 	}

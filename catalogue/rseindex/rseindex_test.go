@@ -32,7 +32,16 @@ func numberedFile(i int) kv.Ref {
 
 // A scan from any key visits exactly the files that were added and not removed. The number of RSE 255 ends with the largest byte.
 func TestSourceAgreesWithAModel(t *testing.T) {
-	tx, random, rses := newStore(), rand.New(rand.NewPCG(1, 2)), []uint32{254, 255, 256}
+	for _, level := range []uint64{kv.Level11, kv.Level20} {
+		tx := newStore()
+		kv.PutFeatureLevel(tx, level)
+		compareWithModel(t, tx)
+	}
+}
+
+func compareWithModel(t *testing.T, tx *kv.MemStore) {
+	t.Helper()
+	random, rses := rand.New(rand.NewPCG(1, 2)), []uint32{254, 255, 256}
 	model := map[uint32]map[string]bool{254: {}, 255: {}, 256: {}}
 	draw := func(i int) kv.Ref {
 		return []kv.Ref{hashedFile(i), numberedFile(i), {Scope: 2, Name: fmt.Sprint(i)}}[i/200%3]
@@ -96,6 +105,45 @@ func TestBulkEntriesAreSmall(t *testing.T) {
 		require.NoError(t, removed.Write(tx))
 		keys, _ = measure()
 		require.Zero(t, keys)
+	}
+}
+
+// scanCounter counts the scans of a store.
+type scanCounter struct {
+	*kv.MemStore
+	scans int
+}
+
+func (c *scanCounter) Scan(low, high []byte, visit func(key, value []byte) (bool, error)) error {
+	c.scans++
+	return c.MemStore.Scan(low, high, visit)
+}
+
+// Scattered names cost few searches, and the neighbouring names that follow them still go into runs.
+func TestScatteredEntriesCostFewSearches(t *testing.T) {
+	for level, wantScans := range map[uint64]int{kv.Level19: 64, kv.Level20: 11} {
+		tx := &scanCounter{MemStore: newStore()}
+		kv.PutFeatureLevel(tx, level)
+		var stored, added Batch
+		for i := range 20_000 {
+			stored.Add(1, hashedFile(i))
+		}
+		require.NoError(t, stored.Write(tx))
+
+		for i := range 1000 {
+			added.Add(1, hashedFile(20_000+i))
+			added.Add(2, numberedFile(i))
+		}
+		tx.scans = 0
+		require.NoError(t, added.Write(tx))
+		require.Equal(t, wantScans, tx.scans, "level %d", level)
+
+		singles := 0
+		require.NoError(t, tx.Scan([]byte{kv.TableRSEFile}, []byte{kv.TableRSEFile + 1}, func(_, _ []byte) (bool, error) {
+			singles++
+			return true, nil
+		}))
+		require.LessOrEqual(t, singles, 1000+maxSingles, "level %d", level)
 	}
 }
 

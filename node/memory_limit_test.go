@@ -46,6 +46,31 @@ func TestSizesFitTheMemoryLimit(t *testing.T) {
 	require.Contains(t, log.String(), "--cache-bytes takes over half")
 }
 
+func TestCacheGrowsWithTheMachine(t *testing.T) {
+	const mib, gib = 1 << 20, 1 << 30
+	for _, c := range []struct{ machine, limit, given, want int64 }{
+		{want: 256 * mib},
+		{machine: 1 * gib, want: 256 * mib},
+		{machine: 4 * gib, want: 256 * mib},
+		{machine: 64 * gib, want: 4 * gib},
+		{machine: 64 * gib, limit: 256 * mib, want: 32 * mib},
+		{machine: 64 * gib, limit: 2 * gib, want: 256 * mib},
+		{machine: 64 * gib, limit: 4 * gib, want: 512 * mib},
+		{machine: 64 * gib, limit: 1024 * gib, want: 4 * gib},
+		{machine: 64 * gib, given: 8 * mib, want: 8 * mib},
+	} {
+		config := Config{NodeID: "n", DataDir: "d", HTTPAddr: "127.0.0.1:1", ClusterAddr: "127.0.0.1:2"}
+		config.MachineMemory, config.MemoryLimit, config.CacheBytes = c.machine, c.limit, c.given
+		config, err := config.withDefaults()
+		require.NoError(t, err)
+
+		require.Equal(t, c.want, config.CacheBytes, "%+v", c)
+		if c.limit > 0 {
+			require.LessOrEqual(t, config.storeBytes(), c.limit/4, "the heap keeps half of the limit: %+v", c)
+		}
+	}
+}
+
 func TestConnectionsFitTheMemoryLimit(t *testing.T) {
 	for _, c := range []struct {
 		mib int64

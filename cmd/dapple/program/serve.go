@@ -52,8 +52,9 @@ func (c *serveCmd) Run(ctx context.Context, v *serviceOutput, parsed *kong.Conte
 	c.LoggerFormat = c.LogFormat
 	c.DiskReserve = true
 	c.Version = version.String()
+	c.MachineMemory = machineMemory()
 	c.fitContainer(parsed)
-	defer runtime.KeepAlive(heapFloor(c.MemoryLimit, machineMemory()))
+	defer runtime.KeepAlive(heapFloor(c.MemoryLimit, c.MachineMemory))
 	n, err := node.Start(ctx, c.Config)
 	if ctx.Err() != nil && errors.Is(err, context.Canceled) {
 		return nil // the node was stopped during startup, while it replayed its log

@@ -54,7 +54,7 @@ func machineMemory() int64 {
 // setMemoryLimit sets the node's limit, and lets the node choose the sizes that the operator has not given.
 func (c *serveCmd) setMemoryLimit(parsed *kong.Context, limit int64) {
 	c.MemoryLimit = limit
-	sizes := map[string]*int64{"cache-bytes": &c.CacheBytes, "max-body": &c.Limits.Body, "max-bodies-in-flight": &c.Limits.BodiesInFlight}
+	sizes := map[string]*int64{"max-body": &c.Limits.Body, "max-bodies-in-flight": &c.Limits.BodiesInFlight}
 	for _, flag := range parsed.Flags() {
 		if size := sizes[flag.Name]; size != nil && !isFlagGiven(parsed, flag) {
 			*size = 0

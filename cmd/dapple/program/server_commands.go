@@ -2,14 +2,7 @@
 
 package program
 
-import (
-	"errors"
-	"strconv"
-
-	"github.com/alecthomas/kong"
-
-	"github.com/dapple-catalogue/dapple/node"
-)
+import "github.com/alecthomas/kong"
 
 // serverCommands are the commands that need the server code or file locks. The Windows build has
 // neither.
@@ -32,13 +25,8 @@ type folderCommands struct {
 	CheckUpgrade checkUpgradeCmd `cmd:"" help:"List the stored settings that start to delete data or declare replicas bad, or lose their effect, after an upgrade to this version."`
 }
 
-// declareServerTags returns an option for kong, the command-line parser. It defines the variables and value
-// decoders that the struct tags of a node's flags refer to.
+// declareServerTags returns an option for kong, the command-line parser. It defines the value decoder that the struct
+// tags of a node's flags refer to.
 func declareServerTags() kong.Option {
-	return kong.OptionFunc(func(k *kong.Kong) error {
-		return errors.Join(
-			kong.Vars{"cache_bytes": strconv.Itoa(node.DefaultCacheBytes)}.Apply(k),
-			kong.NamedMapper("free-disk", kong.MapperFunc(decodeFreeDisk)).Apply(k),
-		)
-	})
+	return kong.NamedMapper("free-disk", kong.MapperFunc(decodeFreeDisk))
 }

@@ -56,9 +56,7 @@ func (m *Machine) executeCommand(index uint64, run *commandHandler, c *command.C
 	}
 	m.pace.NoteWrite(c.Issuer)
 	m.overlay.beginCommand()
-	if m.state.entry.applies {
-		m.overlay.noted.SplitRecords()
-	}
+	m.overlay.noted.UseLevel(m.state.entry.level)
 	at := kv.Stamp{Revision: m.state.revision + 1, Time: m.state.time, Issuer: c.Issuer}
 	started := time.Now() // only for metrics and throttling of slow writers; it does not affect the replicated state
 	payload, err := m.runWithLimits(index, run, at, c.Payload, started)

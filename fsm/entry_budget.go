@@ -12,16 +12,16 @@ const entryBytes = 4 << 20
 
 // entryBudget counts the bytes that the running log entry has written.
 type entryBudget struct {
-	// applies is set once an entry has begun at feature level 16.
-	applies bool
+	// level is the feature level at which the entry has begun. The budget applies from level 16 on.
+	level   uint64
 	written int
 }
 
 // begin starts the count for a log entry.
 func (b *entryBudget) begin(v kv.View) (err error) {
 	b.written = 0
-	if !b.applies {
-		b.applies, err = kv.Reached(v, kv.Level16)
+	if b.level < kv.NewestFeatureLevel {
+		b.level, err = kv.FeatureLevel(v)
 	}
 	return err
 }
@@ -37,7 +37,7 @@ func (b *entryBudget) charge(c *cost) {
 
 // defers reports whether a command must wait for a later entry.
 func (b *entryBudget) defers(c *command.Command) bool {
-	return b.applies && b.written >= entryBytes && !isClustersOwn(c)
+	return b.level >= kv.Level16 && b.written >= entryBytes && !isClustersOwn(c)
 }
 
 // isClustersOwn reports whether the cluster itself may have issued a command. The leader declares suspicious replicas

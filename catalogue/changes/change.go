@@ -20,6 +20,7 @@ const (
 	DIDAdded   Kind = 10
 	DIDChanged Kind = 11 // the status changed from Old to New, or the metadata under Key changed
 	DIDDeleted Kind = 12 // implies that the DID's metadata is deleted; its attachments and archive contents get their own events
+	// The number 13 is shortChange.
 
 	AttachmentAdded    Kind = 20
 	AttachmentRemoved  Kind = 21

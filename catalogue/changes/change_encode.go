@@ -12,10 +12,13 @@ type changeNames struct {
 	ref, child kv.Ref
 	path       string
 	rses       []string
-	rse        int // index in rses of the previous event's RSE, or -1 if no event has named an RSE yet
+	rse        int               // index in rses of the previous event's RSE, or -1 if no event has named an RSE yet
+	keys       map[string]uint64 // the index of each metadata key; only the encoder fills it
+	format     byte              // of the record
 }
 
-func (n *changeNames) reset() { *n = changeNames{rses: n.rses[:0], rse: -1} }
+// reset begins a record of a format.
+func (n *changeNames) reset(format byte) { *n = changeNames{rses: n.rses[:0], rse: -1, format: format} }
 
 // The flags of an encoded event say which fields follow, in this order. The first seven flags fit into one byte.
 const (
@@ -45,6 +48,10 @@ const (
 )
 
 func (n *changeNames) appendChange(b []byte, c *Change) []byte {
+	if n.isShort(c) {
+		return n.appendShort(b, c)
+	}
+
 	var adler, md5 [16]byte
 	var sha [32]byte
 	flags := n.flagsOf(c)
@@ -77,7 +84,11 @@ func (n *changeNames) appendChange(b []byte, c *Change) []byte {
 		b = appendShared(b, n.child.Name, c.child.Name)
 		n.child = c.child
 	}
-	b = kv.AppendTexts(b, c.Type, c.Key, c.Value)
+	b = kv.AppendTexts(b, c.Type)
+	if flags&changeKeyed != 0 {
+		b = n.appendKey(b, c)
+	}
+	b = kv.AppendTexts(b, c.Value)
 	if flags&changePath != 0 {
 		b = appendShared(b, n.path, c.Path)
 		n.path = c.Path

@@ -14,7 +14,7 @@ type Log struct {
 	events []byte // of the open record
 	names  changeNames
 	record []byte
-	// splits is set by SplitRecords. closed then holds the records before the open one.
+	// splits is set from feature level 16 on. closed then holds the records before the open one.
 	splits bool
 	closed []closedRecord
 	// size is the length that the events would have in one record. Once a record is closed, unsplit has the names
@@ -44,9 +44,14 @@ var recordBuffers command.BufferPool
 // maxReusedRecords bounds the buffers that one command returns to the pool.
 const maxReusedRecords = 128
 
-// SplitRecords spreads the events of the running command over small records, as feature level 16 does. Call it after
-// Begin.
-func (l *Log) SplitRecords() { l.splits = true }
+// UseLevel chooses the form that the records of the running command have at a feature level. Call it right after Begin.
+// Level 16 spreads the events over small records, and level 20 repeats no metadata key in a record.
+func (l *Log) UseLevel(level uint64) {
+	l.splits = level >= kv.Level16
+	if level >= kv.Level20 {
+		l.names.format = formatIndexedKeys
+	}
+}
 
 // maxReusedBytes is the largest buffer of events that a Log keeps for the next command.
 const maxReusedBytes = 1 << 20
@@ -61,14 +66,14 @@ func (l *Log) Begin() {
 	}
 	l.count, l.events, l.followed, l.made, l.edits = 0, l.events[:0], nil, nil, nil
 	l.splits, l.closed, l.size = false, nil, 0
-	l.names.reset()
+	l.names.reset(formatPlainKeys)
 }
 
 // Count returns how many events the command has emitted.
 func (l *Log) Count() uint64 { return l.count }
 
 // Size returns how many bytes the events of the command take in one record. Further records repeat some names, but
-// that must not push a command over its limit on written bytes.
+// that must not push a command over its limit on written bytes. A metadata key may count once in each record.
 func (l *Log) Size() int { return l.size }
 
 // Note adds a change event of the running command, and returns the event's revision, its position in the change
@@ -83,7 +88,7 @@ func (l *Log) Note(at kv.Stamp, c *Change) (revision uint64) {
 	if l.splits && len(l.events) >= recordBytes {
 		l.closeRecord()
 	}
-	// An event that adds no name, such as each key of a file's metadata, has the same length in any record.
+	// An event that adds no name, such as each key of a file's metadata, counts with its length in the open record.
 	addsNoName := c.Ref == l.names.ref && c.RSE == "" && c.Path == "" && c.child == kv.Ref{}
 	before := len(l.events)
 	l.events = l.names.appendChange(l.events, c)
@@ -103,14 +108,14 @@ func (l *Log) closeRecord() {
 	}
 	l.closed = append(l.closed, closedRecord{l.events, l.count})
 	l.events = recordBuffers.Get(recordBytes + recordBytes/8)
-	l.names.reset()
+	l.names.reset(l.unsplit.format)
 }
 
 // Records returns the keys and values of the feed records with the command's events. A value is valid until the next
 // one, Note or Begin. index is the index of the log entry, and total the size of all earlier records in bytes.
 func (l *Log) Records(at kv.Stamp, index, total uint64) iter.Seq2[[]byte, []byte] {
 	return func(yield func(key, value []byte) bool) {
-		h := recordHeader{index: index, time: at.Time, Total: total, issuer: at.Issuer}
+		h := recordHeader{format: l.names.format, index: index, time: at.Time, Total: total, issuer: at.Issuer}
 		for i, done := 0, uint64(0); done < l.count; i++ {
 			next := closedRecord{l.events, l.count}
 			if i < len(l.closed) {
@@ -127,7 +132,7 @@ func (l *Log) Records(at kv.Stamp, index, total uint64) iter.Seq2[[]byte, []byte
 	}
 }
 
-// Record returns the first of Records, or nil if there are no events. Without SplitRecords, it is the only one.
+// Record returns the first of Records, or nil if there are no events. Below feature level 16, it is the only one.
 func (l *Log) Record(at kv.Stamp, index, total uint64) (key, value []byte) {
 	for key, value = range l.Records(at, index, total) {
 		break

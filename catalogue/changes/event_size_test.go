@@ -16,7 +16,7 @@ func TestSplittingDoesNotChangeTheCountedSize(t *testing.T) {
 	var whole, split Log
 	whole.Begin()
 	split.Begin()
-	split.SplitRecords()
+	split.UseLevel(kv.Level16)
 	for range 10_000 {
 		c := Change{Kind: DIDChanged, Ref: kv.Ref{Name: name()}, RSE: name(), Path: name(), child: kv.Ref{Name: name()}, Value: strings.Repeat("v", r.IntN(2000))}
 		whole.Note(kv.Stamp{}, &c)

@@ -11,10 +11,10 @@ import (
 // Every damaged record of the feed is refused.
 func TestDamagedRecords(t *testing.T) {
 	var names changeNames
-	names.reset()
+	names.reset(formatIndexedKeys)
 	event := names.appendChange(nil, &Change{Kind: ReplicaAdded, Ref: kv.Ref{Scope: 1, Name: "f"}, RSE: "ONE"})
 	record := func(count uint64, events []byte) []byte {
-		h := recordHeader{index: 9, time: 1, issuer: "joe", count: count}
+		h := recordHeader{format: formatIndexedKeys, index: 9, time: 1, issuer: "joe", count: count}
 		return append(h.append(nil), events...)
 	}
 	key := changeKey(9)
@@ -37,6 +37,8 @@ func TestDamagedRecords(t *testing.T) {
 		"unknown kind":            record(1, append([]byte{99}, event[1:]...)),
 		"unknown flag":            record(1, []byte{byte(DIDDeleted), 0x80, 0x80, 0x80, 0x01}),
 		"RSE out of order":        record(1, []byte{byte(RSEDeleted), changeRSE, 1, 1, 'A'}),
+		"key out of order":        record(1, []byte{shortChange, 1, 1, 'k', 1, '7'}),
+		"short in the old format": append([]byte{formatPlainKeys}, record(1, []byte{shortChange, 0, 1, 'k', 1, '7'})[1:]...),
 		"shares too much":         record(1, []byte{byte(DIDDeleted), changeRef, 1, 1, 'a'}),
 	} {
 		require.ErrorIs(t, read(key, value), kv.ErrRecord, name)

@@ -11,8 +11,9 @@ import (
 
 // recordHeader starts a record, which holds events of one command. The record's key is the revision of its last event.
 type recordHeader struct {
-	index uint64
-	time  int64
+	format byte
+	index  uint64
+	time   int64
 	// Total is the size in bytes of all earlier records of the change feed, including those that have been deleted
 	// to keep the feed short.
 	Total  uint64
@@ -20,10 +21,14 @@ type recordHeader struct {
 	count  uint64
 }
 
-const changeFormat = 1
+// The formats of a record.
+const (
+	formatPlainKeys   = 1
+	formatIndexedKeys = 2 // since feature level 20
+)
 
 func (h *recordHeader) append(b []byte) []byte {
-	b = binary.AppendUvarint(append(b, changeFormat), h.index)
+	b = binary.AppendUvarint(append(b, h.format), h.index)
 	b = binary.AppendVarint(b, h.time)
 	b = binary.AppendUvarint(b, h.Total)
 	b = kv.AppendString(b, h.issuer)
@@ -40,6 +45,7 @@ type Record struct {
 	Last  uint64 // revision of the last event
 	r     *kv.RecordReader
 	names changeNames
+	keys  []string // the metadata keys that the events have named so far
 }
 
 // OpenRecord reads the header of a stored change feed record, which holds events of one command. The events
@@ -49,13 +55,18 @@ func OpenRecord(key, value []byte) (*Record, error) {
 	if err != nil || len(rest) != 0 {
 		return nil, fmt.Errorf("record of changes: %w", kv.ErrKey)
 	}
-	c := &Record{Last: last, r: kv.NewRecordReader(value, changeFormat)}
+	c := &Record{Last: last, r: kv.NewRecordReader(value, formatIndexedKeys)}
 	c.recordHeader = readChangeHeader(c.r)
 	if c.r.Err() == nil && (c.count == 0 || c.count > last || c.count > uint64(len(value))) {
 		c.r.Fail()
 	}
-	c.names.reset()
-	return c, c.readError()
+	if err := c.readError(); err != nil {
+		return c, err
+	}
+
+	c.format = value[0]
+	c.names.reset(c.format)
+	return c, nil
 }
 
 // RecordSize returns the number of bytes that a record adds to the total size of the change feed (Feed.Total).
@@ -93,6 +104,10 @@ func (c *Record) eachEvent(visit func(revision uint64, e *Change) (bool, error))
 func (c *Record) readEvent() Change {
 	r, n := c.r, &c.names
 	e := Change{Kind: Kind(r.Byte())}
+	if e.Kind == shortChange && c.format >= formatIndexedKeys {
+		return c.readShort()
+	}
+
 	flags := r.Uvarint()
 	has := func(flag uint64) bool { return flags&flag != 0 }
 	text := func(flag uint64) string {
@@ -130,7 +145,11 @@ func (c *Record) readEvent() Change {
 		n.child = kv.Ref{Scope: r.Uint32(), Name: readShared(r, n.child.Name)}
 		e.child = n.child
 	}
-	e.Type, e.Key, e.Value = text(changeWhat), text(changeKeyed), text(changeValue)
+	e.Type = text(changeWhat)
+	if has(changeKeyed) {
+		e.Key = c.readKey(&e)
+	}
+	e.Value = text(changeValue)
 	if has(changePath) {
 		n.path = readShared(r, n.path)
 		e.Path = n.path
@@ -181,7 +200,7 @@ func readShared(r *kv.RecordReader, before string) string {
 // the result equals it. Encode consumes the events, so call it only once.
 func (c *Record) Encode() ([]byte, error) {
 	var names changeNames
-	names.reset()
+	names.reset(c.format)
 	b := c.append(nil)
 	err := c.eachEvent(func(_ uint64, e *Change) (bool, error) {
 		b = names.appendChange(b, e)

@@ -16,6 +16,11 @@ func drawChange(t *rapid.T) Change {
 	ref := func() kv.Ref {
 		return kv.Ref{Scope: rapid.Uint32Range(0, 2).Draw(t, "scope"), Name: rapid.SampledFrom([]string{"", "data/a", "data/ab", "other"}).Draw(t, "name")}
 	}
+	if rapid.Bool().Draw(t, "is about metadata") {
+		key := rapid.SampledFrom([]string{"", "a", "b", "c"}).Draw(t, "key")
+		return Change{Kind: DIDChanged, Ref: kv.Ref{Name: rapid.SampledFrom([]string{"", "f", "f"}).Draw(t, "name")}, Key: key, Value: text.Draw(t, "value")}
+	}
+
 	kinds := make([]Kind, 0, len(changeKinds))
 	for k := range 256 {
 		if Kind(k).String() != "" {
@@ -41,6 +46,9 @@ func TestChangeRecords(t *testing.T) {
 		changes := rapid.SliceOfN(rapid.Custom(drawChange), 1, 8).Draw(t, "changes")
 		log := Log{}
 		log.Begin()
+		level := rapid.Uint64Range(kv.Level19, kv.Level20).Draw(t, "level")
+		log.UseLevel(level)
+		format := map[uint64]byte{kv.Level19: formatPlainKeys, kv.Level20: formatIndexedKeys}[level]
 		at := kv.Stamp{Revision: 7, Time: -5, Issuer: "alice"}
 		for i := range changes {
 			require.EqualValues(t, 7+i, log.Note(at, &changes[i]))
@@ -48,7 +56,7 @@ func TestChangeRecords(t *testing.T) {
 		key, value := log.Record(at, 99, 1234)
 		c, err := OpenRecord(key, value)
 		require.NoError(t, err)
-		require.Equal(t, recordHeader{index: 99, time: -5, Total: 1234, issuer: "alice", count: uint64(len(changes))}, c.recordHeader)
+		require.Equal(t, recordHeader{format: format, index: 99, time: -5, Total: 1234, issuer: "alice", count: uint64(len(changes))}, c.recordHeader)
 		var got []Change
 		require.NoError(t, c.eachEvent(func(revision uint64, e *Change) (bool, error) {
 			require.EqualValues(t, 7+len(got), revision)
@@ -74,6 +82,7 @@ func FuzzChangeRecord(f *testing.F) {
 	_, value := log.Record(kv.Stamp{Revision: 1}, 1, 0)
 	f.Add(value)
 	f.Add([]byte{1})
+	f.Add([]byte{formatIndexedKeys, 1, 0, 0, 0, 1, shortChange, 0, 1, 'k', 1, '7'})
 	f.Fuzz(func(t *testing.T, value []byte) {
 		c, err := OpenRecord(changeKey(1), value)
 		if err == nil {

@@ -64,9 +64,8 @@ func (t *Tx) Note(at kv.Stamp, c changes.Change) uint64 {
 		t.before = t.flushEvents()
 		t.changes.Begin()
 		t.running = at
-		if level, _ := kv.FeatureLevel(t.MemStore); level >= kv.Level16 {
-			t.changes.SplitRecords()
-		}
+		level, _ := kv.FeatureLevel(t.MemStore)
+		t.changes.UseLevel(level)
 	}
 	return t.changes.Note(at, &c)
 }

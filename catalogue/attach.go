@@ -325,7 +325,7 @@ func (a *attacher) addConstituent(child *command.Child) (*changedDID, error) {
 	if hidden != nil {
 		return nil, did.AlreadyExists(f.Scope, f.Name, hidden.did)
 	}
-	meta, err := a.metadata.Validate(a.v, a.at, command.TypeFile, f.Meta)
+	meta, err := did.ValidateMetadata(a.v, a.at, command.TypeFile, f.MetaRecord)
 	if err != nil {
 		return nil, err
 	}

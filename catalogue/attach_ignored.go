@@ -46,7 +46,7 @@ func (a *attacher) noteKept(plan *replicaPlan, files []*command.NewFile) error {
 		if p.isNew || slices.Contains(a.ignored, "meta") {
 			continue
 		}
-		same, err := did.HasMetadataValues(a.v, a.at, p.ref, p.d, files[p.item].Meta)
+		same, err := did.HasMetadataValues(a.v, a.at, p.ref, p.d, files[p.item].MetaRecord)
 		if err != nil {
 			return err
 		}
@@ -65,7 +65,7 @@ func (a *attacher) noteUnregistered(r *command.Attachment, parent command.DIDTyp
 		f := child.GetFile()
 		a.ignored.add("pfn", f.GetPfn() != "")
 		a.ignored.add("state", f.GetState() != 0)
-		a.ignored.add("meta", len(f.GetMeta()) > 0 && parent != command.TypeFile) // an archive creates its files
+		a.ignored.add("meta", len(f.GetMetaRecord()) > 0 && parent != command.TypeFile) // an archive creates its files
 	}
 }
 
@@ -114,7 +114,7 @@ func (k *ignoredKeys) addSkipped(v kv.View, at kv.Stamp, element *rse.RSE, f *co
 		}
 		k.add("pfn", mismatch != nil)
 	}
-	same, err := did.HasMetadataValues(v, at, ref, d, f.Meta)
+	same, err := did.HasMetadataValues(v, at, ref, d, f.MetaRecord)
 	k.add("meta", !same)
 	return err
 }

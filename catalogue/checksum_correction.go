@@ -2,7 +2,6 @@ package catalogue
 
 import (
 	"cmp"
-	"maps"
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
@@ -16,8 +15,8 @@ import (
 // planChecksumCorrection plans the correction of a file's checksums if an administrator sets the metadata keys
 // adler32 or md5. It returns the remaining metadata to set. For any other account, or below feature level 11, it
 // returns set unchanged, so the two keys are refused later as reserved.
-func (c *didChanges) planChecksumCorrection(d *changedDID, set map[string]string) (rest map[string]string, err error) {
-	if cmp.Or(set["adler32"], set["md5"]) == "" || d.did.Type != command.TypeFile {
+func (c *didChanges) planChecksumCorrection(d *changedDID, set command.Metadata) (rest command.Metadata, err error) {
+	if cmp.Or(set.Get("adler32"), set.Get("md5")) == "" || d.did.Type != command.TypeFile {
 		return set, nil
 	}
 	if reached, err := kv.Reached(c.v, kv.Level11); err != nil || !reached {
@@ -26,11 +25,10 @@ func (c *didChanges) planChecksumCorrection(d *changedDID, set map[string]string
 	if admin, err := account.IsAdmin(c.v, c.at.Issuer); err != nil || !admin {
 		return set, err
 	}
-	rest = maps.Clone(set)
-	if d.corrected.Adler32, err = extractChecksum(rest, "adler32", 8, d.did.Adler32); err == nil {
-		d.corrected.MD5, err = extractChecksum(rest, "md5", 32, d.did.MD5)
+	if d.corrected.Adler32, err = checksumIn(set, "adler32", 8, d.did.Adler32); err == nil {
+		d.corrected.MD5, err = checksumIn(set, "md5", 32, d.did.MD5)
 	}
-	return rest, err
+	return set.Without("adler32", "md5"), err
 }
 
 // planSHA256Drop plans to remove a file's SHA-256 if the key to delete is changes.KeySHA256, since feature level 14.
@@ -61,11 +59,10 @@ func (c *didChanges) planSHA256Drop(d *changedDID, key string) (planned bool, er
 	return true, nil
 }
 
-// extractChecksum deletes a key from set, and returns its value as a lower-case checksum. It returns "" if the key is
+// checksumIn returns the value of a key as a lower-case checksum. It returns "" if the key is
 // absent or the checksum equals known, and refuses a value that is not a checksum.
-func extractChecksum(set map[string]string, key string, digits int, known string) (string, error) {
-	value, given := set[key]
-	delete(set, key)
+func checksumIn(set command.Metadata, key string, digits int, known string) (string, error) {
+	value, given := set.Find(key)
 	text, isText := did.TextOf(value)
 	if given && (!isText || !names.IsHex(text, digits)) {
 		return "", command.Errorf(command.CodeInvalidMetadata, "the metadata key '%s' must be a text of %d hexadecimal digits, not %.80s", key, digits, value)

@@ -76,7 +76,7 @@ func (c *didChanges) checkCollection(n *command.NewCollection) (*changedDID, err
 	if err := c.schema.CheckSegments("name", n.Name); err != nil {
 		return nil, err
 	}
-	if err := c.schema.CheckMetadata(n.Meta); err != nil {
+	if err := c.schema.CheckMetadata(n.MetaRecord); err != nil {
 		return nil, err
 	}
 	ref := kv.Ref{Scope: scope, Name: n.Name}
@@ -98,7 +98,7 @@ func (c *didChanges) checkCollection(n *command.NewCollection) (*changedDID, err
 		}
 		owner = account.ID
 	}
-	meta, err := c.metadata.Validate(c.v, c.at, t, n.Meta)
+	meta, err := did.ValidateMetadata(c.v, c.at, t, n.MetaRecord)
 	if err != nil {
 		return nil, err
 	}

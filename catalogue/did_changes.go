@@ -14,11 +14,10 @@ import (
 // didChanges collects the changes that a command makes to DIDs. Checks read the store through it and so see
 // the earlier changes of the same command. write then checks the permissions and stores everything.
 type didChanges struct {
-	v        kv.View
-	at       kv.Stamp
-	issuer   uint32 // number of the issuing account
-	schema   *names.Schema
-	metadata did.MetadataValidator
+	v      kv.View
+	at     kv.Stamp
+	issuer uint32 // number of the issuing account
+	schema *names.Schema
 
 	dids  map[kv.Ref]*changedDID
 	order []*changedDID // in the order in which the DIDs were first read

@@ -57,7 +57,7 @@ func (s *didStore) at(issuer string) kv.Stamp {
 func didTry[C any](s *didStore, issuer string, run func(changes.Tx, kv.Stamp, C) ([]byte, error), c C) error {
 	s.t.Helper()
 	before := s.tx.Writes
-	_, err := run(s.tx, s.at(issuer), c)
+	_, err := run(s.tx, s.at(issuer), txtest.WithRecords(c))
 	if err != nil {
 		require.NotEqual(s.t, command.CodeInternal, command.CodeOf(err), "%v", err)
 		require.Equal(s.t, before, s.tx.Writes, "a refused command has written")

@@ -181,17 +181,17 @@ func SetMetadata(tx changes.Tx, at kv.Stamp, c *command.SetMetadata) ([]byte, er
 }
 
 func (c *didChanges) setMetadata(d *changedDID, m *command.DIDMetadata, recursive bool) error {
-	if err := c.schema.CheckMetadata(m.Set); err != nil {
+	if err := c.schema.CheckMetadata(m.SetRecord); err != nil {
 		return err
 	}
-	values, err := c.planChecksumCorrection(d, m.Set)
+	values, err := c.planChecksumCorrection(d, m.SetRecord)
 	if err == nil {
 		values, err = c.takeAvailability(d, values)
 	}
 	if err != nil {
 		return err
 	}
-	set, err := c.metadata.Validate(c.v, c.at, d.did.Type, values)
+	set, err := did.ValidateMetadata(c.v, c.at, d.did.Type, values)
 	if err != nil {
 		return err
 	}

@@ -51,7 +51,7 @@ func TestValidateMetadata(t *testing.T) {
 		{"own", `{"a":[1,2]}`, `{"a":[1,2]}`},
 		{"own", `null`, `null`},
 	} {
-		got, err := did.ValidateMetadata(levelOneView(t), at, command.TypeFile, map[string]string{c.key: c.value})
+		got, err := did.ValidateMetadata(levelOneView(t), at, command.TypeFile, command.MetadataOf(map[string]string{c.key: c.value}))
 		require.NoError(t, err, "%s=%s", c.key, c.value)
 		key, value := c.key, c.stored
 		if k, v, found := strings.Cut(c.stored, "="); found {
@@ -88,7 +88,7 @@ func TestValidateMetadata(t *testing.T) {
 		{"lifetime", `"NaN"`, command.TypeFile, command.CodeInvalidMetadata},
 		{"own", ``, command.TypeFile, command.CodeInvalidMetadata},
 	} {
-		_, err := did.ValidateMetadata(levelOneView(t), at, c.t, map[string]string{c.key: c.value})
+		_, err := did.ValidateMetadata(levelOneView(t), at, c.t, command.MetadataOf(map[string]string{c.key: c.value}))
 		require.Equal(t, c.code, command.CodeOf(err), "%s=%s: %v", c.key, c.value, err)
 	}
 }
@@ -214,10 +214,10 @@ func TestNumbersOfFeatureLevel0(t *testing.T) {
 	tx := txtest.New()
 	kv.PutFeatureLevel(tx, 0)
 	for _, c := range [][2]string{{"run_number", "2147483648"}, {"panda_id", "-2147483649"}, {"events", "1099511627777"}, {"task_id", "5.0"}} {
-		_, err := did.ValidateMetadata(tx, kv.Stamp{}, command.TypeFile, map[string]string{c[0]: c[1]})
+		_, err := did.ValidateMetadata(tx, kv.Stamp{}, command.TypeFile, command.MetadataOf(map[string]string{c[0]: c[1]}))
 		require.Equal(t, command.CodeInvalidMetadata, command.CodeOf(err), "%s", c)
 	}
-	_, err := did.ValidateMetadata(tx, kv.Stamp{}, command.TypeFile, map[string]string{"run_number": "2147483647", "events": "1099511627776"})
+	_, err := did.ValidateMetadata(tx, kv.Stamp{}, command.TypeFile, command.MetadataOf(map[string]string{"run_number": "2147483647", "events": "1099511627776"}))
 	require.NoError(t, err)
 }
 
@@ -296,19 +296,4 @@ func entriesOf(values map[string]string) []did.MetadataEntry {
 		entries = append(entries, did.MetadataEntry{Key: key, Value: values[key]})
 	}
 	return entries
-}
-
-func TestValidatorForgetsThePreviousKeys(t *testing.T) {
-	v := levelOneView(t)
-	keys := rapid.SampledFrom([]string{"a", "b", "f", "z", "lifetime", "run_number", "bytes", "a.b"})
-	rapid.Check(t, func(t *rapid.T) {
-		var reused did.MetadataValidator
-		for _, values := range rapid.SliceOf(rapid.MapOf(keys, rapid.SampledFrom([]string{"1", "2"}))).Draw(t, "metadata") {
-			want, wantErr := did.ValidateMetadata(v, kv.Stamp{}, command.TypeFile, values)
-			got, err := reused.Validate(v, kv.Stamp{}, command.TypeFile, values)
-			require.Equal(t, wantErr, err)
-			require.Equal(t, want, got)
-			require.True(t, err != nil || len(got) == len(values))
-		}
-	})
 }

@@ -142,7 +142,7 @@ func (c *planCheck) planOverwritten(p *plannedFile, f *command.NewFile, path str
 		return nil
 	}
 	if p.isKept {
-		if len(f.SetMeta) > 0 {
+		if len(f.SetMetaRecord) > 0 {
 			return nil // the item may only be meant to change metadata
 		}
 		if !p.vouches || p.pathKept || c.attached != nil || p.d.HasChecksum() && !custody.ChecksumsIn(f).HasStrongKindOf(p.d) {

@@ -9,25 +9,25 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Since feature level 16, a registration with NewFile.SetMeta also changes the file's metadata, so that content and
+// Since feature level 16, a registration with set_meta also changes the file's metadata, so that content and
 // metadata are one write. SetMetadata makes that change, after the replicas are stored.
 
 // checkSetMeta refuses the item f if SetMetadata would refuse its values, so that a report can name the item. It runs
 // before the version is compared, so a client can try its metadata before it uploads. p.d is empty for a new file.
 func (c *planCheck) checkSetMeta(p *plannedFile, f *command.NewFile) error {
-	if len(f.SetMeta) == 0 {
+	if len(f.SetMetaRecord) == 0 {
 		return nil
 	}
-	if len(f.Meta) > 0 {
+	if len(f.MetaRecord) > 0 {
 		return command.Errorf(command.CodeInvalidValue, "File %s:%s has both meta and set_meta: send only set_meta", f.Scope, f.Name)
 	}
 	if err := account.Authorize(c.v, c.at.Issuer, account.ActionSetMetadata, f.Scope, f.Name); err != nil {
 		return err
 	}
-	if err := c.schema.CheckMetadata(f.SetMeta); err != nil {
+	if err := c.schema.CheckMetadata(f.SetMetaRecord); err != nil {
 		return err
 	}
-	set, err := c.metadata.Validate(c.v, c.at, command.TypeFile, f.SetMeta)
+	set, err := did.ValidateMetadata(c.v, c.at, command.TypeFile, f.SetMetaRecord)
 	if err != nil {
 		return err
 	}
@@ -48,7 +48,7 @@ func (c *planCheck) checkSetMeta(p *plannedFile, f *command.NewFile) error {
 // checkNamesContent refuses to set the metadata of a file that keeps its content, unless f has a checksum that tells
 // this content from others.
 func checkNamesContent(p *plannedFile, f *command.NewFile) error {
-	if len(f.SetMeta) == 0 || p.former != nil || custody.ChecksumsIn(f).HasStrongKindOf(p.d) {
+	if len(f.SetMetaRecord) == 0 || p.former != nil || custody.ChecksumsIn(f).HasStrongKindOf(p.d) {
 		return nil
 	}
 	return command.Errorf(command.CodeFileMismatch, "set_meta needs a checksum that %s:%s has: its md5 or sha256, or its adler32 if it has no other", f.Scope, f.Name)
@@ -58,8 +58,8 @@ func checkNamesContent(p *plannedFile, f *command.NewFile) error {
 func (p *replicaPlan) writeSetMeta(tx changes.Tx, at kv.Stamp, files []*command.NewFile) error {
 	var dids []*command.DIDMetadata
 	for i := range p.files {
-		if f := files[p.files[i].item]; len(f.SetMeta) > 0 {
-			dids = append(dids, &command.DIDMetadata{Scope: f.Scope, Name: f.Name, Set: f.SetMeta})
+		if f := files[p.files[i].item]; len(f.SetMetaRecord) > 0 {
+			dids = append(dids, &command.DIDMetadata{Scope: f.Scope, Name: f.Name, SetRecord: f.SetMetaRecord})
 		}
 	}
 	if len(dids) == 0 {

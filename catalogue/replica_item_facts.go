@@ -64,7 +64,7 @@ func ignoredBy(plan *replicaPlan, files []*command.NewFile) (ignored ignoredKeys
 		ignored.add("tombstone", f.Tombstone != 0 && f.Tombstone != lastingTombstone(r))
 		ignored.add("state", f.State != 0 && command.ReplicaState(f.State) != r.State)
 		ignored.add("pfn", p.pathKept)
-		ignored.add("meta", !p.isNew && len(f.Meta) > 0)
+		ignored.add("meta", !p.isNew && len(f.MetaRecord) > 0)
 		ignored.addUncompared(f, p.d)
 	}
 	return ignored

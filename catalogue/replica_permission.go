@@ -123,7 +123,7 @@ func (n newReplicas) missingBytes(v kv.View) (size uint64, missing bool, err err
 		bytes := f.Bytes
 		if found, err := loadNamed(v, &scopes, f, &d); err != nil {
 			return 0, false, err
-		} else if found && (!f.Replace || len(f.SetMeta) > 0 && isPresentContent(f, &d)) {
+		} else if found && (!f.Replace || len(f.SetMetaRecord) > 0 && isPresentContent(f, &d)) {
 			if i, there := d.Replica(n.ID); there && d.Replicas[i].Claimant == 0 {
 				continue
 			}

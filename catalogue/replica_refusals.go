@@ -99,7 +99,7 @@ func (r *refusals) recordKeptValues(v kv.View, at kv.Stamp, plan *replicaPlan, f
 		if p.isKept && lastingTombstone(&p.d.Replicas[j]) != f.Tombstone {
 			r.tombstoneKept = append(r.tombstoneKept, uint32(p.item))
 		}
-		has, err := did.HasMetadataValues(v, at, p.ref, p.d, f.Meta)
+		has, err := did.HasMetadataValues(v, at, p.ref, p.d, f.MetaRecord)
 		if err != nil {
 			return err
 		}

@@ -29,7 +29,7 @@ func (c *planCheck) skipBad(f *command.NewFile, refusal error) error {
 	if !errors.As(refusal, &bad) {
 		return refusal
 	}
-	if len(f.SetMeta) > 0 {
+	if len(f.SetMetaRecord) > 0 {
 		return bad.error
 	}
 	if skips, err := kv.Reached(c.v, kv.Level10); err != nil || !skips || c.reports || c.attached != nil {

@@ -38,7 +38,7 @@ func noteVouched(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *did.DID, before, aft
 // untrusted one at that RSE, unless that was declared bad or a mover is deleting it.
 func (c *planCheck) planTrustedReplica(p *plannedFile, f *command.NewFile) error {
 	i, there := p.d.Replica(c.plan.rse.ID)
-	if !there || p.rewrites && len(f.SetMeta) > 0 { // such an item may only be meant to change metadata
+	if !there || p.rewrites && len(f.SetMetaRecord) > 0 { // such an item may only be meant to change metadata
 		return nil
 	}
 	r := &p.d.Replicas[i]

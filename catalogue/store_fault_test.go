@@ -24,7 +24,7 @@ func faultyDo[C any](s *didStore, issuer string, run func(changes.Tx, kv.Stamp, 
 	s.t.Helper()
 	at := s.at(issuer)
 	require.NoError(s.t, txtest.Faults(s.t.(*testing.T), s.tx, func(tx changes.Tx) error {
-		_, err := run(tx, at, c)
+		_, err := run(tx, at, txtest.WithRecords(c))
 		return err
 	}))
 	didDo(s, issuer, run, c)

@@ -86,9 +86,10 @@ type NewCollection struct {
 	Type          uint32                 `protobuf:"varint,3,opt,name=type,proto3" json:"type,omitempty"`      // the numeric DID type: dataset or container
 	Account       string                 `protobuf:"bytes,4,opt,name=account,proto3" json:"account,omitempty"` // the owner, empty for the issuer
 	Monotonic     bool                   `protobuf:"varint,5,opt,name=monotonic,proto3" json:"monotonic,omitempty"`
-	Meta          map[string]string      `protobuf:"bytes,6,rep,name=meta,proto3" json:"meta,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // key to JSON
+	Meta          map[string]string      `protobuf:"bytes,6,rep,name=meta,proto3" json:"meta,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // below feature level 20, in place of meta_record: key to JSON
 	Rse           string                 `protobuf:"bytes,7,opt,name=rse,proto3" json:"rse,omitempty"`                                                                             // the RSE at which unknown files among the children are registered; empty for none
 	Children      []*Child               `protobuf:"bytes,8,rep,name=children,proto3" json:"children,omitempty"`
+	MetaRecord    []byte                 `protobuf:"bytes,9,opt,name=meta_record,json=metaRecord,proto3" json:"meta_record,omitempty"` // since feature level 20: a command.Metadata
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -175,6 +176,13 @@ func (x *NewCollection) GetRse() string {
 func (x *NewCollection) GetChildren() []*Child {
 	if x != nil {
 		return x.Children
+	}
+	return nil
+}
+
+func (x *NewCollection) GetMetaRecord() []byte {
+	if x != nil {
+		return x.MetaRecord
 	}
 	return nil
 }
@@ -550,8 +558,9 @@ type DIDMetadata struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Scope         string                 `protobuf:"bytes,1,opt,name=scope,proto3" json:"scope,omitempty"`
 	Name          string                 `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
-	Set           map[string]string      `protobuf:"bytes,3,rep,name=set,proto3" json:"set,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // key to JSON
+	Set           map[string]string      `protobuf:"bytes,3,rep,name=set,proto3" json:"set,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // below feature level 20, in place of set_record: key to JSON
 	Delete        []string               `protobuf:"bytes,4,rep,name=delete,proto3" json:"delete,omitempty"`                                                                     // the metadata keys to remove
+	SetRecord     []byte                 `protobuf:"bytes,5,opt,name=set_record,json=setRecord,proto3" json:"set_record,omitempty"`                                              // since feature level 20: the keys to set, as a command.Metadata
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -610,6 +619,13 @@ func (x *DIDMetadata) GetSet() map[string]string {
 func (x *DIDMetadata) GetDelete() []string {
 	if x != nil {
 		return x.Delete
+	}
+	return nil
+}
+
+func (x *DIDMetadata) GetSetRecord() []byte {
+	if x != nil {
+		return x.SetRecord
 	}
 	return nil
 }
@@ -932,7 +948,7 @@ const file_did_proto_rawDesc = "" +
 	"\tdid.proto\x12\x0edapple.command\x1a\rreplica.proto\"Q\n" +
 	"\x05Child\x12+\n" +
 	"\x04file\x18\x01 \x01(\v2\x17.dapple.command.NewFileR\x04file\x12\x1b\n" +
-	"\thas_bytes\x18\x02 \x01(\bR\bhasBytes\"\xc0\x02\n" +
+	"\thas_bytes\x18\x02 \x01(\bR\bhasBytes\"\xe1\x02\n" +
 	"\rNewCollection\x12\x14\n" +
 	"\x05scope\x18\x01 \x01(\tR\x05scope\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
@@ -941,7 +957,9 @@ const file_did_proto_rawDesc = "" +
 	"\tmonotonic\x18\x05 \x01(\bR\tmonotonic\x12;\n" +
 	"\x04meta\x18\x06 \x03(\v2'.dapple.command.NewCollection.MetaEntryR\x04meta\x12\x10\n" +
 	"\x03rse\x18\a \x01(\tR\x03rse\x121\n" +
-	"\bchildren\x18\b \x03(\v2\x15.dapple.command.ChildR\bchildren\x1a7\n" +
+	"\bchildren\x18\b \x03(\v2\x15.dapple.command.ChildR\bchildren\x12\x1f\n" +
+	"\vmeta_record\x18\t \x01(\fR\n" +
+	"metaRecord\x1a7\n" +
 	"\tMetaEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"P\n" +
@@ -972,12 +990,14 @@ const file_did_proto_rawDesc = "" +
 	"\fSetDIDStatus\x12\x14\n" +
 	"\x05scope\x18\x01 \x01(\tR\x05scope\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
-	"\x04open\x18\x03 \x01(\bR\x04open\"\xbf\x01\n" +
+	"\x04open\x18\x03 \x01(\bR\x04open\"\xde\x01\n" +
 	"\vDIDMetadata\x12\x14\n" +
 	"\x05scope\x18\x01 \x01(\tR\x05scope\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x126\n" +
 	"\x03set\x18\x03 \x03(\v2$.dapple.command.DIDMetadata.SetEntryR\x03set\x12\x16\n" +
-	"\x06delete\x18\x04 \x03(\tR\x06delete\x1a6\n" +
+	"\x06delete\x18\x04 \x03(\tR\x06delete\x12\x1d\n" +
+	"\n" +
+	"set_record\x18\x05 \x01(\fR\tsetRecord\x1a6\n" +
 	"\bSetEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"|\n" +

@@ -25,7 +25,7 @@ const (
 // Only the node that receives a request enforces the limit on items. Apply accepts any command in the log, and has
 // its own work limits.
 func Items(c proto.Message) int {
-	var n itemCounts
+	n := itemCounts{keys: countMetadataKeys(c)}
 	n.add(c)
 	return max(n.named, n.collections, n.rules*ruleItems, (n.keys+keysPerItem-1)/keysPerItem)
 }
@@ -41,9 +41,9 @@ type itemCounts struct {
 func (n *itemCounts) add(c proto.Message) {
 	switch c := c.(type) {
 	case *AddReplicas:
-		n.addFiles(c.Files)
+		n.named += len(c.Files)
 	case *AddReplicasReporting:
-		n.addFiles(c.Files)
+		n.named += len(c.Files)
 	case *UpdateReplicaStates:
 		n.named += len(c.Files)
 	case *UpdateReplicaStatesIf:
@@ -69,7 +69,7 @@ func (n *itemCounts) add(c proto.Message) {
 	case *AttachDIDs:
 		for _, a := range c.Attachments {
 			n.collections++
-			n.addChildren(a.Children)
+			n.named += len(a.Children)
 		}
 	case *AddDIDs:
 		n.addCollections(c.Dids)
@@ -85,7 +85,7 @@ func (n *itemCounts) add(c proto.Message) {
 func (n *itemCounts) addMetadata(c *SetMetadata) {
 	for _, d := range c.Dids {
 		n.named++
-		n.keys += len(d.Set) + len(d.Delete)
+		n.keys += len(d.Delete)
 	}
 }
 
@@ -111,7 +111,7 @@ func (n *itemCounts) addRuleOrJobCommand(c proto.Message) {
 		}
 	case *AddFilesWithParents:
 		for _, r := range c.Replicas {
-			n.addFiles(r.Files)
+			n.named += len(r.Files)
 			n.rules += len(r.Files)
 		}
 		n.addCollections(c.Parents)
@@ -131,24 +131,9 @@ func (n *itemCounts) addRuleOrJobCommand(c proto.Message) {
 	}
 }
 
-func (n *itemCounts) addFiles(files []*NewFile) {
-	for _, f := range files {
-		n.named++
-		n.keys += len(f.GetMeta()) + len(f.GetSetMeta())
-	}
-}
-
-func (n *itemCounts) addChildren(children []*Child) {
-	for _, c := range children {
-		n.named++
-		n.keys += len(c.GetFile().GetMeta())
-	}
-}
-
 func (n *itemCounts) addCollections(all []*NewCollection) {
 	for _, d := range all {
 		n.collections++
-		n.keys += len(d.Meta)
-		n.addChildren(d.Children)
+		n.named += len(d.Children)
 	}
 }

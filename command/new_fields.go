@@ -9,7 +9,12 @@ type fieldLevels map[protoreflect.FullName]uint64
 
 // newFields has the fields that were added to a released command. An older member would stop at a payload with such a
 // field, or ignore the field, so the leader refuses the command below the field's level.
-var newFields = fieldLevels{}
+var newFields = fieldLevels{
+	"dapple.command.DIDMetadata.set_record":    metadataRecordLevel,
+	"dapple.command.NewCollection.meta_record": metadataRecordLevel,
+	"dapple.command.NewFile.meta_record":       metadataRecordLevel,
+	"dapple.command.NewFile.set_meta_record":   metadataRecordLevel,
+}
 
 // omittedFields has the optional new fields. An older member ignores such a field when it applies a command, but refuses
 // the command if it is the leader. So nodes omit the field below its level.

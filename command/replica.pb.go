@@ -34,13 +34,15 @@ type NewFile struct {
 	Pfn       string                 `protobuf:"bytes,6,opt,name=pfn,proto3" json:"pfn,omitempty"`                                                                             // needed at non-deterministic RSEs, checked at others
 	State     uint32                 `protobuf:"varint,7,opt,name=state,proto3" json:"state,omitempty"`                                                                        // the letter of the replica's state; 0 means available
 	Tombstone int64                  `protobuf:"varint,8,opt,name=tombstone,proto3" json:"tombstone,omitempty"`                                                                // microseconds since 1970; 0 means none
-	Meta      map[string]string      `protobuf:"bytes,9,rep,name=meta,proto3" json:"meta,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // metadata of a file that is new: key to JSON
+	Meta      map[string]string      `protobuf:"bytes,9,rep,name=meta,proto3" json:"meta,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // below feature level 20, in place of meta_record: key to JSON
 	// The following fields need feature level 13.
-	Sha256    string `protobuf:"bytes,10,opt,name=sha256,proto3" json:"sha256,omitempty"`                         // 64 hexadecimal digits, empty where unknown
-	Replace   bool   `protobuf:"varint,11,opt,name=replace,proto3" json:"replace,omitempty"`                      // the RSE now holds new content under the file's name
-	IfVersion uint64 `protobuf:"varint,12,opt,name=if_version,json=ifVersion,proto3" json:"if_version,omitempty"` // with replace: the version that the replica had before its file was overwritten
-	// Since feature level 16: metadata to set, also on a known file, if it has or gets this content. Key to JSON.
-	SetMeta       map[string]string `protobuf:"bytes,13,rep,name=set_meta,json=setMeta,proto3" json:"set_meta,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	Sha256    string            `protobuf:"bytes,10,opt,name=sha256,proto3" json:"sha256,omitempty"`                                                                                            // 64 hexadecimal digits, empty where unknown
+	Replace   bool              `protobuf:"varint,11,opt,name=replace,proto3" json:"replace,omitempty"`                                                                                         // the RSE now holds new content under the file's name
+	IfVersion uint64            `protobuf:"varint,12,opt,name=if_version,json=ifVersion,proto3" json:"if_version,omitempty"`                                                                    // with replace: the version that the replica had before its file was overwritten
+	SetMeta   map[string]string `protobuf:"bytes,13,rep,name=set_meta,json=setMeta,proto3" json:"set_meta,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // at feature levels 16 to 19, in place of set_meta_record: key to JSON
+	// The following fields need feature level 20. Each is a command.Metadata.
+	MetaRecord    []byte `protobuf:"bytes,14,opt,name=meta_record,json=metaRecord,proto3" json:"meta_record,omitempty"`            // metadata of a file that is new
+	SetMetaRecord []byte `protobuf:"bytes,15,opt,name=set_meta_record,json=setMetaRecord,proto3" json:"set_meta_record,omitempty"` // metadata to set, also on a known file, if it has or gets this content
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -162,6 +164,20 @@ func (x *NewFile) GetIfVersion() uint64 {
 func (x *NewFile) GetSetMeta() map[string]string {
 	if x != nil {
 		return x.SetMeta
+	}
+	return nil
+}
+
+func (x *NewFile) GetMetaRecord() []byte {
+	if x != nil {
+		return x.MetaRecord
+	}
+	return nil
+}
+
+func (x *NewFile) GetSetMetaRecord() []byte {
+	if x != nil {
+		return x.SetMetaRecord
 	}
 	return nil
 }
@@ -1949,7 +1965,7 @@ var File_replica_proto protoreflect.FileDescriptor
 
 const file_replica_proto_rawDesc = "" +
 	"\n" +
-	"\rreplica.proto\x12\x0edapple.command\"\xf9\x03\n" +
+	"\rreplica.proto\x12\x0edapple.command\"\xc2\x04\n" +
 	"\aNewFile\x12\x14\n" +
 	"\x05scope\x18\x01 \x01(\tR\x05scope\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -1965,7 +1981,10 @@ const file_replica_proto_rawDesc = "" +
 	"\areplace\x18\v \x01(\bR\areplace\x12\x1d\n" +
 	"\n" +
 	"if_version\x18\f \x01(\x04R\tifVersion\x12?\n" +
-	"\bset_meta\x18\r \x03(\v2$.dapple.command.NewFile.SetMetaEntryR\asetMeta\x1a7\n" +
+	"\bset_meta\x18\r \x03(\v2$.dapple.command.NewFile.SetMetaEntryR\asetMeta\x12\x1f\n" +
+	"\vmeta_record\x18\x0e \x01(\fR\n" +
+	"metaRecord\x12&\n" +
+	"\x0fset_meta_record\x18\x0f \x01(\fR\rsetMetaRecord\x1a7\n" +
 	"\tMetaEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1a:\n" +

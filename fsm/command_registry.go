@@ -75,7 +75,11 @@ func (r *commandHandler) mayRefuseLate(payload []byte) bool {
 	if err := unmarshalPayload(payload, message); err != nil {
 		return false
 	}
-	setsMeta := func(f *command.NewFile) bool { return len(f.SetMeta) > 0 }
+	if err := command.PackMetadata(message); err != nil {
+		return false
+	}
+
+	setsMeta := func(f *command.NewFile) bool { return len(f.SetMetaRecord) > 0 }
 	switch c := message.(type) {
 	case *command.AddReplicas:
 		return slices.ContainsFunc(c.Files, setsMeta)

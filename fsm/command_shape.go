@@ -5,6 +5,8 @@ import (
 
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/dapple-catalogue/dapple/command"
 )
 
 // maxShapeDepth is the maximum nesting depth of messages that isWellFormed examines.
@@ -31,6 +33,7 @@ const (
 	kindScalar
 	kindText
 	kindBytes
+	kindMetadata // bytes that are a command.Metadata
 	kindMessage
 	kindPacked // packed varints
 )
@@ -75,6 +78,9 @@ func (all shapes) fieldShapeOf(field protoreflect.FieldDescriptor) fieldShape {
 	case protoreflect.StringKind:
 		return fieldShape{kind: kindText, wire: protowire.BytesType}
 	case protoreflect.BytesKind:
+		if command.HoldsMetadata(field.FullName()) {
+			return fieldShape{kind: kindMetadata, wire: protowire.BytesType}
+		}
 		return fieldShape{kind: kindBytes, wire: protowire.BytesType}
 	case protoreflect.Fixed32Kind, protoreflect.Sfixed32Kind, protoreflect.FloatKind:
 		return numberShape(field, protowire.Fixed32Type)
@@ -142,17 +148,23 @@ func (s *shape) isWellFormed(b []byte, depth int) bool {
 	return true
 }
 
-// countMessages counts the messages inside an encoding, entries of maps included. It stops at anything malformed.
+// countMessages counts the messages inside an encoding. An entry of a map and a key of a metadata record count as one
+// each. It stops at anything malformed.
 func (s *shape) countMessages(b []byte, depth int) (count int) {
 	for len(b) > 0 && depth <= maxShapeDepth {
 		number, wire, n := protowire.ConsumeField(b)
 		if n < 0 {
 			break
 		}
-		if int(number) < len(s.fields) && s.fields[number].kind == kindMessage && wire == protowire.BytesType {
+		if int(number) < len(s.fields) && wire == protowire.BytesType {
 			_, tag := consumeVarint(b)
 			value, _ := protowire.ConsumeBytes(b[tag:])
-			count += 1 + s.fields[number].message.countMessages(value, depth+1)
+			switch f := &s.fields[number]; f.kind {
+			case kindMessage:
+				count += 1 + f.message.countMessages(value, depth+1)
+			case kindMetadata:
+				count += command.Metadata(value).Len()
+			}
 		}
 		b = b[n:]
 	}

@@ -95,7 +95,7 @@ func (m *Machine) storeResult(accountName string, carried *command.Once, result 
 // unmarshalPayload decodes a payload. It returns an error for a field that this program does not know, because
 // ignoring the field could make the nodes' states differ.
 func unmarshalPayload(payload []byte, into proto.Message) error {
-	if err := command.UnmarshalPayload(payload, into); err != nil {
+	if err := proto.Unmarshal(payload, into); err != nil {
 		return errors.Join(errPayload, err)
 	}
 	if len(into.ProtoReflect().GetUnknown()) > 0 {

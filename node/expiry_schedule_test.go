@@ -27,7 +27,7 @@ func TestDIDsExpireWhileIndexesAreIncomplete(t *testing.T) {
 	_, err = catalogue.AddDIDs(tx, at, &command.AddDIDs{Dids: []*command.NewCollection{{Scope: "s", Name: "d", Type: uint32(command.TypeDataset)}}})
 	require.NoError(t, err)
 	at.Revision = 4
-	_, err = catalogue.SetMetadata(tx, at, &command.SetMetadata{Dids: []*command.DIDMetadata{{Scope: "s", Name: "d", Set: map[string]string{"lifetime": "0"}}}})
+	_, err = catalogue.SetMetadata(tx, at, &command.SetMetadata{Dids: []*command.DIDMetadata{{Scope: "s", Name: "d", SetRecord: command.MetadataOf(map[string]string{"lifetime": "0"})}}})
 	require.NoError(t, err)
 
 	next := func(find finder) command.Type {

@@ -76,7 +76,7 @@ func try[C any](s *store, run func(changes.Tx, kv.Stamp, C) ([]byte, error), c C
 		at.Issuer = ""
 	}
 	before := s.tx.Clone()
-	answer, err := run(s.tx, at, c)
+	answer, err := run(s.tx, at, txtest.WithRecords(c))
 	if err != nil {
 		txtest.Refused(s.t, before, at, command.CodeOf(err), run, c) // it has written nothing
 		s.tx = before

@@ -62,8 +62,8 @@ func CheckClosedAt(name string, d *DID, meta []MetadataEntry) error {
 
 // CreatedIn returns the creation time that the metadata of a new replica gives. It returns the command's time if
 // the metadata has none, or if the issuer may not set creation times.
-func CreatedIn(v kv.View, at kv.Stamp, meta map[string]string) (int64, error) {
-	value, given := meta[MetaCreated]
+func CreatedIn(v kv.View, at kv.Stamp, meta command.Metadata) (int64, error) {
+	value, given := meta.Find(MetaCreated)
 	if !given {
 		return at.Time, nil
 	}

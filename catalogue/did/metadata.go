@@ -1,7 +1,6 @@
 package did
 
 import (
-	"encoding/binary"
 	"fmt"
 	"slices"
 	"strings"
@@ -17,21 +16,19 @@ import (
 // values of a fixed type. A time is a log time in microseconds.
 type MetadataEntry struct{ Key, Value string }
 
-const metadataFormat = 1
-
 // AppendMetadata appends a metadata record, which ParseMetadata reads. The entries must be in order of key.
 func AppendMetadata(b []byte, entries []MetadataEntry) []byte {
-	b = slices.Grow(b, 1+binary.MaxVarintLen64+MetadataBytes(entries)+4*len(entries))
-	b = binary.AppendUvarint(append(b, metadataFormat), uint64(len(entries)))
+	b = slices.Grow(b, MetadataBytes(entries)+command.MetadataOverhead(len(entries)))
+	b = command.BeginMetadata(b, len(entries))
 	for _, e := range entries {
-		b = kv.AppendString(kv.AppendString(b, e.Key), e.Value)
+		b = command.AppendMetadataEntry(b, e.Key, e.Value)
 	}
 	return b
 }
 
 // ParseMetadata decodes a metadata record. The entries do not alias b.
 func ParseMetadata(b []byte) ([]MetadataEntry, error) {
-	r, all := kv.NewRecordReader(b, metadataFormat), string(b)
+	r, all := kv.NewRecordReader(b, command.MetadataFormat), string(b)
 	text := func() string { // returns substrings of one copy of the record, to avoid an allocation per string
 		size := len(r.Take(r.Uvarint()))
 		end := len(all) - len(r.Rest)

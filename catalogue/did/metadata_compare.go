@@ -10,7 +10,7 @@ import (
 
 // HasMetadataValues reports whether a DID has all the metadata values that a client gives. It has no value that
 // could not be set. The DID's own timestamps are not compared, because they change with it.
-func HasMetadataValues(v kv.View, at kv.Stamp, ref kv.Ref, d *DID, values map[string]string) (bool, error) {
+func HasMetadataValues(v kv.View, at kv.Stamp, ref kv.Ref, d *DID, values command.Metadata) (bool, error) {
 	if len(values) == 0 {
 		return true, nil
 	}

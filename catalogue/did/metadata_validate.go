@@ -1,7 +1,6 @@
 package did
 
 import (
-	"maps"
 	"slices"
 	"strings"
 
@@ -13,24 +12,15 @@ import (
 
 // ValidateMetadata checks the metadata that a client sets on a DID of a type and returns the entries to
 // store, in ascending order of key. An entry with an empty value removes its key.
-func ValidateMetadata(v kv.View, at kv.Stamp, t command.DIDType, values map[string]string) ([]MetadataEntry, error) {
-	return new(MetadataValidator).Validate(v, at, t, values)
-}
-
-// MetadataValidator validates the metadata of a command's DIDs. These usually have the same keys, which it sorts only once.
-// The zero value is ready to use.
-type MetadataValidator struct {
-	keys []string // of the previous DID, in ascending order
-}
-
-// Validate has the results of ValidateMetadata.
-func (m *MetadataValidator) Validate(v kv.View, at kv.Stamp, t command.DIDType, values map[string]string) ([]MetadataEntry, error) {
-	entries := m.appendEntries(make([]MetadataEntry, 0, len(values)), values)
-	if len(entries) < len(values) {
-		m.keys = slices.AppendSeq(m.keys[:0], maps.Keys(values))
-		slices.Sort(m.keys)
-		entries = m.appendEntries(entries[:0], values)
+func ValidateMetadata(v kv.View, at kv.Stamp, t command.DIDType, values command.Metadata) ([]MetadataEntry, error) {
+	if len(values) == 0 {
+		return nil, nil
 	}
+	entries, err := ParseMetadata(values)
+	if err != nil {
+		return nil, command.Errorf(command.CodeInvalidValue, "the metadata is malformed")
+	}
+
 	renamed := false
 	for i := range entries {
 		if err := checkMetadata(v, at, t, &entries[i]); err != nil {
@@ -41,19 +31,7 @@ func (m *MetadataValidator) Validate(v kv.View, at kv.Stamp, t command.DIDType, 
 	if renamed {
 		slices.SortFunc(entries, func(a, b MetadataEntry) int { return strings.Compare(a.Key, b.Key) })
 	}
-	return entries, nil
-}
-
-// appendEntries appends the values of m.keys, up to the first key that values lacks.
-func (m *MetadataValidator) appendEntries(entries []MetadataEntry, values map[string]string) []MetadataEntry {
-	for _, key := range m.keys {
-		value, found := values[key]
-		if !found {
-			break
-		}
-		entries = append(entries, MetadataEntry{key, value})
-	}
-	return entries
+	return slices.Clip(entries), nil // several DIDs may share the entries
 }
 
 // checkMetadata checks one entry and converts it to the stored form.

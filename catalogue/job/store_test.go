@@ -66,7 +66,7 @@ func try[C any](s *store, run func(changes.Tx, kv.Stamp, C) ([]byte, error), c C
 		at.Issuer = ""
 	}
 	before := s.tx.Clone()
-	answer, err := run(s.tx, at, c)
+	answer, err := run(s.tx, at, txtest.WithRecords(c))
 	if err == nil {
 		require.NoError(s.t, rule.Follow(s.tx, at))
 	} else {

@@ -1,7 +1,6 @@
 package names
 
 import (
-	"slices"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -71,7 +70,7 @@ func (s *Schema) CheckNewFile(f *command.NewFile) error {
 	if err := CheckChecksums(f); err != nil {
 		return err
 	}
-	return s.CheckMetadata(f.Meta)
+	return s.CheckMetadata(f.MetaRecord)
 }
 
 // CheckChecksums refuses a file with a malformed checksum. Missing checksums are allowed.
@@ -100,21 +99,18 @@ func IsHex(text string, length int) bool {
 }
 
 // CheckMetadata returns CodeInvalidMetadata if a metadata key is empty, too long or not plain text, since feature level 8.
-func (s *Schema) CheckMetadata(values map[string]string) error {
-	if !s.enforced || len(values) == 0 {
+func (s *Schema) CheckMetadata(values command.Metadata) error {
+	if !s.enforced {
 		return nil
 	}
-	var bad []string
-	for key := range values {
-		if !ValidName(key, MaxMetadataKey) {
-			bad = append(bad, key)
+
+	for key := range values.All() {
+		if !ValidName(string(key), MaxMetadataKey) {
+			return command.Errorf(command.CodeInvalidMetadata, "metadata key %s is no text of 1 to %d bytes without control characters",
+				unicode15.Quote(string(key), 40), MaxMetadataKey)
 		}
 	}
-	if len(bad) == 0 {
-		return nil
-	}
-	return command.Errorf(command.CodeInvalidMetadata, "metadata key %s is no text of 1 to %d bytes without control characters",
-		unicode15.Quote(slices.Min(bad), 40), MaxMetadataKey)
+	return nil
 }
 
 // CheckQuarantined refuses a quarantined file (one on a storage that is not a registered replica) with an invalid

@@ -23,7 +23,7 @@ func schemaAt(t *testing.T, level uint64) *Schema {
 // Values and path segments are checked since kv.Level8: an old log must replay to the same state.
 func TestChecksByFeatureLevel(t *testing.T) {
 	file := func(change func(*command.NewFile)) func(*Schema) error {
-		f := &command.NewFile{Scope: "s", Name: "f", Adler32: "0cc737EB", Md5: strings.Repeat("a", 32), Meta: map[string]string{"k": "1"}}
+		f := &command.NewFile{Scope: "s", Name: "f", Adler32: "0cc737EB", Md5: strings.Repeat("a", 32), MetaRecord: command.MetadataOf(map[string]string{"k": "1"})}
 		change(f)
 		return func(s *Schema) error { return s.CheckNewFile(f) }
 	}
@@ -42,7 +42,7 @@ func TestChecksByFeatureLevel(t *testing.T) {
 		"file's name":           {file(func(f *command.NewFile) { f.Name = "a b" }), [2]command.Code{ok, object}},
 		"adler32":               {file(func(f *command.NewFile) { f.Adler32 = "0cc737e" }), [2]command.Code{ok, object}},
 		"md5":                   {file(func(f *command.NewFile) { f.Md5 = strings.Repeat("g", 32) }), [2]command.Code{ok, object}},
-		"metadata key":          {file(func(f *command.NewFile) { f.Meta["a\x00"] = "1" }), [2]command.Code{ok, command.CodeInvalidMetadata}},
+		"metadata key":          {file(func(f *command.NewFile) { f.MetaRecord = command.MetadataOf(map[string]string{"a\x00": "1"}) }), [2]command.Code{ok, command.CodeInvalidMetadata}},
 		"segment of a name":     {file(func(f *command.NewFile) { f.Name = "a/../b" }), [2]command.Code{ok, path}},
 		"quarantined":           {quarantined("/a", "", "a b"), [2]command.Code{}},
 		"quarantined, no path":  {quarantined("", "s", "f"), [2]command.Code{ok, path}},

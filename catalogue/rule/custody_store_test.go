@@ -102,7 +102,7 @@ func (s *store) expireRule(r *rule.Rule) {
 func answered[C any, A proto.Message](s *store, run func(changes.Tx, kv.Stamp, C) ([]byte, error), c C, answer A) A {
 	s.t.Helper()
 	done(s, func(tx changes.Tx, at kv.Stamp, c C) ([]byte, error) {
-		payload, err := run(tx, at, c)
+		payload, err := run(tx, at, txtest.WithRecords(c))
 		require.NoError(s.t, err)
 		return nil, proto.Unmarshal(payload, answer)
 	}, c)

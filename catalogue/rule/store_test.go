@@ -72,7 +72,7 @@ func tryAs[C any](s *store, issuer string, run func(changes.Tx, kv.Stamp, C) ([]
 		at.Issuer = ""
 	}
 	before := s.tx.Clone()
-	_, err := run(s.tx, at, c)
+	_, err := run(s.tx, at, txtest.WithRecords(c))
 	if err == nil {
 		err = rule.Follow(s.tx, at)
 		if command.CodeOf(err) != command.CodeTooManyItems { // the share of an account

@@ -47,7 +47,7 @@ func done[M any](s *store, do func(changes.Tx, kv.Stamp, M) ([]byte, error), c M
 	s.t.Helper()
 	s.at.Revision += 10_000
 	s.at.Time += 1000
-	_, err := do(s.tx, s.at, c)
+	_, err := do(s.tx, s.at, txtest.WithRecords(c))
 	require.NoError(s.t, err)
 	require.NoError(s.t, rule.Follow(s.tx, s.at))
 	require.NoError(s.t, subscription.Follow(s.tx, s.at))

@@ -37,8 +37,8 @@ func lifetimeOf(value string) (string, error) {
 }
 
 // expiresAtOnce reports whether metadata sets a lifetime of 0 seconds or less.
-func expiresAtOnce(meta map[string]string) bool {
-	seconds, err := strconv.ParseFloat(strings.Trim(meta["lifetime"], `"`), 64)
+func expiresAtOnce(meta command.Metadata) bool {
+	seconds, err := strconv.ParseFloat(strings.Trim(meta.Get("lifetime"), `"`), 64)
 	return err == nil && seconds <= 0
 }
 
@@ -57,7 +57,7 @@ func expireNow(req *edge.Request, dids []*command.DIDName) {
 func expireUpdated(req *edge.Request, set []*command.DIDMetadata) {
 	var dids []*command.DIDName
 	for _, m := range set {
-		if expiresAtOnce(m.Set) {
+		if expiresAtOnce(m.SetRecord) {
 			dids = append(dids, &command.DIDName{Scope: m.Scope, Name: m.Name})
 		}
 	}
@@ -68,7 +68,7 @@ func expireUpdated(req *edge.Request, set []*command.DIDMetadata) {
 func expireCreated(req *edge.Request, made ...*command.NewCollection) {
 	var dids []*command.DIDName
 	for _, n := range made {
-		if expiresAtOnce(n.Meta) {
+		if expiresAtOnce(n.MetaRecord) {
 			dids = append(dids, &command.DIDName{Scope: n.Scope, Name: n.Name})
 		}
 	}

@@ -125,12 +125,15 @@ func setMetadataKey(req *edge.Request) {
 		value, err = lifetimeOf(value)
 		body.Check(err)
 	}
-	proposeMetadata(req, body, map[string]string{key: value})
+
+	meta, err := rucio.MetadataWithKey(key, value)
+	body.Check(err)
+	proposeMetadata(req, body, meta)
 }
 
 // proposeMetadata sets metadata on the DID in the request's path, and responds.
-func proposeMetadata(req *edge.Request, body *rucio.Fields, meta map[string]string) {
-	set := &command.DIDMetadata{Set: meta}
+func proposeMetadata(req *edge.Request, body *rucio.Fields, meta command.Metadata) {
+	set := &command.DIDMetadata{SetRecord: meta}
 	set.Scope, set.Name = req.DID()
 	change := &command.SetMetadata{Dids: []*command.DIDMetadata{set}, Recursive: body.FlexibleBool("recursive", false)}
 	change.Deliberate = body.OptionalBool("deliberate", false)
@@ -181,7 +184,7 @@ func newSetMetadata(body *rucio.Fields, limit int) (*command.SetMetadata, error)
 		if _, err := item.Required("meta"); err != nil {
 			return nil, err
 		}
-		if set.Set, err = rucio.ReadMetadata(item.Object); err != nil {
+		if set.SetRecord, err = rucio.ReadMetadata(item.Object); err != nil {
 			return nil, err
 		}
 		change.Dids = append(change.Dids, set)

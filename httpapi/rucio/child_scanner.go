@@ -1,8 +1,6 @@
 package rucio
 
 import (
-	"bytes"
-	"encoding/json"
 	"errors"
 
 	"github.com/dapple-catalogue/dapple/catalogue/did"
@@ -112,8 +110,8 @@ func (s *childScanner) readChildField(i int, item *fileItem, key []byte) error {
 	case fieldType:
 		return s.typeField()
 	case fieldMeta:
-		meta, err := s.readMetadata(compactText)
-		item.Meta = meta
+		meta, err := s.readMetadata(compactValue)
+		item.MetaRecord = meta
 		return err
 	case fieldRules:
 		s.keys.Ignore("rules")
@@ -145,36 +143,6 @@ func (s *childScanner) typeField() error {
 		err = errNeedsSlowPath
 	}
 	return err
-}
-
-// readMetadata reads the next object as metadata, and converts its values with text. It stops at more keys than a
-// DID can have, because a key takes many times its size until apply refuses it.
-func (s *jsonScanner) readMetadata(text func(json.RawMessage) (string, error)) (map[string]string, error) {
-	meta := make(map[string]string, s.metadataKeys)
-	err := s.readObject(func(key []byte) error {
-		if len(meta) == maxMetadataKeys {
-			return command.Errorf(command.CodeTooManyItems, "the metadata has more than %d keys, and a DID may have %d bytes", maxMetadataKeys, did.MaxMetadataBytes)
-		}
-		value, err := s.readRaw()
-		if err == nil {
-			meta[string(key)], err = text(value)
-		}
-		return err
-	})
-	s.metadataKeys = min(len(meta), mostPresizedKeys)
-	return meta, err
-}
-
-// mostPresizedKeys bounds the memory that an item wastes if it has fewer keys than the previous one.
-const mostPresizedKeys = 128
-
-// compactText returns a JSON value as text without insignificant white space. It does not parse a string, or a value
-// that has no white space at all.
-func compactText(value json.RawMessage) (string, error) {
-	if value[0] != '"' && bytes.ContainsAny(value, " \t\r\n") {
-		return CompactJSON(value)
-	}
-	return string(value), nil
 }
 
 // scanNames quickly parses the scopes and names in a JSON list of DIDs. ok is false if the list is invalid or

@@ -158,7 +158,6 @@ func requireSameChildren(t *testing.T, want, got []*command.Child) {
 	require.Len(t, got, len(want))
 	for i := range want {
 		require.True(t, proto.Equal(want[i], got[i]), "want %v, got %v", want[i], got[i])
-		require.Equal(t, want[i].File.Meta == nil, got[i].File.Meta == nil)
 	}
 }
 
@@ -248,7 +247,7 @@ func requireOldFields(t *testing.T, raw []byte, children []*command.Child) {
 		texts, meta := oldFields(t, item)
 		f := children[i].File
 		require.Equal(t, texts, [3]string{f.Scope, f.Name, f.Pfn})
-		require.Equal(t, meta, f.Meta)
+		require.Equal(t, command.MetadataOf(meta), command.Metadata(f.MetaRecord))
 	}
 }
 

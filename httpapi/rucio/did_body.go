@@ -132,7 +132,7 @@ func readCollection(body *Fields, scope, name string, left *int, strict bool) (*
 	if n.Monotonic = status.OptionalBool("monotonic", false); status.Err != nil {
 		return nil, status.Err
 	}
-	if n.Meta, err = ReadMetadata(body.Use("meta")); err != nil {
+	if n.MetaRecord, err = ReadMetadata(body.Use("meta")); err != nil {
 		return nil, err
 	}
 	if err := addLifetime(body, n); err != nil {
@@ -156,11 +156,10 @@ func addLifetime(body *Fields, n *command.NewCollection) error {
 	if err != nil || seconds == 0 {
 		return err
 	}
-	if n.Meta == nil {
-		n.Meta = map[string]string{}
-	}
-	n.Meta["lifetime"] = string(body.Raw("lifetime"))
-	return nil
+
+	lifetime, err := MetadataWithKey("lifetime", string(body.Raw("lifetime")))
+	n.MetaRecord = command.Metadata(n.MetaRecord).With(lifetime)
+	return err
 }
 
 // readRSEName reads the optional field "rse". It returns "" if the field is missing.
@@ -267,7 +266,7 @@ func newChild(keys *KeyRecord, item Object, strict bool) (*command.Child, error)
 	if f.State, err = readChildState(item); err != nil {
 		return nil, err
 	}
-	f.Meta, err = ReadMetadata(item)
+	f.MetaRecord, err = ReadMetadata(item)
 	return &command.Child{File: f, HasBytes: item.Has("bytes")}, err
 }
 
@@ -317,20 +316,6 @@ func readChildState(item Object) (uint32, error) {
 			"Problem validating dids: '%.40s' is not a replica state: the states are %s", text, strings.Join(stateLetters, ", "))
 	}
 	return uint32(state), nil
-}
-
-// ReadMetadata returns the field "meta" as compact JSON values by key. It returns nil if the field is missing,
-// null or an empty list.
-func ReadMetadata(item Object) (map[string]string, error) {
-	const key = "meta"
-	if !item.Has(key) || string(item[key]) == "[]" {
-		return nil, nil
-	}
-	scanner := jsonScanner{b: item[key]}
-	if scanner.peekByte() != '{' {
-		return nil, command.Errorf(command.CodeInvalidObject, "'%s' must be an object, not %s", key, Abridge(item[key]))
-	}
-	return scanner.readMetadata(compactText)
 }
 
 // CompactJSON returns JSON without white space.

@@ -96,16 +96,19 @@ func newPathFile(item *Fields) (*command.NewFile, error) {
 	if f.Pfn = item.OptionalString("pfn"); item.Err != nil {
 		return nil, item.Err
 	}
-	if f.Meta, err = ReadMetadata(item.Use("meta")); err != nil {
+	if f.MetaRecord, err = ReadMetadata(item.Use("meta")); err != nil {
 		return nil, err
 	}
 	if !item.Has("guid") {
 		return f, nil
 	}
-	if f.Meta == nil {
-		f.Meta = map[string]string{}
+
+	value, err := CompactJSON(item.Raw("guid"))
+	if err != nil {
+		return nil, err
 	}
-	f.Meta["guid"], err = CompactJSON(item.Raw("guid"))
+	guid, err := MetadataWithKey("guid", value)
+	f.MetaRecord = command.Metadata(f.MetaRecord).With(guid)
 	return f, err
 }
 
@@ -135,7 +138,7 @@ func (r *pathReader) addParents(name string) error {
 		c := &command.NewCollection{Scope: scopeOfPath(name), Name: name, Type: uint32(kind)}
 		if r.metadata.Has(name) {
 			var err error
-			if c.Meta, err = ReadMetadata(Object{"meta": r.metadata[name]}); err != nil {
+			if c.MetaRecord, err = ReadMetadata(Object{"meta": r.metadata[name]}); err != nil {
 				return err
 			}
 		}

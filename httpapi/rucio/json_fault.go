@@ -9,6 +9,8 @@ import (
 	"io"
 	"unicode"
 	"unicode/utf8"
+
+	"github.com/dapple-catalogue/dapple/catalogue/names"
 )
 
 // byteOrderMarks are those of UTF-8 and UTF-16. They also begin that of little-endian UTF-32.
@@ -27,6 +29,10 @@ func describeFault(text []byte) string {
 	}
 	if !utf8.Valid(text) {
 		return faultAt(text, validUTF8Length(text))
+	}
+
+	if names.IsNestedDeeper(text, maxJSONDepth-1) {
+		return fmt.Sprintf("it has at least %d lists or objects inside each other, and a metadata value may have %d", maxJSONDepth, names.MaxMetadataDepth)
 	}
 
 	// Unmarshal checks the syntax of the whole text before it decodes anything.

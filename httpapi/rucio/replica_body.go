@@ -318,7 +318,7 @@ func (s *itemScanner) metaField(i int, item *fileItem) (err error) {
 	if s.peekByte() != '{' {
 		return s.invalidItemError(i, "'meta' is not of type 'object'")
 	}
-	item.Meta, err = s.readMetadata(func(value json.RawMessage) (string, error) { return string(value), nil })
+	item.MetaRecord, err = s.readMetadata(valueAsSent)
 	return err
 }
 
@@ -329,7 +329,7 @@ func (s *itemScanner) setMetaField(i int, item *fileItem) (err error) {
 	if s.peekByte() != '{' {
 		return s.invalidItemError(i, "'set_meta' is not of type 'object'")
 	}
-	item.SetMeta, err = s.readMetadata(compactText)
+	item.SetMetaRecord, err = s.readMetadata(compactValue)
 	return err
 }
 

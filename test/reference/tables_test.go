@@ -114,7 +114,7 @@ func isIdent(expression ast.Expr, name string) bool {
 var fixedLimits = []string{
 	"command/MaxEntry", "fsm/maxWork", "fsm/maxWritten", "catalogue/did/MaxExtraWork", "catalogue/maxForeignParents", "catalogue/maxRecursive",
 	"catalogue/maxResurrected", "catalogue/rse/MaxMatchSteps", "catalogue/did/MaxMetadataBytes", "catalogue/names/MaxMetadataKey",
-	"catalogue/names/MaxPFN", "catalogue/rse/maxRSEParts", "catalogue/rse/maxUsageSources", "catalogue/limit/maxGlobals",
+	"catalogue/names/MaxMetadataDepth", "catalogue/names/MaxPFN", "catalogue/rse/maxRSEParts", "catalogue/rse/maxUsageSources", "catalogue/limit/maxGlobals",
 	"catalogue/transfer/maxLimits", "catalogue/MaxOptions", "httpapi/dids/maxGroups", "httpapi/dids/maxConditions", "httpapi/edge/maxPage",
 }
 

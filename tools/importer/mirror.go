@@ -91,9 +91,12 @@ func (c *clusterMirror) CheckMetadata(meta map[string]any) error {
 		if err != nil {
 			return err
 		}
+		if err := names.CheckMetadataDepth([]byte(key), text); err != nil {
+			return err
+		}
 		values[key] = string(text)
 	}
-	entries, err := did.ValidateMetadata(c.records, kv.Stamp{Time: time.Now().UnixMicro()}, command.TypeFile, values)
+	entries, err := did.ValidateMetadata(c.records, kv.Stamp{Time: time.Now().UnixMicro()}, command.TypeFile, command.MetadataOf(values))
 	return cmp.Or(err, did.CheckMetadataBytes("the file", did.MetadataBytes(entries)))
 }
 

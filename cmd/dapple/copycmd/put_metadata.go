@@ -81,7 +81,7 @@ func storedForm(meta map[string]any) ([]did.MetadataEntry, error) {
 	}
 	empty := kv.NewMemStore()
 	kv.PutFeatureLevel(empty, kv.NewestFeatureLevel)
-	return did.ValidateMetadata(empty, kv.Stamp{}, command.TypeFile, values)
+	return did.ValidateMetadata(empty, kv.Stamp{}, command.TypeFile, command.MetadataOf(values))
 }
 
 // isEqualEntry ignores spaces, escapes and the order of keys in values. It compares numbers as they are written.

@@ -16,6 +16,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/limit"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/catalogue/rule"
+	"github.com/dapple-catalogue/dapple/catalogue/txtest"
 	"github.com/dapple-catalogue/dapple/command"
 )
 

@@ -48,7 +48,16 @@ func (r *FieldReader) Take(n uint64) []byte {
 }
 
 // Bytes reads a length, and then that many bytes.
-func (r *FieldReader) Bytes() []byte { return r.Take(r.Uvarint()) }
+func (r *FieldReader) Bytes() []byte {
+	b := r.Rest
+	if len(b) == 0 || b[0] >= 0x80 || int(b[0]) >= len(b) {
+		return r.Take(r.Uvarint())
+	}
+
+	end := 1 + int(b[0]) // most lengths have one byte
+	r.Rest = b[end:]
+	return b[1:end:end]
+}
 
 // Count reads the length of a list whose items take at least size bytes each. A longer list than
 // fits is malformed, so a damaged length cannot ask for much memory.

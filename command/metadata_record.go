@@ -87,6 +87,9 @@ func (m Metadata) Find(wanted string) (string, bool) {
 		if string(key) == wanted {
 			return string(value), true
 		}
+		if string(key) > wanted {
+			break
+		}
 	}
 	return "", false
 }
@@ -137,16 +140,28 @@ func (m Metadata) isValid() bool {
 	}
 
 	keys, r := m.open()
+	entries, textBytes := r.Rest, 0
 	var previous []byte
 	for i := range keys {
 		key, value := r.Bytes(), r.Bytes()
 		if i > 0 && bytes.Compare(previous, key) >= 0 {
 			return false
 		}
+		previous = key
+		textBytes += len(key) + len(value)
+	}
+	if keys == 0 || r.Bad || len(r.Rest) > 0 {
+		return false
+	}
+
+	// A length of one byte is an ASCII character, so one check can cover all texts.
+	if hasShortLengths := len(entries) == textBytes+2*keys; hasShortLengths {
+		return utf8.Valid(entries)
+	}
+	for key, value := range m.All() {
 		if !utf8.Valid(key) || !utf8.Valid(value) {
 			return false
 		}
-		previous = key
 	}
-	return keys > 0 && !r.Bad && len(r.Rest) == 0
+	return true
 }

@@ -39,15 +39,16 @@ func TestMalformedRecordsAreRefused(t *testing.T) {
 	assert.Equal(t, CodeInvalidValue, CodeOf(pack(valid, map[string]string{"c": "3"})), "a record beside its map")
 
 	for name, record := range map[string]string{
-		"unknown format":      "\x02\x01\x01a\x011",
-		"no keys":             "\x01\x00",
-		"cut":                 valid[:len(valid)-1],
-		"a byte is left over": valid + "x",
-		"too many keys":       "\x01\xff\xff\xff\xff\x0f\x01a\x011",
-		"out of order":        "\x01\x02\x01b\x011\x01a\x012",
-		"repeated key":        "\x01\x02\x01a\x011\x01a\x012",
-		"key is not UTF-8":    "\x01\x01\x01\xff\x011",
-		"value is not UTF-8":  "\x01\x01\x01a\x01\xff",
+		"unknown format":          "\x02\x01\x01a\x011",
+		"no keys":                 "\x01\x00",
+		"cut":                     valid[:len(valid)-1],
+		"a byte is left over":     valid + "x",
+		"too many keys":           "\x01\xff\xff\xff\xff\x0f\x01a\x011",
+		"out of order":            "\x01\x02\x01b\x011\x01a\x012",
+		"repeated key":            "\x01\x02\x01a\x011\x01a\x012",
+		"key is not UTF-8":        "\x01\x01\x01\xff\x011",
+		"length ends a character": "\x01\x01\x01\xc3\x81\x001",
+		"value is not UTF-8":      "\x01\x01\x01a\x01\xff",
 	} {
 		assert.Equal(t, CodeInvalidValue, CodeOf(pack(record, nil)), name)
 	}

@@ -12,9 +12,9 @@ type changeNames struct {
 	ref, child kv.Ref
 	path       string
 	rses       []string
-	rse        int               // index in rses of the previous event's RSE, or -1 if no event has named an RSE yet
-	keys       map[string]uint64 // the index of each metadata key; only the encoder fills it
-	format     byte              // of the record
+	rse        int // index in rses of the previous event's RSE, or -1 if no event has named an RSE yet
+	keys       keyTable
+	format     byte // of the record
 }
 
 // reset begins a record of a format.

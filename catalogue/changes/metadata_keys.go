@@ -43,16 +43,39 @@ func (n *changeNames) appendKey(b []byte, c *Change) []byte {
 	if !n.indexesKey(c) {
 		return kv.AppendString(b, c.Key)
 	}
-	if index, isKnown := n.keys[c.Key]; isKnown {
-		return binary.AppendUvarint(b, index)
+
+	index, isNew := n.keys.add(c.Key)
+	b = binary.AppendUvarint(b, uint64(index))
+	if isNew {
+		b = kv.AppendString(b, c.Key)
+	}
+	return b
+}
+
+// keyTable has the metadata keys that a record has named. Only the encoder uses indexes and next.
+type keyTable struct {
+	keys    []string
+	indexes map[string]int
+	next    int // the index after that of the previous event
+}
+
+// add returns the index of a key. The files of a command usually have the same keys, so it tries the next one first.
+func (t *keyTable) add(key string) (index int, isNew bool) {
+	index, isKnown := t.next, t.next < len(t.keys) && t.keys[t.next] == key
+	if !isKnown {
+		index, isKnown = t.indexes[key]
 	}
 
-	if n.keys == nil {
-		n.keys = map[string]uint64{}
+	if !isKnown {
+		if t.indexes == nil {
+			t.indexes = map[string]int{}
+		}
+		index = len(t.keys)
+		t.keys, t.indexes[key] = append(t.keys, key), index
 	}
-	index := uint64(len(n.keys))
-	n.keys[c.Key] = index
-	return kv.AppendString(binary.AppendUvarint(b, index), c.Key)
+
+	t.next = index + 1
+	return index, !isKnown
 }
 
 // readKey reads the key of an event whose kind has been read.
@@ -61,13 +84,13 @@ func (c *Record) readKey(e *Change) string {
 		return c.r.Text()
 	}
 
-	index := c.r.Uvarint()
-	if index > uint64(len(c.keys)) {
+	t, index := &c.names.keys, c.r.Uvarint()
+	if index > uint64(len(t.keys)) {
 		c.r.Fail()
 		return ""
 	}
-	if index == uint64(len(c.keys)) {
-		c.keys = append(c.keys, c.r.Text())
+	if index == uint64(len(t.keys)) {
+		t.keys = append(t.keys, c.r.Text())
 	}
-	return c.keys[index]
+	return t.keys[index]
 }

@@ -45,7 +45,6 @@ type Record struct {
 	Last  uint64 // revision of the last event
 	r     *kv.RecordReader
 	names changeNames
-	keys  []string // the metadata keys that the events have named so far
 }
 
 // OpenRecord reads the header of a stored change feed record, which holds events of one command. The events

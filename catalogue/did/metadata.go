@@ -30,7 +30,7 @@ func AppendMetadata(b []byte, entries []MetadataEntry) []byte {
 func ParseMetadata(b []byte) ([]MetadataEntry, error) {
 	r, all := kv.NewRecordReader(b, command.MetadataFormat), string(b)
 	text := func() string { // returns substrings of one copy of the record, to avoid an allocation per string
-		size := len(r.Take(r.Uvarint()))
+		size := len(r.Bytes())
 		end := len(all) - len(r.Rest)
 		return all[end-size : end]
 	}

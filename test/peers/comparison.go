@@ -22,6 +22,7 @@ type comparison struct {
 	progress  io.Writer
 	floors    []floor
 	figures   map[cell][]figure
+	method    string // a sentence below the tables
 	notes     []string
 }
 
@@ -62,14 +63,7 @@ func (c *comparison) measure(ctx context.Context, s system, workloads []workload
 	if len(workloads) == 0 || ctx.Err() != nil {
 		return nil
 	}
-	return c.inFolder(func(folder string) error {
-		n, err := s.startFor(ctx, workloads[0], folder)
-		if n != nil {
-			defer n.stop()
-		}
-		if err != nil {
-			return fmt.Errorf("start %s: %w", s.name, err)
-		}
+	return c.withNodes(ctx, s, workloads[0], func(n *nodes) error {
 		var failed []error
 		for _, w := range workloads {
 			w.meter = &meter{used: n.processorTime}
@@ -85,6 +79,20 @@ func (c *comparison) measure(ctx context.Context, s system, workloads []workload
 			c.note(s, w, result)
 		}
 		return errors.Join(failed...)
+	})
+}
+
+// withNodes starts a system as a workload needs it, calls do, and removes the system.
+func (c *comparison) withNodes(ctx context.Context, s system, w workload, do func(*nodes) error) error {
+	return c.inFolder(func(folder string) error {
+		n, err := s.startFor(ctx, w, folder)
+		if n != nil {
+			defer n.stop()
+		}
+		if err != nil {
+			return fmt.Errorf("start %s: %w", s.name, err)
+		}
+		return do(n)
 	})
 }
 

@@ -62,10 +62,11 @@ func TestRounds(t *testing.T) {
 	require.NoError(t, c.writeTables(&text))
 	for _, row := range []string{
 		"| workload | dapple | peer | slow | broken | dapple to peer | dapple to slow | dapple to broken |",
-		"| `register`: single write, requests/s | 2,002 (2,001 to 2,003) | 502 (501 to 502) | 6.00 (5.00 to 7.00) |  | 3.99 | 333.67 |  |",
-		"| `list`: 10,000 files in one response, ms p50 | 2,003 (2,002 to 2,004) |  | 7.00 (6.00 to 8.00) |  |  | 0.00 |  |",
-		"| `register` | 20,020 (20,010 to 20,030) | 5,015 (5,010 to 5,020) | 60.0 (50.0 to 70.0) |  | 3.99 | 333.67 |  |",
-		"| `register` | 250 (250 to 250) | 250 (250 to 250) | 250 (250 to 250) |  | 1.00 | 1.00 |  |",
+		"| `register`: single write, requests/s | 2,002 (2,001 to 2,003) | 502 (501 to 502) | 6.00 (5.00 to 7.00) |  | 3.99 (3.99 to 3.99) | 333.67 (286.14 to 400.20) |  |",
+		"| `list`: 10,000 files in one response, ms p50 | 2,003 (2,002 to 2,004) |  | 7.00 (6.00 to 8.00) |  |  | 0.00 (0.00 to 0.00) |  |",
+		"| where Dapple is behind | system | factor |\n|---|---|---|\n| `list` | slow | 0.00 (0.00 to 0.00) |\n\n",
+		"| `register` | 20,020 (20,010 to 20,030) | 5,015 (5,010 to 5,020) | 60.0 (50.0 to 70.0) |  | 3.99 (3.99 to 3.99) | 333.67 (286.14 to 400.20) |  |",
+		"| `register` | 250 (250 to 250) | 250 (250 to 250) | 250 (250 to 250) |  | 1.00 (1.00 to 1.00) | 1.00 (1.00 to 1.00) |  |",
 		"| floor | 5.00 (5.00 to 5.00) |",
 		"Rounds: 2;",
 	} {

@@ -25,8 +25,9 @@ func dapple(binary string) system {
 		name: "dapple",
 		runs: []string{
 			"register", "register-bulk", bulkUnordered, bulkUsed, bulkMeta, bulkKeys, "rules", "lookup", "lookup-local", "lookup-single", writeRead, lookupLarge,
-			"list", "list-binary", "state", "delete", "exists", "mixed", "register-half",
+			"list", "list-binary", "state", "delete", "exists", "mixed", "register-half", routes, queries,
 		},
+		openCatalogue: openDapple, openSearch: openDappleSearch,
 		start: dappleStarter(binary, clusterSize), startSingle: dappleStarter(binary, 1), leaderGauge: "dapple_raft_is_leader",
 		startFailover: dappleForFailover(binary),
 		measure: func(ctx context.Context, n *nodes, w workload, d time.Duration) (httpload.Result, error) {
@@ -57,7 +58,6 @@ func baseline(context.Context) (system, error) {
 	binary, err := variable("BASELINE", "other binary of Dapple")
 	s := dapple(binary)
 	s.name = "baseline"
-	s.runs = []string{"register", "register-bulk", bulkUnordered, bulkUsed, bulkMeta, bulkKeys, "lookup", "lookup-local", "lookup-single", writeRead, "list", "mixed"}
 	return s, err
 }
 

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"crypto/md5" //nolint:gosec // PostgreSQL must compute the same names
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"net/http"
@@ -23,8 +24,9 @@ const lookupLarge = "lookup-large"
 
 const largeRSEs, largeDataset = 20, 1000
 
-func hexSum(kind string, n int) string {
-	return fmt.Sprintf("%x", md5.Sum([]byte(kind+strconv.Itoa(n)))) //nolint:gosec // no secret
+func hexSum(kind string, id any) string {
+	sum := md5.Sum(fmt.Append([]byte(kind), id)) //nolint:gosec // no secret
+	return hex.EncodeToString(sum[:])
 }
 
 func largeName(i int) string {
@@ -35,10 +37,16 @@ func largeName(i int) string {
 	return "mc26.simulation." + dataset + "." + hexSum("file", i) + ".root"
 }
 
+// contentOf returns the size and the Adler-32 of a file. Both are random, so they do not compress.
+func contentOf[ID int | string](file ID) (bytes int64, adler32 string) {
+	sum := hexSum("content", file)
+	bytes, _ = strconv.ParseInt(sum[8:16], 16, 64) // these are hexadecimal digits
+	return bytes, sum[:8]
+}
+
 func largeFile(i int) client.NewFile {
-	sum := hexSum("content", i)
-	size, _ := strconv.ParseUint(sum[8:16], 16, 64) // these are hexadecimal digits
-	return client.NewFile{Scope: "bench", Name: largeName(i), Bytes: size, Adler32: sum[:8], Meta: map[string]any{"guid": hexSum("file", i)}}
+	size, adler32 := contentOf(i)
+	return client.NewFile{Scope: "bench", Name: largeName(i), Bytes: uint64(size), Adler32: adler32, Meta: map[string]any{"guid": hexSum("file", i)}}
 }
 
 // largeNameSQL is largeName for the number that an SQL expression has.
@@ -106,6 +114,7 @@ func (w workload) runAs(ctx context.Context, c *client.Client, n *nodes, d time.
 		}
 	}
 	closed := load(d)
+	closed.Warmup += w.warming
 	closed.Progress = w.meter.progress
 	return httpload.Run(ctx, closed, clients)
 }
@@ -139,16 +148,16 @@ func addLargeFiles(ctx context.Context, c *client.Client, files int) (err error)
 
 // prepareLargePostgres makes a table with the same replicas, and returns the script that looks them up.
 func prepareLargePostgres(ctx context.Context, n *nodes, w workload) (script string, err error) {
-	for _, statement := range []string{
+	err = runStatements(ctx, n.urls[0],
 		"CREATE TABLE replicas (scope text, name text, rse text, bytes bigint, adler32 text, guid uuid)",
 		fmt.Sprintf(`INSERT INTO replicas SELECT 'bench', %s, 'SITE_' || (i / 1000 + shift) %% %d, ('x' || substr(md5('content' || i), 9, 8))::bit(32)::bigint,
 			left(md5('content' || i), 8), md5('file' || i)::uuid FROM generate_series(0, %d) i, unnest('{0,7}'::int[]) shift`, largeNameSQL("i"), largeRSEs, w.files-1),
 		"ALTER TABLE replicas ADD PRIMARY KEY (scope, name, rse)", "VACUUM ANALYZE replicas", "CHECKPOINT",
-	} {
-		if _, err := countRows(ctx, n.urls[0], statement); err != nil {
-			return "", err
-		}
+		"CREATE EXTENSION pg_prewarm; SELECT pg_prewarm('replicas'), pg_prewarm('replicas_pkey')", genericPlans)
+	if err != nil {
+		return "", err
 	}
+
 	const lookup = "SELECT * FROM replicas WHERE scope = 'bench' AND name = "
 	for _, i := range []int{0, w.files - 1} {
 		found, err := countRows(ctx, n.urls[0], lookup+largeNameSQL(strconv.Itoa(i))+" AND name = '"+largeName(i)+"'")

@@ -123,6 +123,7 @@ func askAs(ctx context.Context, token, method, url string, body []byte) ([]byte,
 		return nil, err
 	}
 	r.Header.Set("Content-Type", "application/json")
+	r.Header.Set("Accept-Encoding", "identity") // compressing would cost the server CPU time
 	if token != "" {
 		r.Header.Set("X-Rucio-Auth-Token", token)
 	}

@@ -19,9 +19,6 @@ import (
 	"github.com/dapple-catalogue/dapple/tools/bench/httpload"
 )
 
-const postgresSchema = `CREATE TABLE replicas (scope text, name text, rse text, bytes bigint, adler32 text, md5 text, state text,
-	PRIMARY KEY (scope, name, rse))`
-
 // The server puts names together, because pgbench has only numbers. Series have 5 digits and rows 10, as with appendName.
 const (
 	firstSeries = 10_000
@@ -33,18 +30,18 @@ func postgresName(series, row string) string {
 	return "'mc26_14TeV.0badcafe.AOD.merge.' || " + series + " || '._' || " + row + " || '.pool.root.1'"
 }
 
-// postgresInsert returns the beginning of a statement that inserts rows, given the SQL for their name and their RSE.
+// insert returns a statement that registers files, given the SQL for their name, their RSE and the rest of the query.
 // Like the files of dapple bench, they have no MD5.
-func postgresInsert(name, rse string) string {
-	return "INSERT INTO replicas SELECT 'bench', " + name + ", " + rse + ", 1048576, '0cc737eb', NULL, 'A'"
+func (s schema) insert(name, rse, from string) string {
+	return fmt.Sprintf(s.register, "SELECT "+name+", "+rse+", 1048576::bigint, '0cc737eb'::text, NULL::jsonb "+from)
 }
 
 // pgbenchScript returns the script of a workload, and how many files one run of it writes or reads.
-func pgbenchScript(workload string) (script string, items int) {
+func (s schema) pgbenchScript(workload string) (script string, items int) {
 	switch workload {
 	case "register":
 		return fmt.Sprintf("\\set series %d + :client_id\n\\set row :row + 1\n", firstSeries+1) +
-			postgresInsert(postgresName(":series", ":row"), "'BENCH_0001'"), 1
+			s.insert(postgresName(":series", ":row"), "'BENCH_0001'::text", ""), 1
 	case "lookup", "lookup-single":
 		return fmt.Sprintf("\\set row %d + random(1, %d)\n", firstRow, known) +
 			"SELECT * FROM replicas WHERE scope = 'bench' AND name = " + postgresName(strconv.Itoa(firstSeries), ":row"), 1
@@ -53,33 +50,28 @@ func pgbenchScript(workload string) (script string, items int) {
 	}
 }
 
-// preparePostgres makes the table and, with seed, the files that reads find. Each has two replicas, as in dapple bench.
-func preparePostgres(ctx context.Context, url string, seed bool) error {
-	statements := []string{postgresSchema}
+// prepare makes the tables and, with seed, the files that reads find. Each has two replicas, as in dapple bench.
+func (s schema) prepare(ctx context.Context, url string, seed bool) error {
+	statements := []string{s.tables}
 	if seed {
-		rows := fmt.Sprintf(" FROM generate_series(%d, %d) i, unnest('{BENCH_0001,BENCH_0002}'::text[]) rse ORDER BY i, rse", firstRow+1, firstRow+known)
-		statements = append(statements, postgresInsert(postgresName(strconv.Itoa(firstSeries), "i"), "rse")+rows, "VACUUM ANALYZE replicas")
+		rows := fmt.Sprintf("FROM generate_series(%d, %d) i, unnest('{BENCH_0001,BENCH_0002}'::text[]) rse ORDER BY i, rse", firstRow+1, firstRow+known)
+		statements = append(statements, s.insert(postgresName(strconv.Itoa(firstSeries), "i"), "rse", rows), "VACUUM ANALYZE")
 	}
-	for _, statement := range statements {
-		if _, err := countRows(ctx, url, statement); err != nil {
-			return err
-		}
-	}
-	return nil
+	return runStatements(ctx, url, statements...)
 }
 
 // measure runs a workload against the primary. pgbench sends all but bulk writes, because it cannot send a COPY.
-func (p postgresPrograms) measure(ctx context.Context, n *nodes, w workload, d time.Duration) (httpload.Result, error) {
+func (p postgresPrograms) measure(ctx context.Context, n *nodes, s schema, w workload, d time.Duration) (httpload.Result, error) {
 	if w.name == "register-bulk" || w.name == bulkUnordered || hasMetadata(w) {
-		return measureCopy(ctx, n, w, d)
+		return measureBulk(ctx, n, s, w, d)
 	}
 	var err error
-	script, items := pgbenchScript(w.name)
+	script, items := s.pgbenchScript(w.name)
 	if w.name == lookupLarge {
 		script, err = prepareLargePostgres(ctx, n, w)
 		items = 1
 	} else {
-		err = preparePostgres(ctx, n.urls[0], w.name != "register")
+		err = s.prepare(ctx, n.urls[0], w.name != "register")
 	}
 	if err != nil {
 		return httpload.Result{}, err
@@ -115,13 +107,13 @@ func (p postgresPrograms) pgbench(ctx context.Context, n *nodes, w workload, scr
 	}
 	cmd := exec.CommandContext(ctx, p.path("pgbench"), "--no-vacuum", "--protocol", "prepared", "--file", file, "--log",
 		"--client", strconv.Itoa(w.clients), "--jobs", strconv.Itoa(min(w.clients, runtime.NumCPU())),
-		"--time", strconv.Itoa(int((warmup+d)/time.Second)+1), "--define", "row="+strconv.Itoa(firstRow), n.urls[0])
+		"--time", strconv.Itoa(int((warmup+w.warming+d)/time.Second)+1), "--define", "row="+strconv.Itoa(firstRow), n.urls[0])
 	var out bytes.Buffer
 	cmd.Dir, cmd.Stdout, cmd.Stderr = n.folder, &out, &out
 	if err := cmd.Start(); err != nil {
 		return err
 	}
-	_ = timing.Sleep(ctx, warmup) // if ctx ends, Wait reports it
+	_ = timing.Sleep(ctx, warmup+w.warming) // if ctx ends, Wait reports it
 	w.meter.start()
 	_ = timing.Sleep(ctx, d)
 	w.meter.stop()

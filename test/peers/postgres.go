@@ -12,23 +12,35 @@ import (
 	"slices"
 	"strconv"
 	"syscall"
+	"time"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/prometheus/procfs"
+
+	"github.com/dapple-catalogue/dapple/tools/bench/httpload"
 )
 
 // postgresPrograms is the folder with PostgreSQL's programs.
 type postgresPrograms string
 
 // postgres is a primary with two standbys. A commit waits until one of them has it on disk, as with three nodes of Raft.
-func postgres() (system, error) {
+func postgres(s schema) (system, error) {
 	programs, err := findPostgres()
 	if err != nil {
 		return system{}, err
 	}
+
+	runs := []string{"register", "register-bulk", bulkUnordered, bulkMeta, bulkKeys, "lookup", "lookup-single", "list", "list-binary", routes}
+	if s.bare { // these two have tables of their own
+		runs = append(runs, lookupLarge, queries)
+	}
+
 	account, err := postgresAccount()
 	return system{
-		name: "postgres", runs: []string{"register", "register-bulk", bulkUnordered, bulkMeta, bulkKeys, "lookup", "lookup-single", "list", "list-binary", lookupLarge},
-		measure: programs.measure,
+		name: s.system, runs: runs, openCatalogue: s.openCatalogue, openSearch: openPostgresSearch,
+		measure: func(ctx context.Context, n *nodes, w workload, d time.Duration) (httpload.Result, error) {
+			return programs.measure(ctx, n, s, w, d)
+		},
 		start: func(ctx context.Context, folder string) (*nodes, error) {
 			return programs.start(ctx, folder, account, clusterSize)
 		},
@@ -129,7 +141,7 @@ func (p postgresPrograms) startServer(ctx context.Context, n *nodes, number, siz
 		standbys = ""
 	}
 	err = n.launch(name, nil, p.path("postgres"), "-D", data, "-h", host, "-p", port, "-k", "", "--cluster_name="+name,
-		"--synchronous_standby_names="+standbys, "--shared_buffers=512MB", "--max_wal_size=4GB")
+		"--synchronous_standby_names="+standbys, "--shared_buffers="+sharedBuffers(), "--max_wal_size=16GB", "--jit=off")
 	if err != nil {
 		return err
 	}
@@ -137,6 +149,23 @@ func (p postgresPrograms) startServer(ctx context.Context, n *nodes, number, siz
 		_, err := countRows(ctx, n.urls[number], "SELECT")
 		return err
 	})
+}
+
+// genericPlans spares later connections the planning of each execution of a prepared statement.
+const genericPlans = "ALTER DATABASE postgres SET plan_cache_mode = force_generic_plan"
+
+// sharedBuffers returns an eighth of the machine's memory, so that PostgreSQL's cache is not smaller than Dapple's.
+func sharedBuffers() string {
+	const withoutProc = "512MB"
+	proc, err := procfs.NewDefaultFS()
+	if err != nil {
+		return withoutProc
+	}
+	memory, err := proc.Meminfo()
+	if err != nil {
+		return withoutProc
+	}
+	return fmt.Sprintf("%dkB", *memory.MemTotal/8)
 }
 
 // countRows runs a statement on a connection of its own, and returns how many rows it returned or changed.

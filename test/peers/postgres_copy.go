@@ -58,9 +58,27 @@ func appendField[T string | []byte](b []byte, text T) []byte {
 	return append(binary.BigEndian.AppendUint32(b, uint32(len(text))), text...)
 }
 
-// measureCopy runs register-bulk or one of its variants in a closed loop.
-func measureCopy(ctx context.Context, n *nodes, w workload, d time.Duration) (httpload.Result, error) {
-	if err := preparePostgres(ctx, n.urls[0], false); err != nil {
+// registerRows is copyRows for a schema with checks, which COPY cannot make.
+func (c *copier) registerRows(ctx context.Context, s schema, series, first, count int) error {
+	files := fileColumns{meta: c.meta}
+	for i := range count {
+		c.name = c.names(c.name[:0], series, first+i)
+		files.add(string(c.name), 1<<20, "0cc737eb")
+	}
+	return s.registerFiles(ctx, c.conn, "BENCH_0001", files)
+}
+
+// send commits one request of a bulk workload, in the fastest way that the schema allows.
+func (c *copier) send(ctx context.Context, s schema, series, first int) error {
+	if s.bare {
+		return c.copyRows(ctx, series, first, bulkItems)
+	}
+	return c.registerRows(ctx, s, series, first, bulkItems)
+}
+
+// measureBulk runs register-bulk or one of its variants in a closed loop.
+func measureBulk(ctx context.Context, n *nodes, s schema, w workload, d time.Duration) (httpload.Result, error) {
+	if err := s.prepare(ctx, n.urls[0], false); err != nil {
 		return httpload.Result{}, err
 	}
 	var copiers []*copier
@@ -72,10 +90,12 @@ func measureCopy(ctx context.Context, n *nodes, w workload, d time.Duration) (ht
 		defer func() { _ = conn.Close(ctx) }()
 		copiers = append(copiers, &copier{conn: conn, names: w.names()})
 	}
-	if hasMetadata(w) {
+	if hasMetadata(w) && s.bare {
 		if _, err := countRows(ctx, n.urls[0], "ALTER TABLE replicas ADD meta jsonb"); err != nil {
 			return httpload.Result{}, err
 		}
+	}
+	if hasMetadata(w) {
 		for series, c := range copiers {
 			c.meta = metadataObjects(w, series)
 		}
@@ -87,7 +107,7 @@ func measureCopy(ctx context.Context, n *nodes, w workload, d time.Duration) (ht
 		group.Go(func() error {
 			for first := 0; time.Now().Before(to); first += bulkItems {
 				began := time.Now()
-				if err := c.copyRows(ctx, client+1, first, bulkItems); err != nil {
+				if err := c.send(ctx, s, client+1, first); err != nil {
 					return err
 				}
 				if end := time.Now(); end.After(from) && end.Before(to) {

@@ -2,20 +2,16 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"math/rand/v2"
-	"net/http"
 	"net/url"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/jackc/pgx/v5"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/timing"
 )
 
 // queries names the measurement of five questions about the metadata of files. It prints its own table.
@@ -27,9 +23,6 @@ const (
 	queryKinds = 10
 	// queryRound is the time for which a round repeats a question, because the CPU time has steps of 10 ms.
 	queryRound = 300 * time.Millisecond
-	// queryIdle is the time for which the servers must have been idle before the first question. A node
-	// compacts its store after 10 s without writes.
-	queryIdle = 15 * time.Second
 )
 
 // queryFile returns a file with five keys, whose values are independent of each other and of the name.
@@ -83,153 +76,140 @@ func metadataQuestions(files int) []metadataQuestion {
 	}
 }
 
-// queryTimer loads a system with files, and times the questions without an index and with one.
+// search is a system's way to answer questions about metadata.
+type search interface {
+	addFiles(ctx context.Context, files int) error
+	// addIndex returns when the keys sample and kind have an index.
+	addIndex(ctx context.Context) error
+	// forms returns the equivalent ways to ask a question. ask sends one of them, and returns the number of lines of the response.
+	forms(q metadataQuestion) []string
+	ask(ctx context.Context, form string) (lines int, err error)
+	// compactions returns the number of finished compactions, and whether one is running.
+	compactions(ctx context.Context) (finished string, running bool, err error)
+	close(ctx context.Context)
+}
+
+// searcher is a server with its search.
+type searcher struct {
+	server
+	search search
+}
+
+// queryTimer loads the systems with files, and times the questions without an index and with one.
 type queryTimer struct {
-	files, rounds int
-	questions     []metadataQuestion
-	// build names the rows of Dapple. It is empty for PostgreSQL.
-	build string
+	files     int
+	questions []metadataQuestion
 }
 
-// measureQueries prints a row for each size, system and question.
+func (q metadataQuestion) row(indexed bool) workload {
+	row := workload{name: q.name, title: fmt.Sprintf("%d lines", q.lines), metric: metric{unit: "ms of CPU time", less: true}}
+	if indexed {
+		row.name += ", indexed"
+	}
+	return row
+}
+
+// measureQueries prints a row for each question, without an index and with one.
 func (c *options) measureQueries(ctx context.Context) error {
-	if c.Files = min(c.Files, maxQueryFiles); c.Files < minQueryFiles || c.Rounds < 1 {
-		return fmt.Errorf("%s needs at least %d files and one round", queries, minQueryFiles)
+	c.Files = min(c.Files, maxQueryFiles)
+	if c.Files < minQueryFiles {
+		return fmt.Errorf("%s needs at least %d files", queries, minQueryFiles)
 	}
-	const heading = "| files | system | question | lines | median CPU time, ms |"
-	return c.compareSizes(ctx, queries, heading, func(files int) measurements {
-		t := queryTimer{files: files, rounds: c.Rounds, questions: metadataQuestions(files)}
-		current, other := t, t
-		current.build, other.build = own, "baseline"
-		return measurements{"dapple": current.measureDapple, "baseline": other.measureDapple, "postgres": t.measurePostgres}
-	})
-}
 
-func (t queryTimer) measureDapple(ctx context.Context, n *nodes) error {
-	c, err := connect(n)
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	if err := errors.Join(loadLarge(ctx, c, 0), awaitBackfill(ctx, c), t.addFiles(ctx, c)); err != nil {
-		return err
-	}
-	forms := func(q metadataQuestion) []string { return []string{q.query} }
-	ask := func(query string) (int, error) { return countFileLines(ctx, n, c, query) }
-	if err := t.timeQuestions(ctx, n, t.build, forms, ask); err != nil {
-		return err
-	}
-	if err := indexMetadata(ctx, n, c, "sample", "kind"); err != nil {
-		return err
-	}
-	return t.timeQuestions(ctx, n, t.build+", indexed", forms, ask)
-}
-
-// indexMetadata returns when queries use the index of each key. Only then can a page without time rule out all files.
-func indexMetadata(ctx context.Context, n *nodes, c *client.Client, keys ...string) error {
-	setting := map[string]string{"value": strings.Join(keys, ",")}
-	if err := c.Call(ctx, http.MethodPut, []string{"cluster", "settings", "indexed-metadata"}, setting, nil); err != nil {
-		return err
-	}
-	for len(keys) > 0 {
-		if err := timing.Sleep(ctx, time.Second); err != nil {
-			return err
+	t := queryTimer{files: c.Files, questions: metadataQuestions(c.Files)}
+	var rows []workload
+	for _, indexed := range []bool{false, true} {
+		for _, q := range t.questions {
+			rows = append(rows, q.row(indexed))
 		}
-		response, err := getFiles(ctx, n, c, "page_size=1&page_time=1ns&where="+url.QueryEscape(`{"`+keys[0]+`": "absent"}`))
+	}
+	return c.sideBySide(ctx, queries, rows, func(results *comparison, servers []server) error { return t.measure(ctx, results, servers) })
+}
+
+func (t queryTimer) measure(ctx context.Context, results *comparison, servers []server) error {
+	var searchers []searcher
+	for _, s := range servers {
+		search, err := s.openSearch(ctx, s.nodes)
 		if err != nil {
+			return fmt.Errorf("%s: %w", s.name, err)
+		}
+		defer search.close(ctx)
+		searchers = append(searchers, searcher{s, search})
+	}
+
+	for _, indexed := range []bool{false, true} {
+		if err := t.prepare(ctx, searchers, indexed); err != nil {
 			return err
 		}
-		response.Body.Close()
-		if response.Header.Get("X-Dapple-Next") == "" {
-			keys = keys[1:]
+		for range results.rounds {
+			for _, s := range searchers {
+				if err := t.timeQuestions(ctx, results, s, indexed); err != nil {
+					return fmt.Errorf("%s: %w", s.name, err)
+				}
+			}
 		}
 	}
 	return nil
 }
 
-func (t queryTimer) addFiles(ctx context.Context, c *client.Client) error {
+// prepare adds the files or their index, and waits until the servers are idle. That is not measured, so all servers work at once.
+func (t queryTimer) prepare(ctx context.Context, searchers []searcher, indexed bool) error {
 	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(4)
-	for first := 0; first < t.files && ctx.Err() == nil; first += largeDataset {
-		group.Go(func() error {
-			var batch []client.NewFile
-			for i := first; i < min(first+largeDataset, t.files); i++ {
-				batch = append(batch, queryFile(i))
+	for _, s := range searchers {
+		group.Go(func() (err error) {
+			if indexed {
+				err = s.search.addIndex(ctx)
+			} else {
+				err = s.search.addFiles(ctx, t.files)
 			}
-			return c.AddReplicas(ctx, largeRSE(0), batch)
+			if err != nil {
+				return fmt.Errorf("%s: %w", s.name, err)
+			}
+			return s.awaitIdle(ctx, compactionPause)
 		})
 	}
 	return group.Wait()
 }
 
-func (t queryTimer) measurePostgres(ctx context.Context, n *nodes) error {
-	conn, err := pgx.Connect(ctx, n.urls[0])
-	if err != nil {
-		return err
-	}
-	defer func() { _ = conn.Close(ctx) }()
-	if _, err := conn.Exec(ctx, `CREATE TABLE files (name text PRIMARY KEY, bytes bigint, adler32 text, meta jsonb);
-		SET work_mem = '256MB'; SET jit = off; SET max_parallel_workers_per_gather = 0`); err != nil {
-		return err
-	}
-	rows := pgx.CopyFromSlice(t.files, func(i int) ([]any, error) {
-		file := queryFile(i)
-		return []any{file.Name, file.Bytes, file.Adler32, file.Meta}, nil
-	})
-	if _, err := conn.CopyFrom(ctx, pgx.Identifier{"files"}, []string{"name", "bytes", "adler32", "meta"}, rows); err != nil {
-		return err
-	}
-	forms := func(q metadataQuestion) []string { return q.statements }
-	ask := func(statement string) (int, error) { return countResultRows(ctx, conn, statement) }
-	for _, stage := range []struct{ system, preparation string }{
-		{"postgres", "VACUUM ANALYZE"}, {"postgres, GIN", "CREATE INDEX ON files USING gin (meta jsonb_path_ops)"},
-	} {
-		if _, err := conn.Exec(ctx, stage.preparation); err != nil {
-			return err
-		}
-		if err := t.timeQuestions(ctx, n, stage.system, forms, ask); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// timeQuestions prints the rows of one system. Reads cause compactions too, which change the cost of later reads. So it
-// repeats all questions until they have met the same store.
-func (t queryTimer) timeQuestions(ctx context.Context, n *nodes, system string, forms func(metadataQuestion) []string, ask func(string) (int, error)) error {
+// timeQuestions runs one round at one server. Reads cause compactions too, whose CPU time is not that of a question. So it
+// repeats the round until no compaction has fallen into it.
+func (t queryTimer) timeQuestions(ctx context.Context, results *comparison, s searcher, indexed bool) error {
 	for {
-		if err := n.awaitIdle(ctx, queryIdle); err != nil {
-			return err
-		}
-		before, _, err := t.readCompactions(ctx, n)
+		before, _, err := s.search.compactions(ctx)
 		if err != nil {
 			return err
 		}
-		var rows strings.Builder
-		for _, q := range t.questions {
-			took, err := t.timeQuestion(n, q, forms(q), ask)
-			if err != nil {
-				return fmt.Errorf("%s: %s: %w", system, q.name, err)
+
+		times := make([]float64, len(t.questions))
+		for i, q := range t.questions {
+			if times[i], err = s.timeQuestion(ctx, q); err != nil {
+				return fmt.Errorf("%s: %w", q.name, err)
 			}
-			fmt.Fprintf(&rows, "| %d | %s | %s | %d | %s |\n", t.files, system, q.name, q.lines, number(took))
 		}
-		after, running, err := t.readCompactions(ctx, n)
+
+		after, running, err := s.search.compactions(ctx)
 		if err != nil {
 			return err
 		}
-		if !running && slices.Equal(before, after) {
-			fmt.Print(rows.String())
+		if !running && before == after {
+			for i, q := range t.questions {
+				results.keep(q.row(indexed), s.server, times[i])
+			}
 			return nil
+		}
+
+		if err := s.awaitIdle(ctx, time.Second); err != nil {
+			return err
 		}
 	}
 }
 
 // timeQuestion returns the CPU time of the cheapest form of a question. A response with the wrong number of lines is an error.
-func (t queryTimer) timeQuestion(n *nodes, q metadataQuestion, forms []string, ask func(string) (int, error)) (float64, error) {
-	var medians []float64
-	for _, form := range forms {
-		took, err := t.medianCPUTime(n, func() error {
-			lines, err := ask(form)
+func (s searcher) timeQuestion(ctx context.Context, q metadataQuestion) (float64, error) {
+	var times []float64
+	for _, form := range s.search.forms(q) {
+		took, err := s.millisPerRequest(func() error {
+			lines, err := s.search.ask(ctx, form)
 			if err == nil && lines != q.lines {
 				return fmt.Errorf("%d lines instead of %d", lines, q.lines)
 			}
@@ -238,64 +218,25 @@ func (t queryTimer) timeQuestion(n *nodes, q metadataQuestion, forms []string, a
 		if err != nil {
 			return 0, err
 		}
-		medians = append(medians, took)
+		times = append(times, took)
 	}
-	return slices.Min(medians), nil
+	return slices.Min(times), nil
 }
 
-// medianCPUTime returns the servers' milliseconds per request, after one request has warmed their caches.
-func (t queryTimer) medianCPUTime(n *nodes, ask func() error) (float64, error) {
+// millisPerRequest returns the server's CPU time per request, after one request has warmed its caches.
+func (s searcher) millisPerRequest(ask func() error) (float64, error) {
 	if err := ask(); err != nil {
 		return 0, err
 	}
-	var times []float64
-	for range t.rounds {
-		cpu, requests := meter{used: n.processorTime}, 0
-		for cpu.start(); requests == 0 || time.Since(cpu.first.at) < queryRound; requests++ {
+
+	requests := 0
+	took, err := s.cost(func() error {
+		for began := time.Now(); time.Since(began) < queryRound; requests++ {
 			if err := ask(); err != nil {
-				return 0, err
+				return err
 			}
 		}
-		if cpu.stop(); cpu.err != nil {
-			return 0, cpu.err
-		}
-		times = append(times, (cpu.last.used-cpu.first.used).Seconds()*1000/float64(requests))
-	}
-	slices.Sort(times)
-	return times[len(times)/2], nil
-}
-
-// readCompactions returns the number of finished compactions of each Dapple node, and whether one is running.
-func (t queryTimer) readCompactions(ctx context.Context, n *nodes) (finished []string, running bool, err error) {
-	if t.build == "" {
-		return nil, false, nil
-	}
-
-	for _, address := range n.urls {
-		metrics, err := ask(ctx, http.MethodGet, address+"/metrics", nil)
-		if err != nil {
-			return nil, false, err
-		}
-
-		total, errTotal := metricValue(string(metrics), "dapple_pebble_compactions_total")
-		current, errCurrent := metricValue(string(metrics), "dapple_pebble_compactions_running")
-		if err := errors.Join(errTotal, errCurrent); err != nil {
-			return nil, false, fmt.Errorf("%s: %w", address, err)
-		}
-
-		finished = append(finished, total)
-		running = running || current != "0"
-	}
-	return finished, running, nil
-}
-
-// metricValue returns the value of a metric without labels from a node's metrics.
-func metricValue(metrics, name string) (string, error) {
-	_, rest, found := strings.Cut(metrics, "\n"+name+" ")
-	if !found {
-		return "", fmt.Errorf("no metric %s", name)
-	}
-
-	value, _, _ := strings.Cut(rest, "\n")
-	return value, nil
+		return nil
+	})
+	return took.Seconds() * 1000 / float64(requests), err
 }

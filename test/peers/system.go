@@ -27,6 +27,9 @@ type system struct {
 	leaderGauge string
 	// measure runs a workload against nodes that have just been started, or have run others where it is slow.
 	measure func(ctx context.Context, n *nodes, w workload, d time.Duration) (httpload.Result, error)
+	// openCatalogue and openSearch prepare a single server for the measurements routes and queries, if runs has those.
+	openCatalogue func(ctx context.Context, n *nodes) (catalogue, error)
+	openSearch    func(ctx context.Context, n *nodes) (search, error)
 	// startFailover starts a cluster for the measurement failover. It is nil if the system elects no leader.
 	startFailover func(ctx context.Context, folder string, p placement) (*nodes, writeAt, error)
 }
@@ -40,7 +43,8 @@ func (c *options) systems(ctx context.Context) (systems []system, left []string,
 		{"dapple", func(context.Context) (system, error) { return dapple(c.Binary), nil }},
 		{"baseline", baseline},
 		{"etcd", etcd},
-		{"postgres", func(context.Context) (system, error) { return postgres() }},
+		{bareTable().system, func(context.Context) (system, error) { return postgres(bareTable()) }},
+		{realSchema().system, func(context.Context) (system, error) { return postgres(realSchema()) }},
 		{"rucio", func(context.Context) (system, error) { return rucio(c.Scripts) }},
 	}
 	var names []string

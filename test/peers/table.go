@@ -3,6 +3,7 @@ package main
 import (
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 
@@ -16,13 +17,16 @@ const own = "dapple"
 func (c *comparison) writeTables(w io.Writer) error {
 	var b strings.Builder
 	c.appendFigures(&b)
+	c.appendBehind(&b)
 	c.appendDetail(&b, "p99, ms", func(f figure) float64 { return f.p99 })
 	c.appendDetail(&b, "processor time of all servers, ms per 1,000 requests", func(f figure) float64 { return f.processor })
-	fmt.Fprintf(&b, "\n| the machine | |\n|---|---|\n")
+	if len(c.floors) > 0 {
+		fmt.Fprintf(&b, "\n| the machine | |\n|---|---|\n")
+	}
 	for _, f := range c.floors {
 		fmt.Fprintf(&b, "| %s | %s |\n", f.name, spread(c.values(cell{workload: f.name})))
 	}
-	fmt.Fprintf(&b, "\nRounds: %d; medians (lowest to highest). A measurement: %s.\n", c.rounds, c.duration)
+	fmt.Fprintf(&b, "\nRounds: %d; medians (lowest to highest). %s\n", c.rounds, c.method)
 	for _, note := range c.notes {
 		fmt.Fprintf(&b, "\n%s\n", note)
 	}
@@ -52,9 +56,34 @@ func (c *comparison) appendFigures(b *strings.Builder) {
 	}
 }
 
+// appendBehind appends a table of the comparisons in which Dapple's median is the worse one.
+func (c *comparison) appendBehind(b *strings.Builder) {
+	var rows strings.Builder
+	for _, w := range c.workloads {
+		for _, s := range c.others() {
+			mine, other := c.values(cell{w.name, own}), c.values(cell{w.name, s})
+			if len(mine) == 0 || len(other) == 0 {
+				continue
+			}
+			if factor(middle(mine), middle(other), w.metric.less) < 1 {
+				appendRow(&rows, []string{"`" + w.name + "`", s, ratio(mine, other, w.metric.less)})
+			}
+		}
+	}
+
+	if rows.Len() > 0 {
+		b.WriteString("\n| where Dapple is behind | system | factor |\n|---|---|---|\n" + rows.String())
+	}
+}
+
 // appendDetail appends a table with a cost from the same runs. It leaves out figures of 0, which are unknown.
 // A ratio is Dapple's cost divided by the other system's.
 func (c *comparison) appendDetail(b *strings.Builder, title string, of func(figure) float64) {
+	isKnown := func(f figure) bool { return of(f) > 0 }
+	if !slices.ContainsFunc(slices.Concat(slices.Collect(maps.Values(c.figures))...), isKnown) {
+		return
+	}
+
 	others := c.others()
 	columns := append([]string{title, own}, others...)
 	for _, s := range others {
@@ -66,8 +95,8 @@ func (c *comparison) appendDetail(b *strings.Builder, title string, of func(figu
 	for _, w := range c.workloads {
 		costs := func(system string) (values []float64) {
 			for _, f := range c.figures[cell{w.name, system}] {
-				if value := of(f); value > 0 {
-					values = append(values, value)
+				if isKnown(f) {
+					values = append(values, of(f))
 				}
 			}
 			return values
@@ -116,15 +145,30 @@ func spread(values []float64) string {
 	}
 }
 
+// ratio is the factor between the medians. If both systems have completed all rounds, it adds the range of the rounds' factors.
 func ratio(mine, other []float64, less bool) string {
 	if len(mine) == 0 || len(other) == 0 {
 		return ""
 	}
-	a, b := middle(mine), middle(other)
-	if less {
-		a, b = b, a
+
+	text := fmt.Sprintf("%.2f", factor(middle(mine), middle(other), less))
+	if len(mine) == 1 || len(mine) != len(other) {
+		return text
 	}
-	return fmt.Sprintf("%.2f", a/b)
+
+	var factors []float64
+	for round := range mine {
+		factors = append(factors, factor(mine[round], other[round], less))
+	}
+	return fmt.Sprintf("%s (%.2f to %.2f)", text, slices.Min(factors), slices.Max(factors))
+}
+
+// factor says how many times as good mine is. less is set if a lower figure is better.
+func factor(mine, other float64, less bool) float64 {
+	if less {
+		return other / mine
+	}
+	return mine / other
 }
 
 // middle returns the median.

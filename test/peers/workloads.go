@@ -32,6 +32,7 @@ type workload struct {
 	metric  metric
 	files   int           // of lookupLarge
 	idle    time.Duration // for which the servers must be idle after its load
+	warming time.Duration // of the caches, in addition to warmup
 	meter   *meter        // of the measurement in progress
 }
 
@@ -76,7 +77,10 @@ func allWorkloads() []workload {
 		{name: "lookup-local", title: "single read that may be stale, one follower", clients: 64, oneNode: true, local: true, metric: requestsPerSecond()},
 		{name: "lookup-single", title: "single read at a single server", clients: 64, single: true, metric: requestsPerSecond()},
 		{name: writeRead, title: "write at one node, read at the next", clients: 1, metric: average()},
-		{name: lookupLarge, title: "single read at real size, one follower", clients: 64, oneNode: true, metric: requestsPerSecond(), idle: 15 * time.Second},
+		{
+			name: lookupLarge, title: "single read at real size, one follower", clients: 64, oneNode: true, metric: requestsPerSecond(),
+			idle: compactionPause, warming: time.Minute,
+		},
 		{name: "list", title: "10,000 files in one response", clients: 1, oneNode: true, metric: median()},
 		{name: "list-binary", title: "the same in Dapple's binary format", clients: 1, oneNode: true, metric: median(), idle: time.Second},
 		{name: "state", title: "changes of state", clients: 8, metric: itemsPerSecond()},
@@ -93,14 +97,24 @@ func chosenWorkloads(names []string) ([]workload, error) {
 	if len(names) == 0 {
 		return slices.DeleteFunc(all, func(w workload) bool { return w.name == lookupLarge }), nil
 	}
-	var chosen []workload
+	return choose(all, names, func(w workload) string { return w.name })
+}
+
+// choose returns the named workloads, or all if names is empty.
+func choose[W any](all []W, names []string, nameOf func(W) string) ([]W, error) {
+	if len(names) == 0 {
+		return all, nil
+	}
+
+	var there []string
+	for _, w := range all {
+		there = append(there, nameOf(w))
+	}
+
+	var chosen []W
 	for _, name := range names {
-		i := slices.IndexFunc(all, func(w workload) bool { return w.name == name })
+		i := slices.Index(there, name)
 		if i < 0 {
-			var there []string
-			for _, w := range all {
-				there = append(there, w.name)
-			}
 			return nil, fmt.Errorf("no workload %q: there are %s", name, strings.Join(there, ", "))
 		}
 		chosen = append(chosen, all[i])

@@ -165,18 +165,31 @@ func (d *deletionUndo) selectEntries(ctx context.Context) (selected []client.Tra
 
 func isNone(*client.TrashEntry) bool { return false }
 
-// listEntriesOf returns the trash entries of each file that has any, the oldest first. For many files, one list
-// of the whole trash is faster than a request for each.
-func (d *deletionUndo) listEntriesOf(ctx context.Context, files map[client.DIDName]bool) (map[client.DIDName][]client.TrashEntry, error) {
-	queries := []client.TrashQuery{{}}
+// trashQueriesFor returns queries that find the trash entries of files, each once. For many files, one list per scope is
+// faster than a request for each.
+func trashQueriesFor(files map[client.DIDName]bool) []client.TrashQuery {
+	var queries []client.TrashQuery
 	if len(files) <= filesByName {
-		queries = nil
 		for file := range files {
 			queries = append(queries, client.TrashQuery{Scope: file.Scope, Name: file.Name})
 		}
+		return queries
 	}
+
+	scopes := map[string]bool{}
+	for file := range files {
+		scopes[file.Scope] = true
+	}
+	for scope := range scopes {
+		queries = append(queries, client.TrashQuery{Scope: scope})
+	}
+	return queries
+}
+
+// listEntriesOf returns the trash entries of each file that has any, the oldest first.
+func (d *deletionUndo) listEntriesOf(ctx context.Context, files map[client.DIDName]bool) (map[client.DIDName][]client.TrashEntry, error) {
 	found := map[client.DIDName][]client.TrashEntry{}
-	for _, q := range queries {
+	for _, q := range trashQueriesFor(files) {
 		entries, err := d.listRestorable(ctx, q, func(e *client.TrashEntry) bool { return files[client.DIDName{Scope: e.Scope, Name: e.Name}] })
 		if err != nil {
 			return nil, err

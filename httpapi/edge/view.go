@@ -100,9 +100,11 @@ func (req *Request) endViewWork() {
 
 // admitRead waits for the memory of a read. The wait does not count against the parameter page_time.
 func (req *Request) admitRead(read limits.Read) error {
-	if req.Route != nil && req.Route.NeverQueues() {
+	// The response to a write that has taken effect, such as a mover's lease, must not wait behind reads.
+	if req.committed || (req.Route != nil && req.Route.NeverQueues()) {
 		return nil
 	}
+
 	if req.wanted == nil || req.wanted.until.IsZero() {
 		return req.Ticket().AdmitRead(read)
 	}

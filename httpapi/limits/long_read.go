@@ -8,7 +8,7 @@ import (
 
 const (
 	// minResponseRate is the minimum rate, in bytes per second averaged over Config.Stall, at which a client must read a
-	// long response. It is enforced only while other long reads are refused for lack of a slot.
+	// long response. It is enforced only while other reads lack a turn or a slot.
 	minResponseRate = 16 << 10
 	// maxRetryAfter caps the header Retry-After of a read without a slot. The header is the average duration of long reads.
 	maxRetryAfter = 30 * time.Second
@@ -124,7 +124,7 @@ func (r *LongRead) Rest() {
 }
 
 // KeepsUp records that sending some bytes took the given time. It returns false if the client reads too slowly while other
-// long reads are being refused.
+// reads wait for a turn, or are refused for lack of a slot.
 func (r *LongRead) KeepsUp(bytes int, took time.Duration) bool {
 	g := r.ticket.Gate
 	r.sent += bytes
@@ -135,6 +135,9 @@ func (r *LongRead) KeepsUp(bytes int, took time.Duration) bool {
 
 	isSlow := float64(r.sent) < minResponseRate*r.sending.Seconds()
 	r.sent, r.sending = 0, 0
+	if isSlow && g.Turns.hasWaiters() {
+		return false
+	}
 
 	g.slotUse.mu.Lock()
 	defer g.slotUse.mu.Unlock()

@@ -1,7 +1,7 @@
 package limits
 
 const (
-	// PageLines is the maximum number of lines of a page.
+	// PageLines is the maximum number of lines per page.
 	PageLines = 10_000
 	// PageBytes is the size at which a page ends early.
 	PageBytes = 8 << 20
@@ -56,6 +56,12 @@ func (t *Ticket) GrowPage(bytes int64) (err error) {
 	}
 
 	more := min(2*bytes, PageBytes) - held.pageBytes
+	if t.HasTurn() {
+		if err := held.turn.TryGrowTo(held.turn.units + more); err != nil {
+			return pageRefusal(err)
+		}
+	}
+
 	for _, class := range held.classes {
 		var hold Hold
 		if hold, err = class.TryTake(t.Request.Issuer(), more); err == nil {

@@ -84,6 +84,13 @@ func (p *Pool) Held(client string) int64 {
 	return p.held[client]
 }
 
+// hasWaiters reports whether any client waits.
+func (p *Pool) hasWaiters() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return len(p.queues) > 0
+}
+
 // hasOthers reports whether another client holds units.
 func (p *Pool) hasOthers(client string) bool {
 	p.mu.Lock()
@@ -211,7 +218,7 @@ func (p *Pool) grant() {
 }
 
 // next returns the waiter that gets its units now, or nil. While a client that holds nothing waits for many units, no
-// client that holds some gets more, so that a stream of small requests cannot starve it.
+// client gets more than a sixteenth of the pool, so that a stream of small requests cannot starve it.
 func (p *Pool) next() *waiter {
 	var (
 		best       *waiter
@@ -225,7 +232,7 @@ func (p *Pool) next() *waiter {
 		}
 	}
 
-	if best != nil && isStarving && p.held[best.client] > 0 {
+	if best != nil && isStarving && p.held[best.client] > p.Total/16 {
 		return nil
 	}
 	return best

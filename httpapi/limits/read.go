@@ -39,24 +39,38 @@ func (t *Ticket) AdmitRead(r Read) (err error) {
 		return nil
 	}
 	t.EndPending() // a write that waits for its own account must not make the node seem overloaded
-	client, most := t.Request.Issuer(), time.Duration(0)
+	g, account := t.Gate, t.Request.Issuer()
+	largest := g.Turns.Total / 3 // what one crowd leaves free
 
-	if r.Turn == AnyTurn {
-		client += " other" // so that the account's lookups do not wait behind these reads
+	// 1. A body that no turn fits waits for the rest of its memory among the decoded bodies of writes.
+	if excess := r.Decoded - largest; excess > 0 && t.write.decoded.units == 0 {
+		if t.write.decoded, err = t.take(&g.Decoded, account+" reads", min(excess, g.Decoded.Total/8*7), patience); err != nil {
+			return g.decodingRefusal(err)
+		}
 	}
 
-	// 1. A page waits among the pages of its size.
+	// 2. A page waits among the pages of its size.
 	if r.PageLines > 0 {
 		if err := t.reservePage(r.PageLines); err != nil {
 			return pageRefusal(err)
 		}
-		client, most = t.Request.Issuer()+" pages", patience // so that the account's other reads do not wait behind a large page
 	}
 
-	// 2. Every read waits for its turn. One account's crowd leaves a third of the pool free, which the largest turn fits.
-	bytes := min(r.Turn+r.Decoded+t.read.pageBytes, t.Gate.Turns.Total/3)
-	t.read.turn, err = t.take(&t.Gate.Turns, client, bytes, most)
+	// 3. Every read waits for its turn.
+	queue, most := r.queue()
+	t.read.turn, err = t.take(&g.Turns, account+queue, min(r.Turn+r.Decoded+t.read.pageBytes, largest), most)
 	return pageRefusal(err)
+}
+
+// queue returns the account's queue for the read, and the longest wait or 0. Small lookups never wait behind larger reads.
+func (r Read) queue() (suffix string, most time.Duration) {
+	switch {
+	case r.PageLines > 0:
+		return " pages", patience
+	case r.Turn+r.Decoded > 2*LongTurn:
+		return " large", 0
+	}
+	return "", 0
 }
 
 // HasTurn reports whether AdmitRead has admitted the request.

@@ -97,7 +97,7 @@ func (t *Ticket) admitSmallWrite(w Write) (err error) {
 
 func (g *Gate) decodingRefusal(cause error) error {
 	return refuse(cause, limitBodies, limitBodyShare, 0,
-		"too many request bodies are being decoded (limit %d bytes); try again later (--max-bodies-in-flight)", g.Decoded.Total)
+		"too many request bodies are being decoded (limit %d bytes); try again later (--max-bodies-in-flight, within the memory limit)", g.Decoded.Total)
 }
 
 func (g *Gate) tooManyWaits(by Limit, format string, args ...any) error {

@@ -252,8 +252,7 @@ func (c *conn) fillBuffer() error {
 	case MaxRequest:
 		return errNotPlain
 	case len(c.buffer):
-		// An empty read lets the connection wait for the memory of a large header while it has only the small buffer.
-		if _, err := c.Read(nil); err != nil {
+		if err := c.awaitMemory(); err != nil {
 			return err
 		}
 		c.buffer = largeBuffers.Get().(*[MaxRequest]byte)[:]
@@ -262,6 +261,17 @@ func (c *conn) fillBuffer() error {
 	n, err := c.Read(c.buffer[c.to:])
 	if c.to += n; n > 0 {
 		return nil
+	}
+	return err
+}
+
+// awaitMemory lets the connection wait for the memory of a large header while it has only the small buffer. An empty read
+// does that. The wait does not count against the header's timeout.
+func (c *conn) awaitMemory() error {
+	began := time.Now()
+	_, err := c.Read(nil)
+	if !c.headBy.IsZero() {
+		c.headBy = c.headBy.Add(time.Since(began))
 	}
 	return err
 }

@@ -12,11 +12,11 @@ const largeRequest = 8 << 10
 // closeIfCostly ends a connection after the response, if that is the only way to free the memory of its request.
 // net/http keeps the last request line of an HTTP/1 connection. TLS keeps a buffer of up to 40 KiB for the largest
 // records that it has read, but a new handshake costs time, so the node accepts that while it has the memory.
-// HTTP/2 keeps the buffers of a huge header, and so its part of the memory for headers.
+// HTTP/2 keeps the buffers of a huge header, and so a part of the memory for requests.
 func (s *Server) closeIfCostly(w http.ResponseWriter, r *http.Request) {
 	keepsLine := r.ProtoMajor == 1 && len(r.Method)+len(r.RequestURI) > largeRequest
 	keepsRecords := r.TLS != nil && isLarge(r)
-	keepsHeader := r.ProtoMajor == 2 && keepsRecords && s.Gate.IsShortOfHeaders() && headerBytes(r) > limits.HugeHeader
+	keepsHeader := r.ProtoMajor == 2 && keepsRecords && s.Gate.IsCrowded() && headerBytes(r) > limits.HugeHeader
 	if keepsLine || keepsHeader || (keepsRecords && s.isShortOfMemory()) {
 		w.Header().Set("Connection", "close")
 	}

@@ -29,13 +29,13 @@ func (s *Server) serveNonAPI(handler http.Handler, w http.ResponseWriter, r *htt
 
 	if s.accessLog == nil {
 		handler.ServeHTTP(w, r)
-		flushStream(w, r)
+		s.flushStream(w, r)
 		return
 	}
 	counted, begin := &countingWriter{ResponseWriter: w, request: r, status: http.StatusOK}, time.Now()
 	defer func() { s.logAccess(req, begin, time.Since(begin), counted.status, counted.size) }()
 	handler.ServeHTTP(counted, r)
-	flushStream(w, r)
+	s.flushStream(w, r)
 }
 
 // refusalPage responds with the refusal of a limit as plain text.

@@ -2,6 +2,7 @@ package server
 
 import (
 	"net/http"
+	"time"
 
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/limits"
@@ -37,6 +38,11 @@ func (s *Server) enter(req *edge.Request, w http.ResponseWriter) error {
 	err := req.Ticket().Enter(client, head, body)
 	if err == nil {
 		return nil
+	}
+
+	isProbe := req.Route != nil && req.Route.NeverQueues() && !isHuge && body == 0
+	if isProbe && req.Ticket().HoldRefusal(client, head) == nil {
+		return nil // its response takes no more memory than a refusal
 	}
 
 	if r.ProtoMajor == 2 {
@@ -95,10 +101,14 @@ func (s *Server) bufferedBytes(r *http.Request) int64 {
 
 // flushStream sends the rest of a response of HTTP/2. net/http would do that after the handler, where a client that does not
 // read could keep the stream's memory without a charge.
-func flushStream(w http.ResponseWriter, r *http.Request) {
-	if r.ProtoMajor == 2 {
-		_ = http.NewResponseController(w).Flush()
+func (s *Server) flushStream(w http.ResponseWriter, r *http.Request) {
+	if r.ProtoMajor != 2 {
+		return
 	}
+
+	stream := http.NewResponseController(w)
+	_ = stream.SetWriteDeadline(time.Now().Add(s.Limits().Stall))
+	_ = stream.Flush()
 }
 
 // http2Limits returns the settings of HTTP/2 for a node that has so many bytes for the requests that arrive.

@@ -113,6 +113,28 @@ func TestRequestsBeyondTheBudgetAreRefusedBeforeTheirHandler(t *testing.T) {
 	}
 }
 
+func TestProbePassesAFullBudget(t *testing.T) {
+	s := newSmallNode(t)
+	_, err := s.Gate.Arrivals.TryTake("others", s.Gate.Arrivals.Total)
+	require.NoError(t, err)
+
+	conn := s.connect(t, true)
+	require.Equal(t, http.StatusServiceUnavailable, s.post(conn, "/read", []byte("{}"), 0).StatusCode)
+	require.Equal(t, http.StatusOK, s.post(conn, "/ping", nil, 0).StatusCode)
+}
+
+func TestStreamWithoutAWindowEnds(t *testing.T) {
+	s := newSmallNode(t)
+	s.Limits().Stall = 100 * time.Millisecond
+	transport := &http.Transport{TLSClientConfig: s.tls.Clone(), ForceAttemptHTTP2: true, HTTP2: &http.HTTP2Config{MaxReceiveBufferPerStream: 1}}
+	defer transport.CloseIdleConnections()
+
+	response, err := (&http.Client{Transport: transport}).Get(s.url + "/unknown")
+	require.NoError(t, err)
+	defer response.Body.Close()
+	require.Eventually(t, func() bool { return s.Gate.Arrivals.Used() == 0 }, time.Minute, time.Millisecond)
+}
+
 func TestUnreadBodiesBlockNoOtherStream(t *testing.T) {
 	s := newSmallNode(t)
 	conn := s.connect(t, true)

@@ -169,7 +169,9 @@ func (s *Server) Serve(listener net.Listener) error {
 	ctx, cancel := context.WithCancel(s.fresh.serving)
 	defer cancel()
 	go s.fresh.watch(ctx)
-	return s.serveListener(s.limitListener(listener, s.Limits().Connections, s.Limits().ConnectionsPerSource))
+
+	limited := s.limitListener(listener, s.Limits().Connections, s.Limits().ConnectionsPerSource)
+	return s.serveListener(s.Gate.Listen(s.withTLS(limited), s.sourceOf))
 }
 
 // adminConnections is the maximum number of concurrent connections to the administration listener.
@@ -178,14 +180,18 @@ const adminConnections = 64
 // ServeAdmin is like Serve, for the administration listener. That listener has its own connection limit, so it
 // responds even while clients use all other connections.
 func (s *Server) ServeAdmin(listener net.Listener) error {
-	return s.serveListener(s.limitListener(listener, adminConnections, adminConnections))
+	return s.serveListener(s.withTLS(s.limitListener(listener, adminConnections, adminConnections)))
+}
+
+func (s *Server) withTLS(listener net.Listener) net.Listener {
+	if s.certificates == nil {
+		return listener
+	}
+	return tls.NewListener(listener, s.tlsConfig())
 }
 
 func (s *Server) serveListener(listener net.Listener) error {
-	if s.certificates != nil {
-		listener = tls.NewListener(listener, s.tlsConfig())
-	}
-	err := s.http.Serve(s.withPlainHTTP(s.Gate.Listen(listener, s.sourceOf)))
+	err := s.http.Serve(s.withPlainHTTP(listener))
 	if errors.Is(err, http.ErrServerClosed) {
 		return nil
 	}

@@ -92,6 +92,8 @@ func (d *referenceData) endGeneration() {
 }
 
 func (d *referenceData) beginGeneration(blockCache int64) {
+	blockCache = min(blockCache, DefaultCacheBytes) // these caches lie on the heap, and remember unknown names too
+
 	d.last++
 	d.current.Store(newReferenceGeneration(d.last, blockCache/referenceShare))
 	d.ofApply = newReferenceGeneration(d.last, blockCache/applyReferenceShare)

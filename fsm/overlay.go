@@ -204,6 +204,17 @@ func (o *overlay) Note(at kv.Stamp, c changes.Change) uint64 {
 	return revision
 }
 
+func (o *overlay) NoteKey(at kv.Stamp, ref kv.Ref, key, value string) uint64 {
+	if o.cost.exceeded != nil {
+		return at.Revision
+	}
+
+	before := o.noted.Size()
+	revision := o.noted.NoteKey(at, ref, key, value)
+	o.cost.chargeWrite(0, o.noted.Size()-before)
+	return revision
+}
+
 func (o *overlay) Followed() []changes.Followed { return o.noted.Followed() }
 
 func (o *overlay) Made() []kv.Ref { return o.noted.Made() }

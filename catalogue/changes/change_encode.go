@@ -49,7 +49,7 @@ const (
 
 func (n *changeNames) appendChange(b []byte, c *Change) []byte {
 	if n.isShort(c) {
-		return n.appendShort(b, c)
+		return n.appendShort(b, c.Key, c.Value)
 	}
 
 	var adler, md5 [16]byte
@@ -121,28 +121,27 @@ func (n *changeNames) flagsOf(c *Change) (flags uint64) {
 	default:
 		flags |= changeRSE
 	}
-	for _, f := range [...]struct {
-		given bool
-		flag  uint64
-	}{
-		{c.Old != "", changeOld},
-		{c.New != "", changeNew},
-		{c.DID != 0, changeType},
-		{c.Bytes != 0, changeBytes},
-		{c.Monotonic, changeMonotonic},
-		{c.child != kv.Ref{}, changeChild},
-		{c.Type != "", changeWhat},
-		{c.Key != "", changeKeyed},
-		{c.Value != "", changeValue},
-		{c.Path != "", changePath},
-		{c.Tombstone != 0, changeTombstone},
-		{c.OwnerID != 0, changeOwner},
-	} {
-		if f.given {
-			flags |= f.flag
-		}
+
+	return flags |
+		flagIf(c.Old != "", changeOld) |
+		flagIf(c.New != "", changeNew) |
+		flagIf(c.DID != 0, changeType) |
+		flagIf(c.Bytes != 0, changeBytes) |
+		flagIf(c.Monotonic, changeMonotonic) |
+		flagIf(c.child != kv.Ref{}, changeChild) |
+		flagIf(c.Type != "", changeWhat) |
+		flagIf(c.Key != "", changeKeyed) |
+		flagIf(c.Value != "", changeValue) |
+		flagIf(c.Path != "", changePath) |
+		flagIf(c.Tombstone != 0, changeTombstone) |
+		flagIf(c.OwnerID != 0, changeOwner)
+}
+
+func flagIf(isGiven bool, flag uint64) uint64 {
+	if isGiven {
+		return flag
 	}
-	return flags
+	return 0
 }
 
 func checksumFlag(text string, canonical bool, asBytes, asText uint64) uint64 {

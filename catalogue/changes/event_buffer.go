@@ -85,7 +85,7 @@ func (l *Log) Note(at kv.Stamp, c *Change) (revision uint64) {
 	if c.Kind >= ReplicaVouched {
 		return at.Revision
 	}
-	if l.splits && len(l.events) >= recordBytes {
+	if l.isRecordFull() {
 		l.closeRecord()
 	}
 	// An event that adds no name, such as each key of a file's metadata, counts with its length in the open record.
@@ -101,6 +101,22 @@ func (l *Log) Note(at kv.Stamp, c *Change) (revision uint64) {
 	l.count++
 	return at.Revision + l.count - 1
 }
+
+// NoteKey equals Note with a KeyChange. It does not build that event if a shortChange encodes it.
+func (l *Log) NoteKey(at kv.Stamp, ref kv.Ref, key, value string) (revision uint64) {
+	if l.isRecordFull() || !l.names.shortens(ref, key) {
+		c := KeyChange(ref, key, value)
+		return l.Note(at, &c)
+	}
+
+	before := len(l.events)
+	l.events = l.names.appendShort(l.events, key, value)
+	l.size += len(l.events) - before
+	l.count++
+	return at.Revision + l.count - 1
+}
+
+func (l *Log) isRecordFull() bool { return l.splits && len(l.events) >= recordBytes }
 
 func (l *Log) closeRecord() {
 	if len(l.closed) == 0 {

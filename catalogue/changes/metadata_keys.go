@@ -13,17 +13,24 @@ import (
 // value, for the DID of the previous event. No Kind has this number.
 const shortChange = 13
 
-// isShort reports whether an event is encoded as a shortChange.
-func (n *changeNames) isShort(c *Change) bool {
-	if !n.indexesKey(c) || c.Key == "" {
-		return false
-	}
-	return *c == Change{Kind: DIDChanged, Ref: n.ref, Key: c.Key, Value: c.Value} && c.Ref != kv.Ref{}
+// KeyChange returns the event for a metadata key of a DID that has a new JSON value, or "" if the key was removed.
+func KeyChange(ref kv.Ref, key, value string) Change {
+	return Change{Kind: DIDChanged, Ref: ref, Key: key, Value: value}
 }
 
-func (n *changeNames) appendShort(b []byte, c *Change) []byte {
-	b = n.appendKey(append(b, shortChange), c)
-	return kv.AppendString(b, c.Value)
+// isShort reports whether an event is encoded as a shortChange.
+func (n *changeNames) isShort(c *Change) bool {
+	return n.shortens(c.Ref, c.Key) && *c == KeyChange(c.Ref, c.Key, c.Value)
+}
+
+// shortens reports whether a KeyChange is encoded as a shortChange.
+func (n *changeNames) shortens(ref kv.Ref, key string) bool {
+	return n.format >= formatIndexedKeys && key != "" && ref == n.ref && ref != kv.Ref{}
+}
+
+func (n *changeNames) appendShort(b []byte, key, value string) []byte {
+	b = n.keys.appendIndex(append(b, shortChange), key)
+	return kv.AppendString(b, value)
 }
 
 func (c *Record) readShort() Change {
@@ -43,13 +50,7 @@ func (n *changeNames) appendKey(b []byte, c *Change) []byte {
 	if !n.indexesKey(c) {
 		return kv.AppendString(b, c.Key)
 	}
-
-	index, isNew := n.keys.add(c.Key)
-	b = binary.AppendUvarint(b, uint64(index))
-	if isNew {
-		b = kv.AppendString(b, c.Key)
-	}
-	return b
+	return n.keys.appendIndex(b, c.Key)
 }
 
 // keyTable has the metadata keys that a record has named. Only the encoder uses indexes and next.
@@ -59,8 +60,9 @@ type keyTable struct {
 	next    int // the index after that of the previous event
 }
 
-// add returns the index of a key. The files of a command usually have the same keys, so it tries the next one first.
-func (t *keyTable) add(key string) (index int, isNew bool) {
+// appendIndex appends the index of a key, and the key if it is new. The files of a command usually have the same keys, so
+// it tries the next one first.
+func (t *keyTable) appendIndex(b []byte, key string) []byte {
 	index, isKnown := t.next, t.next < len(t.keys) && t.keys[t.next] == key
 	if !isKnown {
 		index, isKnown = t.indexes[key]
@@ -75,7 +77,11 @@ func (t *keyTable) add(key string) (index int, isNew bool) {
 	}
 
 	t.next = index + 1
-	return index, !isKnown
+	b = binary.AppendUvarint(b, uint64(index))
+	if isKnown {
+		return b
+	}
+	return kv.AppendString(b, key)
 }
 
 // readKey reads the key of an event whose kind has been read.

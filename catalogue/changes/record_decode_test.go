@@ -1,6 +1,7 @@
 package changes
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
@@ -70,6 +71,40 @@ func TestChangeRecords(t *testing.T) {
 			require.Equal(t, value, again)
 		}
 		require.NoError(t, err)
+	})
+}
+
+func TestNoteKeyEqualsNote(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		var plain, fast Log
+		level := rapid.SampledFrom([]uint64{kv.Level10, kv.Level19, kv.Level20}).Draw(t, "level")
+		for _, l := range []*Log{&plain, &fast} {
+			l.Begin()
+			l.UseLevel(level)
+		}
+
+		at := kv.Stamp{Revision: 7}
+		for _, c := range rapid.SliceOfN(rapid.Custom(drawChange), 1, 30).Draw(t, "changes") {
+			if rapid.IntRange(0, 4).Draw(t, "size") == 4 {
+				c.Value = strings.Repeat("v", recordBytes/2)
+			}
+
+			want := plain.Note(at, &c)
+			if c == KeyChange(c.Ref, c.Key, c.Value) {
+				require.Equal(t, want, fast.NoteKey(at, c.Ref, c.Key, c.Value))
+			} else {
+				fast.Note(at, &c)
+			}
+			require.Equal(t, plain.Size(), fast.Size())
+		}
+
+		records := func(l *Log) (all []string) {
+			for key, value := range l.Records(at, 1, 0) {
+				all = append(all, string(key), string(value))
+			}
+			return all
+		}
+		require.Equal(t, records(&plain), records(&fast))
 	})
 }
 

@@ -9,6 +9,8 @@ type Tx interface {
 	// Note adds an event to the change feed and returns its revision, which is also the version of the
 	// record that the event is about. It counts as a write.
 	Note(at kv.Stamp, c Change) (revision uint64)
+	// NoteKey equals Note with a KeyChange. It is faster, which matters because each metadata key of a file is an event.
+	NoteKey(at kv.Stamp, ref kv.Ref, key, value string) (revision uint64)
 	// Followed returns the events that replication rules must react to, such as the attachment of a DID to a
 	// collection. It returns those that the running command has emitted since Followed was last called.
 	Followed() []Followed

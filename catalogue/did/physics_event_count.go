@@ -100,7 +100,7 @@ func PutEvents(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID, n int64) error {
 		e.Value = strconv.FormatInt(n, 10)
 	}
 	if d.HoldsEvents() {
-		d.Revision = tx.Note(at, changes.Change{Kind: changes.DIDChanged, Ref: ref, Key: e.Key, Value: e.Value})
+		d.Revision = tx.NoteKey(at, ref, e.Key, e.Value)
 		d.Updated, d.events = at.Time, n
 		return nil
 	}

@@ -103,6 +103,10 @@ func (t *dryRunTx) Note(at kv.Stamp, c changes.Change) uint64 {
 	return at.Revision + uint64(len(t.changes))
 }
 
+func (t *dryRunTx) NoteKey(at kv.Stamp, ref kv.Ref, key, value string) uint64 {
+	return t.Note(at, changes.KeyChange(ref, key, value))
+}
+
 func (t *dryRunTx) Followed() []changes.Followed { return nil }
 
 func (t *dryRunTx) Made() []kv.Ref { return nil }

@@ -70,6 +70,11 @@ func (t *Tx) Note(at kv.Stamp, c changes.Change) uint64 {
 	return t.changes.Note(at, &c)
 }
 
+// NoteKey implements changes.Tx.
+func (t *Tx) NoteKey(at kv.Stamp, ref kv.Ref, key, value string) uint64 {
+	return t.Note(at, changes.KeyChange(ref, key, value))
+}
+
 // Followed implements changes.Tx.
 func (t *Tx) Followed() []changes.Followed { return t.changes.Followed() }
 

@@ -15,9 +15,38 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/did/didtest"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/catalogue/txtest"
 	"github.com/dapple-catalogue/dapple/command"
 )
+
+// What a validator remembers of earlier files changes no result.
+func TestMetadataValidatorEqualsTheSingleChecks(t *testing.T) {
+	v := kv.NewMemStore()
+	kv.PutFeatureLevel(v, kv.NewestFeatureLevel)
+	schema, err := names.SchemaOf(v)
+	require.NoError(t, err)
+
+	keys := rapid.SampledFrom([]string{"a", "events", "lifetime", "own", "z", "", "a.b", "b\n", "bytes"})
+	values := rapid.SampledFrom([]string{`1`, `"2"`, `"text"`, ``})
+	rapid.Check(t, func(t *rapid.T) {
+		validator := did.MetadataValidator{Space: make([]did.MetadataEntry, rapid.IntRange(0, 20).Draw(t, "space"))}
+		var allWanted, allGot [][]did.MetadataEntry
+		for _, file := range rapid.SliceOfN(rapid.MapOfN(keys, values, 0, 3), 10, 30).Draw(t, "files") {
+			record := command.MetadataOf(file)
+			got, err := validator.Validate(v, kv.Stamp{}, schema, record)
+
+			var want []did.MetadataEntry
+			refusal := schema.CheckMetadata(record)
+			if refusal == nil {
+				want, refusal = did.ValidateMetadata(v, kv.Stamp{}, command.TypeFile, record)
+			}
+			require.Equal(t, refusal, err)
+			allWanted, allGot = append(allWanted, want), append(allGot, got)
+		}
+		require.Equal(t, allWanted, allGot)
+	})
+}
 
 func TestValidateMetadata(t *testing.T) {
 	at := kv.Stamp{Time: 1_000_000_000}

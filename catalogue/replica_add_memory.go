@@ -5,25 +5,36 @@ import (
 	"sync"
 
 	"github.com/dapple-catalogue/dapple/catalogue/did"
+	"github.com/dapple-catalogue/dapple/command"
 )
 
-// planMemory holds the arrays of one replicaPlan, which have an element for each file of the command. They are about
-// two fifths of all that a bulk registration allocates, so registrations reuse them. They are cleared before each
+// planMemory holds the arrays of one replicaPlan, which have an element for each file or metadata key of the command.
+// They are much of what a bulk registration allocates, so registrations reuse them. They are cleared before each
 // reuse, so no command can see what an earlier one has left.
 type planMemory struct {
 	named    []namedFile
 	files    []plannedFile
 	records  []did.DID
 	replicas []did.Replica
+	metadata []did.MetadataEntry
 }
 
 var planMemories = sync.Pool{New: func() any { return &planMemory{} }}
 
-// newPlanMemory returns zeroed arrays for a number of files.
-func newPlanMemory(files int) *planMemory {
+// maxPlannedKeys bounds the memory for metadata that a plan takes before it knows which files are new.
+const maxPlannedKeys = 1 << 17
+
+// newPlanMemory returns zeroed arrays for some files.
+func newPlanMemory(files []*command.NewFile) *planMemory {
+	keys := 0
+	for _, f := range files {
+		keys += command.Metadata(f.MetaRecord).Len()
+	}
+
 	m := planMemories.Get().(*planMemory)
-	m.named, m.files = withLength(m.named, files), withLength(m.files, files)
-	m.records, m.replicas = withLength(m.records, files), withLength(m.replicas, files)
+	m.named, m.files = withLength(m.named, len(files)), withLength(m.files, len(files))
+	m.records, m.replicas = withLength(m.records, len(files)), withLength(m.replicas, len(files))
+	m.metadata = withLength(m.metadata, min(keys, maxPlannedKeys))
 	return m
 }
 
@@ -36,5 +47,6 @@ func (m *planMemory) release() {
 	clear(m.files)
 	clear(m.records)
 	clear(m.replicas)
+	clear(m.metadata)
 	planMemories.Put(m)
 }

@@ -5,17 +5,14 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
-
-	"github.com/dapple-catalogue/dapple/catalogue/kv"
-	"github.com/dapple-catalogue/dapple/command"
 )
 
 // The expected values in this file are those of Go 1.26. Apply stores them, so change the code if a release of Go
 // changes them.
 
 func TestRefusedKeyHasNewCharactersEscaped(t *testing.T) {
-	entry := &MetadataEntry{Key: "é\U0001fae9" + strings.Repeat("k", 1000)}
-	assert.ErrorContains(t, checkMetadata(nil, kv.Stamp{}, command.TypeFile, entry),
+	key := "é\U0001fae9" + strings.Repeat("k", 1000)
+	assert.ErrorContains(t, checkMetadataKey(key),
 		`metadata key "é\U0001fae9kkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkkk" is empty or longer than`)
 }
 

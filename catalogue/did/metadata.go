@@ -27,7 +27,10 @@ func AppendMetadata(b []byte, entries []MetadataEntry) []byte {
 }
 
 // ParseMetadata decodes a metadata record. The entries do not alias b.
-func ParseMetadata(b []byte) ([]MetadataEntry, error) {
+func ParseMetadata(b []byte) ([]MetadataEntry, error) { return parseMetadataInto(nil, b) }
+
+// parseMetadataInto is ParseMetadata with a result that uses the capacity of space, if that is enough.
+func parseMetadataInto(space []MetadataEntry, b []byte) ([]MetadataEntry, error) {
 	r, all := kv.NewRecordReader(b, command.MetadataFormat), string(b)
 	text := func() string { // returns substrings of one copy of the record, to avoid an allocation per string
 		size := len(r.Bytes())
@@ -35,7 +38,11 @@ func ParseMetadata(b []byte) ([]MetadataEntry, error) {
 		return all[end-size : end]
 	}
 	n := r.Count(2)
-	entries := make([]MetadataEntry, 0, n+n/16+1) // spare capacity for a few more keys
+	entries := space[:0]
+	if space == nil || cap(space) < n {
+		entries = make([]MetadataEntry, 0, n+n/16+1) // spare capacity for a few more keys
+	}
+
 	for range n {
 		e := MetadataEntry{Key: text(), Value: text()}
 		if n := len(entries); n > 0 && entries[n-1].Key >= e.Key {
@@ -167,7 +174,7 @@ func putMetadata(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID, old, delta []Me
 		return err
 	}
 	for _, e := range delta {
-		d.Revision = tx.Note(at, changes.Change{Kind: changes.DIDChanged, Ref: ref, Key: e.Key, Value: e.Value})
+		d.Revision = tx.NoteKey(at, ref, e.Key, e.Value)
 	}
 	d.Updated = at.Time
 	delta = d.takeOwnTimes(delta)

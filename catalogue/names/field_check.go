@@ -58,6 +58,14 @@ func (s *Schema) MissingRSE(name string, err error) error {
 
 // CheckNewFile refuses a new file with an invalid name, checksum or metadata key, since feature level 8.
 func (s *Schema) CheckNewFile(f *command.NewFile) error {
+	if err := s.CheckNameAndChecksums(f); err != nil {
+		return err
+	}
+	return s.CheckMetadata(f.MetaRecord)
+}
+
+// CheckNameAndChecksums is CheckNewFile without the metadata.
+func (s *Schema) CheckNameAndChecksums(f *command.NewFile) error {
 	if !s.enforced {
 		return nil
 	}
@@ -67,10 +75,7 @@ func (s *Schema) CheckNewFile(f *command.NewFile) error {
 	if err := s.CheckSegments("name", f.Name); err != nil {
 		return err
 	}
-	if err := CheckChecksums(f); err != nil {
-		return err
-	}
-	return s.CheckMetadata(f.MetaRecord)
+	return CheckChecksums(f)
 }
 
 // CheckChecksums refuses a file with a malformed checksum. Missing checksums are allowed.
@@ -98,17 +103,21 @@ func IsHex(text string, length int) bool {
 	return len(text) == length
 }
 
-// CheckMetadata returns CodeInvalidMetadata if a metadata key is empty, too long or not plain text, since feature level 8.
+// CheckMetadata calls CheckMetadataKey for each key.
 func (s *Schema) CheckMetadata(values command.Metadata) error {
-	if !s.enforced {
-		return nil
-	}
-
 	for key := range values.All() {
-		if !ValidName(string(key), MaxMetadataKey) {
-			return command.Errorf(command.CodeInvalidMetadata, "metadata key %s is no text of 1 to %d bytes without control characters",
-				unicode15.Quote(string(key), 40), MaxMetadataKey)
+		if err := s.CheckMetadataKey(string(key)); err != nil {
+			return err
 		}
+	}
+	return nil
+}
+
+// CheckMetadataKey returns CodeInvalidMetadata if a metadata key is empty, too long or not plain text, since feature level 8.
+func (s *Schema) CheckMetadataKey(key string) error {
+	if s.enforced && !ValidName(key, MaxMetadataKey) {
+		return command.Errorf(command.CodeInvalidMetadata, "metadata key %s is no text of 1 to %d bytes without control characters",
+			unicode15.Quote(key, 40), MaxMetadataKey)
 	}
 	return nil
 }

@@ -45,7 +45,11 @@ func findTargets(edits *ReplicaEdits, pfns []string, replicas []*command.Replica
 	if len(pfns) > 0 && len(replicas) > 0 {
 		return nil, nil, command.Errorf(command.CodeInvalidType, "The replicas must be specified either as a list of PFNs (strings) or list of dicts")
 	}
-	seen := map[badTarget]bool{}
+
+	count := len(pfns) + len(replicas)
+	edits.expectDeclarations(count)
+	targets = make([]badTarget, 0, count)
+	seen := make(map[badTarget]bool, count)
 	add := func(t badTarget) {
 		if !seen[t] {
 			seen[t] = true
@@ -83,6 +87,13 @@ func findTargets(edits *ReplicaEdits, pfns []string, replicas []*command.Replica
 		add(badTarget{rse: rse, scope: r.Scope, name: r.Name})
 	}
 	return targets, strange, nil
+}
+
+// expectDeclarations makes room for a number of declared replicas, which is cheaper than growing. e must be empty.
+func (e *ReplicaEdits) expectDeclarations(count int) {
+	e.files = make(map[kv.Ref]*editedFile, count)
+	e.changed = make([]kv.Ref, 0, count)
+	e.bad = badEdits{added: make(map[did.BadKey]struct{}, count), list: make([]badEdit, 0, count)}
 }
 
 // newPFNFinder returns a finder for the PFNs of the replicas to be edited. Since feature level 20, it reads through e,

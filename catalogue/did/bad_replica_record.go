@@ -129,7 +129,9 @@ func IsDeclaredBad(v kv.View, rse uint32, ref kv.Ref) (bool, error) {
 // PutBadReplica stores a declaration that a replica is bad, suspicious or temporarily unavailable, and indexes it
 // by state and, if it expires, by expiry time.
 func PutBadReplica(tx changes.Tx, k BadKey, r *BadReplica) {
-	tx.Put(BadReplicaKey(k.RSE, k.Ref, k.Revision), AppendBadReplica(nil, r))
+	const mostNumberBytes = 64
+	record := AppendBadReplica(make([]byte, 0, mostNumberBytes+len(r.Reason)), r)
+	tx.Put(BadReplicaKey(k.RSE, k.Ref, k.Revision), record)
 	tx.Put(BadStateKey(byte(r.State), k.RSE, k.Ref, k.Revision), nil)
 	if r.State == command.BadStateTemporarilyUnavailable && r.Expires != 0 {
 		tx.Put(ExpiryKey(r.Expires, k.RSE, k.Ref), nil)
@@ -149,7 +151,13 @@ func MustLoadBadReplica(v kv.View, k BadKey) (BadReplica, error) {
 // BadReplicaPrefix returns the key prefix of all declarations that one replica is bad, suspicious or temporarily
 // unavailable.
 func BadReplicaPrefix(rse uint32, ref kv.Ref) []byte {
-	return kv.AppendRef0(kv.IDKey(kv.TableBadReplica, rse), ref)
+	return kv.AppendRef0(kv.AppendID(beginBadKey(kv.TableBadReplica, ref), rse), ref)
+}
+
+// beginBadKey returns a table's byte, with capacity for the rest of any key of a declaration.
+func beginBadKey(table byte, ref kv.Ref) []byte {
+	const state, rse, scope, terminator, revision = 1, 4, 4, 1, 8
+	return kv.TableKey(table, state+rse+scope+len(ref.Name)+terminator+revision)
 }
 
 // BadReplicaKey returns the key of a declaration that a replica is bad, suspicious or temporarily unavailable.
@@ -161,12 +169,17 @@ func BadReplicaKey(rse uint32, ref kv.Ref, revision uint64) []byte {
 // BadStatePrefix returns the index key prefix of the bad-replica declarations at an RSE that have one state, such
 // as suspicious.
 func BadStatePrefix(state byte, rse uint32) []byte {
-	return kv.AppendID([]byte{kv.TableBadState, state}, rse)
+	return badStatePrefixFor(state, rse, kv.Ref{})
+}
+
+// badStatePrefixFor is BadStatePrefix with capacity for the key of a file's declaration.
+func badStatePrefixFor(state byte, rse uint32, ref kv.Ref) []byte {
+	return kv.AppendID(append(beginBadKey(kv.TableBadState, ref), state), rse)
 }
 
 // BadStateKey returns the key of a bad-replica declaration in the index by state (such as bad or suspicious).
 func BadStateKey(state byte, rse uint32, ref kv.Ref, revision uint64) []byte {
-	return kv.AppendNumber(kv.AppendRef0(BadStatePrefix(state, rse), ref), revision)
+	return kv.AppendNumber(kv.AppendRef0(badStatePrefixFor(state, rse, ref), ref), revision)
 }
 
 // ExpiryKey returns the key that orders a temporary unavailability by its end, in microseconds.

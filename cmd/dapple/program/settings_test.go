@@ -29,7 +29,7 @@ var foreignFlags = []string{
 	"profile", "cacert", "try", "workloads", "latency", "closed", "rse", "rses", "bytes", "copies", "did", "boost-rule", "now", "help", "run-once", "register-after-upload", "human", "parts", "watch", "tabs", "burst", "binary",
 	"memory", "first", "probe", "no-probe", "closed", "connections", "followers", "gzip", "changes", "pace", "tag", "hash", "reads", "no-block", "build", "work", "beside",
 	"steady", "replicas", "trials", "faults", "timeouts", "certificates", "round-trip", "data-urlencode", "from-env-file", "prune", "alone",
-	"each", "disturbances", "cluster", "stalls", "stall-trials",
+	"each", "disturbances", "cluster", "stalls", "stall-trials", "list", "repeat", "longest-lookup", "no-floors", "ascending", "loads",
 	// of docker and systemctl
 	"attach", "cap-drop", "detach", "env", "init", "mount", "publish", "rm", "signal", "stop-timeout", "tmpfs", "ulimit", "volume",
 }

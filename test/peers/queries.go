@@ -129,12 +129,12 @@ func (c *options) measureQueries(ctx context.Context) error {
 func (t queryTimer) measure(ctx context.Context, results *comparison, servers []server) error {
 	var searchers []searcher
 	for _, s := range servers {
-		search, err := s.openSearch(ctx, s.nodes)
+		opened, err := s.openSearch(ctx, s.nodes)
 		if err != nil {
 			return fmt.Errorf("%s: %w", s.name, err)
 		}
-		defer search.close(ctx)
-		searchers = append(searchers, searcher{s, search})
+		defer opened.close(ctx)
+		searchers = append(searchers, searcher{s, opened})
 	}
 
 	for _, indexed := range []bool{false, true} {

@@ -24,5 +24,8 @@ func (req *Request) connection() connection {
 	return found
 }
 
+// Conn returns the request's connection, or nil if it has none.
+func (req *Request) Conn() net.Conn { return req.connection().conn }
+
 // ConnectedAt returns when the server accepted the request's connection, or the zero time if there is no connection.
 func (req *Request) ConnectedAt() time.Time { return req.connection().accepted }

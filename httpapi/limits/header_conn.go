@@ -61,7 +61,7 @@ func (l *headerListener) Accept() (net.Conn, error) {
 	counted := &headerConn{Conn: conn, gate: l.gate, source: l.source(conn)}
 	counted.open, counted.endOpen = context.WithCancel(context.Background())
 	if secure, ok := conn.(*tls.Conn); ok {
-		return &secureConn{headerConn: counted, secure: secure}, nil
+		return &secureConn{headerConn: counted, secure: secure, refusals: Pool{Total: ownRefusals}}, nil
 	}
 	return counted, nil
 }

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"runtime"
+	"time"
 )
 
 // secureConn is a headerConn with TLS, and so possibly with HTTP/2. There, headers arrive in frames between those of bodies.
@@ -15,6 +16,9 @@ type secureConn struct {
 	isHTTP2 bool // set by the handshake
 	// hasBuffers is set once the connection is charged for the buffers of a HugeHeader.
 	hasBuffers bool
+
+	// refusals counts the connection's streams whose refusal is being sent.
+	refusals Pool
 
 	// unread is the part of frame that the server has not read yet, and payload the bytes that follow until the next frame.
 	frame   [9]byte
@@ -82,10 +86,29 @@ func (c *secureConn) beginFrame() error {
 	}
 	c.unread, c.payload = c.frame[:], int64(c.frame[0])<<16|int64(c.frame[1])<<8|int64(c.frame[2])
 
+	if c.frame[3] == frameHeaders && c.refusals.Used() > 0 {
+		c.awaitRefusals()
+	}
 	if c.hasHeaderFrame() && c.bytes.Add(c.payload) > SmallRequest && c.endCharge.Load() == nil && !c.hasBuffers {
 		return c.awaitMemory()
 	}
 	return nil
+}
+
+// A connection's memory includes ownRefusals refused streams. It waits for them for at most refusalPatience, because they may
+// need a window that a later frame opens.
+const (
+	ownRefusals     = 4
+	refusalPatience = 5 * time.Second
+)
+
+// awaitRefusals keeps a new stream from beginning until the connection has sent its refusals.
+func (c *secureConn) awaitRefusals() {
+	waiting, cancel := context.WithTimeout(c.open, refusalPatience)
+	defer cancel()
+
+	all, _ := c.refusals.Take(waiting, "", ownRefusals)
+	all.Release()
 }
 
 func (c *secureConn) hasHeaderFrame() bool {

@@ -210,7 +210,12 @@ func (p *Pool) add(client string, units int64) {
 
 // grant ends all waits whose units are free.
 func (p *Pool) grant() {
-	for w := p.next(); w != nil; w = p.next() {
+	for len(p.queues) > 0 {
+		w := p.next()
+		if w == nil {
+			return
+		}
+
 		p.dequeue(w.client, 0)
 		p.add(w.client, w.units)
 		close(w.granted)

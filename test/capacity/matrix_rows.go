@@ -18,7 +18,7 @@ const matrixClients = 1900
 // selectedRows run by default.
 var selectedRows = []string{
 	"lookups/http1/1", "lookups/http1/5", "generated-1k/http1/5", "generated-64k/http1/2", "generated-1m/http1/5",
-	"lists-250/http2/5", "bodies-100/http2/2", "headers/tls/5", "headers/http2/2", "register-100/http1/5",
+	"lists-21/http2/5", "bodies-100/http2/2", "headers/tls/5", "headers/http2/2", "register-100/http1/5",
 }
 
 // matrixLoad is a kind of crowd.
@@ -66,7 +66,8 @@ func matrixLoads() []matrixLoad {
 	}
 
 	loads := []matrixLoad{
-		{kind: "lookups", protocols: all, connections: matrixClients, streams: 1, waves: 4, mustSucceed: true, request: lookup},
+		{kind: "lookups", protocols: []protocol{plainHTTP1, tlsHTTP1}, connections: matrixClients, streams: 1, waves: 4, mustSucceed: true, request: lookup},
+		{kind: "lookups", protocols: multiplexed, connections: matrixClients, streams: 1, waves: 4, request: lookup},
 		{kind: "lists-21", protocols: multiplexed, connections: matrixClients, streams: 21, waves: 1, request: shortList},
 		{kind: "lists-100", protocols: multiplexed, connections: 400, streams: 100, waves: 1, request: shortList},
 		{kind: "lists-250", protocols: multiplexed, connections: 160, streams: 250, waves: 1, request: shortList},

@@ -143,6 +143,10 @@ func systemNumber(v View, name string) (uint64, error) {
 	if err != nil || !found {
 		return 0, err
 	}
+	return parseSystemNumber(name, value)
+}
+
+func parseSystemNumber(name string, value []byte) (uint64, error) {
 	r := NewRecordReader(value, SystemFormat)
 	n := r.Uvarint()
 	if err := r.Done(); err != nil {

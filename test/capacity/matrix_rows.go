@@ -5,11 +5,8 @@ import (
 	"fmt"
 	"strings"
 	"sync"
-	"time"
 
 	"golang.org/x/sync/errgroup"
-
-	"github.com/dapple-catalogue/dapple/internal/timing"
 )
 
 // matrixClients is a little below the connections that a node with 256 MiB accepts.
@@ -101,7 +98,7 @@ func newFiles(files int) func(*matrixSite, string, int) matrixRequest {
 
 // send sends the row's crowd beside another account's lookups, and counts the responses in part.
 func (r matrixRow) send(ctx context.Context, site *matrixSite, part *matrixPart) error {
-	connections := make([]*matrixConnection, r.connections+1)
+	connections := make([]*matrixConnection, r.connections)
 	var opening errgroup.Group
 	opening.SetLimit(16)
 	for i := range connections {
@@ -113,16 +110,10 @@ func (r matrixRow) send(ctx context.Context, site *matrixSite, part *matrixPart)
 		return fmt.Errorf("connect the clients: %w", err)
 	}
 
-	crowding, stop := context.WithCancel(ctx)
-	var bystander sync.WaitGroup
-	bystander.Go(func() {
-		for {
-			part.Bystander.add(connections[r.connections].send(ctx, site.lookup, site.tokens[matrixAccounts], false))
-			if timing.Sleep(crowding, 20*time.Millisecond) != nil {
-				return
-			}
-		}
-	})
+	stop, err := site.watchBystander(ctx, r.protocol, &part.Bystander)
+	if err != nil {
+		return err
+	}
 
 	for wave := range r.waves {
 		part.Crowd.add(r.sendWave(ctx, site, connections, wave)...)
@@ -131,9 +122,8 @@ func (r matrixRow) send(ctx context.Context, site *matrixSite, part *matrixPart)
 		}
 	}
 	stop()
-	bystander.Wait()
 
-	for _, c := range connections[:r.connections] {
+	for _, c := range connections {
 		if c.hasBroken.Load() {
 			part.Crowd.Connections++
 		}

@@ -44,9 +44,11 @@ func (p *bodyProgress) nextDeadline(have int) (until time.Time, err error) {
 
 // explainTimeout converts a timeout while reading a request body into a "too slow" limits.Error, if the total time
 // allowed for the body (Limits.BodyTime) has passed. It returns other errors unchanged, so the client is told that
-// a body which stalled before that limit was incomplete.
-func (p *bodyProgress) explainTimeout(err error) error {
-	if errors.Is(err, os.ErrDeadlineExceeded) && time.Since(p.begin) >= p.timeout {
+// a body which stalled before that limit was incomplete. But the body of a stream of HTTP/2 may have waited behind
+// the node's refusals of other streams, so its client may always try again.
+func (p *bodyProgress) explainTimeout(err error, isStream bool) error {
+	mayRetry := isStream || time.Since(p.begin) >= p.timeout
+	if mayRetry && errors.Is(err, os.ErrDeadlineExceeded) {
 		return p.tooSlowError()
 	}
 	return err

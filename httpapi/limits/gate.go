@@ -80,10 +80,11 @@ type Gate struct {
 	// PendingWrites counts the writes whose bodies are being read or decoded, and PendingBytes the bytes of those bodies.
 	PendingWrites, PendingBytes atomic.Int64
 
-	growing    sync.Mutex // held while a large body is charged
-	working    Pool       // counts the long reads that do not wait for their clients
-	slotUse    slotUse
-	nextWrites sync.Map // maps a throttled account to the time.Time at which it may write again
+	growing     sync.Mutex // held while a large body is charged
+	working     Pool       // counts the long reads that do not wait for their clients
+	slotUse     slotUse
+	secureConns atomic.Int64 // counts the open connections with TLS
+	nextWrites  sync.Map     // maps a throttled account to the time.Time at which it may write again
 }
 
 // NewGate divides a node's memory, and returns its limits.

@@ -61,6 +61,8 @@ func (l *headerListener) Accept() (net.Conn, error) {
 	counted := &headerConn{Conn: conn, gate: l.gate, source: l.source(conn)}
 	counted.open, counted.endOpen = context.WithCancel(context.Background())
 	if secure, ok := conn.(*tls.Conn); ok {
+		l.gate.secureConns.Add(1)
+		context.AfterFunc(counted.open, func() { l.gate.secureConns.Add(-1) })
 		return &secureConn{headerConn: counted, secure: secure, refusals: Pool{Total: ownRefusals}}, nil
 	}
 	return counted, nil

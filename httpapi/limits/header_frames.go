@@ -130,3 +130,7 @@ func (c *secureConn) chargeBuffers() bool {
 
 // IsCrowded reports whether connections should end instead of keeping the buffers of a HugeHeader.
 func (g *Gate) IsCrowded() bool { return g.Arrivals.Used() > g.Arrivals.Total/4 }
+
+// HasManyConnections reports whether the connections with TLS would exceed the memory of all connections if each kept its
+// largest buffers, which take about four times its part.
+func (g *Gate) HasManyConnections() bool { return g.secureConns.Load() > int64(g.Connections/4) }

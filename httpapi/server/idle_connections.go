@@ -17,12 +17,19 @@ func (s *Server) closeIfCostly(w http.ResponseWriter, r *http.Request) {
 	keepsLine := r.ProtoMajor == 1 && len(r.Method)+len(r.RequestURI) > largeRequest
 	keepsRecords := r.TLS != nil && isLarge(r)
 	keepsHeader := r.ProtoMajor == 2 && keepsRecords && s.Gate.IsCrowded() && headerBytes(r) > limits.HugeHeader
-	if keepsLine || keepsHeader || (keepsRecords && s.isShortOfMemory()) {
+	if keepsLine || keepsHeader || (keepsRecords && s.needsRecordsFreed(r)) {
 		w.Header().Set("Connection", "close")
 	}
 }
 
-func (s *Server) isShortOfMemory() bool { return s.heap != nil && s.heap.IsHalfFull() }
+// needsRecordsFreed reports whether the buffers of TLS are worth the end of a connection. With HTTP/2, the connection lasts
+// until its last stream has ended, and its client meanwhile opens another. So ending one of a few would take more memory.
+func (s *Server) needsRecordsFreed(r *http.Request) bool {
+	if r.ProtoMajor == 2 && !s.Gate.HasManyConnections() {
+		return false
+	}
+	return s.heap != nil && s.heap.IsHalfFull()
+}
 
 // isLarge reports whether a request may exceed largeRequest with its header and its body.
 func isLarge(r *http.Request) bool {

@@ -191,3 +191,39 @@ func TestConnectionsReturnTheMemoryOfTheirHeaders(t *testing.T) {
 	require.NoError(t, conn.Close())
 	require.Eventually(t, func() bool { return s.Gate.Headers.Used() == 0 }, time.Minute, time.Millisecond)
 }
+
+func TestStalledBodyOfAStreamMayBeSentAgain(t *testing.T) {
+	s := newSmallNode(t)
+	s.Limits().Stall = time.Second
+	conn := s.connect(t, true)
+
+	body, never := io.Pipe()
+	defer never.Close()
+	r, err := http.NewRequestWithContext(t.Context(), http.MethodPost, s.url+"/read", body)
+	require.NoError(t, err)
+	r.Header.Set(rucio.HeaderToken, "as-ann")
+
+	response, err := conn.RoundTrip(r)
+	require.NoError(t, err)
+	require.NoError(t, response.Body.Close())
+	require.Equal(t, http.StatusServiceUnavailable, response.StatusCode)
+	require.NotEmpty(t, response.Header.Get("Retry-After"))
+	require.NotNil(t, s.post(conn, "/ping", nil, 0), "the connection stays open")
+}
+
+func TestOnlyOneOfManyConnectionsWithStreamsEndsForItsBuffers(t *testing.T) {
+	s := newSmallNode(t)
+	s.heap, s.Gate.Connections = heapgate.New(heapgate.Config{Heap: sizedHeap(1 << 40)}), 8
+	large := []byte(`{"a": "` + strings.Repeat("x", 9000) + `"}`)
+
+	conn := s.connect(t, true)
+	for range 3 {
+		require.NotNil(t, s.post(conn, "/read", large, 0))
+	}
+
+	for range 2 {
+		require.NotNil(t, s.post(s.connect(t, true), "/ping", nil, 0))
+	}
+	require.NotNil(t, s.post(conn, "/read", large, 0))
+	require.Eventually(t, func() bool { return conn.Err() != nil }, time.Minute, time.Millisecond)
+}

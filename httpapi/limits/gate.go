@@ -73,6 +73,7 @@ type Gate struct {
 	WritePermits          Pool // the large or throttled writes of an account
 	Returning             Pool // the deferred writes that are sent again
 	Waits, AnonymousWaits Pool // requests that wait for the log or for other writes, by account, or else by source
+	Starts                Pool // connections with HTTP/2 that are about to begin a stream
 	HeldRefusals          Pool // refusals that are being delayed
 
 	// Denied slows the accounts whose writes lack permission again and again.
@@ -117,6 +118,7 @@ func NewGate(cfg Config) (*Gate, error) {
 		Returning:      Pool{Share: returningWrites},
 		Waits:          Pool{Share: max(1, connections/2)},
 		AnonymousWaits: Pool{Share: anonymousWaits},
+		Starts:         Pool{Total: 4 * processors},
 		HeldRefusals:   Pool{Total: max(1, connections/4)},
 
 		slotUse: slotUse{changed: map[string]time.Time{}, lacked: map[string]time.Time{}},

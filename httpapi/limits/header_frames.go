@@ -6,7 +6,7 @@ import (
 	"io"
 	"net/http"
 	"runtime"
-	"time"
+	"sync/atomic"
 )
 
 // secureConn is a headerConn with TLS, and so possibly with HTTP/2. There, headers arrive in frames between those of bodies.
@@ -17,8 +17,8 @@ type secureConn struct {
 	// hasBuffers is set once the connection is charged for the buffers of a HugeHeader.
 	hasBuffers bool
 
-	// refusals counts the connection's streams whose refusal is being sent.
-	refusals Pool
+	// client is the client of the latest stream that has reached its handler, or nil.
+	client atomic.Pointer[string]
 
 	// unread is the part of frame that the server has not read yet, and payload the bytes that follow until the next frame.
 	frame   [9]byte
@@ -75,9 +75,7 @@ func (c *secureConn) Read(p []byte) (int, error) {
 // beginFrame reads the start of a frame. If the frame makes a header large, it waits for the memory.
 func (c *secureConn) beginFrame() error {
 	if c.hasHeaderFrame() && c.frame[4]&flagEndHeaders != 0 {
-		// net/http has started the stream's handler. Let it run, and charge or refuse its request, before the next stream
-		// begins. A burst would otherwise start all streams of all connections first.
-		runtime.Gosched()
+		runtime.Gosched() // lets the stream's handler charge or refuse its request
 		c.endHeader(c.bytes.Load() > HugeHeader && !c.chargeBuffers())
 	}
 
@@ -86,8 +84,8 @@ func (c *secureConn) beginFrame() error {
 	}
 	c.unread, c.payload = c.frame[:], int64(c.frame[0])<<16|int64(c.frame[1])<<8|int64(c.frame[2])
 
-	if c.frame[3] == frameHeaders && c.refusals.Used() > 0 {
-		c.awaitRefusals()
+	if c.frame[3] == frameHeaders {
+		c.awaitStart()
 	}
 	if c.hasHeaderFrame() && c.bytes.Add(c.payload) > SmallRequest && c.endCharge.Load() == nil && !c.hasBuffers {
 		return c.awaitMemory()
@@ -95,20 +93,17 @@ func (c *secureConn) beginFrame() error {
 	return nil
 }
 
-// A connection's memory includes ownRefusals refused streams. It waits for them for at most refusalPatience, because they may
-// need a window that a later frame opens.
-const (
-	ownRefusals     = 4
-	refusalPatience = 5 * time.Second
-)
+// awaitStart lets streams begin only as fast as the processors handle them, and leaves the others in the kernel. A few
+// connections at a time go to the end of Go's queue of goroutines. Thousands there would delay every request by seconds.
+func (c *secureConn) awaitStart() {
+	client := c.source
+	if latest := c.client.Load(); latest != nil {
+		client = *latest
+	}
 
-// awaitRefusals keeps a new stream from beginning until the connection has sent its refusals.
-func (c *secureConn) awaitRefusals() {
-	waiting, cancel := context.WithTimeout(c.open, refusalPatience)
-	defer cancel()
-
-	all, _ := c.refusals.Take(waiting, "", ownRefusals)
-	all.Release()
+	place, _ := c.gate.Starts.Take(c.open, client, 1) // it fails only if the connection is closed
+	runtime.Gosched()
+	place.Release()
 }
 
 func (c *secureConn) hasHeaderFrame() bool {

@@ -34,7 +34,11 @@ type Ticket struct {
 
 // Enter charges what a request holds from its arrival on: so many bytes for its stream and header, and so many for the
 // part of its body that the server takes in by itself. It never waits, because the request holds that memory already.
-func (t *Ticket) Enter(client string, head, body int64) (err error) {
+func (t *Ticket) Enter(conn net.Conn, client string, head, body int64) (err error) {
+	if secure, ok := conn.(*secureConn); ok {
+		secure.client.Store(new(client))
+	}
+
 	t.headBytes = head
 	t.arrival, err = t.Gate.Arrivals.TryTake(client, head+body)
 	return arrivalRefusal(err)
@@ -42,13 +46,7 @@ func (t *Ticket) Enter(client string, head, body int64) (err error) {
 
 // HoldRefusal charges a stream of HTTP/2 that Enter has refused, until its client has taken the response. If even that
 // fails, reset the stream.
-func (t *Ticket) HoldRefusal(conn net.Conn, client string, head int64) (err error) {
-	if secure, ok := conn.(*secureConn); ok {
-		if t.arrival, err = secure.refusals.TryTake("", 1); err == nil {
-			return nil
-		}
-	}
-
+func (t *Ticket) HoldRefusal(client string, head int64) (err error) {
 	t.arrival, err = t.Gate.Refused.TryTake(client, head)
 	return err
 }

@@ -1,4 +1,4 @@
-// Package shell quotes the words of the commands that Dapple prints for pasting.
+// Package shell builds the commands that Dapple prints for pasting.
 package shell
 
 import (

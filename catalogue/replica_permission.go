@@ -10,6 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/limit"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 // AuthorizeNewReplicas returns CodeAccessDenied unless the issuer may register files at an RSE. needsRoom
@@ -107,7 +108,7 @@ func (n newReplicas) HaveRoom(v kv.View, name string) (bool, error) {
 		return false, err
 	}
 	if allowed, err := allowance.AllowsNew(n.RSE, size); err != nil || !allowed {
-		n.cause = "It has no quota there, or too little ('room'): see `dapple account show " + name + "`. "
+		n.cause = "It has no quota there, or too little ('room'): see `" + shell.Command("dapple account show %s", name) + "`. "
 		return false, err
 	}
 	return allowance.HasSpace(n.RSE, size)

@@ -146,7 +146,7 @@ func (m *Machine) checkSuspectEntry(index uint64, deaths int, commands []command
 		}
 	}
 	what := fmt.Sprintf("its largest command is %s of %d bytes, issuer %q", largest.Type, len(largest.Payload), largest.Issuer)
-	wayOut := fmt.Sprintf("dapple skip-entry --data-dir %s --index %d", shell.Quote(filepath.Dir(m.cfg.Dir)), index)
+	wayOut := shell.Command("dapple skip-entry --data-dir %s --index %s", filepath.Dir(m.cfg.Dir), index)
 	if deaths < suspectProof {
 		m.cfg.Logger.Warn("the last run ended while it applied this entry; trying it once more", "index", index, "entry", what)
 		return nil

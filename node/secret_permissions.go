@@ -38,8 +38,8 @@ func (c Config) checkSecretFiles() error {
 	var problems []error
 	for _, secret := range append(secretFiles(&c), secretFile{setting: "root-password-file", file: c.RootPasswordSource}) {
 		if isReadableByAll(secret.file) {
-			problems = append(problems, fmt.Errorf("%s: every user of this host can read %s: give it to the node's user, and run chmod 600 %s",
-				secret.setting, secret.file, shell.Quote(secret.file)))
+			problems = append(problems, fmt.Errorf("%s: every user of this host can read %s: give it to the node's user, and run %s",
+				secret.setting, secret.file, shell.Command("chmod 600 %s", secret.file)))
 		}
 	}
 	if len(problems) == 0 {

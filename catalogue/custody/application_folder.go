@@ -10,6 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/catalogue/rseattr"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 // An application can have movers delete or replace its files. So where it can choose a path, by a PFN or by a file's
@@ -49,7 +50,8 @@ func (w *Witness) checkFolder(element *rse.RSE, scope, name, path string) error 
 		cause = fmt.Sprintf("Account %s may use only paths below its folder %s at %s", w.name, folder, element.Name)
 	}
 	return command.Errorf(command.CodeInvalidPath, "%s, so %s:%s cannot have the path %.512s after the RSE's prefix. "+
-		"An admin can assign a folder: dapple account add-application %s %s --folder FOLDER", cause, scope, name, path, w.name, element.Name)
+		"An admin can assign a folder: %s",
+		cause, scope, name, path, shell.Command("dapple account add-application %s %s --folder FOLDER", w.name, element.Name))
 }
 
 // CopyObstacle returns why a rule of the account with the number holder may not make a new copy at an RSE, or "".

@@ -8,6 +8,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 // appendLocks encodes ascending rule numbers as the first number and the differences between neighbours: two to four
@@ -86,7 +87,7 @@ func (r *Replica) CheckUnlocked(v kv.View, scope, name, rse string) error {
 		others = fmt.Sprintf(" and %d others", len(r.Locks)-1)
 	}
 	refusal := command.Errorf(command.CodeReplicaLocked, "Replica %s:%s on RSE %s is locked by rule %s%s.", scope, name, rse, id, others)
-	return kv.WithAdvice(v, refusal, " A deleted rule lasts up to an hour; a lifetime of 0 ends it now. See `dapple rule show "+id+"`.")
+	return kv.WithAdvice(v, refusal, " A deleted rule lasts up to an hour; a lifetime of 0 ends it now. See `"+shell.Command("dapple rule show %s", id)+"`.")
 }
 
 const ruleIDBytes = 16

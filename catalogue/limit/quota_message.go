@@ -7,6 +7,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 // Since feature level 10, the state machine adds the texts in this file to the results of refused commands. Those
@@ -40,13 +41,13 @@ func (a *Allowance) DescribeQuotas(name string, at []*rse.RSE) (string, error) {
 	}
 	var ways []string
 	if len(bounded) > 0 {
-		raise := "dapple account limit %s %s BYTES"
+		raise := shell.Command("dapple account limit %s %s BYTES", name, rseArgument(bounded))
 		if renamed, err := kv.Reached(a.v, kv.Level12); err != nil {
 			return "", err
 		} else if renamed {
-			raise = "dapple account quota %s %s=BYTES"
+			raise = shell.Command("dapple account quota %s %s=BYTES", name, rseArgument(bounded))
 		}
-		ways = append(ways, fmt.Sprintf(raise, name, rseArgument(bounded)))
+		ways = append(ways, raise)
 	}
 	if len(globals) > 0 {
 		ways = append(ways, fmt.Sprintf("POST /accounts/%s/limits/global/EXPRESSION", name))
@@ -76,7 +77,8 @@ func DescribeSpace(v kv.View, at []*rse.RSE) (string, error) {
 	if len(limits) == 0 {
 		return "", nil
 	}
-	return fmt.Sprintf("The limit is %s. An admin can raise it: dapple rse limit %s %s=BYTES", joinFirstLimits(limits), rseArgument(bounded), rse.LimitTotal), nil
+	return fmt.Sprintf("The limit is %s. An admin can raise it: %s",
+		joinFirstLimits(limits), shell.Command("dapple rse limit %s %s=BYTES", rseArgument(bounded), rse.LimitTotal)), nil
 }
 
 func joinFirstLimits(limits []string) string {

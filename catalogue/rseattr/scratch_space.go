@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 // Storage has the settings of an RSE that may show it to be scratch space or a cache.
@@ -47,6 +49,6 @@ func (s *Storage) ScratchSigns() (signs []string) {
 
 // OptOutAdvice returns the advice for an RSE that has ScratchSigns.
 func OptOutAdvice(rse string, signs []string) string {
-	return fmt.Sprintf("%s may be scratch space or a cache (%s), which last copies would fill; if so, run: dapple rse attribute %[1]s %[3]s=false",
-		rse, strings.Join(signs, ", "), KeepLastCopies)
+	return fmt.Sprintf("%s may be scratch space or a cache (%s), which last copies would fill; if so, run: %s",
+		rse, strings.Join(signs, ", "), shell.Command("dapple rse attribute %s %s=false", rse, KeepLastCopies))
 }

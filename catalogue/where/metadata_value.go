@@ -39,7 +39,7 @@ func MetadataValue(key, text, textFlag string) (value any, warning string) {
 		text = Value(key, text)
 		if likeList.MatchString(strings.TrimSpace(text)) || json.Valid([]byte(text)) && strings.ContainsAny(strings.TrimSpace(text)[:1], "[{") {
 			return text, fmt.Sprintf(`%s=%s is stored as one text: to store a list or an object, `+
-				`give dapple put --meta-file a JSON object such as {%[1]q: ["a", "b"]}, or send that to the API`, key, text)
+				`give a JSON object such as {%[1]q: ["a", "b"]} to dapple put --meta-file, or send it to the API`, key, text)
 		}
 		return text, DoubtOfDate(key, text)
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 // Security names the method by which the nodes of a cluster authenticate each other. At most one field is set.
@@ -72,8 +73,8 @@ func (s Security) Move(n Applicant) (useToken bool, err *command.Error) {
 	if n.HasToken {
 		return true, nil
 	}
-	return false, command.Errorf(command.CodeAccessDenied, "%[1]s has moved to %[2]s, and its certificate does not say that it is %[1]s: "+
-		"give it one from 'dapple tls node %[1]s', or a join token from 'dapple join-token'", n.Name, n.Address)
+	return false, command.Errorf(command.CodeAccessDenied, "%s has moved to %s, and its certificate does not say that it is %[1]s: "+
+		"give it one from '%[3]s', or a join token from 'dapple join-token'", n.Name, n.Address, shell.Command("dapple tls node %s", n.Name))
 }
 
 // Certificate returns an error if the cluster uses certificates, and the node's certificate is not valid for

@@ -5,6 +5,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cluster/raftlog"
 	"github.com/dapple-catalogue/dapple/internal/halt"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 	"github.com/dapple-catalogue/dapple/transport"
 )
 
@@ -23,7 +24,7 @@ func (i Identity) CheckParts(log *raftlog.Store, cluster transport.ClusterID, ha
 	own := i.ClusterID()
 	switch {
 	case i.Unfinished != "":
-		return fmt.Errorf("%w: 'dapple cluster %s' did not end here; run it again", halt.ErrFolderIncomplete, i.Unfinished)
+		return fmt.Errorf("%w: '%s' did not end here; run it again", halt.ErrFolderIncomplete, shell.Command("dapple cluster %s", i.Unfinished))
 	case own == transport.ClusterID{} && (term > 0 || has):
 		return fmt.Errorf("%w: it has state but no cluster in %s", halt.ErrFolderIncomplete, IdentityName)
 	case i.Started && term == 0:

@@ -112,20 +112,20 @@ func (r *trashReader) describeVerification(e *trash.Entry, reason *job.KeptReaso
 
 	verifies, err := account.MayMove(r.v, r.Name, at)
 	if verifies {
-		file := shell.Quote(reason.Name.Scope + ":" + reason.Name.Name)
-		return []string{release, fmt.Sprintf("to verify it now, run dapple verify --rses %s %s%s", at.Name, file, folderFlag(at))}, err
+		verify := shell.Command("dapple verify --rses %s %s %s", at.Name, reason.Name.Scope+":"+reason.Name.Name, folderFlag(at))
+		return []string{release, "to verify it now, run " + verify}, err
 	}
 	return []string{release, "an administrator can verify it now"}, err
 }
 
-// folderFlag returns the flag without which a command leaves the local folder of an RSE alone, or "" if it has none.
-func folderFlag(element *rse.RSE) string {
+// folderFlag returns the flag without which a command leaves the local folder of an RSE alone, or nil if it has none.
+func folderFlag(element *rse.RSE) []string {
 	for _, protocol := range element.Protocols {
 		if protocol.Scheme == "file" {
-			return " --folder " + shell.Quote(protocol.Prefix)
+			return []string{"--folder", protocol.Prefix}
 		}
 	}
-	return ""
+	return nil
 }
 
 // describeUncounted says why a good copy at an RSE does not count as the other copy.
@@ -150,7 +150,7 @@ func (r *trashReader) describeCountedCopy() string {
 // describeDestruction says how the reader gets the file of an entry back, or gets rid of it.
 func (r *trashReader) describeDestruction(e *trash.Entry) ([]string, error) {
 	if r.manages {
-		return []string{fmt.Sprintf("restore it if you need it, or run dapple trash empty %d", e.ID)}, nil
+		return []string{"restore it if you need it, or run " + shell.Command("dapple trash empty %s", e.ID)}, nil
 	}
 
 	owns, err := e.IsOwnedBy(r.v, r.Account)

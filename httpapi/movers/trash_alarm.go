@@ -12,6 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/job"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 const (
@@ -135,20 +136,21 @@ func (r *trashReader) describeRemedies(alarm job.SpaceAlarm, space *job.LastCopy
 		clauses = append(clauses, "an owner frees unlocked replicas with dapple did delete DATASET, once the trash's days have passed")
 	}
 	if space.Unlocked > 0 && r.moves {
-		clauses = append(clauses, "its mover moves all unlocked replicas to the trash if you run it as dapple mover --once --no-copy --greedy --rses "+name+folderFlag(r.element))
+		clauses = append(clauses, "its mover moves all unlocked replicas to the trash if you run it as "+
+			shell.Command("dapple mover --once --no-copy --greedy --rses %s %s", name, folderFlag(r.element)))
 	}
 	if space.Awaiting > 0 {
 		clauses = append(clauses, "the awaited verifications free their space without a loss")
 	}
 	if space.InTrash+space.Awaiting > 0 {
-		clauses = append(clauses, "dapple trash list --rse "+name+" says what would release each kept file")
+		clauses = append(clauses, shell.Command("dapple trash list --rse %s", name)+" says what would release each kept file")
 	}
 
 	switch trashHelps := alarm.Short || space.InTrash+space.Unlocked+space.Awaiting > 0; {
 	case !trashHelps:
 		return append(clauses, "add space, or move rules to another RSE")
 	case r.manages:
-		return append(clauses, "to free space now, run dapple trash empty --rse "+name+", which destroys last copies too")
+		return append(clauses, "to free space now, run "+shell.Command("dapple trash empty --rse %s", name)+", which destroys last copies too")
 	}
 	return append(clauses, "to free space now, ask an administrator to empty the trash")
 }

@@ -1,8 +1,6 @@
 package movers
 
 import (
-	"fmt"
-
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/job"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
@@ -31,15 +29,19 @@ func withdrawnReason(v kv.View, e *trash.Entry, name string) (string, error) {
 	const taken = "the file was withdrawn, and its name was used again; "
 	switch {
 	case isOwn || isFree:
-		return "the file was withdrawn, and has not got new content; to bring it back, run dapple trash restore --wait " + shell.Quote(name), nil
+		return "the file was withdrawn, and has not got new content; to bring it back, run " +
+			shell.Command("dapple trash restore --wait %s", shell.Entry{File: name, ID: e.ID}), nil
 	case e.IsBadCopy():
 		return taken + "this copy was bad, so restore another copy of the file", nil
 	case !exists:
-		return fmt.Sprintf(taken+"to bring it back, run dapple trash restore --wait %d", e.ID), nil
+		return taken + "to bring it back, run " +
+			shell.Command("dapple trash restore --wait %s", e.ID), nil
 	case checksumsDiffer(now, saved.DID):
-		return fmt.Sprintf(taken+"to bring it back in place of the new file, run dapple trash restore --replace %d", e.ID), nil
+		return taken + "to bring it back in place of the new file, run " +
+			shell.Command("dapple trash restore --replace %s", e.ID), nil
 	}
-	return fmt.Sprintf(taken+"to bring it back, delete what has the name now, let a mover finish, and run dapple trash restore --wait %d", e.ID), nil
+	return taken + "to bring it back, delete what has the name now, let a mover finish, and run " +
+		shell.Command("dapple trash restore --wait %s", e.ID), nil
 }
 
 // checksumsDiffer reports whether a checksum shows that two files differ. Only then does a rollback replace a file.

@@ -13,12 +13,13 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/catalogue/rule"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 // Advice that is appended to a quota refusal if the actual quotas cannot be shown.
-const (
+var (
 	raiseQuota = "dapple usage ACCOUNT shows the quotas. An admin can raise them: dapple account quota ACCOUNT RSE=BYTES"
-	raiseSpace = "dapple rse limit RSE shows the limit. An admin can raise it: dapple rse limit RSE " + rse.LimitTotal + "=BYTES"
+	raiseSpace = "dapple rse limit RSE shows the limit. An admin can raise it: " + shell.Command("dapple rse limit RSE %s=BYTES", rse.LimitTotal)
 )
 
 // ExplainQuota is an edge.QuotaExplainer: it returns details to append to a quota refusal of a command

@@ -45,7 +45,8 @@ func reasonOf(v state.View, names *rule.Names, r *rule.Rule, l rule.Lock) (s stu
 	}
 	if !to.AvailableWrite {
 		s.reason = to.Name + " cannot be written to"
-		s.help = fmt.Sprintf("open it with: dapple rse update %s --write; or go elsewhere with: dapple rule move %s EXPRESSION", to.Name, r.IDString())
+		s.help = fmt.Sprintf("open it with: %s; or go elsewhere with: %s",
+			shell.Command("dapple rse update %s --write", to.Name), shell.Command("dapple rule move %s EXPRESSION", r.IDString()))
 		return s, nil
 	}
 	return s, s.findSource(v, scope+":"+l.File.Name, file, r, l.RSE)
@@ -76,22 +77,23 @@ func (s *stuckReason) findSource(v state.View, name string, file *did.DID, r *ru
 		switch {
 		case replica.State != command.StateAvailable:
 			problem = fmt.Sprintf("%s has been %s since %s", from.Name, replica.State, rucio.FormatTime(replica.Updated))
-			help = fmt.Sprintf("bring %s back; if the file is whole there: dapple replica state %s %s AVAILABLE", from.Name, from.Name, shell.Quote(name))
+			help = fmt.Sprintf("bring %s back; if the file is whole there: %s",
+				from.Name, shell.Command("dapple replica state %s %s AVAILABLE", from.Name, name))
 		case replica.Claimant != 0:
 			problem = "only a stranger has registered the replica at " + from.Name
 			help = fmt.Sprintf("let a mover of %s read it, or have the file's owner register it again", from.Name)
 		case !from.AvailableRead:
 			problem = from.Name + " is closed for reading"
-			help = fmt.Sprintf("open it with: dapple rse update %s --read", from.Name)
+			help = "open it with: " + shell.Command("dapple rse update %s --read", from.Name)
 		case !allowed(from):
 			problem = fmt.Sprintf("%s has it, but the rule copies only from %s", from.Name, r.SourceExpression)
 			help = "make a rule that may copy from there, and delete this one"
 		case len(from.ProtocolsFor(rse.OperationRead, rse.DomainAll)) == 0:
 			problem = from.Name + " has no protocol for reading"
-			help = fmt.Sprintf("add one with: dapple rse protocol %s ADDRESS", from.Name)
+			help = "add one with: " + shell.Command("dapple rse protocol %s ADDRESS", from.Name)
 		default:
 			s.reason = "it has not been copied yet, though the file can be read at " + from.Name
-			s.help = "it is tried again by itself; at once with: dapple rule update " + r.IDString() + " --retry"
+			s.help = "it is tried again by itself; at once with: " + shell.Command("dapple rule update %s --retry", r.IDString())
 			return nil
 		}
 		if len(problems) < shownSources {

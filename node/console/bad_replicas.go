@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 // badReplica is a replica that was declared bad or suspicious.
@@ -102,15 +101,16 @@ func (l badList) Groups() (groups []badGroup) {
 func showBadReplicas(p *page) (err error) {
 	p.Title, p.Section = "Bad replicas", "bad"
 	bad := badList{State: p.Query("state"), RSE: strings.TrimSpace(p.Query("rse"))}
-	p.Command = dappleCommand("replica", "list-bad", "--state", cmp.Or(bad.State, "BAD"))
+	words := []string{"replica", "list-bad", "--state", cmp.Or(bad.State, "BAD")}
 	query := url.Values{"long": {"true"}}
 	if bad.State != "" {
 		query.Set("state", bad.State[:1]) // the API takes the first letter of the state's name
 	}
 	if bad.RSE != "" {
 		query.Set("rse", bad.RSE)
-		p.Command += " " + shell.Quote("--rse="+bad.RSE)
+		words = append(words, "--rse="+bad.RSE)
 	}
+	p.Command = dappleCommand(words...)
 	if bad.list, err = getList[badReplica](p, "/replicas/bad/states", query); statusOf(err) == http.StatusNotFound {
 		p.setFilterError(err, "rse")
 		return p.renderAs(http.StatusNotFound, "bad", bad)

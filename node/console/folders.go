@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 // folderPage is the page of a scope, which shows the files and subfolders of one folder.
@@ -104,7 +103,7 @@ func showFolder(p *page, scopes []string) (err error) {
 	query := url.Values{"prefix": {f.Prefix}, "delimiter": {"/"}}
 	if f.Sort != "" {
 		query.Set("sort", f.Sort)
-		p.Command += " " + shell.Quote("--sort="+f.Sort)
+		p.Command = dappleCommand("ls", f.Scope+":"+f.Prefix, "--sort="+f.Sort)
 	}
 	read := func(totals bool) (err error) {
 		query.Set("totals", strconv.FormatBool(totals))

@@ -246,17 +246,18 @@ func actionPath(name string, pairs ...string) string {
 
 // curlCommand returns the curl command that sends a request to the API.
 func curlCommand(origin string, c call) string {
-	line := "curl -H \"X-Rucio-Auth-Token: $TOKEN\""
+	var flags []string
 	if c.Method != "GET" {
-		line += " -X " + c.Method
+		flags = append(flags, "-X", c.Method)
 	}
 	if c.Body != "" {
-		line += " -H 'Content-Type: application/json' -d " + shell.Quote(c.Body)
+		flags = append(flags, "-H", "Content-Type: application/json", "-d", c.Body)
 	}
 	if c.Path == backupPath {
-		line += " -o catalogue.backup"
+		flags = append(flags, "-o", "catalogue.backup")
 	}
-	return line + " " + shell.Quote(origin+c.Path)
+
+	return shell.Command(`curl -H "X-Rucio-Auth-Token: $TOKEN" %s %s`, flags, origin+c.Path)
 }
 
 // menuEntry is one link in the menu.
@@ -269,11 +270,7 @@ func newMenuEntry(p *page, section, path, text string) menuEntry {
 	return menuEntry{path, text, p.Section == section}
 }
 
-// dappleCommand returns a dapple command line with the given arguments. It shell-quotes the elements of words
-// in place.
+// dappleCommand returns a dapple command line with the given arguments.
 func dappleCommand(words ...string) string {
-	for i, word := range words {
-		words[i] = shell.Quote(word)
-	}
-	return "dapple " + strings.Join(words, " ")
+	return shell.Command("dapple %s", words)
 }

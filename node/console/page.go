@@ -2,7 +2,6 @@ package console
 
 import (
 	"bytes"
-	"fmt"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -189,8 +188,8 @@ func (p *page) Here() string { return p.r.URL.RequestURI() }
 
 // LoginLine returns the shell command that sets $TOKEN for the page's curl commands.
 func (p *page) LoginLine() string {
-	return fmt.Sprintf("TOKEN=$(curl -s -o /dev/null -D - -H %s -H 'X-Rucio-Username: USER' -H 'X-Rucio-Password: PASSWORD' %s | tr -d '\\r' | grep -i '^x-rucio-auth-token:' | cut -d ' ' -f 2)",
-		shell.Quote(headerAccount+": "+p.Account), shell.Quote(p.Origin()+"/auth/userpass"))
+	return shell.Command("TOKEN=$(curl -s -o /dev/null -D - -H %s -H 'X-Rucio-Username: USER' -H 'X-Rucio-Password: PASSWORD' %s "+
+		"| tr -d '\\r' | grep -i '^x-rucio-auth-token:' | cut -d ' ' -f 2)", headerAccount+": "+p.Account, p.Origin()+"/auth/userpass")
 }
 
 // May reports whether the account has the permission for an action, such as add_rule.

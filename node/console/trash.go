@@ -1,7 +1,6 @@
 package console
 
 import (
-	"cmp"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -54,7 +53,12 @@ func showTrash(p *page) (err error) {
 	}
 	if scope, name, _ := strings.Cut(strings.TrimSpace(p.Query("file")), ":"); scope != "" || name != "" {
 		query["scope"], query["name"] = []string{scope}, []string{name}
-		words = append(words, scope+":"+cmp.Or(name, "*"))
+
+		// The command cannot select a name that has a *, so it lists the names that begin alike.
+		if prefix, _, hasStar := strings.Cut(name, "*"); hasStar || name == "" {
+			name = prefix + "*"
+		}
+		words = append(words, scope+":"+name)
 	}
 	p.Command = dappleCommand(words...)
 	l.list, err = getList[client.TrashEntry](p, "/trash", query)

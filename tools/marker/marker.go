@@ -20,6 +20,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/rseattr"
 	"github.com/dapple-catalogue/dapple/internal/checksum"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 	"github.com/dapple-catalogue/dapple/internal/storage"
 )
 
@@ -72,8 +73,8 @@ func (s *Storage) Check(ctx context.Context, missing string) (seen bool, err err
 		case err == nil && found == s.ID:
 			return true, nil
 		case err == nil:
-			return false, fmt.Errorf("%w: %s lacks the marker of %s: mount its disk; for a new disk or a deleted marker, run dapple rse mark %[3]s; %s",
-				ErrAway, location, s.RSE, SyncAdvice)
+			return false, fmt.Errorf("%w: %s lacks the marker of %s: mount its disk; for a new disk or a deleted marker, run %s; %s",
+				ErrAway, location, s.RSE, shell.Command("dapple rse mark %s", s.RSE), SyncAdvice)
 		case errors.As(err, &network) && network.Op == "dial" && ctx.Err() == nil &&
 			!errors.As(err, new(*net.DNSError)) && !errors.Is(err, syscall.ENETUNREACH): // these two may be faults of this host
 			return false, fmt.Errorf("%w: the server of %s cannot be reached: %w", ErrAway, s.RSE, network)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/dustin/go-humanize"
 
+	"github.com/dapple-catalogue/dapple/internal/shell"
 	"github.com/dapple-catalogue/dapple/internal/storage"
 )
 
@@ -20,10 +21,10 @@ func (cfg *Config) explainFull(ctx context.Context, rse string, failure error) e
 	switch {
 	case usage == nil:
 	case usage.KeptFiles > 0:
-		return fmt.Errorf("%s is full, and its trash keeps %s of last copies; dapple trash list --rse %[1]s says what would release them: %[3]w",
-			rse, humanize.Bytes(usage.KeptBytes), failure)
+		return fmt.Errorf("%s is full, and its trash keeps %s of last copies; %s says what would release them: %w",
+			rse, humanize.Bytes(usage.KeptBytes), shell.Command("dapple trash list --rse %s", rse), failure)
 	case usage.Alarm != "":
-		return fmt.Errorf("%s is full; dapple rse show %[1]s says what frees space: %[2]w", rse, failure)
+		return fmt.Errorf("%s is full; %s says what frees space: %w", rse, shell.Command("dapple rse show %s", rse), failure)
 	}
 	return failure
 }

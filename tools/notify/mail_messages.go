@@ -12,6 +12,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 const (
@@ -223,7 +224,7 @@ func (w *mailWriter) writeRequest(ctx context.Context, e *client.Change, emit em
 	if r.Notification != "NO" {
 		approvers = append(approvers, r.Account)
 	}
-	text := "This replication rule waits for approval.\n\n" + describeRule(&r) + "\nTo approve it, run: dapple rule approve " + r.ID + "\n"
+	text := "This replication rule waits for approval.\n\n" + describeRule(&r) + "\nTo approve it, run: " + shell.Command("dapple rule approve %s", r.ID) + "\n"
 	return w.emitMail(ctx, approvers, "Replication rule "+r.ID+" waits for approval", text, emit)
 }
 

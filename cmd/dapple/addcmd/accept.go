@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
@@ -12,6 +11,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cmd/dapple/progress"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/removal"
 	"github.com/dapple-catalogue/dapple/internal/filetree"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 // acceptance holds the state of --accept, which updates the catalogue to match the changed and missing files of
@@ -26,9 +26,9 @@ type acceptance struct {
 	// such a copy: they are removed from the catalogue.
 	replaced       []readFile
 	freed, dropped []client.DIDName
-	// undoable has the shell-quoted names of the changed files whose previous content can be restored from an RSE's
+	// undoable has the names of the changed files whose previous content can be restored from an RSE's
 	// trash. They are printed as arguments of the command that restores it.
-	undoable []string
+	undoable []client.DIDName
 	rules    *RuleAdviser
 }
 
@@ -110,11 +110,8 @@ func (a *acceptance) carryOut(ctx context.Context, confirm func() error) error {
 	if err = replacement.Withdraw(ctx); err == nil {
 		err = a.registerAgain(ctx)
 	}
-	if len(a.undoable) > namesInAdvice {
-		a.undoable = []string{locations.Quote(a.dataset.Scope + ":*"), "--since DURATION"}
-	}
 	if len(a.undoable) > 0 {
-		a.printMessage("to get the old content back: dapple trash restore --replace %s", strings.Join(a.undoable, " "))
+		a.printMessage("to get the old content back: %s", a.undoCommand(ctx))
 	}
 	return err
 }
@@ -142,4 +139,18 @@ func (a *acceptance) registerAgain(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// undoCommand returns the command that brings back the earlier content of the changed files.
+func (a *acceptance) undoCommand(ctx context.Context) string {
+	if len(a.undoable) > namesInAdvice {
+		return shell.Command("dapple trash restore --replace %s --since DURATION", shell.Pattern(a.dataset.Scope+":*"))
+	}
+
+	var entries []shell.Entry
+	for _, file := range a.undoable {
+		entries = append(entries, locations.FindEntry(ctx, a.api, file))
+	}
+
+	return shell.Command("dapple trash restore --replace %s", entries)
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/removal"
 	"github.com/dapple-catalogue/dapple/internal/filetree"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 	"github.com/dapple-catalogue/dapple/tools/mover"
 )
 
@@ -185,9 +186,7 @@ func (a *acceptance) judgeChanged(ctx context.Context, f *difference, known *rem
 			a.printMessage("replace %s: it has no good copy that a trash would keep", f.Path)
 			break
 		}
-		if !strings.Contains(f.DID.Name, "*") { // trash restore would take the name for a pattern, and revert other files
-			a.undoable = append(a.undoable, locations.Quote(f.DID.Scope+":"+f.DID.Name))
-		}
+		a.undoable = append(a.undoable, f.DID)
 		a.printMessage("replace %s: its old content stays in the trash of %s until it expires on %s", f.Path, strings.Join(kept, ", "), known.TrashExpiry(kept))
 	}
 	return nil
@@ -215,7 +214,8 @@ func (a *acceptance) judgeMissing(ctx context.Context, f *difference, held map[s
 		a.printMessage("forget %s at %s: it stays at %s", f.Path, a.place.Name, strings.Join(slices.Sorted(slices.Values(f.rightAt)), ", "))
 		if f.dependsOnDoubtfulRules(held) {
 			a.printMessage("warning: the rules that keep the other copies of %s expire or belong to other accounts, and movers may delete "+
-				"these copies afterwards; to keep one: dapple rule add %s 1 %s", f.Path, locations.Quote(f.DID.Scope+":"+f.DID.Name), slices.Min(f.rightAt))
+				"these copies afterwards; to keep one: %s",
+				f.Path, shell.Command("dapple rule add %s 1 %s", f.DID.Scope+":"+f.DID.Name, slices.Min(f.rightAt)))
 		}
 	}
 	return nil

@@ -24,6 +24,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cmd/dapple/progress"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/storageflags"
 	"github.com/dapple-catalogue/dapple/internal/filetree"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 // Command is `dapple add`.
@@ -159,7 +160,7 @@ func (r *run) formatProgress() string {
 func (r *run) adviseWait(ctx context.Context, s *cli.Streams) {
 	for rule, err := range r.api.RulesOf(ctx, r.dataset) {
 		if err == nil && rule.State != "OK" {
-			fmt.Fprintln(s.Err, "the new files need more copies; to make them: dapple rule wait", locations.Quote(rule.Scope+":"+rule.Name))
+			fmt.Fprintln(s.Err, "the new files need more copies; to make them:", shell.Command("dapple rule wait %s", rule.Scope+":"+rule.Name))
 			return
 		}
 	}
@@ -233,7 +234,7 @@ func (s *summary) exitError(renamed bool) error {
 	case s.Changed+s.Missing > 0:
 		advice := ""
 		if s.Missing > 0 {
-			advice = ". To get missing files back from their copies: dapple get " + locations.Quote(s.Dataset) + " FOLDER, or only 'SCOPE:PREFIX*'"
+			advice = ". To get missing files back from their copies: " + shell.Command("dapple get %s FOLDER", s.Dataset) + ", or only 'SCOPE:PREFIX*'"
 		}
 		return cli.WithCode(cli.FindingsExitCode, errors.New("some files are changed or missing; the catalogue keeps them as they were registered, until you run the command with --accept"+advice))
 	}

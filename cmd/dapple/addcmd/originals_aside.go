@@ -6,7 +6,7 @@ import (
 	"path"
 	"strings"
 
-	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 // asidePrefix begins the name that an original has while dapple free checks it. It differs from the names of
@@ -31,5 +31,5 @@ func IsAside(name string) bool { return strings.HasPrefix(path.Base(name), aside
 
 // explainAside says what to do about a file whose absolute path has the form that Aside returns.
 func explainAside(local string) string {
-	return "dapple free has left this original aside; give it its name back, or run: dapple free " + locations.Quote(path.Dir(local))
+	return "dapple free has left this original aside; give it its name back, or run: " + shell.Command("dapple free %s", path.Dir(local))
 }

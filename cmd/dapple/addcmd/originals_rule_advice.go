@@ -7,6 +7,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 // RuleAdviser finds the rules that would copy files back into a catalogued folder.
@@ -60,21 +61,23 @@ func (a *RuleAdviser) adviseRule(ctx context.Context, rule *client.Rule) (wantsH
 		}
 	}
 	end, err := time.Parse(time.RFC1123, *cmp.Or(rule.ExpiresAt, new("")))
-	narrowed := locations.Quote("(" + rule.RSEExpression + ")" + elsewhere)
-	switch move := "dapple rule move " + rule.ID; {
+	narrowed := "(" + rule.RSEExpression + ")" + elsewhere
+	switch {
 	case !wantsHere, err == nil && time.Until(end) < time.Minute && rule.ChildID == nil:
 		// Ignore a rule that does not use this RSE, or that expires within a minute.
 		return false, nil
 	case rule.ChildID != nil:
-		a.printMessage("to keep the files only elsewhere, first run: dapple rule wait %s", *rule.ChildID)
+		a.printMessage("to keep the files only elsewhere, first run: %s", shell.Command("dapple rule wait %s", *rule.ChildID))
 	case others < rule.Copies:
-		a.printMessage("to keep the files only elsewhere, have %d other RSEs, and run: %s %s", rule.Copies, move, locations.Quote("*"+elsewhere))
+		a.printMessage("to keep the files only elsewhere, have %d other RSEs, and run: %s",
+			rule.Copies, shell.Command("dapple rule move %s %s", rule.ID, "*"+elsewhere))
 		if others > 0 {
-			a.printMessage("or keep fewer copies: dapple rule add %s %d %s --wait && dapple rule update %s --lifetime 1s",
-				locations.Quote(rule.Scope+":"+rule.Name), others, narrowed, rule.ID)
+			a.printMessage("or keep fewer copies: %s && %s",
+				shell.Command("dapple rule add %s %s %s --wait", rule.Scope+":"+rule.Name, others, narrowed),
+				shell.Command("dapple rule update %s --lifetime 1s", rule.ID))
 		}
 	default:
-		a.printMessage("to keep the files only elsewhere, first run: %s %s", move, narrowed)
+		a.printMessage("to keep the files only elsewhere, first run: %s", shell.Command("dapple rule move %s %s", rule.ID, narrowed))
 	}
 	return true, nil
 }

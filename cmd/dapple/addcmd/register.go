@@ -13,6 +13,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cmd/dapple/keeping"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
 	"github.com/dapple-catalogue/dapple/internal/filetree"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 // readFile is a file together with the size, checksums and modification time that it has on the disk.
@@ -81,7 +82,8 @@ func fillBatch(batch []readFile, ready <-chan readFile) []readFile {
 func (r *run) checkOpen(ctx context.Context) error {
 	dataset, err := r.api.GetDID(ctx, r.dataset)
 	if name := r.dataset.Scope + ":" + r.dataset.Name; err == nil && !dataset.Open {
-		return cli.WithCode(cli.ExitConflict, fmt.Errorf("%s is closed; to add the new files, first run: dapple did reopen %s", name, locations.Quote(name)))
+		return cli.WithCode(cli.ExitConflict, fmt.Errorf("%s is closed; to add the new files, first run: %s",
+			name, shell.Command("dapple did reopen %s", name)))
 	}
 	return err
 }

@@ -13,8 +13,8 @@ import (
 	"sync"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
 	"github.com/dapple-catalogue/dapple/internal/filetree"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 // renamesInAdvice is the maximum number of renames that a run suggests.
@@ -102,5 +102,5 @@ func (r *run) renameCommand(old *file, renamed client.DIDName) string {
 		}
 		from, to = path.Dir(from), path.Dir(to)
 	}
-	return "dapple did rename " + locations.Quote(old.DID.Scope+":"+from) + " " + locations.Quote(renamed.Scope+":"+to)
+	return shell.Command("dapple did rename %s %s", old.DID.Scope+":"+from, renamed.Scope+":"+to)
 }

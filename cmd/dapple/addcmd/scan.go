@@ -20,6 +20,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
 	"github.com/dapple-catalogue/dapple/internal/filetree"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 // run holds the state of one run of dapple add. One goroutine lists files, several read them, and one registers
@@ -196,8 +197,8 @@ func (r *run) explainSkip(path string) (why string) {
 	case p.Deterministic:
 		return fmt.Sprintf("it is the RSE %s; a copy there is not a second copy of this folder's files", p.Name)
 	}
-	return fmt.Sprintf("it is the RSE %s; this adds its files: dapple add %s %s",
-		p.Name, locations.Quote(folder), locations.Quote(r.dataset.Scope+":"+r.dataset.Name))
+	return fmt.Sprintf("it is the RSE %s; this adds its files: %s",
+		p.Name, shell.Command("dapple add %s %s", folder, r.dataset.Scope+":"+r.dataset.Name))
 }
 
 // listReplicas lists the replicas that the files of DIDs have in the folder.
@@ -317,8 +318,8 @@ func (r *run) examineFile(ctx context.Context, f *file) (one readFile, wanted bo
 		return one, false
 	}
 	if same && f.Copied {
-		r.addFinding(skipped, f.Path, fmt.Sprintf("Dapple has copied it here; to include it: dapple did attach %s %s",
-			locations.Quote(r.dataset.Scope+":"+r.dataset.Name), locations.Quote(f.DID.Scope+":"+f.DID.Name)))
+		r.addFinding(skipped, f.Path, fmt.Sprintf("Dapple has copied it here; to include it: %s",
+			shell.Command("dapple did attach %s %s", r.dataset.Scope+":"+r.dataset.Name, f.DID.Scope+":"+f.DID.Name)))
 		return one, false
 	}
 	if r.prefix != "" && f.DID.Name != r.prefix+f.Path {
@@ -339,8 +340,8 @@ func (r *run) reportUnavailable(f *file) {
 	if r.differences != nil { // the file must not stop --accept, whose second scan reports it
 		return
 	}
-	r.addFinding(notAdded, f.Path, fmt.Sprintf("it matches the catalogue, but its replica is UNAVAILABLE; to use it: dapple replica state %s %s AVAILABLE",
-		r.place.Name, locations.Quote(f.DID.Scope+":"+f.DID.Name)))
+	r.addFinding(notAdded, f.Path, fmt.Sprintf("it matches the catalogue, but its replica is UNAVAILABLE; to use it: %s",
+		shell.Command("dapple replica state %s %s AVAILABLE", r.place.Name, f.DID.Scope+":"+f.DID.Name)))
 }
 
 // readNew computes the checksums of a file that the catalogue lacks. It returns false if the file is unreadable or

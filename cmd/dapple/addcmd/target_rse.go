@@ -17,6 +17,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 	"github.com/dapple-catalogue/dapple/tools/marker"
 )
 
@@ -175,9 +176,9 @@ func (r *run) checkExisting(ctx context.Context, name string, say func(string)) 
 	case p.Deterministic:
 		return refuse("where Dapple chooses the paths: to store files there, use dapple put")
 	case p.Deletable && attributes[locations.InPlace] != true:
-		return refuse("where movers may delete files; first run: dapple rse update %s --no-delete", p.Name)
+		return refuse("where movers may delete files; first run: %s", shell.Command("dapple rse update %s --no-delete", p.Name))
 	case p.Deletable:
-		say(fmt.Sprintf("movers may delete files at %s; to prevent that: dapple rse update %s --no-delete", p.Name, p.Name))
+		say(fmt.Sprintf("movers may delete files at %s; to prevent that: %s", p.Name, shell.Command("dapple rse update %s --no-delete", p.Name)))
 	}
 	if r.below != "" {
 		say(fmt.Sprintf("%s is within the RSE %s, so the names of its files begin with %s", r.folder, p.Name, r.prefix+r.below))

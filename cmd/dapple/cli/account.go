@@ -8,6 +8,7 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 // accountCmd groups the commands for accounts and their logins.
@@ -134,7 +135,8 @@ type accountAddCmd struct {
 // Run adds the account.
 func (a *accountAddCmd) Run(ctx context.Context, s *Streams) error {
 	return a.Do(ctx, s, func(api *client.Client) error {
-		return s.confirmSuccess(api.AddAccount(ctx, a.Name, a.Type, a.Email), "added the account %s; to let someone log in to it: dapple account identity %s USER", a.Name, a.Name)
+		return s.confirmSuccess(api.AddAccount(ctx, a.Name, a.Type, a.Email), "added the account %s; to let someone log in to it: %s",
+			a.Name, shell.Command("dapple account identity %s USER", a.Name))
 	})
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/rseattr"
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 // attributeApplications is the attribute of an RSE that lists the accounts of its applications.
@@ -58,7 +59,8 @@ func (c *addApplicationCmd) Run(ctx context.Context, s *Streams) (err error) {
 	}
 	if c.Folder != "" && containsFolder(c.Folder, "/") {
 		return usageError("this --folder is the whole RSE, so %s could have anyone's file deleted: name a folder, such as apps/%[1]s. "+
-			"If the storage is all its own, omit --folder after: dapple rse attribute RSE %s%[1]s=/", c.Name, rseattr.ApplicationFolder)
+			"If the storage is all its own, omit --folder after: %s",
+			c.Name, shell.Command("dapple rse attribute RSE %s=/", rseattr.ApplicationFolder+c.Name))
 	}
 	if !scopeName.MatchString(c.Scope) {
 		return usageError("--scope must have at most 25 letters, digits, '_', '-' and '.'")

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 // checkPermissions returns an error with the needed settings if a policy or a setting withholds one of an
@@ -29,7 +29,7 @@ func (a *application) checkPermissions(ctx context.Context) error {
 				return err
 			}
 			if !isGrantedBy(p.Permission, need.conditions) {
-				settings += "\n  dapple cluster setting " + locations.Quote("permission/"+action+"="+p.Permission+" or "+need.conditions)
+				settings += "\n  " + shell.Command("dapple cluster setting %s", "permission/"+action+"="+p.Permission+" or "+need.conditions)
 			}
 		}
 	}

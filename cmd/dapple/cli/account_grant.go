@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 type accountGrantCmd struct {
@@ -33,7 +34,8 @@ func (c *accountGrantCmd) Run(ctx context.Context, s *Streams) error {
 		case c.Revoke && exists:
 			return s.confirmSuccess(api.RevokeScope(ctx, c.Name, c.Scope), "revoked the grant of %s for the scope %s", c.Name, c.Scope)
 		case c.Revoke:
-			return &exitError{ExitNotFound, fmt.Errorf("%s has no grant for the scope %s: dapple account show %[1]s lists its grants", c.Name, c.Scope)}
+			return &exitError{ExitNotFound, fmt.Errorf("%s has no grant for the scope %s: %s lists its grants",
+				c.Name, c.Scope, shell.Command("dapple account show %s", c.Name))}
 		case !exists:
 			err = c.addGrant(ctx, api)
 		}

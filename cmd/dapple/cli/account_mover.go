@@ -8,7 +8,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/rseattr"
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 // attributeMovers is the attribute of an RSE that lists the accounts of its movers.
@@ -36,7 +36,8 @@ func (c *addMoverCmd) Run(ctx context.Context, s *Streams) error {
 		}
 		err = addMover(ctx, api, mover, rses)
 		result, unprinted := mover.result(s, rses, !c.JSON || err != nil)
-		err = s.confirmSuccess(errors.Join(err, unprinted), "%s may run a mover at %s: dapple mover --account %[1]s --rses %[3]s", c.Name, strings.Join(rses, ", "), locations.Quote(c.RSEs))
+		err = s.confirmSuccess(errors.Join(err, unprinted), "%s may run a mover at %s: %s",
+			c.Name, strings.Join(rses, ", "), shell.Command("dapple mover --account %s --rses %s", c.Name, c.RSEs))
 		return c.Print(err, result)
 	})
 }

@@ -6,6 +6,7 @@ import (
 	"net/http"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 type accountSuspendCmd struct {
@@ -17,7 +18,7 @@ type accountSuspendCmd struct {
 func (c *accountSuspendCmd) Run(ctx context.Context, s *Streams) error {
 	return c.Do(ctx, s, func(api *client.Client) error {
 		err := setAccountStatus(ctx, api, c.Name, "SUSPENDED")
-		return s.confirmSuccess(err, "suspended the account %s; to undo this: dapple account resume %s", c.Name, c.Name)
+		return s.confirmSuccess(err, "suspended the account %s; to undo this: %s", c.Name, shell.Command("dapple account resume %s", c.Name))
 	})
 }
 

@@ -11,7 +11,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/where"
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 	"github.com/dapple-catalogue/dapple/internal/units"
 )
 
@@ -55,7 +55,7 @@ type copies int
 func (c *copies) UnmarshalText(text []byte) error {
 	n, err := strconv.Atoi(string(text))
 	if err != nil {
-		return fmt.Errorf("the number of copies comes before the RSE: dapple rule add SCOPE:NAME COPIES %s", locations.Quote(string(text)))
+		return fmt.Errorf("the number of copies comes before the RSE: %s", shell.Command("dapple rule add SCOPE:NAME COPIES %s", string(text)))
 	}
 	*c = copies(n)
 	return nil

@@ -4,13 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/localcopies"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
 	"github.com/dapple-catalogue/dapple/internal/filetree"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 type didRestoreCmd struct {
@@ -85,10 +84,10 @@ func (c *didRestoreCmd) judgeShortfall(s *Streams, shortfall error) error {
 // ruleAddCommand returns the dapple rule add command line that recreates a rule. If the rule has options that no
 // flag can set, the line ends with a shell comment that says so.
 func ruleAddCommand(r *client.Rule) string {
-	words := []string{"dapple", "rule", "add", r.Scope + ":" + r.Name, fmt.Sprint(r.Copies), r.RSEExpression, "--owner=" + r.Account}
+	flags := []string{"--owner=" + r.Account}
 	addFlag := func(flag, value, usual string) {
 		if value != usual && value != "" {
-			words = append(words, flag+"="+value)
+			flags = append(flags, flag+"="+value)
 		}
 	}
 	addFlag("--grouping", r.Grouping, "DATASET")
@@ -102,11 +101,11 @@ func ruleAddCommand(r *client.Rule) string {
 			addFlag("--lifetime", fmt.Sprintf("%dh", max(time.Until(end), 0)/time.Hour+1), "")
 		}
 	}
-	for i, word := range words {
-		words[i] = locations.Quote(word)
-	}
+
+	line := shell.Command("dapple rule add %s %s %s %s", r.Scope+":"+r.Name, r.Copies, r.RSEExpression, flags)
 	if r.Weight != nil || r.SourceExpression != nil {
-		words = append(words, "# it also had a weight or a source expression, which only the API sets")
+		line += " # it also had a weight or a source expression, which only the API sets"
 	}
-	return strings.Join(words, " ")
+
+	return line
 }

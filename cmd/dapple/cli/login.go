@@ -10,7 +10,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/apikey"
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 	"github.com/dapple-catalogue/dapple/internal/textfile"
 )
 
@@ -72,7 +72,8 @@ func (l *loginCmd) Run(ctx context.Context, s *Streams) error {
 	}
 	_, err = fmt.Fprintln(s.Out)
 	if all.Saved[before] != nil && before != name {
-		fmt.Fprintf(s.Err, "dapple: commands now use %s instead of %s; to change that: dapple context use %s\n", name, before, locations.Quote(before))
+		fmt.Fprintf(s.Err, "dapple: commands now use %s instead of %s; to change that: %s\n",
+			name, before, shell.Command("dapple context use %s", before))
 	}
 	return l.Print(err, map[string]any{"context": name, "url": api.Node(), "account": login.Account, "expires": login.Expires})
 }

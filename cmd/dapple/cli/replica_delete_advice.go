@@ -8,6 +8,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 // adviseDetaching rewrites the refusal to delete a locked replica, if the lock is that of a collection's rule. The node
@@ -29,12 +30,12 @@ func (d *replicaDeleteCmd) adviseDetaching(ctx context.Context, api *client.Clie
 			file, collection := f.Scope+":"+f.Name, rule.Scope+":"+rule.Name
 			dataset := "DATASET"
 			if slices.Contains(f.Parents, collection) {
-				dataset = locations.Quote(collection)
+				dataset = collection
 			}
 			locked.Message = fmt.Sprintf("Replica %s on RSE %s is locked by rule %s of %s. Ending that rule releases all its files. "+
-				"To remove only this file, run dapple did detach %s %s, and then repeat the command. "+
+				"To remove only this file, run %s, and then repeat the command. "+
 				"The rule then keeps no copy of the file at any RSE, so first add a rule for the copies that are to stay",
-				file, d.RSE, rule.ID, collection, dataset, locations.Quote(file))
+				file, d.RSE, rule.ID, collection, shell.Command("dapple did detach %s %s", dataset, file))
 			break
 		}
 	}

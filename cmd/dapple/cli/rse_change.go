@@ -19,6 +19,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 	"github.com/dapple-catalogue/dapple/internal/textfile"
 )
 
@@ -72,7 +73,8 @@ func (a *rseAddCmd) Run(ctx context.Context, s *Streams) error {
 			return a.printRSE(ctx, s, api)
 		}
 		if len(protocols) == 0 {
-			return s.confirmSuccess(nil, "added the RSE %s; to tell clients how to reach it: dapple rse protocol %s ADDRESS", a.RSE, a.RSE)
+			return s.confirmSuccess(nil, "added the RSE %s; to tell clients how to reach it: %s",
+				a.RSE, shell.Command("dapple rse protocol %s ADDRESS", a.RSE))
 		}
 		return s.confirmSuccess(nil, "added the RSE %s", a.RSE)
 	})
@@ -82,7 +84,8 @@ func (a *rseAddCmd) Run(ctx context.Context, s *Streams) error {
 func (a *rseAddCmd) addLocation(ctx context.Context, s *Streams) error {
 	if len(a.Protocol) > 0 || a.NonDeterministic || a.Volatile || a.Type != "DISK" {
 		return usageError("a path or URL does not go with --protocol, --type, --non-deterministic or --volatile: "+
-			"give the address with --protocol, as in: dapple rse add %s --non-deterministic --protocol file:///path/to/folder", a.RSE)
+			"give the address with --protocol, as in: %s",
+			shell.Command("dapple rse add %s --non-deterministic --protocol file:///path/to/folder", a.RSE))
 	}
 	protocol, err := locations.Parse(*a.Location)
 	if err != nil {
@@ -121,7 +124,7 @@ func (a *rseAddCmd) suggestName(err error) error {
 	if !plainRSEName.MatchString(name) || name == a.RSE {
 		return err
 	}
-	meant := "dapple rse add " + name + " " + locations.Quote(location)
+	meant := shell.Command("dapple rse add %s %s", name, location)
 	switch {
 	case a.KeepLastCopies:
 		meant += " --keep-last-copies"
@@ -351,7 +354,7 @@ func (d *rseDeleteCmd) Run(ctx context.Context, s *Streams) error {
 		}
 		err = d.deleteInParts(ctx, api, usage)
 		if answer := (*client.Error)(nil); errors.As(err, &answer) && answer.Class == "RSEOperationNotSupported" && d.hasReplicas(ctx, api) {
-			fmt.Fprintf(s.Err, "to delete the replicas that no rule needs, run: dapple mover --once --greedy --rses %s\n", d.RSE)
+			fmt.Fprintf(s.Err, "to delete the replicas that no rule needs, run: %s\n", shell.Command("dapple mover --once --greedy --rses %s", d.RSE))
 			fmt.Fprintln(s.Err, "if the RSE is a folder on this host, add --named-folders")
 		}
 		if err == nil && usage != nil && usage.Files > 0 {

@@ -18,6 +18,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cmd/dapple/keeping"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/storageflags"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 	"github.com/dapple-catalogue/dapple/internal/timing"
 )
 
@@ -307,7 +308,8 @@ func (d *drain) reportOutcome(ctx context.Context, files int64) error {
 	case files > 0 || len(d.stays) > 0:
 		return fmt.Errorf("%s is still needed: %d rules stay there. Solve their problems, and run this command again", d.RSE, len(d.stays))
 	case d.writable[d.RSE]:
-		return fmt.Errorf("no rule needs %s, but new files may come: close it with dapple rse update %s --no-write, and run this command again", d.RSE, d.RSE)
+		return fmt.Errorf("no rule needs %s, but new files may come: close it with %s, and run this command again",
+			d.RSE, shell.Command("dapple rse update %s --no-write", d.RSE))
 	}
 	others, err := d.listOtherStorages(ctx)
 	if err != nil {
@@ -343,7 +345,8 @@ func (d *drain) reportOutcome(ctx context.Context, files int64) error {
 	}
 	if trash.lastCopies > 0 {
 		return fmt.Errorf("no rule needs %s, but its trash keeps %s as last copies, such as entry %d. Restore those that you need, and give them a rule at another RSE. "+
-			"Then give up the others with dapple trash empty --rse %[1]s, and run this command again", d.RSE, FormatNumber(int64(trash.lastCopies), "file/files"), trash.lastCopy)
+			"Then give up the others with %s, and run this command again",
+			d.RSE, FormatNumber(int64(trash.lastCopies), "file/files"), trash.lastCopy, shell.Command("dapple trash empty --rse %s", d.RSE))
 	}
 	return d.reportUnneeded(ctx, others)
 }
@@ -393,7 +396,8 @@ func (d *drain) surveyTrash(ctx context.Context, usage *client.TrashUsage, other
 	}
 
 	if wanted > 0 {
-		fmt.Fprintf(d.progress, "the trash of %s has %s, which may have no other copy: see dapple trash list --rse %[1]s\n", d.RSE, FormatNumber(wanted, "file/files"))
+		fmt.Fprintf(d.progress, "the trash of %s has %s, which may have no other copy: see %s\n",
+			d.RSE, FormatNumber(wanted, "file/files"), shell.Command("dapple trash list --rse %s", d.RSE))
 	}
 	return found, withdrawn.finish(ctx)
 }

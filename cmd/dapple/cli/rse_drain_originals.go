@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 // An application's original outlives its rules, and its other copies do not. So a drained RSE is needed until a moved
@@ -37,11 +37,18 @@ func (d *drain) explainOriginals(ctx context.Context, left *leftovers) error {
 	}
 	if target == "" {
 		target = "NEW_RSE"
-		prepare = fmt.Sprintf("  dapple account add-application %s %s --quota SIZE\n", left.application, target)
+		prepare = "  " + shell.Command("dapple account add-application %s %s --quota SIZE", left.application, target) + "\n"
 	}
-	// The expression differs from the plain name, which an earlier successor of the application's rules may have.
-	return fmt.Errorf("no rule needs %[1]s, but it has %[2]d originals of applications, such as %[3]s. Only a moved rule makes another copy the original. "+
-		"Run these commands, for each file or for a dataset of them, and then this command again:\n%[4]s"+
-		"  dapple rse update %[1]s --write\n  RULE=$(dapple rule add %[3]s 1 %[1]s --owner %[5]s)\n  dapple rse update %[1]s --no-write\n  dapple rule move $RULE '%[6]s\\%[1]s'",
-		d.RSE, left.originals, locations.Quote(left.original), prepare, left.application, target)
+
+	commands := []string{
+		shell.Command("dapple rse update %s --write", d.RSE),
+		shell.Command("RULE=$(dapple rule add %s 1 %s --owner %s)", left.original, d.RSE, left.application),
+		shell.Command("dapple rse update %s --no-write", d.RSE),
+		// The expression differs from the plain name, which an earlier successor of the application's rules may have.
+		shell.Command("dapple rule move $RULE %s", target+`\`+d.RSE),
+	}
+
+	return fmt.Errorf("no rule needs %s, but it has %d originals of applications, such as %s. Only a moved rule makes another copy the original. "+
+		"Run these commands, for each file or for a dataset of them, and then this command again:\n%s  %s",
+		d.RSE, left.originals, shell.Quote(left.original), prepare, strings.Join(commands, "\n  "))
 }

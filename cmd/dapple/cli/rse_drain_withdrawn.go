@@ -9,6 +9,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/removal"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 // withdrawnCheck looks for entries in the RSE's trash that have the content of a withdrawn file, of which no other RSE
@@ -60,8 +61,10 @@ func (c *withdrawnCheck) finish(ctx context.Context) error {
 
 	e := &c.example
 	return fmt.Errorf("no rule needs %s, but its trash has %d copies of withdrawn files that have no good copy elsewhere, such as entry %d. "+
-		"Bring that file back with dapple trash restore --wait %s, or give it up with dapple trash empty %[3]d, and run this command again",
-		c.drain.RSE, c.needed, e.ID, locations.Quote(e.Scope+":"+e.Name))
+		"Bring that file back with %s, or give it up with %s, and run this command again",
+		c.drain.RSE, c.needed, e.ID,
+		shell.Command("dapple trash restore --wait %s", shell.Entry{File: e.Scope + ":" + e.Name, ID: e.ID}),
+		shell.Command("dapple trash empty %s", e.ID))
 }
 
 func (d *drain) findNeededEntries(ctx context.Context, others *otherStorages, entries []client.TrashEntry) (needed []client.TrashEntry, _ error) {

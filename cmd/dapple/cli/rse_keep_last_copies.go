@@ -9,6 +9,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/keeping"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 // setKeeping gives the added RSE the attribute keep_last_copies, if a flag asks for it.
@@ -20,8 +21,8 @@ func (a *rseAddCmd) setKeeping(ctx context.Context, s *Streams, api *client.Clie
 	// With a path or URL, the RSE may have existed before.
 	defer watchProtection(ctx, s, api, a.RSE)()
 	if err := api.SetRSEAttribute(ctx, a.RSE, client.AttributeKeepLastCopies, a.KeepLastCopies); err != nil {
-		return fmt.Errorf("%s exists, but an administrator must still run dapple rse attribute %[1]s %s=%t: %w",
-			a.RSE, client.AttributeKeepLastCopies, a.KeepLastCopies, err)
+		return fmt.Errorf("%s exists, but an administrator must still run %s: %w",
+			a.RSE, shell.Command("dapple rse attribute %s %s=%s", a.RSE, client.AttributeKeepLastCopies, a.KeepLastCopies), err)
 	}
 	return nil
 }
@@ -85,12 +86,12 @@ func watchProtection(ctx context.Context, s *Streams, api *client.Client, rse st
 			return
 		}
 
-		undo := client.AttributeKeepLastCopies + "=true"
+		undo := shell.Command("dapple rse attribute %s %s=true", rse, client.AttributeKeepLastCopies)
 		if before.KeepsByDefault {
-			undo = "--delete " + client.AttributeKeepLastCopies
+			undo = shell.Command("dapple rse attribute %s --delete %s", rse, client.AttributeKeepLastCopies)
 		}
 		s.printWarnings([]string{fmt.Sprintf("movers may now destroy the %d files (%s) that the trash of %s has kept as last copies, "+
-			"and %d more when they expire; to prevent that: dapple rse attribute %[3]s %[5]s",
+			"and %d more when they expire; to prevent that: %s",
 			before.KeptFiles, humanize.Bytes(before.KeptBytes), rse, before.Files-before.KeptFiles, undo)})
 	}
 }

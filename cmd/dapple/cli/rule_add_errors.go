@@ -11,6 +11,7 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 // explainRefusal rewrites the error for a refused rule, to name the missing quota or the invalid
@@ -71,8 +72,9 @@ func (a *ruleAddCmd) missingQuota(ctx context.Context, api *client.Client) (stri
 	if used.Limit > 0 {
 		have = fmt.Sprintf("%s has %s of quota left at %s", owner, humanize.Bytes(uint64(max(most, 0))), best)
 	}
-	return fmt.Sprintf("%s, and %s has %s. An admin can raise the quota: dapple account quota %s %s=%s",
-		have, a.DID, humanize.Bytes(*did.Bytes), owner, best, formatRoundedUp(uint64(max(used.Bytes, 0))+*did.Bytes)), nil
+	return fmt.Sprintf("%s, and %s has %s. An admin can raise the quota: %s",
+		have, a.DID, humanize.Bytes(*did.Bytes),
+		shell.Command("dapple account quota %s %s=%s", owner, best, formatRoundedUp(uint64(max(used.Bytes, 0))+*did.Bytes))), nil
 }
 
 // formatRoundedUp rounds a size up to one significant digit and formats it with a unit.

@@ -11,6 +11,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/localcopies"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/storageflags"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 type ruleAddCmd struct {
@@ -257,7 +258,8 @@ func (d *ruleDeleteCmd) Run(ctx context.Context, s *Streams) error {
 		removalHost(s, api).WarnOfRuleEnd(ctx, id, d.Purge)
 		err := api.DeleteRule(ctx, id, d.Purge)
 		if err == nil {
-			fmt.Fprintf(s.Err, "the rule ends within the hour, and works until then. To end it now: dapple rule update %s --lifetime 1s\n", d.ID)
+			fmt.Fprintf(s.Err, "the rule ends within the hour, and works until then. To end it now: %s\n",
+				shell.Command("dapple rule update %s --lifetime 1s", d.ID))
 		}
 		return err
 	})

@@ -17,6 +17,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
 	"github.com/dapple-catalogue/dapple/internal/apicheck"
 	"github.com/dapple-catalogue/dapple/internal/filetree"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 	"github.com/dapple-catalogue/dapple/internal/storage"
 	"github.com/dapple-catalogue/dapple/internal/watchdog"
 )
@@ -290,8 +291,8 @@ func (u *upload) registerReplicas(ctx context.Context, batch []*localFile) error
 		return nil
 	})
 	if errors.Is(err, client.ErrDenied) {
-		return fmt.Errorf("%w; to upload, the account must own the scope %s and have enough quota at %s: see dapple usage %s",
-			err, u.dataset.Scope, u.to.RSE.RSE, u.account)
+		return fmt.Errorf("%w; to upload, the account must own the scope %s and have enough quota at %s: see %s",
+			err, u.dataset.Scope, u.to.RSE.RSE, shell.Command("dapple usage %s", u.account))
 	}
 	return err
 }

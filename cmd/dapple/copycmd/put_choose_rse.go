@@ -11,6 +11,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 	"github.com/dapple-catalogue/dapple/internal/storage"
 )
 
@@ -201,7 +202,7 @@ func (u *upload) whyUnusable(ctx context.Context, rse string, p *client.Protocol
 		if away := locations.InFolder(rse, p.Prefix).CheckMounted(ctx, u.api); away != nil {
 			return away.Error()
 		}
-		return "you have not named its folder: add --folder " + locations.Quote(p.Prefix)
+		return "you have not named its folder: add --folder " + shell.Quote(p.Prefix)
 	case err != nil:
 		return err.Error()
 	case strings.HasPrefix(p.Scheme, "s3") && !storage.HasKeys():

@@ -13,6 +13,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/checksum"
 	"github.com/dapple-catalogue/dapple/internal/filetree"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 	"github.com/dapple-catalogue/dapple/internal/storage"
 	"github.com/dapple-catalogue/dapple/internal/watchdog"
 	"github.com/dapple-catalogue/dapple/tools/mover"
@@ -50,7 +51,8 @@ func (u *upload) explainObstacle(ctx context.Context, f *localFile) error {
 	query := client.TrashQuery{Scope: f.did.Scope, Name: f.did.Name}
 	_ = mover.EachTrashEntry(ctx, u.api, query, func(e *client.TrashEntry) error { // without the list, the plain error is still true
 		if e.TrashPath == e.Path && u.isEntryAt(e, signedurl.Strip(f.pfn)) {
-			explained = fmt.Errorf("%w; that file is in the trash, so an administrator can also destroy it with dapple trash empty %d", f.inTheWay(), e.ID)
+			explained = fmt.Errorf("%w; that file is in the trash, so an administrator can also destroy it with %s",
+				f.inTheWay(), shell.Command("dapple trash empty %s", e.ID))
 		}
 		return nil
 	})

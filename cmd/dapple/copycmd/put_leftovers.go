@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 // namedLeftovers is the number of files that the warning about leftovers names.
@@ -31,7 +31,7 @@ func (u *upload) warnOfLeftovers(ctx context.Context) {
 			continue
 		}
 		if count++; count <= namedLeftovers {
-			named = append(named, locations.Quote(f.Scope+":"+f.Name))
+			named = append(named, shell.Quote(f.Scope+":"+f.Name))
 		}
 	}
 	if count > 0 {

@@ -9,8 +9,8 @@ import (
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/keeping"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/localcopies"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
 	"github.com/dapple-catalogue/dapple/internal/apicheck"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 	"github.com/dapple-catalogue/dapple/internal/storage"
 )
 
@@ -51,7 +51,8 @@ func (u *upload) keepDataset(ctx context.Context) error {
 		return err
 	}
 	if !dataset.Open {
-		return cli.WithCode(cli.ExitConflict, fmt.Errorf("the dataset %s is closed: open it with dapple did reopen %s", didText(u.dataset), locations.Quote(didText(u.dataset))))
+		return cli.WithCode(cli.ExitConflict, fmt.Errorf("the dataset %s is closed: open it with %s",
+			didText(u.dataset), shell.Command("dapple did reopen %s", didText(u.dataset))))
 	}
 
 	if u.ruled, err = u.rulesByRSE(ctx); err != nil {

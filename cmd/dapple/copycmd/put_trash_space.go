@@ -8,6 +8,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 // reserveShare sets the free space below which an account's trash can stop its uploads: one part in this many.
@@ -101,7 +102,8 @@ func (u *upload) refuseForTrash(ctx context.Context, left uint64) error {
 	usage, _ := u.api.TrashUsageAt(ctx, rse) // a confined account gets none
 
 	return cli.WithCode(cli.ExitDenied, fmt.Errorf("the upload would leave %s free at %s, and the trash of %s there exceeds its quota; "+
-		"see dapple trash list --rse %[2]s --by %[3]s; %s", humanize.Bytes(left), rse, u.account, adviseOnTrash(usage)))
+		"see %s; %s",
+		humanize.Bytes(left), rse, u.account, shell.Command("dapple trash list --rse %s --by %s", rse, u.account), adviseOnTrash(usage)))
 }
 
 // adviseOnTrash says how the trash of an RSE shrinks. usage may be nil.

@@ -14,6 +14,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cmd/dapple/keeping"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/removal"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 const (
@@ -103,9 +104,9 @@ func (r *run) findKeptCopies(ctx context.Context, files []*original) (map[client
 		case locations.SumsOf(now) != f.Sums, !slices.Equal(now.RSEs[r.place.Name], f.pfns[r.place.Name]):
 			found.whyNone = errors.New("its record has just changed; run the command again")
 		case now.States[r.place.Name] != "AVAILABLE":
-			found.whyNone = errors.New("its replica here is not available; to see why, run: dapple verify " + f.quotedDID())
+			found.whyNone = errors.New("its replica here is not available; to see why, run: " + f.verifyCommand())
 		case slices.ContainsFunc(now.Keepers.Rules, locksHere):
-			found.whyNone = errors.New("a rule locks it here; to find the rule, run: dapple rule list --keeps " + f.quotedDID())
+			found.whyNone = errors.New("a rule locks it here; to find the rule, run: " + shell.Command("dapple rule list --keeps %s", f.did.Scope+":"+f.did.Name))
 		default:
 			if found = r.chooseCopies(f, now); found.needed == 0 {
 				found.whyNone = r.explainNoRule(ctx, now)
@@ -134,9 +135,9 @@ func (r *run) chooseCopies(f *original, now *client.Replicas) (found keptCopies)
 			case verdict == client.VerdictGood:
 				found.rses = append(found.rses, rse)
 			case now.States[rse] != "AVAILABLE":
-				lack = fmt.Errorf("its copy at %s does not exist yet; first run: dapple rule wait %s", rse, rule.ID)
+				lack = fmt.Errorf("its copy at %s does not exist yet; first run: %s", rse, shell.Command("dapple rule wait %s", rule.ID))
 			default:
-				lack = fmt.Errorf("its copy at %s is %s; first run: dapple verify %s", rse, verdict, f.quotedDID())
+				lack = fmt.Errorf("its copy at %s is %s; first run: %s", rse, verdict, f.verifyCommand())
 			}
 		}
 	}
@@ -144,7 +145,7 @@ func (r *run) chooseCopies(f *original, now *client.Replicas) (found keptCopies)
 	if found.rses = slices.Compact(found.rses); len(found.rses) >= found.needed {
 		return found
 	}
-	lack = cmp.Or(lack, fmt.Errorf("a rule has no place for its copy yet; to see why, run: dapple rule show %s", largest))
+	lack = cmp.Or(lack, fmt.Errorf("a rule has no place for its copy yet; to see why, run: %s", shell.Command("dapple rule show %s", largest)))
 	if len(found.rses) > 0 {
 		lack = fmt.Errorf("it has only %d of the %d copies that its rule asks for: %w", len(found.rses), found.needed, lack)
 	}
@@ -157,7 +158,8 @@ func (r *run) explainNoRule(ctx context.Context, now *client.Replicas) error {
 		// The owner of another scope can delete its datasets, so a rule on them would not do.
 		own := slices.DeleteFunc(now.Parents, func(parent string) bool { return !strings.HasPrefix(parent, now.Scope+":") })
 		nearest := append(own, now.Scope+":"+now.Name)[0]
-		return fmt.Errorf("no rule keeps a copy elsewhere; first run: dapple rule add %s 1 %s --wait", locations.Quote(nearest), locations.Quote(`*\`+locations.InPlace))
+		return fmt.Errorf("no rule keeps a copy elsewhere; first run: %s",
+			shell.Command("dapple rule add %s 1 %s --wait", nearest, `*\`+locations.InPlace))
 	}
 	rule := now.Keepers.Rules[len(now.Keepers.Rules)-1]
 	flaw := "belongs to " + rule.Account + ", who is neither you, nor the file's owner, nor an administrator"

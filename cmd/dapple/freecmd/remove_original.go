@@ -234,13 +234,13 @@ func explainFault(f *original, rse string, err error) string {
 	case errors.Is(err, storage.ErrShared):
 		return "its copy at " + rse + " is the same file under another address; keep a copy at another RSE with dapple rule add"
 	case errors.Is(err, syscall.EIO):
-		return "its copy at " + rse + " has an I/O error; first run: dapple verify " + f.quotedDID()
+		return "its copy at " + rse + " has an I/O error; first run: " + f.verifyCommand()
 	case errors.Is(err, removal.ErrLink), errors.Is(err, errInMemory):
 		return "its copy at " + rse + " does not count: " + err.Error()
 	case errors.Is(err, storage.ErrDamaged):
-		return "its copy at " + rse + " differs; first run: dapple verify " + f.quotedDID()
+		return "its copy at " + rse + " differs; first run: " + f.verifyCommand()
 	case errors.Is(err, storage.ErrMissing):
-		return "its copy at " + rse + " is missing, or is only a link to this file; first run: dapple verify " + f.quotedDID()
+		return "its copy at " + rse + " is missing, or is only a link to this file; first run: " + f.verifyCommand()
 	}
 	return fmt.Sprintf("its copy at %s is out of reach: %v", rse, err)
 }

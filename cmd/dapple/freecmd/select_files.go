@@ -19,6 +19,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/checksum"
 	"github.com/dapple-catalogue/dapple/internal/dump"
 	"github.com/dapple-catalogue/dapple/internal/filetree"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 // original is a file that has a replica in the catalogued folder.
@@ -35,7 +36,11 @@ type original struct {
 	kept keptCopies
 }
 
-func (f *original) quotedDID() string { return locations.Quote(f.did.Scope + ":" + f.did.Name) }
+func (f *original) quotedDID() string { return shell.Quote(f.did.Scope + ":" + f.did.Name) }
+
+func (f *original) verifyCommand() string {
+	return shell.Command("dapple verify %s", f.did.Scope+":"+f.did.Name)
+}
 
 // localPath returns the absolute name of a path in the catalogued folder.
 func (r *run) localPath(name string) string { return path.Join(r.place.RealFolder(), name) }

@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 // Expiring returns an error for each of the files that has a lifetime. When a file expires, it leaves its
@@ -29,8 +29,8 @@ func Expiring(ctx context.Context, api *client.Client, files []client.DIDName) (
 			return nil, err
 		}
 		if end != "" {
-			all[file] = fmt.Errorf("the file in the catalogue expires on %s; to keep it, first run: dapple did meta %s lifetime=null",
-				end, locations.Quote(file.Scope+":"+file.Name))
+			all[file] = fmt.Errorf("the file in the catalogue expires on %s; to keep it, first run: %s",
+				end, shell.Command("dapple did meta %s lifetime=null", file.Scope+":"+file.Name))
 		}
 	}
 	return all, nil

@@ -11,6 +11,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
 	"github.com/dapple-catalogue/dapple/internal/filetree"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 // describeMissing returns the beginning of a message about unsatisfied replication rules, such as "3 of 10 copies
@@ -29,14 +30,14 @@ func (w *waiter) formatWaitCommand(folders ...string) string {
 	r := &w.rules[0]
 	what := r.ID
 	if len(w.rules) > 1 {
-		what = locations.Quote(r.Scope + ":" + r.Name)
+		what = r.Scope + ":" + r.Name
 	}
-	return "dapple rule wait " + what + folderFlags(slices.Concat(w.Folders, folders))
+	return shell.Command("dapple rule wait %s %s", what, folderFlags(slices.Concat(w.Folders, folders)))
 }
 
-func folderFlags(folders []string) (flags string) {
+func folderFlags(folders []string) (flags []string) {
 	for _, folder := range slices.Compact(slices.Sorted(slices.Values(folders))) {
-		flags += " --folder " + locations.Quote(folder)
+		flags = append(flags, "--folder", folder)
 	}
 	return flags
 }
@@ -45,10 +46,10 @@ func folderFlags(folders []string) (flags string) {
 func (w *waiter) explainHalt(ctx context.Context, r *client.Rule) error {
 	switch r.State {
 	case "WAITING_APPROVAL":
-		return &Unfinished{"the rule waits for approval. An administrator can run:", "dapple rule approve " + r.ID}
+		return &Unfinished{"the rule waits for approval. An administrator can run:", shell.Command("dapple rule approve %s", r.ID)}
 	case "STUCK":
 	default:
-		return &Unfinished{"the rule is " + strings.ToLower(r.State) + ". To see more, run:", "dapple rule show " + r.ID}
+		return &Unfinished{"the rule is " + strings.ToLower(r.State) + ". To see more, run:", shell.Command("dapple rule show %s", r.ID)}
 	}
 	why := *cmp.Or(r.Error, new("the nodes do not say why"))
 	if stuck, err := w.Client.WhyStuck(ctx, r.ID, 1); err == nil && len(stuck) > 0 {
@@ -56,7 +57,7 @@ func (w *waiter) explainHalt(ctx context.Context, r *client.Rule) error {
 	}
 	reason := w.describeMissing() + ", and the rule is stuck: " + filetree.PrintableLine(strings.TrimRight(why, ". "))
 	if full := w.fullestQuota(ctx, r); full != "" && lacksQuota(why) {
-		return &Unfinished{reason + ". An administrator can run:", fmt.Sprintf("dapple account quota %s %s=unlimited", r.Account, full)}
+		return &Unfinished{reason + ". An administrator can run:", shell.Command("dapple account quota %s %s=unlimited", r.Account, full)}
 	}
 	return &Unfinished{reason + ". Correct that, and then run:", w.formatWaitCommand()}
 }
@@ -140,7 +141,8 @@ func (w *waiter) explainWaiting(ctx context.Context) error {
 		return err
 	}
 	if len(files) == 0 {
-		return &Unfinished{w.describeMissing() + ", and the nodes have not asked for them yet. To see more, run:", "dapple rule show " + w.open[0].ID}
+		return &Unfinished{w.describeMissing() + ", and the nodes have not asked for them yet. To see more, run:",
+			shell.Command("dapple rule show %s", w.open[0].ID)}
 	}
 	targets := slices.Sorted(maps.Keys(files))
 	involved, failure := slices.Clone(targets), ""
@@ -178,9 +180,10 @@ func (w *waiter) explainWaiting(ctx context.Context) error {
 // local folders that those copies read or write, and unnamed are the ones among them that the user has not named.
 func (w *waiter) adviseCommand(targets, folders, unnamed []string) error {
 	reason := w.describeMissing() + ", and no mover copies to " + strings.Join(targets, ", ")
-	move := "dapple mover --once --no-delete --rses " + locations.Quote(strings.Join(targets, "|")) + folderFlags(slices.Concat(folders, w.usable))
+	move := shell.Command("dapple mover --once --no-delete --rses %s %s", strings.Join(targets, "|"), folderFlags(slices.Concat(folders, w.usable)))
 	if i := slices.IndexFunc(targets, func(rse string) bool { return w.places[rse] != nil && !w.places[rse].Writable }); i >= 0 {
-		return &Unfinished{w.describeMissing() + ", because " + targets[i] + " is closed for writing. To open it, run:", "dapple rse update " + targets[i] + " --write"}
+		return &Unfinished{w.describeMissing() + ", because " + targets[i] + " is closed for writing. To open it, run:",
+			shell.Command("dapple rse update %s --write", targets[i])}
 	}
 	switch {
 	case len(w.denied) > 0:
@@ -190,5 +193,5 @@ func (w *waiter) adviseCommand(targets, folders, unnamed []string) error {
 	case len(unnamed) > 0:
 		return &Unfinished{reason + ". This command uses only folders that you have named. If these are on this host, run:", w.formatWaitCommand(unnamed...)}
 	}
-	return &Unfinished{reason + ". To see why, run:", "dapple rule show " + w.open[0].ID}
+	return &Unfinished{reason + ". To see why, run:", shell.Command("dapple rule show %s", w.open[0].ID)}
 }

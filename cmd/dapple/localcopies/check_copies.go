@@ -7,6 +7,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
 	"github.com/dapple-catalogue/dapple/internal/filetree"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 // checkGood returns an error if a replica locked by the awaited rules is not a good copy, for example because it
@@ -42,7 +43,7 @@ func (w *waiter) checkGood(ctx context.Context) error {
 		if count > 0 {
 			return &Unfinished{
 				fmt.Sprintf("%d of %d copies are not good, such as %s. To see why, and what to do, run:", count, r.LocksOK, example),
-				"dapple verify " + locations.Quote(r.Scope+":"+r.Name),
+				shell.Command("dapple verify %s", r.Scope+":"+r.Name),
 			}
 		}
 	}

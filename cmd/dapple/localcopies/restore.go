@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 	"github.com/dapple-catalogue/dapple/internal/timing"
 	"github.com/dapple-catalogue/dapple/tools/mover"
 )
@@ -196,7 +196,7 @@ func (w *waiter) whyNotOwn(rse string) string {
 	case p == nil || p.Folder == "":
 		return ", because only a mover restores files on servers"
 	case !w.isNamed(p):
-		return ". If its folder is on this host, run the command again with --folder " + locations.Quote(p.Folder)
+		return ". If its folder is on this host, run the command again with --folder " + shell.Quote(p.Folder)
 	}
 	return ", because a mover has begun the work, or your account may not move files there"
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/removal"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 // isReplicaInTheWay reports whether a node has refused a restore because of a replica at the entry's RSE.
@@ -30,7 +31,7 @@ func isOvertaken(e *client.TrashEntry, file *locations.File) bool {
 }
 
 func (r *Restore) settleOvertaken(e *client.TrashEntry) {
-	fmt.Fprintf(r.Err, "%s has another copy of %s by now, so entry %d stays in the trash\n", e.RSE, locations.Quote(FileOf(e)), e.ID)
+	fmt.Fprintf(r.Err, "%s has another copy of %s by now, so entry %d stays in the trash\n", e.RSE, shell.Quote(FileOf(e)), e.ID)
 	markRestored(e)
 }
 

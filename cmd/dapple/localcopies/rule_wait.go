@@ -20,6 +20,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/progress"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 	"github.com/dapple-catalogue/dapple/internal/storage"
 	"github.com/dapple-catalogue/dapple/internal/timing"
 	"github.com/dapple-catalogue/dapple/tools/mover"
@@ -221,7 +222,7 @@ func (w *waiter) describeActivity(ctx context.Context) (note string, err error) 
 			case errors.Is(err, client.ErrDenied) && w.OnlyOwn: // a confined account makes no copies itself
 				return "", nil
 			case errors.Is(err, client.ErrDenied): // confined accounts lack this report
-				return "the nodes do not report whether a mover works; dapple rule show " + r.ID, nil
+				return "the nodes do not report whether a mover works; " + shell.Command("dapple rule show %s", r.ID), nil
 			case err != nil:
 				return "", err
 			case at.Running > 0 && (own || !w.OnlyOwn):

@@ -6,6 +6,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/filetree"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 // checkClosedDatasets returns an error if a closed dataset at or below a collection has lost a file by a deletion.
@@ -48,6 +49,6 @@ func checkLength(ctx context.Context, api *client.Client, dataset client.DIDName
 	}
 	name := dataset.Scope + ":" + dataset.Name
 	return fmt.Errorf("%s is incomplete: it has lost %d of its %d files since it was closed; "+
-		"to accept the loss, run dapple did reopen %s and dapple did close %[4]s, or add --ignore-lost",
-		filetree.Printable(name), length-*now.Length, length, Quote(name))
+		"to accept the loss, run %s and %s, or add --ignore-lost",
+		filetree.Printable(name), length-*now.Length, length, shell.Command("dapple did reopen %s", name), shell.Command("dapple did close %s", name))
 }

@@ -48,8 +48,8 @@ func ensureScope(ctx context.Context, api *client.Client, scope string, say func
 	case err == nil:
 		say("created the scope " + scope)
 	case errors.Is(err, client.ErrDenied):
-		return newRefusal(err, "there is no scope %s, and %s may not create one; an administrator can run: dapple scope add %s --path-names --owner %s",
-			scope, me.Account, Quote(scope), me.Account)
+		return newRefusal(err, "there is no scope %s, and %s may not create one; an administrator can run: %s",
+			scope, me.Account, shell.Command("dapple scope add %s --path-names --owner %s", scope, me.Account))
 	}
 	return ignoreConflict(err)
 }
@@ -77,6 +77,3 @@ func newRefusal(cause error, format string, args ...any) error {
 
 func (r *refusal) Error() string { return r.message }
 func (r *refusal) Unwrap() error { return r.cause }
-
-// Quote is [shell.Quote].
-func Quote(word string) string { return shell.Quote(word) }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/filetree"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 // CheckNoneLost returns an error if a dataset, or a dataset of a container, is incomplete because a file was lost,
@@ -36,12 +37,30 @@ func CheckNoneLost(ctx context.Context, api *client.Client, collection client.DI
 // being replaced. file is SCOPE:NAME. hint is appended to the message.
 func ExplainLost(ctx context.Context, api *client.Client, collection client.DIDName, file, hint string) error {
 	scope, name, _ := strings.Cut(file, ":")
-	cause := "is lost, and has left its datasets; list the lost files with dapple did list " + Quote(scope) +
-		" --type file --where availability=LOST, and recover or delete them"
-	if IsWithdrawn(ctx, api, client.DIDName{Scope: scope, Name: name}) {
-		cause = "is withdrawn; finish dapple add --accept, or let an administrator keep its content with dapple trash restore --wait " + Quote(file)
+	cause := "is lost, and has left its datasets; list the lost files with " + listLostCommand(scope) + ", and recover or delete them"
+	if did := (client.DIDName{Scope: scope, Name: name}); IsWithdrawn(ctx, api, did) {
+		cause = "is withdrawn; finish dapple add --accept, or let an administrator keep its content with " +
+			shell.Command("dapple trash restore --wait %s", FindEntry(ctx, api, did))
 	}
+
 	return fmt.Errorf("%s is incomplete: %s %s%s", filetree.Printable(collection.Scope+":"+collection.Name), filetree.Printable(file), cause, hint)
+}
+
+func listLostCommand(scope string) string {
+	return shell.Command("dapple did list %s --type file --where availability=LOST", scope)
+}
+
+// FindEntry returns the value by which a printed command selects a file in the trash. Its id is that of the file's
+// newest entry, or 0 if the account can list none.
+func FindEntry(ctx context.Context, api *client.Client, file client.DIDName) shell.Entry {
+	newest := shell.Entry{File: file.Scope + ":" + file.Name}
+	for e, err := range api.ListTrash(ctx, client.TrashQuery{Scope: file.Scope, Name: file.Name}) {
+		if err == nil {
+			newest.ID = max(newest.ID, e.ID)
+		}
+	}
+
+	return newest
 }
 
 // lostSearchTimeout bounds the search for lost files, which reads a whole scope.
@@ -54,9 +73,9 @@ func checkScopeForLost(ctx context.Context, api *client.Client, scope string, wa
 	search := client.DIDSearch{Scope: scope, Type: "file", Conditions: map[string]string{"availability": "LOST"}, Limit: 1}
 	for lost, err := range api.SearchDIDs(searching, search) {
 		if err == nil {
-			return fmt.Errorf("the dataset may be incomplete: %s is lost, and lost files leave their datasets; list them with "+
-				"dapple did list %s --type file --where availability=LOST, and add --ignore-lost if you need none of them",
-				filetree.Printable(scope+":"+lost.Name), Quote(scope))
+			return fmt.Errorf("the dataset may be incomplete: %s is lost, and lost files leave their datasets; list them with %s, "+
+				"and add --ignore-lost if you need none of them",
+				filetree.Printable(scope+":"+lost.Name), listLostCommand(scope))
 		}
 		if ctx.Err() == nil {
 			warn(fmt.Sprintf("warning: the scope %s may have lost files, which have left their datasets; the search for them has failed: %v", scope, err))

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 	"github.com/dapple-catalogue/dapple/tools/marker"
 )
 
@@ -46,8 +47,8 @@ func (p *Place) Follow(ctx context.Context, api *client.Client, folder string, s
 		if err != nil || len(missing) == 0 {
 			return err
 		}
-		return newRefusal(newConflictError(), "%s: if it is a clone, mount the disk of %s; if it is the right folder, run dapple rse mark %s %s --declare-lost",
-			describeMissing(s, missing, all), p.Folder, p.Name, Quote(folder))
+		return newRefusal(newConflictError(), "%s: if it is a clone, mount the disk of %s; if it is the right folder, run %s",
+			describeMissing(s, missing, all), p.Folder, shell.Command("dapple rse mark %s %s --declare-lost", p.Name, folder))
 	})
 	if err != nil {
 		_ = p.CheckMounted(ctx, api) // records that the storage is away

@@ -13,6 +13,7 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/dump"
 	"github.com/dapple-catalogue/dapple/internal/filetree"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 	"github.com/dapple-catalogue/dapple/internal/storage"
 	"github.com/dapple-catalogue/dapple/tools/marker"
 )
@@ -56,7 +57,8 @@ func (m Marking) Mark(ctx context.Context, api *client.Client, say func(string))
 	if p.Folder == "" {
 		s := m.Servers.openStorage(&storages[i])
 		if m.Folder != "" || s == nil {
-			return newRefusal(newConflictError(), "%s has no folder, so only a server that this command may use can get its marker: see dapple rse protocols %[1]s", m.RSE)
+			return newRefusal(newConflictError(), "%s has no folder, so only a server that this command may use can get its marker: see %s",
+				m.RSE, shell.Command("dapple rse protocols %s", m.RSE))
 		}
 		return m.replaceMarker(ctx, api, s, &p, say)
 	}

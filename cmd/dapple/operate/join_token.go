@@ -71,7 +71,7 @@ func (j *joinCmd) Run(ctx context.Context, s *cli.Streams) error {
 		if j.ForPrograms() {
 			return cli.PrintIndented(s, &j.Format, map[string]any{"token": token, "join": addresses, "flags": flags})
 		}
-		lines := []string{"dapple serve --node-id NAME --data-dir DATA_DIR --join " + shell.Quote(strings.Join(addresses, ","))}
+		lines := []string{shell.Command("dapple serve --node-id NAME --data-dir DATA_DIR --join %s", strings.Join(addresses, ","))}
 		for _, flag := range flags {
 			lines = append(lines, shell.Quote(flag))
 		}

@@ -42,9 +42,9 @@ func (r *clusterRecoverCmd) Run(ctx context.Context, s *cli.Streams) error {
 	if err := showRemains(s.Out, &left); err != nil {
 		return err
 	}
-	now, flags := time.Now(), "--yes"
+	now, flags := time.Now(), []string{"--yes"}
 	if r.ResetTime {
-		flags = "--reset-time --yes"
+		flags = []string{"--reset-time", "--yes"}
 		if _, err = fmt.Fprintf(s.Out, resetHelp, now.UTC().Format(time.RFC3339)); err != nil {
 			return err
 		}
@@ -55,7 +55,8 @@ func (r *clusterRecoverCmd) Run(ctx context.Context, s *cli.Streams) error {
 		before, after = "To recover, copy the folder, and run the command again with --yes:", pausedHelp
 	}
 	if !r.Yes {
-		_, err := fmt.Fprintf(s.Out, "\nNothing was changed. %s\n  dapple cluster recover --data-dir %s %s\n", before, shell.Quote(r.DataDir), flags)
+		_, err := fmt.Fprintf(s.Out, "\nNothing was changed. %s\n  %s\n",
+			before, shell.Command("dapple cluster recover --data-dir %s %s", r.DataDir, flags))
 		return r.Print(err, result)
 	}
 

@@ -53,7 +53,7 @@ func passwordCommands(users []string) (commands []string) {
 		return []string{"dapple account identity root USER"}
 	}
 	for _, user := range users {
-		commands = append(commands, "dapple account set-password --identity "+shell.Quote(user))
+		commands = append(commands, shell.Command("dapple account set-password --identity %s", user))
 	}
 	return commands
 }

@@ -170,8 +170,8 @@ func (d *devCmd) superviseNodes(ctx context.Context, s *cli.Streams, nodes []*no
 func (d *devCmd) nextSteps() string {
 	url := d.nodeURL(0)
 	return fmt.Sprintf("console: %s/ui/ (user %s, password %s)\n"+
-		"command line: dapple login --url %s --user %s\n"+
-		"API: %s/docs\n", url, d.User, d.Password, url, shell.Quote(d.User), url)
+		"command line: %s\n"+
+		"API: %[1]s/docs\n", url, d.User, d.Password, shell.Command("dapple login --url %s --user %s", url, d.User))
 }
 
 func (d *devCmd) prepareDataDir() (dir string, cleanup func() error, err error) {

@@ -54,8 +54,8 @@ func (c *skipEntryCmd) Run(s *cli.Streams) error {
 		_, err = fmt.Fprintln(s.Out, "The entry carries nothing: it is skipped already.")
 		return c.Print(err, result(true))
 	case c.Digest == "":
-		_, err = fmt.Fprintf(s.Out, "Nothing was changed. If this entry has the same digest on all nodes and all are stopped, skip it on each:\n"+
-			"  dapple skip-entry --data-dir %s --index %d --digest %s\n", shell.Quote(c.DataDir), e.Index, e.Digest)
+		_, err = fmt.Fprintf(s.Out, "Nothing was changed. If this entry has the same digest on all nodes and all are stopped, skip it on each:\n  %s\n",
+			shell.Command("dapple skip-entry --data-dir %s --index %s --digest %s", c.DataDir, e.Index, e.Digest))
 		return c.Print(err, result(false))
 	}
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 // May reports whether the account has a permission, so that a message advises only commands that its reader may run. It
@@ -23,7 +24,7 @@ func (h Host) May(ctx context.Context, action string, objects ...string) bool {
 func (h Host) AdviseUnlock(ctx context.Context, rule *client.Rule) string {
 	rses, _ := client.Collect(h.API.ListRSEs(ctx, rule.RSEExpression)) // without them, the advice is left to an administrator
 	if len(rses) > 0 && h.May(ctx, "manage_rule", rule.Account, rses[0].RSE) {
-		return "To unlock it: dapple rule update " + rule.ID + " --no-locked"
+		return "To unlock it: " + shell.Command("dapple rule update %s --no-locked", rule.ID)
 	}
 	return "An administrator can unlock the rule " + rule.ID
 }
@@ -61,7 +62,7 @@ func (p *Plan) adviseApplication() string {
 		advice += "take it out of its datasets with dapple did detach DATASET FILE; "
 	}
 	if len(p.rules) > 0 {
-		advice += "end the file's own rules, as in dapple rule update " + p.rules[0].ID + " --lifetime 1s; "
+		advice += "end the file's own rules, as in " + shell.Command("dapple rule update %s --lifetime 1s", p.rules[0].ID) + "; "
 	}
 	return advice + "unregister it at every RSE with dapple replica delete RSE FILE; and delete the stored files"
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
 	"github.com/dapple-catalogue/dapple/internal/filetree"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 // ExplainDeletion says what the deliberate deletion of collections will do to their files. It reports whether the deletion
@@ -129,7 +129,7 @@ func countFiles(group *client.PreviewedFiles) string {
 func listFiles(group *client.PreviewedFiles) string {
 	var names []string
 	for _, name := range group.Names {
-		names = append(names, filetree.Printable(locations.Quote(name)))
+		names = append(names, filetree.Printable(shell.Quote(name)))
 	}
 
 	list := strings.Join(names, " ")

@@ -16,6 +16,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
 	"github.com/dapple-catalogue/dapple/internal/checksum"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 	"github.com/dapple-catalogue/dapple/internal/storage"
 	"github.com/dapple-catalogue/dapple/tools/marker"
 )
@@ -77,7 +78,7 @@ func (p *Plan) WarnOfLastCopies(ctx context.Context) {
 		if fates[key] == "" {
 			fates[key] = p.fateOfDeleted(ctx, "its", rses)
 		}
-		fmt.Fprintf(p.Err, "no original of %s remains, %s\n", locations.Quote(f.Scope+":"+f.Name), fates[key])
+		fmt.Fprintf(p.Err, "no original of %s remains, %s\n", shell.Quote(f.Scope+":"+f.Name), fates[key])
 	}
 }
 
@@ -95,7 +96,7 @@ func (p *Plan) warnOfRollBack() {
 			until = "until you run dapple trash empty"
 		}
 		fmt.Fprintf(p.Err, "warning: no original has the present content of %s, so only the trash will have it, %s\n",
-			locations.Quote(f.Scope+":"+f.Name), until)
+			shell.Quote(f.Scope+":"+f.Name), until)
 	}
 }
 

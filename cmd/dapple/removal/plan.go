@@ -21,6 +21,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rseattr"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 // Batch is the maximum number of files in one request.
@@ -148,7 +149,7 @@ func (p *Plan) surveyRSEs(ctx context.Context) error {
 		} else if place.IsWithin(named) {
 			p.Folders = append(p.Folders, place.Folder)
 		} else {
-			p.Unreached[rse] = fmt.Errorf("you have not named the folder of %s: run dapple rse add %[1]s %s", rse, locations.Quote(place.Folder))
+			p.Unreached[rse] = fmt.Errorf("you have not named the folder of %s: run %s", rse, shell.Command("dapple rse add %s %s", rse, place.Folder))
 		}
 	}
 	return err
@@ -226,7 +227,7 @@ func (p *Plan) checkAllowed(ctx context.Context) error {
 		switch {
 		case p.places[rse].Deletable:
 		case p.May(ctx, "update_rse", rse):
-			return Refusal("movers may not delete the copies at %s. To allow that: dapple rse update %[1]s --delete", rse)
+			return Refusal("movers may not delete the copies at %s. To allow that: %s", rse, shell.Command("dapple rse update %s --delete", rse))
 		default:
 			return Refusal("movers may not delete the copies at %s. An administrator can allow that", rse)
 		}
@@ -242,7 +243,7 @@ func (p *Plan) checkAllowed(ctx context.Context) error {
 		case dataset.Monotonic:
 			return Refusal("%s is monotonic, so no file can leave it", text)
 		case !dataset.Open && p.May(ctx, "reopen", text):
-			return Refusal("%s is closed. To open it: dapple did reopen %s", text, locations.Quote(text))
+			return Refusal("%s is closed. To open it: %s", text, shell.Command("dapple did reopen %s", text))
 		case !dataset.Open:
 			return Refusal("%s is closed", text)
 		}
@@ -293,8 +294,8 @@ func (h Host) PrepareReplacement(ctx context.Context, files []client.DIDName) (*
 	case paused && len(p.copies) > 0:
 		return nil, Refusal("%s", client.PauseAdvice)
 	case len(p.rules) > 0:
-		return nil, Refusal("%s:%s has a rule of its own. Give the rule to a dataset, and end this one: "+
-			"dapple rule update %s --lifetime 1s", p.rules[0].Scope, p.rules[0].Name, p.rules[0].ID)
+		return nil, Refusal("%s:%s has a rule of its own. Give the rule to a dataset, and end this one: %s",
+			p.rules[0].Scope, p.rules[0].Name, shell.Command("dapple rule update %s --lifetime 1s", p.rules[0].ID))
 	}
 	return p, err
 }

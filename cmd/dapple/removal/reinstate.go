@@ -11,6 +11,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/apicheck"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 // Reinstate undoes Withdraw for the files that have not got other content. It cancels the deletion of their remaining
@@ -53,7 +54,7 @@ func (p *Plan) Reinstate(ctx context.Context, restore func([]client.TrashEntry) 
 		return errors.Join(failures, err)
 	}
 	for _, f := range kept {
-		name := locations.Quote(f.Scope + ":" + f.Name)
+		name := shell.Quote(f.Scope + ":" + f.Name)
 		if refusal := refused[NameOf(&f)]; refusal != nil {
 			failures = errors.Join(failures, fmt.Errorf("%s: %w", name, refusal))
 		} else if !failed[NameOf(&f)] {

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 const (
@@ -93,11 +93,12 @@ func (p *Plan) checkRollBack() error {
 		available := slices.DeleteFunc(slices.Collect(maps.Keys(f.States)), func(rse string) bool { return f.States[rse] != "AVAILABLE" })
 		if len(available) == 0 {
 			return Refusal("%s has no available copy. Copy the earlier content from its `trash_pfns` in `dapple trash list --json`, "+
-				"and upload it with dapple put --replace", locations.Quote(f.Scope+":"+f.Name))
+				"and upload it with dapple put --replace", shell.Quote(f.Scope+":"+f.Name))
 		}
 		copies := slices.DeleteFunc(available, p.IsInPlace)
 		if len(copies) > 0 && !slices.ContainsFunc(copies, hasTrash) {
-			return Refusal("no trash would have the present content of %s:%s. To keep it: dapple rse attribute %s trash_days=7", f.Scope, f.Name, slices.Min(copies))
+			return Refusal("no trash would have the present content of %s:%s. To keep it: %s",
+				f.Scope, f.Name, shell.Command("dapple rse attribute %s trash_days=7", slices.Min(copies)))
 		}
 	}
 	return nil

@@ -15,6 +15,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/progress"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/removal"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 	"github.com/dapple-catalogue/dapple/tools/mover"
 )
 
@@ -97,9 +98,10 @@ func (f *File) adviseOnCopies() string {
 		case f.after.States[rse] == "COPYING":
 			return "a mover has yet to copy it to " + rse
 		case f.after.States[rse] == "UNAVAILABLE":
-			return fmt.Sprintf("its copy to %s has failed; dapple rule wait %s shows the cause. If an old copy is in its way, %s", rse, f.ruleAt(rse), detour)
+			return fmt.Sprintf("its copy to %s has failed; %s shows the cause. If an old copy is in its way, %s",
+				rse, shell.Command("dapple rule wait %s", f.ruleAt(rse)), detour)
 		default:
-			return fmt.Sprintf("its copy at %s is %s; see dapple verify %s", rse, verdict, Text(f.New))
+			return fmt.Sprintf("its copy at %s is %s; see %s", rse, verdict, shell.Command("dapple verify %s", f.New.Scope+":"+f.New.Name))
 		}
 	}
 	return "no rule keeps more so far; if its datasets have no such rule, add one without a lifetime"
@@ -141,7 +143,7 @@ func (f *File) judgeCopies(rses []string, results map[copyAt]error) {
 			f.stay(Left, "%s does not have its content at %s: %v", Text(f.New), rse, cause)
 			return
 		case cause != nil:
-			fault = fmt.Sprintf("the copy at %s does not count: %v; see dapple verify %s", rse, cause, Text(f.New))
+			fault = fmt.Sprintf("the copy at %s does not count: %v; see %s", rse, cause, shell.Command("dapple verify %s", f.New.Scope+":"+f.New.Name))
 		case rse != f.folder:
 			intact++
 		}

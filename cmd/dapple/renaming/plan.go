@@ -22,6 +22,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/removal"
 	"github.com/dapple-catalogue/dapple/internal/checksum"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 	"github.com/dapple-catalogue/dapple/internal/storage"
 	"github.com/dapple-catalogue/dapple/tools/marker"
 )
@@ -189,9 +190,10 @@ func (p *Plan) compareContent(f *File) {
 	case f.after == nil:
 		f.stay(Left, "the catalogue has no file %s: first run dapple add on the folder", Text(f.New))
 	case differs:
-		f.stay(Left, "%s has other content; if you no longer need the old content: dapple did delete %s", Text(f.New), Text(f.Old))
+		f.stay(Left, "%s has other content; if you no longer need the old content: %s",
+			Text(f.New), shell.Command("dapple did delete %s", f.Old.Scope+":"+f.Old.Name))
 	case !locations.SumsOf(f.before).HasChecksum():
-		f.stay(Left, "it has no checksum to compare; to take one from its copies: dapple verify %s", Text(f.Old))
+		f.stay(Left, "it has no checksum to compare; to take one from its copies: %s", shell.Command("dapple verify %s", f.Old.Scope+":"+f.Old.Name))
 	}
 }
 
@@ -241,7 +243,7 @@ func (p *Plan) checkGone(old *client.Replicas, rse string) error {
 	case errors.Is(err, fs.ErrNotExist), errors.Is(err, syscall.ENOTDIR):
 		return nil
 	case err == nil && info.Mode().IsRegular() && !p.isSpelledOtherwise(old.RSEs[rse][i]):
-		return fmt.Errorf("the file %s still exists", locations.Quote(path))
+		return fmt.Errorf("the file %s still exists", shell.Quote(path))
 	default:
 		return err
 	}
@@ -271,11 +273,12 @@ func (p *Plan) checkDeletion(ctx context.Context) (err error) {
 	}
 	for _, f := range files {
 		if id := rules[f.Old]; id != "" {
-			f.stay(Left, "it has a rule of its own; add such a rule for %s, and end this one: dapple rule update %s --lifetime 1s", Text(f.New), id)
+			f.stay(Left, "it has a rule of its own; add such a rule for %s, and end this one: %s",
+				Text(f.New), shell.Command("dapple rule update %s --lifetime 1s", id))
 		}
 	}
 	return nil
 }
 
 // Text returns a DID as a word of a shell command.
-func Text(did client.DIDName) string { return locations.Quote(did.Scope + ":" + did.Name) }
+func Text(did client.DIDName) string { return shell.Quote(did.Scope + ":" + did.Name) }

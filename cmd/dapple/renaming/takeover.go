@@ -13,6 +13,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/removal"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 	"github.com/dapple-catalogue/dapple/tools/importer"
 )
 
@@ -28,7 +29,7 @@ func (p *Plan) compareMetadata(ctx context.Context) error {
 		for _, f := range some {
 			before, after := all[f.Old], all[f.New]
 			if after["expired_at"] != nil {
-				f.stay(Left, "%s has a lifetime; to keep it: dapple did meta %[1]s lifetime=null", Text(f.New))
+				f.stay(Left, "%s has a lifetime; to keep it: %s", Text(f.New), shell.Command("dapple did meta %s lifetime=null", f.New.Scope+":"+f.New.Name))
 			}
 			f.meta = map[string]any{}
 			for _, key := range slices.Sorted(maps.Keys(before)) {

@@ -13,6 +13,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cmd/dapple/localcopies"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/removal"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 // replaceFiles restores files from the trash even if they have other content now, or if other files have their names.
@@ -84,7 +85,7 @@ func readPresentFiles(ctx context.Context, api *client.Client, found []client.Tr
 			return nil, err
 		}
 		if withdrawn {
-			return nil, removal.Refusal("%s is withdrawn by a run that has not finished. %s", locations.Quote(localcopies.FileOf(&e)), recoveryAdvice)
+			return nil, removal.Refusal("%s is withdrawn by a run that has not finished. %s", shell.Quote(localcopies.FileOf(&e)), recoveryAdvice)
 		}
 
 		switch now, err := api.GetDID(ctx, name); {
@@ -124,7 +125,7 @@ func (c *restoreCmd) preferOtherContent(r *localcopies.Restore, found []client.T
 		}
 	}
 	for _, file := range slices.Sorted(maps.Keys(unchanged)) {
-		fmt.Fprintf(r.Err, "warning: %s keeps its present content, because the selected entries have no other content\n", locations.Quote(file))
+		fmt.Fprintf(r.Err, "warning: %s keeps its present content, because the selected entries have no other content\n", shell.Quote(file))
 	}
 
 	return slices.DeleteFunc(found, func(e client.TrashEntry) bool {

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/removal"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 // checkEarlierContentStays refuses a rollback that would let a mover purge the only content of a file. An expired entry
@@ -52,7 +52,8 @@ func checkEarlierContentStays(ctx context.Context, plan *removal.Plan, entries [
 
 	f := &plan.Files[exposed]
 	return removal.Refusal("%s has no good copy, and its earlier content has expired, so a mover could purge it during the rollback. "+
-		"Protect it with dapple rse attribute %s keep_last_copies=true, and run this command again", locations.Quote(f.Scope+":"+f.Name), cmp.Or(rseOf[removal.NameOf(f)], "RSE"))
+		"Protect it with %s, and run this command again",
+		shell.Quote(f.Scope+":"+f.Name), shell.Command("dapple rse attribute %s keep_last_copies=true", cmp.Or(rseOf[removal.NameOf(f)], "RSE")))
 }
 
 // mayBeDue reports whether an entry may have expired. The cluster's clock can be ahead of this host's, so the error of a

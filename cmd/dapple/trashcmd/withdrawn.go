@@ -11,6 +11,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cmd/dapple/localcopies"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/removal"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
 // A rollback that is killed leaves its files withdrawn, with some or all copies in the trash. An administrator's plain
@@ -169,7 +170,7 @@ func dropSpareEntries(
 			needed = append(needed, e)
 			continue
 		}
-		fmt.Fprintf(notes, "entry %d stays in the trash, because %s has another copy: give its id to restore it too\n", e.ID, locations.Quote(e.Scope+":"+e.Name))
+		fmt.Fprintf(notes, "entry %d stays in the trash, because %s has another copy: give its id to restore it too\n", e.ID, shell.Quote(e.Scope+":"+e.Name))
 	}
 	return needed, nil
 }
@@ -207,7 +208,7 @@ func reportAvailability(r *localcopies.Restore, files []client.Replicas, missing
 	}
 
 	for _, f := range files {
-		name, text := removal.NameOf(&f), locations.Quote(f.Scope+":"+f.Name)
+		name, text := removal.NameOf(&f), shell.Quote(f.Scope+":"+f.Name)
 		switch {
 		case refused[name] == nil:
 			fmt.Fprintf(r.Err, "%s was withdrawn by a command that has not finished, and is available again\n", text)

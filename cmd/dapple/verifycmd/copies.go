@@ -14,6 +14,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 	"github.com/dapple-catalogue/dapple/tools/marker"
 	"github.com/dapple-catalogue/dapple/tools/mover"
 )
@@ -185,19 +186,19 @@ func (r *run) takeResult(file client.DIDName, rse string, result mover.Result, c
 
 // printAdvice says what the run could not do, and what to do about its findings.
 func (r *run) printAdvice(ctx context.Context, s *cli.Streams, result *summary) {
-	wait := "dapple rule wait " + locations.Quote(r.did.Scope+":"+r.did.Name)
+	wait := shell.Command("dapple rule wait %s", r.did.Scope+":"+r.did.Name)
 	explained, err := r.adviseOnSHA256(ctx, s)
 	if err != nil {
 		fmt.Fprintln(s.Err, "warning: the damaged files were not checked for a wrong SHA-256:", err)
 	}
 	if r.edited.Load() {
 		fmt.Fprintln(s.Err, "if you have edited or deleted originals on purpose, repeat your dapple add with --accept")
-		fmt.Fprintf(s.Err, "to get deleted originals back: dapple get %s FOLDER\n", locations.Quote(r.did.Scope+":"+r.did.Name))
+		fmt.Fprintf(s.Err, "to get deleted originals back: %s\n", shell.Command("dapple get %s FOLDER", r.did.Scope+":"+r.did.Name))
 	}
 	if left := r.right.Load() - result.Recorded; left > 0 {
 		why := []string{"that needs an administrator or a mover of the RSE"}
 		if folder, found := r.unrecorded.Load().(string); found {
-			why = []string{"add --folder " + locations.Quote(folder), why[0]}
+			why = []string{"add --folder " + shell.Quote(folder), why[0]}
 		}
 		fmt.Fprintf(s.Err, "the time was not recorded for %s: %s\n", cli.FormatNumber(left, "copy/copies"), strings.Join(why, ". Besides, "))
 	}
@@ -219,8 +220,8 @@ func (r *run) printAdvice(ctx context.Context, s *cli.Streams, result *summary) 
 		fmt.Fprintln(s.Err, "to replace damaged and missing copies with good ones, run a mover or, for folders:", wait)
 		fmt.Fprintln(s.Err, "a changed file, and any file in a catalogued folder, is replaced only after: dapple replica bad RSE SCOPE:NAME --reason TEXT")
 		fmt.Fprintln(s.Err, "if no rule keeps that file in its folder, move the file away instead, and run: dapple get DATASET FOLDER")
-		fmt.Fprintf(s.Err, "if no RSE has a good copy, first try dapple trash restore, or upload your original to another RSE: dapple put FILE %s --rse RSE\n",
-			locations.Quote(r.did.Scope+":DATASET"))
+		fmt.Fprintf(s.Err, "if no RSE has a good copy, first try dapple trash restore, or upload your original to another RSE: %s\n",
+			shell.Command("dapple put FILE %s --rse RSE", r.did.Scope+":DATASET"))
 	} else if result.NotCopied > 0 {
 		fmt.Fprintln(s.Err, "to make the copies:", wait)
 	}

@@ -9,7 +9,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
+	"github.com/dapple-catalogue/dapple/internal/shell"
 	"github.com/dapple-catalogue/dapple/tools/mover"
 )
 
@@ -85,8 +85,8 @@ func (r *run) adviseOnSHA256(ctx context.Context, s *cli.Streams) (explained int
 	for _, file := range files {
 		if matching.byFile[client.DIDName{Scope: file.Scope, Name: file.Name}] == len(file.States) {
 			explained += int64(len(file.States))
-			fmt.Fprintf(s.Err, "every copy matches the file's MD5, so its SHA-256 is probably wrong; an administrator can drop it: dapple did meta %s --delete %s\n",
-				locations.Quote(file.Scope+":"+file.Name), client.SHA256Key)
+			fmt.Fprintf(s.Err, "every copy matches the file's MD5, so its SHA-256 is probably wrong; an administrator can drop it: %s\n",
+				shell.Command("dapple did meta %s --delete %s", file.Scope+":"+file.Name, client.SHA256Key))
 		}
 	}
 	return explained, nil

@@ -2,6 +2,7 @@ package shell
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -16,6 +17,9 @@ type Entry struct {
 	ID   uint64
 }
 
+// IsSelectable reports whether Command can select the file. Otherwise it prints the placeholder ID.
+func (e Entry) IsSelectable() bool { return e.ID != 0 || !isPattern(e.File) }
+
 // Command returns a command line that is safe to paste into a shell. Every printed command that has a value is built
 // here, and test/house fails for others.
 //
@@ -23,10 +27,11 @@ type Entry struct {
 // A value becomes one word, a []string one word per element, and an empty slice nothing. Do not quote values.
 func Command(template string, values ...any) string {
 	// Of the commands that change something, only those of the trash read a * in a name as a pattern.
-	hasPatterns := strings.HasPrefix(template, "dapple trash ")
+	given := strings.Fields(template)
+	hasPatterns := slices.Index(given, "trash") == 1
 
 	var words []string
-	for word := range strings.FieldsSeq(template) {
+	for _, word := range given {
 		parts := strings.Split(word, "%s")
 		for i := 1; i < len(parts); i++ {
 			parts[i] = formatValue(values[0], hasPatterns) + parts[i]

@@ -39,11 +39,20 @@ func ExplainLost(ctx context.Context, api *client.Client, collection client.DIDN
 	scope, name, _ := strings.Cut(file, ":")
 	cause := "is lost, and has left its datasets; list the lost files with " + listLostCommand(scope) + ", and recover or delete them"
 	if did := (client.DIDName{Scope: scope, Name: name}); IsWithdrawn(ctx, api, did) {
-		cause = "is withdrawn; finish dapple add --accept, or let an administrator keep its content with " +
-			shell.Command("dapple trash restore --wait %s", FindEntry(ctx, api, did))
+		cause = "is withdrawn; finish dapple add --accept, or let an administrator keep its content with " + keepCommand(ctx, api, did)
 	}
 
 	return fmt.Errorf("%s is incomplete: %s %s%s", filetree.Printable(collection.Scope+":"+collection.Name), filetree.Printable(file), cause, hint)
+}
+
+// keepCommand returns the command that gives a withdrawn file its content back.
+func keepCommand(ctx context.Context, api *client.Client, file client.DIDName) string {
+	entry := FindEntry(ctx, api, file)
+	if !entry.IsSelectable() { // no copy is in the trash yet
+		return shell.Command("dapple did meta %s availability=AVAILABLE", entry.File)
+	}
+
+	return shell.Command("dapple trash restore --wait %s", entry)
 }
 
 func listLostCommand(scope string) string {

@@ -3,8 +3,10 @@ package edge
 import (
 	"bytes"
 	"encoding/json"
+	"log/slog"
 	"net/http"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/proto"
@@ -80,4 +82,21 @@ func TestRequestID(t *testing.T) {
 		}
 		require.Equal(t, want, got)
 	}
+}
+
+func TestAuditLogEscapesWhatATerminalWouldObey(t *testing.T) {
+	const text = "a\u202eb\u009bc\x7fd\x1be"
+
+	var log bytes.Buffer
+	record := slog.NewRecord(time.Now(), slog.LevelInfo, "action", 0)
+	record.Add("path", text, "change", map[string]string{"name": text})
+	require.NoError(t, newAuditLog(&log).Handle(t.Context(), record))
+	require.Regexp(t, `^[ -~]+\n$`, log.String())
+
+	var line struct {
+		Path   string
+		Change struct{ Name string }
+	}
+	require.NoError(t, json.Unmarshal(log.Bytes(), &line))
+	require.Equal(t, []string{text, text}, []string{line.Path, line.Change.Name})
 }

@@ -10,7 +10,6 @@ import (
 	"iter"
 	"os"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf8"
@@ -156,27 +155,4 @@ func Cause(err error) error {
 		return failed.Err
 	}
 	return err
-}
-
-// Printable quotes a text that is not UTF-8 or has control characters, so that it is safe to print
-// on a terminal. It returns any other text unchanged.
-func Printable(text string) string {
-	acts := func(r rune) bool { return unicode.IsControl(r) || unicode.Is(unicode.Bidi_Control, r) }
-	if !utf8.ValidString(text) || strings.ContainsFunc(text, acts) {
-		return strconv.Quote(text)
-	}
-	return text
-}
-
-// PrintableLine escapes the characters of a message for which Printable would quote it. It leaves quotation marks and
-// backslashes alone, so that a command in the message can still be pasted.
-func PrintableLine(message string) string {
-	var line strings.Builder
-	for character := range strings.SplitSeq(message, "") {
-		if quoted := Printable(character); quoted != character {
-			character = quoted[1 : len(quoted)-1]
-		}
-		line.WriteString(character)
-	}
-	return line.String()
 }

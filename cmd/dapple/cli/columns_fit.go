@@ -2,7 +2,8 @@ package cli
 
 import (
 	"strings"
-	"unicode/utf8"
+
+	"github.com/rivo/uniseg"
 )
 
 const (
@@ -13,18 +14,24 @@ const (
 	minWidth = 12
 )
 
+// measureColumns returns the width of each column on a terminal, where some characters count twice.
+func measureColumns(rows [][]string) (widths []int) {
+	for _, cells := range rows {
+		for i, cell := range cells {
+			if i == len(widths) {
+				widths = append(widths, 0)
+			}
+			widths[i] = max(widths[i], uniseg.StringWidth(cell))
+		}
+	}
+
+	return widths
+}
+
 // fitColumns fits a table into a terminal: it cuts the cells of the widest columns until a line has at most width
 // characters.
 func fitColumns(rows [][]string, width int) {
-	var columns []int
-	for _, cells := range rows {
-		for i, cell := range cells {
-			if i == len(columns) {
-				columns = append(columns, 0)
-			}
-			columns[i] = max(columns[i], utf8.RuneCountInString(cell))
-		}
-	}
+	columns := measureColumns(rows)
 	excess := columnGap*(len(columns)-1) - width
 	for _, column := range columns {
 		excess += column
@@ -51,13 +58,25 @@ func fitColumns(rows [][]string, width int) {
 // shortenCell cuts a cell to width characters. It removes the end of a text with spaces, and
 // otherwise the middle, because names often differ only at the end.
 func shortenCell(cell string, width int) string {
-	letters := []rune(cell)
-	if len(letters) <= width {
+	whole := uniseg.StringWidth(cell)
+	if whole <= width {
 		return cell
 	}
-	end := 0
+
+	endWidth := 0
 	if !strings.Contains(cell, " ") {
-		end = (width - 1) / 2
+		endWidth = (width - 1) / 2
 	}
-	return string(letters[:width-1-end]) + "…" + string(letters[len(letters)-end:])
+
+	var start, end strings.Builder
+	for letters, at := uniseg.NewGraphemes(cell), 0; letters.Next(); at += letters.Width() {
+		switch {
+		case at+letters.Width() < width-endWidth:
+			start.WriteString(letters.Str())
+		case at >= whole-endWidth:
+			end.WriteString(letters.Str())
+		}
+	}
+
+	return start.String() + "…" + end.String()
 }

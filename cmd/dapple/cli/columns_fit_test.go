@@ -34,3 +34,16 @@ func TestTablesFitTheTerminal(t *testing.T) {
 	require.Len(t, []rune(narrow[1][0]), minWidth, "no cell is cut to nothing")
 	fitColumns(nil, 10)
 }
+
+func TestWideCharactersTakeTwoColumns(t *testing.T) {
+	var out strings.Builder
+	narrow := newTable(&Streams{Out: &out})
+	narrow.width = 20
+
+	for _, cells := range [][]string{{"NAME", "SIZE"}, {"s:測定", "1"}, {"s:測定結果測定結果測定結果", "2"}, {"s:e\u0301", "3"}} {
+		require.NoError(t, narrow.addRow(cells))
+	}
+	require.NoError(t, narrow.flush())
+
+	require.Equal(t, "NAME           SIZE\ns:測定         1\ns:測定…定結果  2\ns:e\u0301            3\n", out.String())
+}

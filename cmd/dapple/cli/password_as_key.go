@@ -10,6 +10,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/apikey"
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/filetree"
 )
 
 // keyAccount returns the account of the API key that a flag or variable gives as the password, or "" if there is no
@@ -58,7 +59,7 @@ func (c *Connection) warnOfOverridingKey(s *Streams, saved *savedLogin, owner st
 		owner, c.Context, source)})
 
 	// A long-running command queues its messages, but this one must appear before the first request.
-	if queue, ok := s.Err.(interface{ Flush(time.Duration) error }); ok {
+	if queue, ok := filetree.Unescaped(s.Err).(interface{ Flush(time.Duration) error }); ok {
 		_ = queue.Flush(warningTimeout) // a stalled reader does not stop the command
 	}
 }

@@ -1,15 +1,15 @@
 package cli
 
 import (
-	"fmt"
 	"io"
 	"os"
 	"strings"
-	"text/tabwriter"
 
+	"github.com/rivo/uniseg"
 	"golang.org/x/term"
 
 	"github.com/dapple-catalogue/dapple/internal/attention"
+	"github.com/dapple-catalogue/dapple/internal/filetree"
 )
 
 // tableBlock is the number of table rows that are aligned together. A longer list needs no more memory, and
@@ -22,7 +22,7 @@ const shownDigits = 8
 // table prints rows in aligned columns. The first row has the titles. On a terminal, each row takes one line; elsewhere
 // nothing is cut.
 type table struct {
-	w       *tabwriter.Writer
+	w       io.Writer
 	rows    int
 	block   [][]string // rows that are not printed yet
 	colours bool
@@ -30,7 +30,8 @@ type table struct {
 }
 
 func newTable(s *Streams) *table {
-	return &table{w: tabwriter.NewWriter(&trimmer{to: s.Out}, 0, 0, columnGap, ' ', 0), colours: s.wantsColours(), width: terminalWidth(s.Out)}
+	out := filetree.Unescaped(s.Out) // addRow escapes the cells, and their colours must stay
+	return &table{w: out, colours: s.wantsColours(), width: terminalWidth(out)}
 }
 
 // terminalWidth returns how many characters a line of a terminal has, and 0 for any other output.
@@ -60,64 +61,43 @@ func (t *table) flush() error {
 	if t.width > 0 {
 		fitColumns(t.block, t.width)
 	}
-	hasTitles := t.rows == len(t.block)
+
+	widths, hasTitles := measureColumns(t.block), t.rows == len(t.block)
+	var lines strings.Builder
 	for row, cells := range t.block {
-		if t.colours {
-			addColours(cells, hasTitles && row == 0)
-		}
-		if _, err := fmt.Fprintln(t.w, strings.Join(cells, "\t")); err != nil {
-			return err
-		}
+		lines.WriteString(t.formatRow(cells, widths, hasTitles && row == 0))
 	}
 	t.block = t.block[:0]
-	return t.w.Flush()
+
+	_, err := io.WriteString(t.w, lines.String())
+	return err
 }
 
-// trimmer is a writer that drops trailing spaces from lines. They arise because rows must include empty
-// cells to keep the columns aligned.
-type trimmer struct {
-	to     io.Writer
-	spaces int // number of spaces held back since the last other byte
-}
+// formatRow returns the line of a row. A title has no colour, even if it is the name of a state.
+func (t *table) formatRow(cells []string, widths []int, areTitles bool) string {
+	var line strings.Builder
+	for i, cell := range cells {
+		padding := widths[i] - uniseg.StringWidth(cell) + columnGap
 
-// Write implements io.Writer.
-func (t *trimmer) Write(b []byte) (int, error) {
-	kept := make([]byte, 0, len(b)+t.spaces)
-	for _, c := range b {
-		switch c {
-		case ' ':
-			t.spaces++
-			continue
-		case '\n':
-			t.spaces = 0
+		if t.colours && areTitles {
+			cell = plain + cell + reset
+		} else if t.colours {
+			cell = colourOf(cell) + cell + reset
 		}
-		for ; t.spaces > 0; t.spaces-- {
-			kept = append(kept, ' ')
-		}
-		kept = append(kept, c)
+		line.WriteString(cell + strings.Repeat(" ", padding))
 	}
-	_, err := t.to.Write(kept)
-	return len(b), err
+
+	return strings.TrimRight(line.String(), " ") + "\n"
 }
 
-// ANSI colour codes. They must have equal length, because they count towards the column width.
+// ANSI colour codes.
 const (
 	plain  = "\x1b[39m"
 	red    = "\x1b[31m"
 	green  = "\x1b[32m"
 	yellow = "\x1b[33m"
+	reset  = "\x1b[0m"
 )
-
-// addColours wraps each cell of a row in colour codes. A title stays plain, even if it is the name of a state.
-func addColours(cells []string, areTitles bool) {
-	for i, cell := range cells {
-		colour := colourOf(cell)
-		if areTitles {
-			colour = plain
-		}
-		cells[i] = colour + cell + "\x1b[0m"
-	}
-}
 
 // colourOf returns the ANSI colour code for a cell. Only states, such as OK or STUCK, are coloured.
 func colourOf(cell string) string {

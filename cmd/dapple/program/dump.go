@@ -14,6 +14,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
 	"github.com/dapple-catalogue/dapple/internal/dump"
+	"github.com/dapple-catalogue/dapple/internal/filetree"
 )
 
 // dumpCmd exports the catalogue's files or replicas to a file.
@@ -107,7 +108,7 @@ func showBytes(from io.Reader, w io.Writer) (shown io.Reader, done func()) {
 	if !isTerminal(w) {
 		return from, func() {}
 	}
-	bar := progressbar.NewOptions64(-1, progressbar.OptionSetWriter(w), progressbar.OptionShowBytes(true),
+	bar := progressbar.NewOptions64(-1, progressbar.OptionSetWriter(filetree.Unescaped(w)), progressbar.OptionShowBytes(true),
 		progressbar.OptionThrottle(200*time.Millisecond), progressbar.OptionClearOnFinish())
 	return io.TeeReader(from, bar), func() { _ = bar.Finish() }
 }

@@ -77,6 +77,8 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) (code int
 	if isService(args) {
 		streams, stderr = output.queuedStreams(), output.err
 	}
+	stderr, streams.Err = filetree.Escaping(stderr), filetree.Escaping(streams.Err) // messages have users' texts
+
 	var c commandLine
 	done := false
 	parser, err := newParser(&c,
@@ -147,11 +149,7 @@ func runCommand(ctx context.Context, parsed *kong.Context, stderr io.Writer) int
 		if !coded && ctx.Err() != nil && errors.Is(err, context.Canceled) {
 			err = errors.New("interrupted") // the user need not know which request was cancelled
 		}
-		lines := strings.Split(err.Error(), "\n")
-		for i, line := range lines { // escape control characters: errors may contain untrusted names
-			lines[i] = filetree.PrintableLine(line)
-		}
-		newMessages(stderr, parsed).fail(strings.Join(lines, "\n"))
+		newMessages(stderr, parsed).fail(err.Error())
 		if coded && exit.ExitCode() == cli.ExitLogin && selectsByOwner(parsed) {
 			fmt.Fprintln(stderr, "--account is who asks; to select what belongs to an account, use --owner")
 		}
@@ -238,6 +236,7 @@ func newParser(c *commandLine, options ...kong.Option) (*kong.Kong, error) {
 		kong.Vars{"http_port": cli.DefaultPort, "reason_missing": command.ReasonMissing},
 		declareServerTags(),
 		flagMappers(),
+		kong.PostBuild(tidyArguments),
 		kong.ExplicitGroups([]kong.Group{
 			{Key: "catalogue", Title: "Catalogue commands:"},
 			{Key: "node", Title: "Node commands:"},

@@ -6,6 +6,8 @@ import (
 
 	"github.com/schollz/progressbar/v3"
 	"golang.org/x/term"
+
+	"github.com/dapple-catalogue/dapple/internal/filetree"
 )
 
 // startProgress returns functions that update and remove a progress bar. If w is not a terminal,
@@ -18,7 +20,7 @@ func startProgress(w io.Writer) (show func(stage string, part float64), done fun
 }
 
 func isTerminal(w io.Writer) bool {
-	f, ok := w.(*os.File)
+	f, ok := filetree.Unescaped(w).(*os.File)
 	return ok && term.IsTerminal(int(f.Fd()))
 }
 
@@ -27,10 +29,11 @@ func isTerminal(w io.Writer) bool {
 func drawProgressBar(w io.Writer) (show func(stage string, part float64), done func()) {
 	const steps = 1000
 	bar := progressbar.NewOptions(steps,
-		progressbar.OptionSetWriter(w), progressbar.OptionSetPredictTime(false), progressbar.OptionClearOnFinish(), progressbar.OptionSetWidth(30),
+		progressbar.OptionSetWriter(filetree.Unescaped(w)),
+		progressbar.OptionSetPredictTime(false), progressbar.OptionClearOnFinish(), progressbar.OptionSetWidth(30),
 	)
 	show = func(stage string, part float64) {
-		bar.Describe(stage)
+		bar.Describe(filetree.PrintableLine(stage))
 		_ = bar.Set(int(part * (steps - 1))) // a bar that cannot be drawn is no reason to stop
 	}
 	return show, func() { _ = bar.Finish() }

@@ -18,6 +18,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
 	"github.com/dapple-catalogue/dapple/internal/connlimit"
+	"github.com/dapple-catalogue/dapple/internal/filetree"
 	"github.com/dapple-catalogue/dapple/internal/logfile"
 	"github.com/dapple-catalogue/dapple/internal/logqueue"
 )
@@ -81,7 +82,7 @@ func (v *serviceOutput) startLog(level slog.Leveler, format string, onHangup ...
 	options := &slog.HandlerOptions{Level: level}
 	var handler slog.Handler = slog.NewTextHandler(v.stderr, options)
 	if format == "json" {
-		handler = slog.NewJSONHandler(v.stderr, options)
+		handler = slog.NewJSONHandler(filetree.Escaping(v.stderr), options)
 	}
 	v.handler.Store(&handler)
 	logger := slog.New(v.err.Handler(handler))

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"golang.org/x/term"
+
+	"github.com/dapple-catalogue/dapple/internal/filetree"
 )
 
 const (
@@ -30,9 +32,9 @@ type Line struct {
 // Show keeps a line up to date on a terminal. On other output, it prints a new line every ten
 // seconds. It calls text from another goroutine.
 func Show(w io.Writer, text func() string) *Line {
-	if f, is := w.(*os.File); is && os.Getenv("TERM") != "dumb" {
+	if f, is := filetree.Unescaped(w).(*os.File); is && os.Getenv("TERM") != "dumb" {
 		if width, _, err := term.GetSize(int(f.Fd())); err == nil {
-			return startLine(w, max(width, 40), time.Tick(redrawInterval), text)
+			return startLine(f, max(width, 40), time.Tick(redrawInterval), text)
 		}
 	}
 	return startLine(w, 0, time.Tick(logInterval), text)
@@ -62,7 +64,7 @@ func (l *Line) draw(text string) {
 		fmt.Fprintln(l.w, text)
 		return
 	}
-	runes := []rune(text) // truncate to the terminal's width: a wrapped line cannot be erased
+	runes := []rune(filetree.PrintableLine(text)) // truncate to the terminal's width: a wrapped line cannot be erased
 	fmt.Fprint(l.w, eraseLine+string(runes[:min(len(runes), l.width-1)]))
 	l.drawn = true
 }

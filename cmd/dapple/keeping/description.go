@@ -1,12 +1,15 @@
 package keeping
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
+	"encoding/json/jsontext"
 	"fmt"
 	"slices"
 	"time"
 
+	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/tools/importer"
 )
@@ -37,12 +40,31 @@ func Descriptions(ctx context.Context, api *client.Client, dids []client.DIDName
 			one := Description{Meta: map[string]any{}}
 			one.Created, _ = time.Parse(time.RFC1123, text("created_at"))
 			for key, value := range meta {
-				if string(value) != "null" && !importer.IsControl(key) {
-					one.Meta[key] = value
+				// A built-in key is null if it has no value, whereas a custom key can have null as its value.
+				isUnset := string(value) == "null" && did.IsFixedMetadata(key)
+				if !isUnset && !importer.IsControl(key) {
+					one.Meta[key] = withoutRepeatedKeys(value)
 				}
 			}
 			found[client.DIDName{Scope: text("scope"), Name: text("name")}] = one
 		}
 	}
 	return found, nil
+}
+
+// withoutRepeatedKeys returns a JSON value in which each object has only the last value of a repeated key, as readers of
+// JSON see it. The catalogue stores values as they were sent, but an import refuses a repeated key.
+func withoutRepeatedKeys(value json.RawMessage) json.RawMessage {
+	if jsontext.Value(value).IsValid(jsontext.AllowInvalidUTF8(true)) {
+		return value
+	}
+
+	// Neither step can fail, because the value has already been decoded as a part of a response.
+	var decoded any
+	decoder := json.NewDecoder(bytes.NewReader(value))
+	decoder.UseNumber()
+	_ = decoder.Decode(&decoded)
+	unique, _ := json.Marshal(decoded)
+
+	return unique
 }

@@ -28,6 +28,7 @@ func TestFaultOfABodyThatEndsInAToken(t *testing.T) {
 		" \n":         "the error is at the end, at line 1, column 2 (byte 2)",
 		`{"a": 1e`:    "the error is at the end, at line 1, column 8 (byte 8)",
 		`{"a": "\u00`: "the error is at the end, at line 1, column 11 (byte 11)",
+		`x{}`:         "the error is at line 1, column 1 (byte 1)",
 		`{"a": é}`:    "the error is at line 1, column 7 (byte 7)",
 	} {
 		require.EqualError(t, CheckJSON([]byte(body), 0, "value"), "cannot decode json parameter value: "+want, body)

@@ -77,5 +77,5 @@ func BenchmarkAppendSpaced(b *testing.B) {
 }
 
 func TestAppendXML(t *testing.T) {
-	require.Equal(t, `a&amp;b&lt;c&gt;&quot;`, string(appendXML(nil, "a&b<c>\"\x01")))
+	require.Equal(t, `a&amp;b&lt;c&gt;&#34;`+"\ufffd", string(appendXML(nil, "a&b<c>\"\x01")))
 }

@@ -1,8 +1,9 @@
 package rucio
 
 import (
+	"bytes"
+	"encoding/xml"
 	"strconv"
-	"strings"
 
 	"github.com/dapple-catalogue/dapple/catalogue/query"
 )
@@ -79,24 +80,9 @@ func (e *MetalinkEncoder) appendURL(b []byte, p *query.ListedPFN, priority int) 
 	return append(b, "</url>\n"...)
 }
 
-// appendXML appends text for an element or an attribute. Characters that XML cannot represent are omitted.
+// appendXML appends text for an element or an attribute. Characters that XML cannot represent become U+FFFD.
 func appendXML(b []byte, text string) []byte {
-	if !strings.ContainsFunc(text, func(r rune) bool { return r < ' ' || r == '&' || r == '<' || r == '>' || r == '"' || r >= 0xfffd }) {
-		return append(b, text...)
-	}
-	for _, r := range text {
-		switch {
-		case r == '&':
-			b = append(b, "&amp;"...)
-		case r == '<':
-			b = append(b, "&lt;"...)
-		case r == '>':
-			b = append(b, "&gt;"...)
-		case r == '"':
-			b = append(b, "&quot;"...)
-		case r >= ' ' && r != 0xfffe && r != 0xffff || r == '\t' || r == '\n':
-			b = append(b, string(r)...)
-		}
-	}
-	return b
+	buffer := bytes.NewBuffer(b)
+	_ = xml.EscapeText(buffer, []byte(text)) // a buffer accepts every write
+	return buffer.Bytes()
 }

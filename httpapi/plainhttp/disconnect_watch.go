@@ -1,15 +1,38 @@
 package plainhttp
 
 import (
+	"context"
 	"errors"
+	"net/http"
 	"os"
 	"sync"
 	"time"
 )
 
-// watchAfter is the age at which a request starts to watch for a disconnect. net/http watches from the
-// start, which costs a goroutine per request.
-const watchAfter = 50 * time.Millisecond
+// watchAfter is the age at which a request starts to watch for a disconnect. A client that closes only its sending side
+// looks like one that has left, so it gets a response only within this time. A higher value also lets the node work
+// longer for clients that have really left.
+const watchAfter = time.Second
+
+// WatchLater returns a handler whose requests of HTTP/1 outlast a disconnect equally long if net/http serves them.
+func WatchLater(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if _, isOwn := w.(*response); isOwn || r.ProtoMajor != 1 {
+			next.ServeHTTP(w, r)
+			return
+		}
+
+		connected := r.Context()
+		ctx, cancel := context.WithCancel(context.WithoutCancel(connected))
+		defer cancel()
+
+		// net/http ends its context when the handler returns, which also ends the watch.
+		watch := time.AfterFunc(watchAfter, func() { context.AfterFunc(connected, cancel) })
+		defer watch.Stop()
+
+		next.ServeHTTP(w, r.WithContext(ctx))
+	})
+}
 
 // disconnectWatch cancels a request when its client closes the connection.
 type disconnectWatch struct {

@@ -80,7 +80,7 @@ func New(cfg edge.Config) (*Server, error) {
 	s.plain.off, s.heap = cfg.NetHTTP, cfg.Heap
 	s.engine = s.newEngine()
 	s.http = &http.Server{
-		Handler:           s.Handler(),
+		Handler:           plainhttp.WatchLater(s.Handler()),
 		ReadHeaderTimeout: node.Limits().ReadHeader,
 		IdleTimeout:       node.Limits().Idle,
 		MaxHeaderBytes:    node.Limits().HeaderBytes,

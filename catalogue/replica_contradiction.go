@@ -39,8 +39,8 @@ func (c *planCheck) checkAgrees(p *plannedFile, f *command.NewFile) error {
 
 // checkSameFile refuses the PFN of f unless it is only another spelling of a URL of the stored path.
 func (c *pathCheck) checkSameFile(v kv.View, ref kv.Ref, f *command.NewFile, stored string) error {
-	whole, _ := c.rse.WholePathOfPFN(f.Pfn)
-	if whole == stored || c.rse.HasURL(stored, f.Pfn) {
+	whole, _ := c.reader().WholePathOfPFN(f.Pfn)
+	if whole == stored || c.reader().HasURL(stored, f.Pfn) {
 		return nil
 	}
 

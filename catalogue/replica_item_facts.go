@@ -142,7 +142,7 @@ func checkURL(v kv.View, element *rse.RSE, f *command.NewFile, paths ...string) 
 	case element.Deterministic && err == nil:
 		return nil
 	case element.Deterministic:
-		given, _ = element.WholePathOfPFN(rse.CleanPFN(f.Pfn))
+		given, _ = element.ReaderFor(schema).WholePathOfPFN(rse.CleanPFN(f.Pfn))
 	}
 	for _, path := range paths {
 		if given != "" && names.PlainPath(given) == names.PlainPath(storedPathOf(element, f.Scope, f.Name, path)) {
@@ -154,7 +154,7 @@ func checkURL(v kv.View, element *rse.RSE, f *command.NewFile, paths ...string) 
 		return err
 	}
 	for _, path := range paths {
-		if level15 && element.HasURL(storedPathOf(element, f.Scope, f.Name, path), f.Pfn) {
+		if level15 && element.ReaderFor(schema).HasURL(storedPathOf(element, f.Scope, f.Name, path), f.Pfn) {
 			return nil
 		}
 	}

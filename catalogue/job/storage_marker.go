@@ -8,6 +8,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/catalogue/unicode15"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
@@ -89,7 +90,7 @@ func findSharedPrefixes(elements []*rse.RSE) map[uint32]bool {
 			p := &element.Protocols[i]
 			folder := path.Clean("/" + p.Prefix)
 			if p.Scheme != "file" {
-				folder = fmt.Sprint(p.Hostname, ":", p.Port, folder)
+				folder = fmt.Sprint(unicode15.ToLower(p.Hostname), ":", p.Port, folder)
 			}
 			if other, found := users[folder]; found && other != element.ID {
 				shared[other], shared[element.ID] = true, true

@@ -27,6 +27,8 @@ type Schema struct {
 	strictPaths bool
 	// plainPaths is set if paths are normalized (PlainPath) before they are compared, as they are since feature level 9.
 	plainPaths bool
+	// foldsHosts is set if the letter case of a host does not matter, as since feature level 20.
+	foldsHosts bool
 	// pathScopes is set if the cluster may have scopes whose DID names are file paths, as it may since feature level 10.
 	pathScopes bool
 	// pathNames is set in the schema for scopes whose DID names are file paths. In other schemas, ofPathScope points to
@@ -196,6 +198,7 @@ func readNameSchema(v kv.View) (*Schema, error) {
 	own.strictPaths = allowed != "true"
 	level, err := kv.FeatureLevel(v)
 	own.plainPaths, own.pathScopes = level >= kv.Level9, level >= kv.Level10
+	own.foldsHosts = level >= kv.Level20
 	paths := own
 	paths.pathNames, own.ofPathScope = true, &paths
 	return &own, err
@@ -225,6 +228,9 @@ func (s *Schema) HashInPath() bool { return s.enforced }
 // ComparesPlainPaths reports whether two paths count as the same file if they are equal after normalization
 // (PlainPath). Below feature level 9, only identical paths do.
 func (s *Schema) ComparesPlainPaths() bool { return s.plainPaths }
+
+// FoldsHosts reports whether apply ignores the letter case of the host in a PFN, as it does from feature level 20 on.
+func (s *Schema) FoldsHosts() bool { return s.foldsHosts }
 
 // CheckScope returns CodeInvalidObject if no new scope may have the name.
 func (s *Schema) CheckScope(name string) error { return s.scope.Check("scope", name) }

@@ -101,10 +101,10 @@ func EscapePFN(pfn string) string {
 // AcceptsPFN reports whether pfn equals the PFN that a deterministic RSE derives from a file's scope and name, with
 // any of its write protocols. The comparison ignores the port and web service path of an SRM URL, and the signature
 // of a signed URL.
-func (r *RSE) AcceptsPFN(scope, name, pfn string) bool {
-	want, path := CleanPFN(pfn), r.Path(scope, name)
-	for _, p := range r.ProtocolsFor(OperationWrite, DomainAll) {
-		if CleanPFN(p.PFN(path)) == want {
+func (r PFNReader) AcceptsPFN(scope, name, pfn string) bool {
+	want, path := CleanPFN(r.comparableURL(pfn)), r.rse.Path(scope, name)
+	for _, p := range r.rse.ProtocolsFor(OperationWrite, DomainAll) {
+		if CleanPFN(r.comparableURL(p.PFN(path))) == want {
 			return true
 		}
 	}

@@ -1,6 +1,7 @@
 package rse
 
 import (
+	"cmp"
 	"strconv"
 	"strings"
 
@@ -108,8 +109,11 @@ func isScheme(text string) bool {
 
 // pathOf returns the path after the protocol's prefix, or false if the PFN does not belong to this
 // protocol. A PFN without a port matches any port.
-func (p *Protocol) pathOf(pfn *PFN) (string, bool) {
-	sameHost := pfn.Host == p.Host() || pfn.Host == "" && p.Hostname == "localhost"
+func (p *Protocol) pathOf(pfn *PFN, exactHost bool) (string, bool) {
+	sameHost := pfn.Host == p.Host() || (pfn.Host == "" && p.Hostname == defaultHostname)
+	if !sameHost && !exactHost {
+		sameHost = lowerASCII(cmp.Or(pfn.Host, defaultHostname)) == lowerASCII(p.Host())
+	}
 	if !strings.EqualFold(pfn.Scheme, p.Scheme) || !sameHost || pfn.Port != 0 && pfn.Port != p.Port {
 		return "", false
 	}
@@ -139,24 +143,24 @@ func cutDirectory(path, directory string) (string, bool) {
 	return slashless, len(slashless) < len(path)
 }
 
-// PathOfPFN returns the path of a PFN at this RSE: what follows the prefix of its protocol, with a leading slash.
+// PathOfPFN returns the path of a PFN at the RSE: what follows the prefix of its protocol, with a leading slash.
 // It returns false if the PFN belongs to no protocol; if to several, the longest prefix wins. If hashInPath is
 // false, the path ends at the first #.
-func (r *RSE) PathOfPFN(pfn string, hashInPath bool) (path string, ok bool) {
+func (r PFNReader) PathOfPFN(pfn string, hashInPath bool) (path string, ok bool) {
 	return r.pathOfPFN(pfn, pathTerminators(hashInPath))
 }
 
 // WholePathOfPFN returns the part of a PFN that follows the prefix of its protocol, for a file whose name is a
 // path. Such a PFN has no query, so a ? belongs to the path.
-func (r *RSE) WholePathOfPFN(pfn string) (path string, ok bool) { return r.pathOfPFN(pfn, "") }
+func (r PFNReader) WholePathOfPFN(pfn string) (path string, ok bool) { return r.pathOfPFN(pfn, "") }
 
-func (r *RSE) pathOfPFN(pfn, ends string) (path string, ok bool) {
+func (r PFNReader) pathOfPFN(pfn, ends string) (path string, ok bool) {
 	parsed, err := parsePFN(pfn, ends)
 	if err != nil {
 		return "", false
 	}
-	for i := range r.Protocols {
-		if p, found := r.Protocols[i].pathOf(&parsed); found && (!ok || len(p) < len(path)) {
+	for i := range r.rse.Protocols {
+		if p, found := r.rse.Protocols[i].pathOf(&parsed, r.exactHosts); found && (!ok || len(p) < len(path)) {
 			path, ok = p, true
 		}
 	}

@@ -16,14 +16,17 @@ var (
 )
 
 // HasURL reports whether an address is one that replica lists, metalinks or redirects can give for the file at a path.
-func (r *RSE) HasURL(path, address string) bool {
+func (r PFNReader) HasURL(path, address string) bool {
 	address = multirangeSuffix.ReplaceAllString(cachePrefix.ReplaceAllString(address, "$1"), "")
+	address = r.comparableURL(address)
 	unsigned := signatureSuffix.ReplaceAllString(address, "")
 	readings := []string{asHTTPS(address), asHTTPS(unsigned)}
 	if decoded, err := url.PathUnescape(unsigned); err == nil {
 		readings = append(readings, asHTTPS(decoded))
 	}
-	return slices.ContainsFunc(r.Protocols, func(p Protocol) bool { return slices.Contains(readings, asHTTPS(p.PFN(path))) })
+	return slices.ContainsFunc(r.rse.Protocols, func(p Protocol) bool {
+		return slices.Contains(readings, asHTTPS(r.comparableURL(p.PFN(path))))
+	})
 }
 
 // asHTTPS returns an address with the scheme https and without the default port, if its scheme is a name for HTTPS.

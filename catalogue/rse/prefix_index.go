@@ -28,8 +28,8 @@ type indexedProtocol struct {
 func (x *PrefixIndex) Add(r *RSE) {
 	for i := range r.Protocols {
 		p := indexedProtocol{&r.Protocols[i], len(x.rses)}
-		x.root.child(p.Host()).add(p)
-		if p.Hostname == "localhost" { // a PFN may omit this host
+		x.root.child(lowerASCII(p.Host())).add(p)
+		if lowerASCII(p.Host()) == defaultHostname { // a PFN may omit this host
 			x.root.child("").add(p)
 		}
 	}
@@ -64,13 +64,13 @@ func (x *PrefixIndex) Find(pfn string) (rses []*RSE, valid bool) {
 		return nil, false
 	}
 	var found []int
-	node := x.root.children[parsed.Host]
+	node := x.root.children[lowerASCII(parsed.Host)]
 	for folder := range strings.FieldsFuncSeq(parsed.Path, isSlash) {
 		if node == nil {
 			break
 		}
 		for _, p := range node.protocols {
-			if _, fits := p.pathOf(&parsed); fits {
+			if _, fits := p.pathOf(&parsed, false); fits {
 				found = append(found, p.rse)
 			}
 		}

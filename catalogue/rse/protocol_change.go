@@ -52,7 +52,7 @@ func (r *RSE) addProtocol(v kv.View, s *command.ProtocolSettings) (Protocol, err
 	if err := checkPrefix(v, "", p.Prefix); err != nil {
 		return p, err
 	}
-	return p, r.insertProtocol(p)
+	return p, r.insertProtocol(v, p)
 }
 
 // UpdateProtocols executes command.UpdateProtocols: it changes the protocol with a scheme, a host name and a port.
@@ -82,6 +82,10 @@ func UpdateProtocols(tx changes.Tx, at kv.Stamp, c *command.UpdateProtocols) ([]
 // a protocol in their URL path, where the host cannot be empty. So since feature level 10, the host localhost also
 // matches a protocol without a host, such as file:///data.
 func (r *RSE) findProtocol(v kv.View, key Protocol) (i int, found bool, err error) {
+	if key.Hostname, err = r.storedHostname(v, key); err != nil {
+		return 0, false, err
+	}
+
 	if i, found = slices.BinarySearchFunc(r.Protocols, key, compareProtocols); found || key.Hostname != defaultHostname {
 		return i, found, nil
 	}
@@ -110,8 +114,13 @@ func (r *RSE) changeProtocol(v kv.View, i int, s *command.ProtocolSettings) erro
 	if err := checkPrefix(v, r.Protocols[i].Prefix, p.Prefix); err != nil {
 		return err
 	}
+
+	if compareProtocols(p, r.Protocols[i]) == 0 {
+		r.Protocols[i] = p
+		return nil
+	}
 	r.Protocols = slices.Delete(r.Protocols, i, i+1)
-	return r.insertProtocol(p)
+	return r.insertProtocol(v, p)
 }
 
 // DeleteProtocols executes command.DeleteProtocols: it removes all protocols of a scheme, or only those
@@ -121,10 +130,22 @@ func DeleteProtocols(tx changes.Tx, at kv.Stamp, c *command.DeleteProtocols) ([]
 	if err != nil {
 		return nil, err
 	}
-	before := slices.Clone(r.Protocols)
-	r.Protocols = slices.DeleteFunc(r.Protocols, func(p Protocol) bool {
-		return p.Scheme == c.Scheme && (c.Hostname == nil || *c.Hostname == p.Hostname) && (c.Port == nil || int(*c.Port) == p.Port)
-	})
+
+	before := r.Protocols
+	var kept []Protocol
+	for _, p := range before {
+		host, err := r.storedHostname(tx, Protocol{Scheme: c.Scheme, Hostname: c.GetHostname(), Port: p.Port})
+		if err != nil {
+			return nil, err
+		}
+
+		isNamed := p.Scheme == c.Scheme && (c.Hostname == nil || host == p.Hostname) && (c.Port == nil || int(*c.Port) == p.Port)
+		if !isNamed {
+			kept = append(kept, p)
+		}
+	}
+
+	r.Protocols = kept
 	if len(r.Protocols) == len(before) {
 		return nil, command.Errorf(command.CodeProtocolNotSupported, "RSE '%s' does not support protocol '%s'", c.Rse, c.Scheme)
 	}
@@ -146,7 +167,11 @@ func checkPrefix(v kv.View, old, prefix string) error {
 }
 
 // insertProtocol inserts a protocol in order, or returns CodeProtocolExists.
-func (r *RSE) insertProtocol(p Protocol) error {
+func (r *RSE) insertProtocol(v kv.View, p Protocol) (err error) {
+	if p.Hostname, err = r.storedHostname(v, p); err != nil {
+		return err
+	}
+
 	i, found := slices.BinarySearchFunc(r.Protocols, p, compareProtocols)
 	if found {
 		return command.Errorf(command.CodeProtocolExists, "Protocol '%s' on port %d already registered for  '%s' with hostname '%s'.",

@@ -115,6 +115,12 @@ func (i *rseImport) setProtocols(c *command.ImportedRSE) error {
 
 func (i *rseImport) setProtocol(given *command.ProtocolSettings) error {
 	key := Protocol{Scheme: given.GetScheme(), Hostname: cmp.Or(given.GetHostname(), defaultHostname), Port: int(given.GetPort())}
+	stored, err := i.rse.storedHostname(i.tx, key)
+	if err != nil {
+		return err
+	}
+
+	key.Hostname = stored
 	at, found := slices.BinarySearchFunc(i.rse.Protocols, key, compareProtocols)
 	if given.GetHostname() == "" {
 		if hostless, there, err := i.rse.findHostless(i.tx, key); err != nil {

@@ -103,7 +103,7 @@ func Questions(v kv.View, name string, pfns []string) ([]Question, error) {
 		}
 		all[i].PFNs = []string{pfn}
 		for j := range element.Protocols {
-			if path, found := strings.CutPrefix(pfn, element.Protocols[j].PFN("")); found {
+			if path, found := strings.CutPrefix(rse.FoldHost(pfn), rse.FoldHost(element.Protocols[j].PFN(""))); found {
 				all[i].PFNs = append(all[i].PFNs, PFNs(element, path)...)
 				break
 			}

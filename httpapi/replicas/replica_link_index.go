@@ -10,7 +10,7 @@ import (
 // linkIndex has the texts with which the links of RSEs begin. Requests share the index of all RSEs through
 // kv.ReferenceCache, so it must not change once it is built.
 type linkIndex struct {
-	// folders has the top folder of each protocol, under each text with which its links can begin.
+	// folders has the top folder of each protocol, under each text with which its links can begin. Hosts are in lower case.
 	folders map[string][]*topFolder
 	// longest is the length of the longest key in folders.
 	longest int
@@ -59,8 +59,9 @@ func (x *linkIndex) addRSE(element *rse.RSE, isSearched bool) {
 			folder.isSearched = path == "/file"
 		}
 
-		redirect := browserURL(folder.prefix)
-		for _, start := range slices.Compact([]string{folder.prefix, redirect, withoutHTTPSPort(redirect)}) {
+		prefix := rse.FoldHost(folder.prefix)
+		redirect := browserURL(prefix)
+		for _, start := range slices.Compact([]string{prefix, redirect, withoutHTTPSPort(redirect)}) {
 			x.folders[start] = append(x.folders[start], folder)
 			x.longest = max(x.longest, len(start))
 		}

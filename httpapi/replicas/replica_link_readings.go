@@ -34,16 +34,18 @@ func hasLinkMarks(text string) bool {
 	return strings.ContainsAny(rest, "%?#") || strings.Contains(rest, "://")
 }
 
-// readingsOf returns all readings of a text. The first one leaves the text unchanged. The result reuses buffer.
+// readingsOf returns all readings of a text. The first one changes only the host, which all have in lower case.
+// The result reuses buffer.
 func readingsOf(text string, buffer []linkReading) []linkReading {
-	readings := buffer[:0]
-	readings = append(readings, linkReading{address: text, decoded: text})
+	readings, folded := buffer[:0], rse.FoldHost(text)
+	readings = append(readings, linkReading{address: folded, decoded: folded})
 	if !hasLinkMarks(text) {
 		return readings
 	}
 
 	if parts := cachePrefix.FindStringSubmatch(text); parts != nil {
-		readings = append(readings, linkReading{address: parts[1], decoded: parts[1], cached: true})
+		inner := rse.FoldHost(parts[1])
+		readings = append(readings, linkReading{address: inner, decoded: inner, cached: true})
 	}
 
 	for _, r := range readings {
@@ -118,6 +120,7 @@ const (
 
 // fitTo compares the reading with the links of a replica's PFN. pathName is set if the file's name is a path.
 func (r *linkReading) fitTo(element *rse.RSE, pfn string, pathName bool) linkFit {
+	pfn = rse.FoldHost(pfn)
 	escaped := pfn
 	if pathName || rse.NeedsEscapes(pfn) {
 		escaped = rse.EscapePFN(pfn)

@@ -109,7 +109,7 @@ func (f *linkFinder) isUnderOwnPrefix(text string) bool {
 
 // isPFN reports whether the place is reached by the unchanged text, and did.PFNFinder understands that text.
 func (p *linkPlace) isPFN(text string) bool {
-	isUnchanged := p.reading.decoded == text && strings.HasPrefix(text, p.folder.prefix)
+	isUnchanged := p.reading.decoded == rse.FoldHost(text) && strings.HasPrefix(text, p.folder.prefix)
 	return isUnchanged && p.folder.isSearched && !strings.ContainsAny(p.path, "?#")
 }
 

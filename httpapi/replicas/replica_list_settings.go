@@ -98,7 +98,7 @@ func isCached(p *query.ListedPFN, clientSite string) bool {
 		return false
 	}
 	for _, host := range uncachedHosts {
-		if strings.Contains(p.Host, host) {
+		if strings.Contains(strings.ToLower(p.Host), host) {
 			return false
 		}
 	}

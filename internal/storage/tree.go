@@ -53,7 +53,7 @@ func OpenTree(location string, access Access) (*Tree, error) {
 	case "file":
 		// Refuse a URL such as file://disk. It has the host "disk" and an empty path, which would list the current
 		// folder.
-		if u.Path == "" || u.Host != "" && u.Host != "localhost" {
+		if u.Path == "" || (u.Host != "" && !strings.EqualFold(u.Host, "localhost")) {
 			return nil, fmt.Errorf("%s is not file:///PATH: the path begins with a slash", location)
 		}
 		return folderTree(u.Path), nil

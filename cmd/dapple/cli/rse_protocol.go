@@ -107,7 +107,8 @@ func findProtocol(ctx context.Context, api *client.Client, rse string, like clie
 		case p.Scheme != like.Scheme || p.Port != like.Port:
 		case p.Hostname == like.Hostname:
 			return &details.Protocols[i], err
-		case p.Scheme == "file" && cmp.Or(p.Hostname, "localhost") == cmp.Or(like.Hostname, "localhost"):
+		case strings.EqualFold(p.Hostname, like.Hostname),
+			p.Scheme == "file" && strings.EqualFold(cmp.Or(p.Hostname, "localhost"), cmp.Or(like.Hostname, "localhost")):
 			found = &details.Protocols[i]
 		}
 	}

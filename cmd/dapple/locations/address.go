@@ -62,7 +62,7 @@ func Parse(location string) (client.Protocol, error) {
 		return p, err
 	case strings.Contains(rest, "#"):
 		return p, fmt.Errorf("%q has a #: write it as %%23", location)
-	case p.Scheme == "file" && (p.Hostname == "" || p.Hostname == "localhost"):
+	case p.Scheme == "file" && (p.Hostname == "" || strings.EqualFold(p.Hostname, "localhost")):
 		return FolderProtocol(p.Prefix)
 	case p.Scheme == "file":
 		return p, fmt.Errorf("%q names the host %s: give the path of a local folder", location, p.Hostname)

@@ -5,7 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
+	"net/http"
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
@@ -25,29 +25,54 @@ type File struct {
 // ReadFiles returns the records of those of the named files that exist.
 func ReadFiles(ctx context.Context, api *client.Client, names []client.DIDName) (map[client.DIDName]*File, error) {
 	files := map[client.DIDName]*File{}
-	for some := range slices.Chunk(names, filesPerRequest) {
-		existing, err := readRecords(ctx, api, some, files)
+
+	for size := filesPerRequest; len(names) > 0; {
+		some := names[:min(size, len(names))]
+		err := addFiles(ctx, api, some, files)
+
+		// A node may accept fewer names (--max-items).
+		refusal, _ := errors.AsType[*client.Error](err)
+		if refusal != nil && refusal.Status == http.StatusRequestEntityTooLarge && len(some) > 1 {
+			size = len(some) / 2
+			continue
+		}
 		if err != nil {
 			return nil, err
 		}
-		if len(existing) == 0 {
-			continue
-		}
 
-		query := client.ReplicaQuery{DIDs: existing, Domain: "all", AllStates: true, IgnoreAvailability: true, Verdicts: true, OnlyOwn: true}
-		for listed, err := range api.ListReplicas(ctx, query) {
-			if errors.Is(err, client.ErrNotFound) { // all these files have just been deleted
-				break
+		names = names[len(some):]
+	}
+
+	return files, nil
+}
+
+// addFiles adds the named files that files lacks, with their replicas.
+func addFiles(ctx context.Context, api *client.Client, names []client.DIDName, files map[client.DIDName]*File) error {
+	existing, err := readRecords(ctx, api, names, files)
+	if err != nil {
+		return err
+	}
+	if len(existing) == 0 {
+		return nil
+	}
+
+	query := client.ReplicaQuery{DIDs: existing, Domain: "all", AllStates: true, IgnoreAvailability: true, Verdicts: true, OnlyOwn: true}
+	for listed, err := range api.ListReplicas(ctx, query) {
+		if errors.Is(err, client.ErrNotFound) { // all these files have just been deleted
+			break
+		}
+		if err != nil {
+			for _, name := range existing { // so that a smaller request reads them again
+				delete(files, name)
 			}
-			if err != nil {
-				return nil, err
-			}
-			if f := files[client.DIDName{Scope: listed.Scope, Name: listed.Name}]; f != nil {
-				f.Replicas = listed
-			}
+			return err
+		}
+		if f := files[client.DIDName{Scope: listed.Scope, Name: listed.Name}]; f != nil {
+			f.Replicas = listed
 		}
 	}
-	return files, nil
+
+	return nil
 }
 
 // readRecords adds the named files that files lacks, without their replicas, and returns their names.

@@ -122,6 +122,9 @@ func (l *existenceLines) appendLine(b []byte, did did.FullName) ([]byte, error) 
 			if b, err = l.appendDetails(append(b, `,"replicas":`...), did, d); err != nil {
 				return b, err
 			}
+			if d.Lasting {
+				b = append(b, `,"outlives_rules":true`...)
+			}
 		}
 	}
 	return append(b, '}', '\n'), nil

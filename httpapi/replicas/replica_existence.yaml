@@ -49,6 +49,9 @@ components:
           type: array
           items: {type: string}
           description: 'The RSEs that have an available replica and match `rse_expression`. Present only for files.'
+        outlives_rules:
+          type: boolean
+          description: Present if the request sets `details`, and movers keep the file's last good copy although no rule locks it.
         replicas:
           type: array
           description: Present for a file if the request sets `details`.

@@ -75,7 +75,6 @@ type listedReplicas struct {
 	// Versions holds the revision of each replica's last change, by RSE.
 	Versions map[string]uint64
 	Verdicts map[string]client.Verdict
-	Keepers  client.Keepers
 	PFNs     map[string]struct{ RSE, Type string }
 }
 
@@ -89,7 +88,7 @@ func (p *page) readReplicas(scope, name string) (l replicaList, err error) {
 	file := []any{map[string]string{"scope": scope, "name": name}}
 	own, err := p.listReplicas(map[string]any{
 		"dids": file, "all_states": true, "ignore_availability": true, "resolve_archives": false, "domain": "wan", "times": true,
-		"versions": true, "keepers": true,
+		"versions": true,
 	}, true)
 	if err != nil {
 		return l, err
@@ -103,7 +102,6 @@ func (p *page) readReplicas(scope, name string) (l replicaList, err error) {
 			l.Good++
 		}
 	}
-	l.OutlivesRules = own.Keepers.OutlivesRules
 	p.markNotCopied(own)
 	for rse, state := range own.States {
 		_, reached := readable.States[rse]
@@ -130,16 +128,19 @@ func (p *page) readReplicas(scope, name string) (l replicaList, err error) {
 	return l, nil
 }
 
-// addTombstones attaches its tombstone to each of a file's own replicas. file is the list with that file's name.
+// addTombstones attaches its tombstone to each of a file's own replicas, and sets OutlivesRules.
+// file is the list with that file's name.
 func (l *replicaList) addTombstones(p *page, file []any) error {
 	type existence struct {
-		Replicas []struct {
+		OutlivesRules bool `json:"outlives_rules"`
+		Replicas      []struct {
 			RSE, Tombstone, Returns string
 			Locked                  bool
 		}
 	}
 	files, err := postAll[existence](p, "/replicas/exists", map[string]any{"dids": file, "details": true})
 	for _, f := range files {
+		l.OutlivesRules = f.OutlivesRules
 		for _, one := range f.Replicas {
 			if at := slices.IndexFunc(l.Replicas, func(r replica) bool { return r.RSE == one.RSE && r.Since != "" }); at >= 0 {
 				l.Replicas[at].Tombstone, l.Replicas[at].Locked = cmp.Or(one.Tombstone, one.Returns), one.Locked

@@ -1,6 +1,7 @@
 package console_test
 
 import (
+	"net/http"
 	"net/url"
 	"strings"
 	"testing"
@@ -112,4 +113,25 @@ func TestCopiesThatWereNeverMade(t *testing.T) {
 	_, page, _ = v.get("/ui/dids/s/set")
 	require.Contains(t, page, ">1 unavailable<")
 	require.Contains(t, page, ">2 not copied yet<")
+}
+
+// The search for a file's keepers reads every dataset that has the file, so the page must not ask for them.
+func TestPageOfALastingFileAsksForNoKeepers(t *testing.T) {
+	const sentence = "The file outlives its rules"
+	base, root := newCatalogue(t)
+	require.NoError(t, root.AddReplicas(t.Context(), "DISK", []client.NewFile{{Scope: "s", Name: "lasting", Bytes: 3, Adler32: "0cc737eb"}}))
+
+	v := newVisitor(t, base)
+	_, page, _ := v.logIn("/ui/dids/s/lasting")
+	require.NotContains(t, page, sentence)
+
+	for _, availability := range []string{"WITHDRAWN", "AVAILABLE"} {
+		path := []string{"dids", "s", "lasting", "meta", "availability"}
+		require.NoError(t, root.Call(t.Context(), http.MethodPost, path, map[string]string{"value": availability}, nil))
+	}
+
+	_, page, _ = v.get("/ui/dids/s/lasting")
+	require.Contains(t, page, sentence)
+	require.Contains(t, page, "/replicas/list")
+	require.NotContains(t, page, "keepers")
 }

@@ -181,6 +181,7 @@ groups:
       # each time fast enough to reach the minimum, so one import is not a trend. The first part looks a day ahead: 27
       # hours from the start of the last window. The second part notices sooner if the space lasts under 6 hours.
       # The third part sees one burst per day. It skips a day between its two losses, so that no import lies in both.
+      # The earlier loss may lie on any of 4 days, so that a weekend does not hide it.
       - alert: DappleDiskFillsUp
         expr: |
           (
@@ -194,7 +195,7 @@ groups:
           ) or (
             max_over_time(dapple_cluster_disk_free_bytes[3h]) - dapple_cluster_disk_min_free_bytes
               < 1.25 * (max_over_time(dapple_cluster_disk_free_bytes[3h] offset 1d) - max_over_time(dapple_cluster_disk_free_bytes[3h]))
-              < 1.25 * (max_over_time(dapple_cluster_disk_free_bytes[27h] offset 2d) - max_over_time(dapple_cluster_disk_free_bytes[3h] offset 2d))
+              < 1.25 * (max_over_time(dapple_cluster_disk_free_bytes[99h] offset 2d) - max_over_time(dapple_cluster_disk_free_bytes[3h] offset 2d))
           )
         for: 30m
         labels: {severity: warning}

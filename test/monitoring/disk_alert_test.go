@@ -44,6 +44,20 @@ func bursting(free float64) disk {
 	}
 }
 
+// onWorkingDays returns a disk that loses 1 GiB in the first half hour of each day from Monday to Friday. Hour 0 begins
+// a Sunday.
+func onWorkingDays(free float64) disk {
+	return func(hour float64) float64 {
+		left := free
+		for day := 1; float64(24*day) < hour; day++ {
+			if weekday := time.Weekday(day % 7); weekday != time.Saturday && weekday != time.Sunday {
+				left -= min(1, (hour-float64(24*day))*2)
+			}
+		}
+		return left
+	}
+}
+
 // compacting adds a compaction to each period of some hours. It takes up to a third of the free space within the
 // last part of its period, and then returns it.
 func (d disk) compacting(period, lasts float64) disk {
@@ -104,6 +118,9 @@ func TestDiskAlertComesInTimeAndOnlyThen(t *testing.T) {
 
 	check("a burst per day", bursting(minFree+4.5), true, 5*24-12, 5*24)
 	check("a burst per day, long before the end", bursting(minFree+10), false, 0, 5*24)
+	check("working days, full on Tuesday", onWorkingDays(minFree+6.5), true, 9*24-12, 9*24)
+	check("working days, full on Wednesday", onWorkingDays(minFree+7.5), true, 10*24-12, 10*24)
+	check("working days, long before the end", onWorkingDays(minFree+12), false, 0, 10*24)
 	longImport := func(hour float64) float64 { return 11 - 3*min(2, max(0, hour-50)) }
 	check("one long import, days ago", longImport, false, 60, 5*24)
 

@@ -75,6 +75,9 @@ func (c Config) checkLogFile(path string) error {
 	if name == "" {
 		return fmt.Errorf("%s is the path of a folder: name a file in it", target)
 	}
+	if c.becomesFolder(target) {
+		return fmt.Errorf("%s will be the data folder or a folder above it: name a file", target)
+	}
 	if target == path {
 		return checkFolderAccess(filepath.Dir(path))
 	}
@@ -87,6 +90,23 @@ func (c Config) checkLogFile(path string) error {
 		return fmt.Errorf("%s is a link whose target is missing, and cannot be created: %w", path, err)
 	}
 	return nil
+}
+
+// becomesFolder reports whether the node creates a folder at a missing path, when it creates its data folder.
+func (c Config) becomesFolder(path string) bool {
+	below, err := filepath.Rel(resolveMissing(path), resolveMissing(filepath.Clean(c.DataDir)))
+	return err == nil && filepath.IsLocal(below)
+}
+
+// resolveMissing is resolvePath for a path whose last parts need not exist.
+func resolveMissing(path string) string {
+	if resolved, err := resolvePath(path); err == nil {
+		return resolved
+	}
+	if parent := filepath.Dir(path); parent != path {
+		return filepath.Join(resolveMissing(parent), filepath.Base(path))
+	}
+	return path
 }
 
 // logSetting is a setting that names a log file.

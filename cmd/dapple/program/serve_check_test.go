@@ -81,6 +81,8 @@ func TestCheckFindsMistakes(t *testing.T) {
 		"log below link": {args: []string{"--audit-log", filepath.Join(brokenLink, "audit")}, want: "whose target is missing"},
 		"log is a link":  {args: []string{"--access-log", brokenLink}, want: "whose target is missing"},
 		"log ends in /":  {args: []string{"--audit-log", t.TempDir() + "/logs/"}, want: "path of a folder"},
+		"log is data":    {args: []string{"--data-dir", missing + "-data", "--audit-log", missing + "-data"}, want: "will be the data folder"},
+		"log above data": {args: []string{"--data-dir", missing + "-too/a", "--access-log", missing + "-too"}, want: "will be the data folder"},
 		"slow request":   {args: []string{"--slow-request=-1s"}, want: "slow-request"},
 		"connections":    {args: []string{"--max-connections-per-source=-1"}, want: "max-connections-per-source"},
 		"no port":        {args: []string{"--admin-addr", "127.0.0.1"}, want: "admin-addr"},

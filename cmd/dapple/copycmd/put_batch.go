@@ -117,7 +117,7 @@ func (u *upload) uploadBatch(ctx context.Context) error {
 
 // addReplicas gives each file an available replica at the destination.
 func (u *upload) addReplicas(ctx context.Context, batch []*localFile) error {
-	err := runSteps(ctx, batch, u.registerReplicas, u.inParallel(u.inspectAgain), u.removeParts, u.inParallel(u.writeFile), u.keepFiles, u.makeAvailable)
+	err := runSteps(ctx, batch, u.registerReplicas, u.inspectAgain, u.removeParts, u.inParallel(u.writeFile), u.keepFiles, u.makeAvailable)
 	if err != nil {
 		return err
 	}

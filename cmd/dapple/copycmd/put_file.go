@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/dapple-catalogue/dapple/catalogue/signedurl"
 	"github.com/dapple-catalogue/dapple/catalogue/storedpath"
@@ -59,18 +60,58 @@ func (u *upload) explainObstacle(ctx context.Context, f *localFile) error {
 	return explained
 }
 
-// inspectAgain checks a file that the storage had before its registration. Until then, a mover could remove it.
-func (u *upload) inspectAgain(ctx context.Context, f *localFile) error {
-	if !f.stored {
-		return nil
+// inspectAgain checks the files that the storage had before their registration. Until then, a mover could remove them.
+func (u *upload) inspectAgain(ctx context.Context, batch []*localFile) error {
+	stored := filterFiles(batch, func(f *localFile) bool { return f.stored })
+	purging, isKnown := u.findPurging(ctx, stored)
+
+	return u.inParallel(func(ctx context.Context, f *localFile) (err error) {
+		if !isKnown || purging[f.did] {
+			err = u.checkNotPurging(ctx, f)
+		}
+		if err == nil {
+			err = u.inspectDestination(ctx, f)
+		}
+
+		f.unwritten = errors.As(err, new(conflictError))
+		return err
+	})(ctx, stored)
+}
+
+// entriesPerFile is the number of trash entries that cost about as much as a request for one file.
+const entriesPerFile = 20
+
+// findPurging returns the names of which a mover is purging a copy, by one request for the common prefix of some files.
+// isKnown is false if that request fails, or lists so many entries that a request per file is cheaper.
+func (u *upload) findPurging(ctx context.Context, files []*localFile) (purging map[client.DIDName]bool, isKnown bool) {
+	if len(files) == 0 {
+		return nil, false
 	}
 
-	err := u.checkNotPurging(ctx, f)
-	if err == nil {
-		err = u.inspectDestination(ctx, f)
+	prefix := files[0].did.Name
+	for _, f := range files {
+		for !strings.HasPrefix(f.did.Name, prefix) {
+			_, size := utf8.DecodeLastRuneInString(prefix)
+			prefix = prefix[:len(prefix)-size]
+		}
 	}
-	f.unwritten = errors.As(err, new(conflictError))
-	return err
+
+	purging, left := map[client.DIDName]bool{}, entriesPerFile*len(files)
+	for e, err := range u.api.ListTrash(ctx, client.TrashQuery{Scope: u.dataset.Scope, Prefix: prefix}) {
+		if err != nil {
+			return nil, false
+		}
+		if left == 0 {
+			return nil, false
+		}
+
+		left--
+		if e.State == client.TrashPurging {
+			purging[client.DIDName{Scope: e.Scope, Name: e.Name}] = true
+		}
+	}
+
+	return purging, true
 }
 
 // checkNotPurging returns an error if a mover is to purge the stored file at the destination. That mover may have looked

@@ -2,6 +2,7 @@ package transport
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/hmac"
 	"crypto/rand"
 	"crypto/sha256"
@@ -74,7 +75,7 @@ func (k *KeyFile) reload() (bool, error) {
 		keys, err = parseKeys(textfile.Decode(b))
 	}
 	if err != nil {
-		return false, fmt.Errorf("cluster key: %s: %w", k.path, err)
+		return false, fmt.Errorf("cluster key: %s: %w", k.path, cmp.Or(textfile.CheckEncoding(textfile.Decode(b)), err))
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()

@@ -104,7 +104,7 @@ func TestFilesByOtherNames(t *testing.T) {
 		}
 	}
 	for text, want := range map[string]string{
-		"\xff\xfea\x00\n\x00": "a\n", "\xfe\xff\x00a\x00\n": "a\n", "a\x00\n\x00": "a\n", "\x00a\x00\n": "a\n", // UTF-16
+		"\xff\xfea\x00\n\x00": "a\n", "\xfe\xff\x00a\x00\n": "a\n", // UTF-16
 		"a\rb\r": "a\nb\n", "a\r\nb\r\n": "a\r\nb\r\n", "a\rb\n": "a\rb\n",
 	} {
 		name := filepath.Join(folder, "other")

@@ -13,6 +13,8 @@ import (
 	"github.com/klauspost/compress/zstd"
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
+
+	"github.com/dapple-catalogue/dapple/internal/textfile"
 )
 
 // The magic bytes of files that are not plain UTF-8. They are detected regardless of the file's name.
@@ -22,8 +24,6 @@ var (
 	// magicBzip2 holds the two ways in which a bzip2 file starts: with a block, or with the end of
 	// the stream. The question mark stands for a digit from 1 to 9.
 	magicBzip2 = [...]string{"BZh?1AY&SY", "BZh?\x17rE8P\x90"}
-	// magicUTF8 is a byte order mark. Editors on Windows write it, and it belongs to no line.
-	magicUTF8 = []byte{0xef, 0xbb, 0xbf}
 	// magicZip starts a ZIP archive, which may be an Excel workbook.
 	magicZip = []byte("PK\x03")
 	// magicOffice starts an .xls file.
@@ -48,7 +48,7 @@ type textReader struct {
 }
 
 // Text returns the text of a source as UTF-8 with lines that end in a line feed. The source may be compressed with
-// gzip, bzip2 or zstd, and be in UTF-16. A byte order mark is left out. Closing the text closes the source.
+// gzip, bzip2 or zstd, and be in UTF-16 with a byte order mark, which is left out. Closing the text closes the source.
 func Text(from io.ReadCloser) io.ReadCloser { return newTextReader(from) }
 
 func newTextReader(from io.ReadCloser) *textReader {
@@ -125,7 +125,7 @@ func (t *textReader) detectFormat() (err error) {
 	if err != nil {
 		return err
 	}
-	plain, err := decodeToUTF8(bufio.NewReaderSize(t.unpacked, fileBuffer))
+	plain, err := decodeToUTF8(t.unpacked)
 	if err == nil {
 		t.plain, t.hasBareCR = plain, usesBareCR(plain)
 	}
@@ -133,32 +133,18 @@ func (t *textReader) detectFormat() (err error) {
 }
 
 // decodeToUTF8 returns a text as UTF-8 without a byte order mark.
-func decodeToUTF8(from *bufio.Reader) (*bufio.Reader, error) {
+func decodeToUTF8(from io.Reader) (*bufio.Reader, error) {
+	text := bufio.NewReaderSize(transform.NewReader(from, unicode.BOMOverride(transform.Nop)), fileBuffer)
+
 	// Ignore an error from Peek: the next read returns it again.
-	mark, _ := from.Peek(4)
+	mark, _ := text.Peek(len(magicOffice))
 	switch {
 	case bytes.HasPrefix(mark, magicZip):
-		return from, errors.New("this is an Excel workbook or a ZIP archive: save the table as CSV, or give dapple import the name of the .xlsx file")
+		return nil, errors.New("this is an Excel workbook or a ZIP archive: save the table as CSV, or give dapple import the name of the .xlsx file")
 	case bytes.HasPrefix(mark, magicOffice):
-		return from, errors.New("this is an old or encrypted Excel workbook: save the table as CSV, or as .xlsx without a password")
-	case bytes.HasPrefix(mark, magicUTF8):
-		_, err := from.Discard(len(magicUTF8))
-		return from, err
-	case len(mark) < 4:
-		return from, nil
+		return nil, errors.New("this is an old or encrypted Excel workbook: save the table as CSV, or as .xlsx without a password")
 	}
-	// PowerShell writes UTF-16 with a byte order mark. If the mark is missing, the positions of the zero bytes
-	// in the first two characters show the byte order.
-	little := mark[0] == 0xff && mark[1] == 0xfe || mark[1] == 0 && mark[3] == 0
-	big := mark[0] == 0xfe && mark[1] == 0xff || mark[0] == 0 && mark[2] == 0
-	if !little && !big {
-		return from, nil
-	}
-	order := unicode.LittleEndian
-	if big {
-		order = unicode.BigEndian
-	}
-	return bufio.NewReaderSize(transform.NewReader(from, unicode.UTF16(order, unicode.UseBOM).NewDecoder()), fileBuffer), nil
+	return text, textfile.CheckEncoding(mark)
 }
 
 // usesBareCR reports whether a text has carriage returns and no line feed. It blocks until the

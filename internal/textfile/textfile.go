@@ -3,17 +3,38 @@ package textfile
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"os"
 	"strings"
 
 	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 )
+
+// ErrEncoding is the error for a text in UTF-32, or in UTF-16 without a byte order mark.
+var ErrEncoding = errors.New("the text has zero bytes, as UTF-16 without a byte order mark has: save it in UTF-8")
+
+// CheckEncoding returns ErrEncoding if the first character of a decoded text has a zero byte.
+func CheckEncoding(text []byte) error {
+	if bytes.IndexByte(text[:min(len(text), 2)], 0) >= 0 {
+		return ErrEncoding
+	}
+	return nil
+}
 
 // Read returns the content of a text file without a byte order mark, and with UTF-16 converted to UTF-8.
 func Read(name string) ([]byte, error) {
 	content, err := os.ReadFile(name)
-	return Decode(content), err
+	if err != nil {
+		return nil, err
+	}
+
+	text := Decode(content)
+	if err := CheckEncoding(text); err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
+	}
+	return text, nil
 }
 
 // ReadToken returns the token in a file, without the white space around it.
@@ -31,23 +52,8 @@ func ReadToken(name string) (string, error) {
 	return token, nil
 }
 
-// Decode removes a byte order mark, and converts UTF-16 to UTF-8. It returns any other content unchanged.
+// Decode removes a byte order mark, and converts UTF-16 with such a mark to UTF-8. It returns any other content unchanged.
 func Decode(content []byte) []byte {
-	if text, marked := bytes.CutPrefix(content, []byte("\ufeff")); marked {
-		return text
-	}
-	head := append(bytes.Clone(content[:min(4, len(content))]), "    "...) // the first four bytes, padded if there are fewer
-	// Detect UTF-16 and its byte order from the byte order mark or, if there is none, from the positions of the
-	// zero bytes that the first two ASCII characters have in UTF-16.
-	little := head[0] == 0xff && head[1] == 0xfe || head[1] == 0 && head[3] == 0
-	big := head[0] == 0xfe && head[1] == 0xff || head[0] == 0 && head[2] == 0
-	if little == big {
-		return content
-	}
-	order := unicode.LittleEndian
-	if big {
-		order = unicode.BigEndian
-	}
-	text, _ := unicode.UTF16(order, unicode.UseBOM).NewDecoder().Bytes(content) // it replaces invalid units, and does not fail
+	text, _, _ := transform.Bytes(unicode.BOMOverride(transform.Nop), content) // it replaces invalid units, and does not fail
 	return text
 }

@@ -13,13 +13,19 @@ func TestRead(t *testing.T) {
 	_, err := Read(file)
 	require.ErrorIs(t, err, os.ErrNotExist)
 	for content, want := range map[string]string{
-		"": "", "a": "a", "a\xe4b": "a\xe4b", "\ufeffaä": "aä", "\xff\xfe": "", "\x00\x00\x00\x00": "\x00\x00\x00\x00",
-		"\xff\xfea\x00\xe4\x00": "aä", "\xfe\xff\x00a\x00\xe4": "aä", "a\x00\xe4\x00": "aä", "\x00a\x00\xe4": "aä",
+		"": "", "a": "a", "a\xe4b": "a\xe4b", "\ufeffaä": "aä", "\xff\xfe": "",
+		"\xff\xfea\x00\xe4\x00": "aä", "\xfe\xff\x00a\x00\xe4": "aä",
 	} {
 		require.NoError(t, os.WriteFile(file, []byte(content), 0o600))
 		got, err := Read(file)
 		require.NoError(t, err)
 		require.Equal(t, want, string(got), "%q", content)
+	}
+
+	for _, content := range []string{"a\x00\xe4\x00", "\x00a\x00\xe4", "\xff\xfe\x00\x00a\x00\x00\x00"} {
+		require.NoError(t, os.WriteFile(file, []byte(content), 0o600))
+		_, err := Read(file)
+		require.ErrorIs(t, err, ErrEncoding, "%q", content)
 	}
 }
 

@@ -311,6 +311,9 @@ func readDocument(file string) (json.RawMessage, error) {
 		return nil, err
 	}
 	document = textfile.Decode(document)
+	if err := textfile.CheckEncoding(document); err != nil {
+		return nil, fmt.Errorf("%s: %w", file, err)
+	}
 	if wrong, ok := errors.AsType[*json.SyntaxError](json.Unmarshal(document, new(json.RawMessage))); ok {
 		return nil, fmt.Errorf("%s is not a JSON document: line %d: %w", file, 1+bytes.Count(document[:wrong.Offset], []byte("\n")), wrong)
 	}

@@ -59,7 +59,7 @@ func (u *upload) readMetaFile(name string, warnings io.Writer) error {
 		return fmt.Errorf("%s has over %d MiB, and the metadata of a file may have %d bytes", name, maxMetaFile>>20, did.MaxMetadataBytes)
 	}
 	text := textfile.Decode(content)
-	if !utf8.Valid(text) {
+	if isKnown := textfile.CheckEncoding(text) == nil; !isKnown || !utf8.Valid(text) {
 		return fmt.Errorf("%s has an unknown encoding: save it as UTF-8", name)
 	}
 	if !strings.HasPrefix(strings.TrimSpace(string(text)), "{") {

@@ -1,27 +1,20 @@
 package importer
 
 import (
-	"fmt"
 	"path/filepath"
 
 	"github.com/dapple-catalogue/dapple/tools/listing"
 )
 
-// checkAlgorithm refuses a checksum that is said to be only of an algorithm that the catalogue does not keep, and
-// reports whether it is called a SHA-256. renamed is the entry of Config.Columns for its column, or nil.
-func checkAlgorithm(sum listing.LabelledChecksum, renamed *renaming) (calledSHA256 bool, err error) {
-	if renamed != nil {
-		sum.Meaning = renamed.meaning
+// doubtAdler32 notes a checksum that must be of another algorithm with 8 digits.
+func (i *item) doubtAdler32() {
+	if i.file.Adler32 == "" || i.unsized != nil || len(i.replicas) == 0 || listing.CanBeAdler32(i.file.Adler32, i.file.Bytes) {
+		return
 	}
 
-	switch other, isKnown := sum.OtherAlgorithm(); {
-	case other == "":
-		return sum.IsCalledSHA256(), nil
-	case isKnown:
-		return false, fmt.Errorf("the checksum is a %s, which the catalogue does not keep: leave it out with %s", other, columnFlag(sum.Title, ""))
-	default:
-		return false, fmt.Errorf("the type of the checksum is %.100q, and the catalogue keeps only adler32, md5 and sha256: leave it out with %s, or name its algorithm, as in %s",
-			other, columnFlag(sum.Title, ""), columnFlag(sum.Title, listing.KindMD5))
+	// The server refuses a text that is no checksum at all.
+	if adler32, _, _ := listing.ParseChecksum("", i.file.Adler32); adler32 != "" {
+		i.doubts = append(i.doubts, "the checksum cannot be the Adler-32 of a file of that size: if it is a CRC-32, leave it out, or the file will count as damaged")
 	}
 }
 

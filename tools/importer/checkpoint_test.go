@@ -136,9 +136,9 @@ func TestImportOfReplicaDumps(t *testing.T) {
 	s.addRSE(t, "LOOSE", false)
 	const date = "2026-01-01 00:00:00"
 	line := func(columns ...string) string { return strings.Join(columns, "\t") + "\n" }
-	text := line("ONE", "data", "a", "0cc737eb", "5", date, "data/00/11/a", date, "A") +
-		line("LOOSE", "data", "a", "cc737eb", "5", date, "x/y/a", date, "U") + // without its leading zero
-		line("ONE", "data", "b", "", "6", date, "data/00/11/b", date) +
+	text := line("ONE", "data", "a", "0cc737eb", "500", date, "", date, "A") +
+		line("LOOSE", "data", "a", "cc737eb", "500", date, "x/y/a", date, "U") + // without its leading zero
+		line("ONE", "data", "b", "", "6", date, "", date) +
 		line("ONE", "data", "c", "", "6", date, "data/00/11/b", date, "X") +
 		"ONE\tdata\n"
 	_, refused, err := s.run(t, text, func(c *Config) { c.Dataset.Scope, c.Dataset.Name = "data", "all" })

@@ -27,7 +27,7 @@ func TestShortAndWrongChecksums(t *testing.T) {
 		"md5\n9e107d9d": "wrong number of digits for md5", "md5\n0": "wrong number", "adler32\n" + strings.Repeat("a", 31): "wrong number",
 		"adler32\n" + strings.Repeat("a", 32):  "",
 		"checksum\n" + strings.Repeat("a", 40): "SHA-1", "adler32\n0": "too short", "adler32\n6422626": "too short", "adler32\n214382571": "decimal",
-		"adler32\n0x0cc737eb": "", "md5sum\nNone": "",
+		"adler32\n0x0cc707eb": "", "md5sum\nNone": "",
 	} {
 		files, refused, err := preview(t, "did,size,rse,"+strings.ReplaceAll(table, "\n", "\ns:f,12,R,"))
 		require.NoError(t, err)

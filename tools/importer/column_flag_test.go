@@ -78,12 +78,12 @@ func TestWrongColumnFlags(t *testing.T) {
 
 func TestKeysOfJSON(t *testing.T) {
 	t.Parallel()
-	const index = `[{"filename": "a", "size": 1, "uri": "x"}, {"filename": "b", "size": 2, "uri": "y"}]`
+	const index = `[{"label": "a", "size": 1, "uri": "x"}, {"label": "b", "size": 2, "uri": "y"}]`
 	for _, cfg := range []Config{{}, withAllColumns()} {
 		got := importFile(t, index, cfg)
 		require.Len(t, got.refused, 1)
-		require.Contains(t, got.said(), `the titles are "filename", "size", "uri"`)
-		cfg.Columns = []string{"filename=name", "uri="}
+		require.Contains(t, got.said(), `the titles are "label", "size", "uri"`)
+		cfg.Columns = []string{"label=name", "uri="}
 		require.Equal(t, outcome{files: []string{"a 1 map[]", "b 2 map[]"}}, importFile(t, index, cfg))
 		cfg.Columns = nil
 		for _, more := range []string{`"size":2`, `"Size":2`, `"meta":{"u":"\":{","u":2}`} {
@@ -94,6 +94,11 @@ func TestKeysOfJSON(t *testing.T) {
 	}
 	require.Contains(t, importFile(t, `{"name":"a","size":1,"u":1,"meta":{"u":2}}`, withAllColumns()).said(), "has two values")
 	require.Equal(t, []string{"a 1 map[T:2 t:1]"}, importFile(t, `{"name":"a","size":1,"t":1,"T":2}`, withAllColumns()).files)
+}
+
+func TestKeysOfJSONAreTitles(t *testing.T) {
+	t.Parallel()
+	require.Equal(t, outcome{files: []string{"a 1 map[]"}}, importFile(t, `{"File Name": "a", "size_in_bytes": 1, "md5sum": null}`, Config{}))
 }
 
 func TestPathsWithSeparatorsAreNoTable(t *testing.T) {

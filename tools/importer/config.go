@@ -13,6 +13,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/apicheck"
+	"github.com/dapple-catalogue/dapple/tools/listing"
 )
 
 // Config configures an import. Targets is required, and so is either User with Password or Token.
@@ -50,9 +51,9 @@ type Config struct {
 	// Columns gives columns, or keys of JSON objects, another title, as TITLE=MEANING. MEANING is a column of an
 	// import, a key that Meta selects, or empty to ignore the column. TITLE#6 means only the sixth column.
 	Columns []string
-	// Strict refuses each row of a table in a text that has more or fewer cells than the header. By default, a
-	// row that lacks cells at its end, or has further empty ones, is imported with a warning.
-	Strict bool
+	// Lenient imports doubtful entries with a warning, instead of refusing them. Such an entry may describe another
+	// file than it seems to, as a row with too few cells does.
+	Lenient bool
 	// Expiring, if set, is called with each batch of lifetimes before the import sets them. A batch may have
 	// thousands of entries. If Expiring returns an error, the import stops and does not import that batch. Calls
 	// may be concurrent.
@@ -117,6 +118,15 @@ func (c Config) withDefaults() (Config, error) {
 		}
 	}
 	return c, nil
+}
+
+// newNaming returns the meanings that the flags give to columns.
+func (c Config) newNaming() (*listing.Naming, error) {
+	naming, err := listing.NewNaming(c.Columns, c.Meta, lineKeys)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrConfig, err)
+	}
+	return naming, nil
 }
 
 // formatOptions returns the settings that affect how a line is read, formatted as command-line flags.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/tools/listing"
 )
 
 // ErrMissing is returned, wrapped, if a scope or an RSE is missing. A confined account does not get it for a scope,
@@ -27,6 +28,8 @@ type destinations struct {
 	// settings.
 	rseDetails map[string]*rse.RSE
 	settings   *clusterMirror
+	// sites is nil until a list has a URL.
+	sites *listing.Sites
 	// rehearsal is set in a dry run. It checks each new scope or RSE instead of creating it.
 	rehearsal *rehearsal
 }
@@ -141,6 +144,17 @@ func (p *destinations) readRSE(ctx context.Context, name string) (*rse.RSE, erro
 	algorithm, _ := attributes[rse.AttributePathAlgorithm].(string)
 	p.rseDetails[name], err = p.settings.RSE(&details, algorithm)
 	return p.rseDetails[name], err
+}
+
+// locate is listing.Sites.Locate.
+func (p *destinations) locate(ctx context.Context, name string, url *listing.Location, path string) (owner, below string, err error) {
+	if p.sites == nil {
+		if p.sites, err = listing.ReadSites(ctx, p.client); err != nil {
+			return "", "", err
+		}
+	}
+	owner, below = p.sites.Locate(name, url, path)
+	return owner, below, nil
 }
 
 // ignoreConflict returns nil if err says that the item already exists, and otherwise err.

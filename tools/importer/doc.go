@@ -5,10 +5,9 @@
 // writes a data folder.
 //
 // Start with import.go, which reads the lists and groups their files into windows. detect_format.go
-// chooses a parser: table_text.go, sheets.go, json_objects.go, line.go, replica_dump.go or
-// storage_listing.go. table_header.go finds and checks a header, and table_shape.go checks each row
-// against it. algorithm.go decides which algorithm a checksum has. item_check.go checks each file
-// against its scope and RSEs.
+// chooses a parser: table.go, sheets.go, line.go, replica_dump.go or storage_listing.go. They read
+// through package listing, as the storage check does. item_check.go checks each file against its
+// scope and RSEs, and url.go turns a URL into a path.
 //
 // window.go imports one window: evidence.go leaves out the checksums that may belong to other
 // content, register.go adds the replicas, metadata.go sets metadata, and attach.go attaches the

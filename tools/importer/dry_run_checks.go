@@ -322,7 +322,7 @@ func (h *rehearsal) isAtOtherPath(ctx context.Context, i *item, one *replica, ow
 		return false, nil
 	}
 	known := map[client.DIDName]knownDID{}
-	if err := h.run.lookUpReplicas(ctx, []client.DIDName{owner}, known, webSchemes...); err != nil {
+	if err := h.run.lookUpReplicas(ctx, []client.DIDName{owner}, known, "http", "https", "dav", "davs"); err != nil {
 		return false, err
 	}
 	own, _ := one.at.WholePathOfPFN(one.pfn)

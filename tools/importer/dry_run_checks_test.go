@@ -39,7 +39,7 @@ func TestRehearsalAgreesWithTheImport(t *testing.T) {
 	s, folder := newSite(t), t.TempDir()
 	s.addRSE(t, "LOOSE", false)
 	require.NoError(t, s.UpdateRSE(t.Context(), "TWO", client.RSEUpdate{Writable: new(false)}))
-	lines, _ := s.both(t, Config{Create: true, Scope: "data", RSE: "LOOSE", Meta: []string{"temp"}}, strings.Join([]string{
+	lines, _ := s.both(t, Config{Create: true, Scope: "data", RSE: "LOOSE", Meta: []string{"temp"}, Lenient: true}, strings.Join([]string{
 		"name,size,rse,path,pfn,dataset,temp", "a,1,,a,,set,1", "a,1,ONE,,,set,2", "b c,1,ONE", "closed,1,TWO", "d,1,ONE,,davs://x/d", "e,1,,,davs://x/e",
 		"f,1", "g,1,NEW,,,new:set", "h,1,low", "i,1,ONE,,,a", "j,1,ONE,elsewhere",
 	}, "\n"))

@@ -10,6 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/checksum"
 	"github.com/dapple-catalogue/dapple/internal/shell"
+	"github.com/dapple-catalogue/dapple/tools/listing"
 )
 
 // The catalogue compares a checksum only with one of the same kind, and stores a kind that the file lacks. A line
@@ -198,7 +199,7 @@ func (r *importRun) weighMetadataSHA256(ctx context.Context, i *item, d *knownDI
 	case found == contradicted:
 		i.file.SHA256 = ""
 		r.warnOfLine(i.source, i.itemPosition, "values of sha256 are stored only as metadata, because the local copies have another SHA-256")
-	case found == confirmed, slices.Contains(r.cfg.Meta, otherColumns):
+	case found == confirmed, slices.Contains(r.cfg.Meta, listing.OtherColumns):
 	case others.HasChecksum():
 		i.file.SHA256 = ""
 		r.addWarning(i, "values of sha256 are stored only as metadata: if they are checksums of the stored files, import the list again without --meta sha256", "")
@@ -220,10 +221,10 @@ func adviseOnSize(ctx context.Context, i *item, d *knownDID, paths []string) str
 	if i.sizeIsLocal && compareWithCopies(ctx, paths, checksum.Sums{Bytes: i.file.Bytes}, sumsOf(&i.file)) == contradicted {
 		return "The local file does not match its checksum, so it is incomplete or changed"
 	}
-	name := shell.Quote(i.formatDID())
+	name := i.formatDID()
 	var commands []string
 	for _, rse := range d.rses {
-		commands = append(commands, "dapple replica delete "+rse+" "+name)
+		commands = append(commands, shell.Command("dapple replica delete %s %s", rse, name))
 	}
 	return fmt.Sprintf("The checksums are equal, so one size is wrong, as after the import of an incomplete download. "+
 		"If %d bytes is right, remove the file from the catalogue, and import it again. It keeps its stored copies, but loses its metadata and datasets. "+

@@ -17,7 +17,7 @@ import (
 
 // itemsOf reads a list in any form. A refused entry is nil.
 func itemsOf(pieces ...io.Reader) (items []*item, err error) {
-	err = parseOptions{warn: func(int, string) {}}.readList("in", io.MultiReader(pieces...), func(e entry) error {
+	err = parseOptions{Naming: new(listing.Naming), warn: func(int, string) {}}.readList("in", io.MultiReader(pieces...), func(e entry) error {
 		i, refused := e.read()
 		if refused != nil {
 			i = nil

@@ -17,6 +17,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/apicheck"
+	"github.com/dapple-catalogue/dapple/tools/listing"
 )
 
 const (
@@ -61,7 +62,7 @@ type importRun struct {
 	dateKinds sync.Map
 	// unusedFlags holds the command-line flags that have not affected an item yet.
 	unusedFlags []optionalFlag
-	renamings   []*renaming
+	naming      *listing.Naming
 	// defaultCluster is an in-memory cluster with default settings, used to validate metadata.
 	defaultCluster *clusterMirror
 	// rehearsal runs the server's checks locally, so that a dry run finds errors without writing anything. It is
@@ -99,7 +100,7 @@ func newRun(cfg Config, sources []Source) (*importRun, error) {
 	r := &importRun{cfg: cfg, sources: sources, requests: semaphore.NewWeighted(int64(cfg.Clients)), unusedFlags: cfg.listOptionalFlags(), defaultCluster: newClusterMirror(nil)}
 	r.warnings.byText = map[string]*warning{}
 	r.tally.start, r.tally.refusedTo = time.Now(), cfg.Refused
-	r.renamings, err = cfg.parseRenamings()
+	r.naming, err = cfg.newNaming()
 	if err != nil {
 		return nil, err
 	}
@@ -270,8 +271,8 @@ func (r *importRun) readSource(ctx context.Context, n int, visit func(i *item, l
 func (r *importRun) eachEntry(ctx context.Context, n int, visit func(entry) error) error {
 	source := r.sources[n]
 	o := parseOptions{
-		scope: r.cfg.Scope, rse: r.cfg.RSE, meta: r.cfg.Meta, ignored: r.cfg.Ignored, renamings: r.renamings, onlySource: len(r.sources) == 1,
-		strict: r.cfg.Strict, warn: func(line int, text string) { r.warnOfLine(n, itemPosition{number: line}, text) },
+		Naming: r.naming, scope: r.cfg.Scope, rse: r.cfg.RSE, ignored: r.cfg.Ignored, onlySource: len(r.sources) == 1,
+		warn: func(line int, text string) { r.warnOfLine(n, itemPosition{number: line}, text) },
 	}
 	if sheet, isSheet := source.Reader.(sheetContent); isSheet {
 		return o.readSheet(ctx, source.Name, sheet.Sheet, visit)

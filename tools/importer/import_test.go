@@ -90,7 +90,7 @@ func (s site) replicas(t *testing.T, dataset string) map[string]map[string]strin
 func lines(count int) string {
 	var b strings.Builder
 	for i := range count {
-		fmt.Fprintf(&b, `{"scope":"data","name":"f%d","bytes":%d,"adler32":"0cc737eb","replicas":[{"rse":"ONE"},{"rse":"TWO","state":"U"}],`+
+		fmt.Fprintf(&b, `{"scope":"data","name":"f%d","bytes":%d,"adler32":"00000001","replicas":[{"rse":"ONE"},{"rse":"TWO","state":"U"}],`+
 			`"dataset":{"scope":"data","name":"d%d"}}`+"\n", i, i, i/100)
 	}
 	return b.String()
@@ -148,7 +148,7 @@ func TestAgeIsImported(t *testing.T) {
 	for name, text := range map[string]string{
 		"line":  `{"scope": "data", "name": "line", "bytes": 1, "created_at": "2016-02-03 04:05:06", "replicas": [{"rse": "ONE"}]}`,
 		"table": "scope,name,bytes,rse,created_at\ndata,table,1,ONE,2016-02-03 04:05:06\n",
-		"dump":  "ONE\tdata\tdump\t00000001\t1\t2016-02-03 04:05:06\tdata/dump\t2017-02-03 04:05:06\tA\n",
+		"dump":  "ONE\tdata\tdump\t00000001\t1\t2016-02-03 04:05:06\t\t2017-02-03 04:05:06\tA\n",
 	} {
 		_, refused, err := s.run(t, text)
 		require.NoError(t, err)

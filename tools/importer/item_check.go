@@ -12,6 +12,8 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/catalogue/signedurl"
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/internal/shell"
+	"github.com/dapple-catalogue/dapple/tools/listing"
 )
 
 // itemError is an error that the importer finds itself and that refuses only one item.
@@ -33,26 +35,19 @@ func (r *importRun) prepareItem(ctx context.Context, i *item) error {
 	if len(i.datasets) == 0 && r.cfg.Dataset.Name != "" {
 		i.datasets = []client.DIDName{r.cfg.Dataset}
 	}
-	if err := r.useURLColumn(ctx, i); err != nil {
-		return err
-	}
 	r.unsignMetadata(i, signedurl.StripInText)
-	r.decodeURLs(i)
 	if i.badSHA256 {
 		r.warnOfLine(i.source, i.itemPosition, "values of sha256 are not imported, because they are not 64 hexadecimal digits")
 	}
-	if err := cmp.Or(r.checkValues(i), r.checkPathsAreFiles(i)); err != nil {
+	if i.unusable {
+		r.addWarning(i, "rounded sizes, and checksums other than Adler-32, MD5 and SHA-256, are not imported", "")
+	}
+	if err := cmp.Or(r.checkDoubts(i), r.checkValues(i), r.checkPathsAreFiles(i)); err != nil {
 		return itemError{err}
 	}
-	r.warnOfAdler32(i)
-	if r.destinations == nil { // the import only previews its input, and has no cluster to check against
-		if r.cfg.PathNames {
-			r.keepSpaces(i)
-		}
-		if i.stored {
-			return asItemError(r.resolveListedPath(i, nil))
-		}
-		return nil
+
+	if r.destinations == nil {
+		return r.preparePreview(ctx, i)
 	}
 	if err := r.checkNewRSEs(ctx, i); err != nil {
 		return err
@@ -65,10 +60,47 @@ func (r *importRun) prepareItem(ctx context.Context, i *item) error {
 	if i.pathNames = r.destinations.scopes[i.file.Scope].PathNames; i.pathNames {
 		r.keepSpaces(i)
 	}
+	if err := r.useURLColumn(ctx, i); err != nil {
+		return err
+	}
+
 	for n := range i.replicas {
 		if err := r.prepareReplica(ctx, i, &i.replicas[n]); err != nil {
 			return err
 		}
+	}
+	return nil
+}
+
+// preparePreview is the rest of prepareItem for an import that has no cluster to check against.
+func (r *importRun) preparePreview(ctx context.Context, i *item) error {
+	if r.cfg.PathNames {
+		r.keepSpaces(i)
+	}
+
+	switch {
+	case !i.stored:
+	case i.replicas[0].url != nil && i.unsized == nil: // no local file is needed
+		i.file.Name = strings.TrimLeft(i.file.Name, "/")
+	default:
+		if err := r.resolveListedPath(i, nil); err != nil {
+			return itemError{err}
+		}
+	}
+	return cmp.Or(r.useURLColumn(ctx, i), r.previewURLs(i))
+}
+
+// checkDoubts judges the doubts that an entry raises without the catalogue.
+func (r *importRun) checkDoubts(i *item) error {
+	i.doubtAdler32()
+	for _, cause := range i.doubts {
+		if err := r.doubt(i, cause); err != nil {
+			return err
+		}
+	}
+
+	for n := range i.replicas {
+		r.warnOfPFN(i, &i.replicas[n])
 	}
 	return nil
 }
@@ -97,13 +129,10 @@ func (r *importRun) checkValues(i *item) error {
 	return nil
 }
 
-var (
-	wholeURL = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9+]*://`)
-	// objectID matches the name of a file in a storage that names files by hashes or UUIDs.
-	objectID = regexp.MustCompile(`[0-9a-fA-F-]{16}`)
-)
+// objectID matches the name of a file in a storage that names files by hashes or UUIDs.
+var objectID = regexp.MustCompile(`[0-9a-fA-F-]{16}`)
 
-// checkPathsAreFiles refuses a path that is a URL or a folder, and warns of one that may be a folder. Dumps and
+// checkPathsAreFiles refuses a path that is a folder, and warns of one that may be a folder. Dumps and
 // storage listings have the paths that a catalogue or a storage has reported.
 func (r *importRun) checkPathsAreFiles(i *item) error {
 	if i.dumped || i.stored {
@@ -111,11 +140,10 @@ func (r *importRun) checkPathsAreFiles(i *item) error {
 	}
 	for _, one := range i.replicas {
 		switch base := path.Base(one.path); {
-		case wholeURL.MatchString(one.path):
-			return fmt.Errorf("the path %q is a whole URL: import its column with --column 'TITLE=url'", one.path)
+		case one.url != nil:
 		case strings.HasSuffix(one.path+one.pfn, "/") && !one.listed:
 			return fmt.Errorf("%q is a folder: add the name of the file to it", one.path+one.pfn)
-		case one.path != "" && classOf(i.file.Name) == fileCell && classOf(base) != fileCell && !strings.Contains(base, path.Base(i.file.Name)) && !objectID.MatchString(base):
+		case one.path != "" && !strings.Contains(base, path.Base(i.file.Name)) && listing.HasExtension(i.file.Name) && !listing.HasExtension(base) && !objectID.MatchString(base):
 			r.warnOfLine(i.source, i.itemPosition, "paths lack the extension of their file's name, so they may be folders: a path must end in the name of the stored file")
 		case one.path+one.pfn == "" && strings.HasSuffix(i.file.Name, "/"):
 			r.warnOfLine(i.source, i.itemPosition, "names end in /, so they may be folders: list only files")
@@ -129,7 +157,7 @@ func (r *importRun) checkPathsAreFiles(i *item) error {
 // other lines would fail too.
 func (r *importRun) checkNewRSEs(ctx context.Context, i *item) error {
 	for _, one := range i.replicas {
-		if _, known := r.destinations.rses[one.rse]; known || !r.cfg.Create || one.path == "" || one.pathIsSpare || i.dumped {
+		if _, known := r.destinations.rses[one.rse]; known || !r.cfg.Create || (one.path == "" && one.url == nil) || one.pathIsSpare || i.dumped {
 			continue
 		}
 		at, err := r.destinations.planRSE(ctx, one.rse)
@@ -137,12 +165,15 @@ func (r *importRun) checkNewRSEs(ctx context.Context, i *item) error {
 			return err
 		}
 		trial := *i
-		trial.replicas, trial.unusable = []replica{one}, false
-		if (!i.stored || r.resolveListedPath(&trial, at) == nil) && r.checkPath(&trial, trial.replicas[0].path, at) == nil {
+		trial.replicas = []replica{one}
+		if one.url != nil {
+			one.path = one.url.Path
+		} else if (!i.stored || r.resolveListedPath(&trial, at) == nil) && r.checkPath(&trial, trial.replicas[0].path, at) == nil {
 			continue
 		}
 		err = fmt.Errorf("RSE %s does not exist, and --create would add a deterministic one, which cannot have a file at the path %s. "+
-			"Add it first, with the folder or URL at which the paths begin: dapple rse add %[1]s --non-deterministic --protocol file:///path/to/folder", one.rse, one.path)
+			"Add it first, with the folder or URL at which the paths begin: %s",
+			one.rse, one.path, shell.Command("dapple rse add %s --non-deterministic --protocol file:///path/to/folder", one.rse))
 		if i.stored {
 			return err
 		}
@@ -162,31 +193,34 @@ func (r *importRun) prepareReplica(ctx context.Context, i *item, one *replica) e
 		one.pfn = ""
 	}
 	hasFullName := i.pathNames && !i.stored && strings.HasPrefix(i.file.Name, "/")
-	if hasFullName && one.path+one.pfn == "" {
+	if hasFullName && one.path+one.pfn == "" && one.url == nil {
 		one.path = i.file.Name
 	}
-	if one.path == "" && !one.isURL && !i.sha256IsMeta && r.rehearsal == nil {
+	if one.path == "" && one.url == nil && !i.sha256IsMeta && r.rehearsal == nil {
 		return nil
 	}
 	if one.at, err = r.destinations.readRSE(ctx, one.rse); err != nil {
 		return err
 	}
-	return r.locateReplica(i, one, hasFullName, deterministic)
+	return r.locateReplica(ctx, i, one, hasFullName, deterministic)
 }
 
 // locateReplica derives the file's name and the replica's PFN from the path or URL that the list gives.
-func (r *importRun) locateReplica(i *item, one *replica, hasFullName, deterministic bool) (err error) {
-	if one.namesFile {
-		return nameAfterURL(i, one)
-	}
-	if i.stored {
-		if err := r.resolveListedPath(i, one.at); err != nil {
-			return itemError{err}
-		}
-	}
-	r.resolveFullPath(i, one, hasFullName, deterministic)
+func (r *importRun) locateReplica(ctx context.Context, i *item, one *replica, hasFullName, deterministic bool) (err error) {
 	switch {
-	case one.path == "", deterministic && one.pathIsSpare:
+	case one.url != nil:
+		err = r.locateURL(ctx, i, one)
+	case i.stored:
+		err = cmp.Or(asItemError(r.resolveListedPath(i, one.at)), r.resolveFullPath(i, one, false, deterministic))
+	default:
+		err = r.resolveFullPath(i, one, hasFullName, deterministic)
+	}
+	if err != nil {
+		return err
+	}
+
+	switch {
+	case one.path == "", deterministic && one.pathIsSpare && one.url == nil:
 	case deterministic:
 		return r.checkPath(i, one.path, one.at)
 	default:
@@ -197,7 +231,7 @@ func (r *importRun) locateReplica(i *item, one *replica, hasFullName, determinis
 
 // resolveFullPath makes a name that is a full path relative to the RSE's folder, and warns about paths that are
 // probably not meant as they will be registered.
-func (r *importRun) resolveFullPath(i *item, one *replica, hasFullName, deterministic bool) {
+func (r *importRun) resolveFullPath(i *item, one *replica, hasFullName, deterministic bool) error {
 	switch relative, found := belowPrefix(one.path, one.at); {
 	case found && hasFullName && one.path == i.file.Name: // the scope accepts only relative paths
 		i.file.Name, one.path = relative, relative
@@ -205,14 +239,19 @@ func (r *importRun) resolveFullPath(i *item, one *replica, hasFullName, determin
 		r.addWarning(i, "a path begins with the RSE's folder, so its PFN has that folder twice: "+
 			"remove it from full paths, or import them with --column 'TITLE=name' into a scope whose names are paths", one.path)
 	}
-	if strings.Contains(one.path, `\`) {
-		r.addWarning(i, `a \ in a path is taken as part of a name: if it separates folders, write /`, "")
+
+	const backslash = `a \ in a path is taken as part of a name: if it separates folders, write /`
+	switch {
+	case one.hasWindowsPath && !isFile(cmp.Or(r.folderOfRSE(one), "."), one.path) && i.local == "":
+		return r.doubt(i, backslash)
+	case strings.Contains(one.path, `\`):
+		r.addWarning(i, backslash, "")
 	}
+	return nil
 }
 
-// checkPath refuses a path that differs from the one that a deterministic RSE computes. For a
-// replica dump it only warns: the dump may come from another catalogue, and the RSE's path
-// algorithm may be set later.
+// checkPath refuses a path that differs from the one that a deterministic RSE computes. For a replica dump, that is
+// only a doubt, because the RSE's path algorithm may be set later.
 func (r *importRun) checkPath(i *item, given string, at *rse.RSE) error {
 	computed := at.Path(i.file.Scope, i.file.Name)
 	if relative, _ := belowPrefix(given, at); samePath(given, computed) || samePath(cmp.Or(relative, given), computed) {
@@ -220,8 +259,7 @@ func (r *importRun) checkPath(i *item, given string, at *rse.RSE) error {
 	}
 	advice := "if the files keep their own paths, use an RSE that was added with: dapple rse add NAME --non-deterministic --protocol file:///path/to/folder"
 	if i.dumped {
-		r.addWarning(i, fmt.Sprintf("%s is deterministic, and looks for files at other paths than the dump has; %s", at.Name, advice), fmt.Sprintf("%s instead of %s", computed, given))
-		return nil
+		return r.doubt(i, fmt.Sprintf("%s is deterministic, and looks for files at other paths than the dump has; %s", at.Name, advice))
 	}
 	return itemError{fmt.Errorf("%s is deterministic, and would look for the file at %s, not at the path %s; %s", at.Name, computed, given, advice)}
 }

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -31,7 +32,7 @@ func (o parseOptions) checkKeysDiffer(text []byte) error {
 			latest = text[start:at]
 		case ':':
 			// The decoder ignores the case of the outer keys. With flags, splitObject compares those that it gets.
-			if len(starts) == 1 && len(o.meta)+len(o.renamings) == 0 {
+			if len(starts) == 1 && len(o.Meta)+len(o.Renamings) == 0 {
 				latest = bytes.ToLower(latest)
 			}
 			keys = append(keys, member{latest, text[at+1:]})
@@ -73,108 +74,117 @@ type objectParts struct {
 	urlIsMeta bool
 }
 
-// checkAlgorithms refuses a checksum of another algorithm in a JSON object, and reports whether a checksum is called
-// a SHA-256.
-func (o parseOptions) checkAlgorithms(all map[string]json.RawMessage, titles []string) (calledSHA256 bool, err error) {
-	isChecksum := func(n int) bool {
-		meaning := o.meaningOf(titles, n)
-		c, _ := columnOf(meaning)
-		return c.kind == columnChecksum || isSHA256Title(meaning)
-	}
-	for n := range titles {
-		if !isChecksum(n) {
-			continue
+// lineKeys lists the keys that the type line has fields for.
+var lineKeys = func() (keys []string) {
+	for _, field := range reflect.VisibleFields(reflect.TypeFor[line]()) {
+		if key := field.Tag.Get("json"); key != "" {
+			keys = append(keys, key)
 		}
-		sum := listing.FindAlgorithmColumns(titles, n, isChecksum).Label(titles, n, func(n int) string { return strings.Trim(string(all[titles[n]]), `"`) })
-		isCalled, err := checkAlgorithm(sum, o.findRenaming(titles, n))
-		if err != nil {
-			return false, err
-		}
-		calledSHA256 = calledSHA256 || isCalled
 	}
-	return calledSHA256, nil
+	return keys
+}()
+
+func isLineKey(key string) bool { return slices.Contains(lineKeys, strings.ToLower(key)) }
+
+// keyOfMeaning has the key of a line for the meaning of each title that a table can have instead.
+var keyOfMeaning = map[listing.Meaning]string{
+	listing.Scope: "scope", listing.Name: "name", listing.DID: "did", listing.Size: "size", listing.Checksum: "checksum",
+	listing.MD5: "md5", listing.SHA256: "sha256", listing.Created: "created_at",
+}
+
+// object is a JSON object as a table with one row.
+type object struct {
+	*listing.Header
+	values map[string]json.RawMessage
+	// titles has the keys as they are written, and keys has the keys for which they stand, or "" for ignored ones.
+	titles, keys []string
+}
+
+// readObject names the members of a JSON object. An invalid one has none.
+func (o parseOptions) readObject(text []byte) (obj object) {
+	_ = json.Unmarshal(text, &obj.values) // the decoder of the line reports the error
+	obj.titles = slices.Sorted(maps.Keys(obj.values))
+	obj.Header, obj.keys = o.HeaderOfKeys(obj.titles), slices.Clone(obj.titles)
+
+	for n, c := range obj.Columns {
+		if c.Renamed != nil {
+			obj.keys[n] = c.Renamed.Meaning
+		}
+		if key := keyOfMeaning[c.Meaning]; key != "" && !isLineKey(obj.keys[n]) && o.MetaKey(obj.keys[n], false) == "" {
+			obj.keys[n] = key
+		}
+	}
+	return obj
+}
+
+func (obj *object) hasKey(keys ...string) bool {
+	return slices.ContainsFunc(obj.keys, func(key string) bool { return slices.Contains(keys, strings.ToLower(key)) })
+}
+
+// findSpareKey returns the member with a spare title that names the file, and its value. It returns -1 if the object
+// has another name, or none.
+func (obj *object) findSpareKey() (at int, location string) {
+	for _, spare := range []listing.Meaning{listing.File, listing.URL} {
+		at = obj.Find(spare)
+		if at >= 0 && !obj.hasKey("name", "did", "path") && json.Unmarshal(obj.values[obj.titles[at]], &location) == nil {
+			return at, location
+		}
+	}
+	return -1, ""
 }
 
 // splitObject applies Config.Columns to the keys of a JSON object, and then splits it into the fields of a line and
 // the other parts.
 func (o parseOptions) splitObject(text []byte) (rest []byte, parts objectParts, err error) {
-	var all map[string]json.RawMessage
-	// Return invalid JSON unchanged: the decoder that reads it next reports the error.
-	if len(o.meta)+len(o.renamings) == 0 && !mayHaveSpareKey(text) || json.Unmarshal(text, &all) != nil {
+	obj := o.readObject(text)
+	if len(obj.titles) == 0 {
 		return text, parts, nil
 	}
-	parts.location = o.takeSpareKey(all, slices.Sorted(maps.Keys(all)))
-	titles, others := slices.Sorted(maps.Keys(all)), map[string]json.RawMessage{}
-	meta := map[string]any{}
-	parts.meta = meta
-	parts.calledSHA256, err = o.checkAlgorithms(all, titles)
-	for n, title := range titles {
-		value := all[title]
-		if r := o.findRenaming(titles, n); r != nil {
-			title, r.used = r.meaning, true
-			if title == "" {
-				continue
-			}
+
+	cells := make([]string, len(obj.titles))
+	for n, title := range obj.titles {
+		cells[n] = strings.Trim(string(obj.values[title]), `"`)
+	}
+	parts.calledSHA256, err = obj.CheckAlgorithms(cells)
+
+	spare, location := obj.findSpareKey()
+	parts.meta, parts.location = map[string]any{}, location
+	others := map[string]json.RawMessage{}
+	for n, title := range obj.keys {
+		if obj.Columns[n].IsIgnored() || n == spare {
+			continue
 		}
-		known := isLineKey(title)
-		key := o.metaKey(title, known && !isSHA256Title(title))
+
+		value, known := obj.values[obj.titles[n]], isLineKey(title)
+		key := o.MetaKey(title, known && obj.Columns[n].Meaning != listing.SHA256)
 		if known {
 			title = strings.ToLower(title) // the decoder ignores case
 		}
-		if earlier, _ := meta[key].(json.RawMessage); isLost(others[title], value) || isLost(earlier, value) {
+		if earlier, _ := parts.meta[key].(json.RawMessage); isLost(others[title], value) || isLost(earlier, value) {
 			return nil, parts, repeatedKey(title)
 		}
 		if key != "" && !bytes.Equal(value, []byte("null")) {
-			meta[key], err = value, cmp.Or(err, o.checkControl(key))
+			parts.meta[key], err = value, cmp.Or(err, o.checkControl(key))
 		}
-		if o.isURLKey(titles, n) && json.Unmarshal(value, &parts.url) == nil {
+
+		isURL := obj.Columns[n].Meaning == listing.URL && !obj.hasKey("pfn", "path", "replicas", "rses")
+		if isURL && json.Unmarshal(value, &parts.url) == nil {
 			parts.urlIsMeta = key != ""
 		} else if known || key == "" {
 			others[title] = value
 		}
 	}
+
 	rest, _ = json.Marshal(others) // cannot fail: the values were decoded from JSON
 	return rest, parts, err
 }
 
-func isLineKey(key string) bool {
-	text, _ := json.Marshal(map[string]any{key: nil})
-	return decodeStrictly(text, &line{}) == nil
-}
-
 // explainKeys replaces the error of a refused JSON object if one of its unknown keys must have the file's name.
 func (o parseOptions) explainKeys(text []byte, err error) error {
-	var all map[string]json.RawMessage
-	_ = json.Unmarshal(text, &all) // invalid JSON has no keys, and keeps its error
-	titles := slices.Sorted(maps.Keys(all))
-	if o.hasNameKey(titles) || o.takeSpareKey(all, titles) != "" {
+	obj := o.readObject(text)
+	spare, _ := obj.findSpareKey()
+	if obj.hasKey("name", "did", "path") || spare >= 0 || !slices.ContainsFunc(obj.keys, func(key string) bool { return !isLineKey(key) }) {
 		return err
 	}
-	for n := range titles {
-		if !isLineKey(o.meaningOf(titles, n)) {
-			return fmt.Errorf("%w. If the files are in an array under a key, import only that array", unknownTitles(titles))
-		}
-	}
-	return err
-}
-
-// hasNameKey reports whether one of the keys of a JSON object stands for the file's name.
-func (o parseOptions) hasNameKey(titles []string) bool {
-	return o.hasKey(titles, "name", "did", "path")
-}
-
-// isURLKey reports whether a key of a JSON object stands for url, and no other key says where the file is.
-func (o parseOptions) isURLKey(titles []string, n int) bool {
-	return strings.EqualFold(o.meaningOf(titles, n), titleURL) && n == o.findSpareTitle(titles, titleURL) &&
-		!o.hasKey(titles, "pfn", "path", "replicas", "rses")
-}
-
-// hasKey reports whether one of the keys of a JSON object has one of the meanings.
-func (o parseOptions) hasKey(titles []string, meanings ...string) bool {
-	for n := range titles {
-		if slices.Contains(meanings, strings.ToLower(o.meaningOf(titles, n))) {
-			return true
-		}
-	}
-	return false
+	return fmt.Errorf("%w. If the files are in an array under a key, import only that array", unknownTitles(obj.titles))
 }

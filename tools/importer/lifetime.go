@@ -27,7 +27,7 @@ func IsControl(key string) bool { return isControlKey(key) }
 // checkControl refuses a built-in metadata key that changes how the catalogue handles a file, such as lifetime,
 // unless the user has asked for that key explicitly (Config.Meta, the flag --meta).
 func (o parseOptions) checkControl(key string) error {
-	if slices.Contains(o.meta, key) || !isControlKey(key) {
+	if slices.Contains(o.Meta, key) || !isControlKey(key) {
 		return nil
 	}
 	err := fmt.Errorf("%s is a built-in key of the catalogue: to store your values, rename it, for example to my_%[1]s with --column", key)

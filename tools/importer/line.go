@@ -127,6 +127,8 @@ type item struct {
 	// url is the value in the column url, if another column names the file. urlIsMeta is set if --meta stores it.
 	url       string
 	urlIsMeta bool
+	// doubts say why the entry may describe another file than it seems to.
+	doubts []string
 	// advice is added to the refusal of the item's replicas, or is "".
 	advice string
 	// refused is set if weighChecksums has refused the item.
@@ -140,11 +142,11 @@ type replica struct {
 	listed          bool
 	path            string // below the prefix of the RSE
 	// pathIsSpare is set if the path only repeats the file's name, so that a deterministic RSE does not check it.
-	// namesFile is set if the file's name is to be derived from the PFN.
-	pathIsSpare, namesFile bool
-	// isURL is set if the PFN was given as a URL. written is that URL if it differs from the PFN, or nil.
-	isURL   bool
-	written *writtenURL
+	pathIsSpare bool
+	// hasWindowsPath is set if only backslashes separate the folders of the path.
+	hasWindowsPath bool
+	// url is the URL from which the path is to be derived, or nil.
+	url *replicaURL
 	// at is the replica's RSE, as read from the catalogue. It is read only if the replica has a path, the file's name
 	// or SHA-256 depends on it, or the import is a dry run. It is nil otherwise.
 	at *rse.RSE
@@ -182,19 +184,27 @@ func (o parseOptions) parseLine(text []byte) (*item, error) {
 // parseObject parses a JSON object in the format of an import.
 func (o parseOptions) parseObject(text []byte) (*item, error) {
 	var l line
-	text, parts, err := o.splitObject(text)
-	if err != nil {
-		return nil, err
+	var parts objectParts
+	// Most objects have only the keys of a line, and are decoded once.
+	hasFlags := len(o.Meta)+len(o.Renamings) > 0
+	var err error
+	if !hasFlags {
+		err = decodeStrictly(text, &l)
 	}
-	if err := decodeStrictly(text, &l); err != nil {
-		if err = l.retryDecode(text, err); err != nil {
-			return nil, fmt.Errorf("not a line of an import: %w", err)
-		}
-	}
-	if parts.location != "" {
-		if err := setLocation(&l, parts.location); err != nil {
+	if hasFlags || err != nil {
+		if text, parts, err = o.splitObject(text); err != nil {
 			return nil, err
 		}
+		l = line{}
+		if err := decodeStrictly(text, &l); err != nil {
+			if err = l.retryDecode(text, err); err != nil {
+				return nil, fmt.Errorf("not a line of an import: %w", err)
+			}
+		}
+	}
+
+	if parts.location != "" {
+		l.Name, l.nameIsPath = parts.location, true
 	}
 	l.meta, l.calledSHA256 = parts.meta, parts.calledSHA256 || listing.NamesSHA256(l.Checksum)
 	for key, value := range l.Meta {
@@ -211,7 +221,7 @@ func (o parseOptions) parseObject(text []byte) (*item, error) {
 	if l.SHA256 == nil {
 		return i, nil
 	}
-	isMeta := o.metaKey("sha256", false) != ""
+	isMeta := o.MetaKey("sha256", false) != ""
 	return i, i.setSHA256(fmt.Sprint(l.SHA256), isMeta)
 }
 
@@ -270,7 +280,7 @@ func (o parseOptions) buildItem(l *line) (*item, error) {
 	}
 	i := &item{file: client.NewFile{Scope: l.Scope, Name: l.Name, Adler32: listing.FullAdler32(l.Adler32), MD5: l.MD5, SHA256: l.sha256}, meta: l.meta, dumped: l.dumped}
 	i.calledSHA256 = l.calledSHA256
-	if err := i.setSize(l, len(o.meta)+len(l.meta) > 0); err != nil {
+	if err := i.setSize(l, len(o.Meta)+len(l.meta) > 0); err != nil {
 		return nil, err
 	}
 	if err := o.convertLifetime(i); err != nil {
@@ -346,9 +356,9 @@ func (i *item) setReplicas(l *line, o parseOptions) error {
 	case o.rse != "":
 		l.RSE = o.rse
 		i.replicas = append(i.replicas, l.toReplica())
-	case len(o.meta)+len(i.meta) == 0:
+	case len(o.Meta)+len(i.meta) == 0:
 		return errors.New("no replicas: name the RSE in the list, or with --rse")
-	case l.PFN+l.Path+l.State != "" && !l.pathIsName && !l.namedByURL:
+	case (l.PFN+l.Path+l.State != "" || l.url != nil) && !l.pathIsName && !l.isNamedByURL():
 		return errors.New("no replicas: state, path and pfn describe a replica, so name the RSE in the list, or with --rse; to store the value as metadata, rename the column with --column")
 	}
 	seen := make([]string, 0, len(i.replicas))

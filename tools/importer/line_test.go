@@ -8,11 +8,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/tools/listing"
 )
 
 func TestParse(t *testing.T) {
 	t.Parallel()
-	i, err := parseOptions{}.parseLine([]byte(`{"scope":"s","name":"n","bytes":0,"adler32":null,"md5":null,"replicas":[{"rse":"A","state":"COPYING","pfn":"p"},{"rse":"B"}],` +
+	i, err := parseOptions{Naming: new(listing.Naming)}.parseLine([]byte(`{"scope":"s","name":"n","bytes":0,"adler32":null,"md5":null,"replicas":[{"rse":"A","state":"COPYING","pfn":"p"},{"rse":"B"}],` +
 		`"dataset":{"scope":"s","name":"d"},"datasets":[{"scope":"s","name":"e"}]}`))
 	require.NoError(t, err)
 	require.Equal(t, &item{
@@ -25,7 +26,7 @@ func TestParse(t *testing.T) {
 // A listing names replicas in other words; copies within an archive are not the file's own.
 func TestParseListing(t *testing.T) {
 	t.Parallel()
-	i, err := parseOptions{}.parseLine([]byte(`{"scope":"s","name":"n","bytes":3,"md5":null,"adler32":"0cc737eb","pfns":{"z://1":{"rse_id":"i","rse":"ZIP","domain":"zip","priority":1},` +
+	i, err := parseOptions{Naming: new(listing.Naming)}.parseLine([]byte(`{"scope":"s","name":"n","bytes":3,"md5":null,"adler32":"0cc737eb","pfns":{"z://1":{"rse_id":"i","rse":"ZIP","domain":"zip","priority":1},` +
 		`"p://1":{"rse":"A","domain":"wan"},"p://2":{"rse":"A","domain":"wan"}},"rses":{"ZIP":["z://1"],"A":["p://1","p://2"]},` +
 		`"states":{"A":"AVAILABLE","OFF":"UNAVAILABLE","ZIP":"AVAILABLE"},"parents":["s:d"],"versions":{"A":1}}`))
 	require.NoError(t, err)
@@ -52,7 +53,7 @@ func TestParseRefuses(t *testing.T) {
 		`{"scope":"s","name":"n","bytes":1,"replicas":[{"rse":"A","path":"p"}]}`:             `"path"`,
 		`[]`: "not a line",
 	} {
-		_, err := parseOptions{}.parseLine([]byte(text))
+		_, err := parseOptions{Naming: new(listing.Naming)}.parseLine([]byte(text))
 		require.ErrorContains(t, err, want, text)
 	}
 }
@@ -107,19 +108,19 @@ func TestBatchesOfLongNames(t *testing.T) {
 // A line that has no end is not held in memory.
 func TestEndlessLine(t *testing.T) {
 	t.Parallel()
-	r := &importRun{sources: []Source{{Name: "in", Reader: strings.NewReader(strings.Repeat("x", 5<<20))}}}
+	r := &importRun{naming: new(listing.Naming), sources: []Source{{Name: "in", Reader: strings.NewReader(strings.Repeat("x", 5<<20))}}}
 	require.ErrorContains(t, r.readSource(t.Context(), 0, func(*item, int) {}), "in:1: the line is longer")
 }
 
 func TestDatasetMayBeAStringUnderAKeyInAnyCase(t *testing.T) {
 	t.Parallel()
-	i, err := parseOptions{}.parseLine([]byte(`{"scope":"s","name":"n","bytes":1,"replicas":[{"rse":"A"}],"Dataset":"s:d"}`))
+	i, err := parseOptions{Naming: new(listing.Naming)}.parseLine([]byte(`{"scope":"s","name":"n","bytes":1,"replicas":[{"rse":"A"}],"Dataset":"s:d"}`))
 	require.NoError(t, err)
 	require.Equal(t, []client.DIDName{{Scope: "s", Name: "d"}}, i.datasets)
 }
 
 func TestWrongTypeInAListingNamesItsKey(t *testing.T) {
 	t.Parallel()
-	_, err := parseOptions{}.parseLine([]byte(`{"scope":"s","name":"n","bytes":1,"pfns":{"p://1":1}}`))
+	_, err := parseOptions{Naming: new(listing.Naming)}.parseLine([]byte(`{"scope":"s","name":"n","bytes":1,"pfns":{"p://1":1}}`))
 	require.ErrorContains(t, err, "pfns.p://1 cannot be a number")
 }

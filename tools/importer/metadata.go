@@ -16,10 +16,6 @@ import (
 	"github.com/dapple-catalogue/dapple/tools/listing"
 )
 
-// otherColumns is the value in Config.Meta that selects all columns that the importer does not
-// recognize.
-const otherColumns = "*"
-
 var (
 	// number matches a number without leading zeros, so 007 stays text.
 	number = regexp.MustCompile(`^(?:(-)|\+)?(0|[1-9][0-9]*)?(?:([.,])([0-9]+))?([eE][-+]?[0-9]+)?$`)
@@ -105,24 +101,6 @@ func apiTime(text string) (string, error) {
 }
 
 const apiTimeLayout = "2006-01-02 15:04:05.999999"
-
-// metaKey returns the metadata key under which the input column with this title is imported, or "" if the column
-// is not selected as metadata. The caller sets known for the importer's standard columns, which the wildcard "*"
-// does not select.
-func (o parseOptions) metaKey(title string, known bool) string {
-	if slices.Contains(o.meta, title) {
-		return title
-	}
-	for _, key := range o.meta {
-		if strings.EqualFold(key, title) {
-			return key
-		}
-	}
-	if !known && slices.Contains(o.meta, otherColumns) {
-		return title
-	}
-	return ""
-}
 
 // fileMetadata holds the merged metadata of a file, and the first item that set any.
 type fileMetadata struct {

@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/dapple-catalogue/dapple/tools/listing"
 )
 
 var jsonString = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)
@@ -16,7 +18,7 @@ func (r *importRun) unsignMetadata(i *item, strip func(string) string) {
 	for key, value := range i.meta {
 		switch unsigned, changed := unsignValue(value, strip); {
 		case !changed:
-		case slices.Contains(r.cfg.Meta, otherColumns) && !slices.Contains(r.cfg.Meta, key):
+		case slices.Contains(r.cfg.Meta, listing.OtherColumns) && !slices.Contains(r.cfg.Meta, key):
 			i.meta[key] = unsigned
 			r.addWarning(i, key+" is stored without the signatures or queries of its URLs: to keep them, name it with --meta", "")
 		default:

@@ -21,7 +21,7 @@ func TestURLsBesideMetadata(t *testing.T) {
 		{list: "name,size,path,link\nNAME,1,c,@c?Expires=1&AWSAccessKeyId=0", meta: "*", path: "c", stored: "link:@c"},
 		{list: `{"name": "NAME", "size": 1, "path": "d", "l": [1, "@d?a=1\u0026X-Goog-Signature=0"]}`, meta: "*", path: "d", stored: "l:[1 @d]"},
 		{list: "name,size,path,link\nNAME,1,e,@get?id=7&sig=1", meta: "*", path: "e", stored: "link:@get?id=7&sig=1"},
-		{list: table + "@f?download=1", path: "f", said: "the query of a URL is not stored"},
+		{list: table + "@f?download=1", path: "f", said: "the URL has a query"},
 		{list: table + "@g?sv=1&sig=0", meta: "*", path: "g", stored: "url:@g"},
 		{list: `{"file": "NAME", "size": 1, "url": "https://example.org/NAME"}`, meta: "url", path: "NAME", stored: "url:https://example.org/NAME", said: "only metadata"},
 		{list: `{"file": "NAME", "size": 1, "url": "@h"}`, meta: "url", path: "h", stored: "url:@h", said: "--column file=path"},
@@ -31,7 +31,7 @@ func TestURLsBesideMetadata(t *testing.T) {
 		name := fmt.Sprintf("file%02d", n)
 		fill := strings.NewReplacer("NAME", name, "@", folder).Replace
 		for range 2 {
-			got := s.importLists(t, Config{RSE: "LOOSE", Meta: strings.Fields(c.meta), Columns: strings.Fields(c.column)}, "in", fill(c.list)+"\n")
+			got := s.importLists(t, Config{RSE: "LOOSE", Meta: strings.Fields(c.meta), Columns: strings.Fields(c.column), Lenient: true}, "in", fill(c.list)+"\n")
 			require.Empty(t, got.refused, c)
 			require.Contains(t, got.said(), c.said, c)
 			require.NotContains(t, got.said(), "literal text", c)
@@ -42,7 +42,7 @@ func TestURLsBesideMetadata(t *testing.T) {
 		require.Equal(t, []string{folder + fill(c.path)}, files[0].PFNs, c)
 		require.Equal(t, "map["+fill(c.stored)+"]", fmt.Sprint(files[0].Meta), c)
 	}
-	require.Contains(t, s.importLists(t, Config{RSE: "LOOSE"}, "in", table+folder+"x?versionId=1\n").said(), "has a query")
+	require.Contains(t, s.importLists(t, Config{RSE: "LOOSE", Lenient: true}, "in", table+folder+"x?versionId=1\n").refused[0], "has a query")
 }
 
 func TestWarningsOfTimesThatRangesSkip(t *testing.T) {

@@ -18,7 +18,7 @@ import (
 // importDumpLine imports a dump of one file, and returns its creation time and the warnings about times.
 func (s site) importDumpLine(t *testing.T, name, created, separator string, change ...func(*Config)) (at time.Time, warnings string) {
 	t.Helper()
-	line := strings.Join([]string{"ONE", "data", name, "00000001", "1", created, "data/" + name, created, "A"}, separator) + "\n"
+	line := strings.Join([]string{"ONE", "data", name, "00000001", "1", created, "", created, "A"}, separator) + "\n"
 	_, refused, err := s.run(t, line, append(change, func(c *Config) {
 		c.Warning = func(text string) {
 			if strings.Contains(text, "creation times") {

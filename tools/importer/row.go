@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"fmt"
 	"strings"
+
+	"github.com/dapple-catalogue/dapple/tools/listing"
 )
 
 // row holds the columns of an imported table that have no direct counterpart in the importer's other input format,
@@ -23,10 +25,14 @@ type row struct {
 	dumped  bool   // set if the row comes from one of Rucio's replica dumps, which have no header
 	// pathIsName is set if the row has neither a name nor a DID, so that its path serves as the file's name.
 	pathIsName bool
-	// nameIsPath and namedByURL are set if the name comes from a path or a URL under a spare title.
-	nameIsPath, namedByURL bool
-	calledSHA256           bool // set if the entry names the algorithm of sha256
-	meta                   map[string]any
+	// nameIsPath is set if the name comes from a column with a spare title.
+	nameIsPath bool
+	// url is the URL that says where the file is, or nil.
+	url *replicaURL
+	// hasWindowsPath is set if only backslashes separate the folders of the path.
+	hasWindowsPath bool
+	calledSHA256   bool // set if the entry names the algorithm of sha256
+	meta           map[string]any
 }
 
 func (r *row) setMeta(key string, value any) {
@@ -40,11 +46,14 @@ func (r *row) setMeta(key string, value any) {
 // scope, or "".
 func (l *line) completeName(standard string) error {
 	if l.pathIsName = l.Name == "" && l.DID == ""; l.pathIsName {
-		l.Name = l.Path
+		l.Name = cmp.Or(l.Path, l.PFN)
 	}
+	l.takeURL()
+	l.hasWindowsPath = isWindowsPath(l.Path) || (l.nameIsPath && isWindowsPath(l.Name))
+
 	// Remove the leading ./ that the find command writes.
 	l.Name, l.Path = strings.TrimPrefix(l.Name, "./"), strings.TrimPrefix(l.Path, "./")
-	if scope, _, found := strings.Cut(l.Name, ":"); found && l.DID == "" && l.Scope == "" && !l.pathIsName && scope == cmp.Or(standard, scope) {
+	if scope, _, found := strings.Cut(l.Name, ":"); found && l.DID == "" && l.Scope == "" && !l.pathIsName && !l.isNamedByURL() && scope == cmp.Or(standard, scope) {
 		l.DID, l.Name = l.Name, ""
 	}
 	if l.DID != "" {
@@ -58,6 +67,30 @@ func (l *line) completeName(standard string) error {
 	}
 	l.Scope = cmp.Or(l.Scope, standard)
 	return nil
+}
+
+// takeURL moves a URL from the column that says where the file is to the field url.
+func (l *line) takeURL() {
+	switch {
+	case l.pathIsName && l.Path == "" && listing.IsURL(l.PFN):
+		l.url, l.PFN = &replicaURL{Location: listing.ReadPFN(l.PFN), namesFile: true}, ""
+	case l.PFN != "" && l.PFN != l.Name:
+		return
+	case listing.IsURL(l.Path):
+		l.url, l.Path = &replicaURL{Location: listing.ReadLocation(l.Path), namesFile: l.Path == l.Name}, ""
+	case l.Path == "" && listing.IsURL(l.Name):
+		l.url, l.PFN = &replicaURL{Location: listing.ReadLocation(l.Name), namesFile: true}, ""
+	}
+
+	if l.isNamedByURL() {
+		l.Name = strings.TrimLeft(l.url.Path, "/") // until the RSE's folder is known
+	}
+}
+
+func (l *line) isNamedByURL() bool { return l.url != nil && l.url.namesFile }
+
+func isWindowsPath(path string) bool {
+	return strings.Contains(path, `\`) && !strings.Contains(path, "/")
 }
 
 // normalizeRow normalizes a line that came from a table row: it splits the DID and the dataset into
@@ -74,7 +107,7 @@ func (l *line) normalizeRow(scope string) error {
 		l.Dataset = &lineDataset{Scope: scope, Name: name}
 	}
 	if l.Checksum != "" {
-		if err := setChecksum("")(l, l.Checksum); err != nil {
+		if err := setChecksum(l, listing.Checksum, l.Checksum); err != nil {
 			return err
 		}
 	}
@@ -96,9 +129,9 @@ func setIfConsistent[T ~string](to *T, value T) error {
 
 // toReplica returns the replica that the row describes.
 func (l *line) toReplica() replica {
-	one := replica{rse: l.RSE, state: l.State, pfn: l.PFN, listed: l.listed, namesFile: l.namedByURL, isURL: l.namedByURL}
+	one := replica{rse: l.RSE, state: l.State, pfn: l.PFN, listed: l.listed, url: l.url, hasWindowsPath: l.hasWindowsPath}
 	switch {
-	case l.PFN != "":
+	case l.PFN != "", l.url != nil:
 	case l.nameIsPath:
 		one.path, one.pathIsSpare = l.Name, true
 	default:

@@ -33,7 +33,7 @@ func (sheetContent) Read([]byte) (int, error) {
 // for each other sheet. It finds the headers with c.Meta and c.Columns. Only this package can read these sources, and
 // their Version field is empty. Close the workbook and the file after the import.
 func (c Config) OpenSheets(ctx context.Context, name string, file *io.SectionReader) ([]Source, io.Closer, error) {
-	renamings, err := c.parseRenamings()
+	naming, err := c.newNaming()
 	if err != nil {
 		return nil, nil, err
 	}
@@ -49,14 +49,15 @@ func (c Config) OpenSheets(ctx context.Context, name string, file *io.SectionRea
 			skipped = append(skipped, source.Name+": the sheet is hidden, and is not imported")
 			continue
 		}
-		switch t, err := (parseOptions{meta: c.Meta, renamings: renamings}).findHeader(ctx, source.Name, sheet); {
+		switch h, err := findHeader(ctx, naming, source.Name, sheet); {
 		case err != nil:
 			return nil, nil, errors.Join(err, book.Close())
-		case t == nil:
+		case h == nil:
 			skipped = append(skipped, source.Name+": the sheet has no header, and is not imported")
-		case t.known == 0:
-			skipped = append(skipped, fmt.Sprintf("%s: the sheet has no header that fits, and is not imported: in row %d, %v", source.Name, t.line, unknownTitles(t.titles)))
-		case t.known < minKnownColumns:
+		case h.Known == 0:
+			skipped = append(skipped, fmt.Sprintf("%s: the sheet has no header that fits, and is not imported: in row %d, %v", source.Name, h.Line, unknownTitles(h.Titles)))
+		case h.Known < listing.MinKnownColumns:
+			t := table{Header: h, Naming: naming}
 			skipped = append(skipped, fmt.Sprintf("%s: the sheet is not imported: %v", source.Name, cmp.Or(t.checkColumns(), errors.New("it has only names"))))
 		default:
 			sources = append(sources, source)
@@ -86,41 +87,42 @@ func unreadableSheet(name string, err error) error {
 }
 
 // findHeader returns the row at the beginning of a sheet that is most like a header, or nil if the sheet is empty.
-func (o parseOptions) findHeader(ctx context.Context, name string, sheet *workbook.Sheet) (*table, error) {
-	var search headerSearch
+func findHeader(ctx context.Context, naming *listing.Naming, name string, sheet *workbook.Sheet) (*listing.Header, error) {
+	var search listing.HeaderSearch
 	rows, length := 0, 0
 	err := sheet.Head(ctx, func(row workbook.Row) bool {
-		if rows, length = rows+1, length+row.Bytes; length > headLength {
+		if rows, length = rows+1, length+row.Bytes; length > listing.HeadLength {
 			return false
 		}
-		t := o.tableOf(textsOf(row), ',')
-		t.line = row.Number
-		return !search.considerRow(t) && rows < headLines
+		h := naming.HeaderOf(textsOf(row), ',')
+		h.Line = row.Number
+		return !search.Consider(h) && rows < listing.MaxRowsToHeader
 	})
 	if err != nil {
 		return nil, unreadableSheet(name, err)
 	}
-	return search.best.withSpareTitle(), nil
+	return search.Best, nil
 }
 
 // readSheet visits the rows of a sheet.
 func (o parseOptions) readSheet(ctx context.Context, name string, sheet *workbook.Sheet, visit func(entry) error) error {
-	t, err := o.findHeader(ctx, name, sheet)
-	if t == nil || t.known == 0 {
+	h, err := findHeader(ctx, o.Naming, name, sheet)
+	if h == nil || h.Known == 0 {
 		return cmp.Or(err, fmt.Errorf("%s: the sheet has no header with a column for the name", name))
 	}
-	if err := t.checkHeader(name); err != nil {
+	t, err := o.newTable(name, h)
+	if err != nil {
 		return err
 	}
+
 	var failed error
 	err = sheet.Rows(ctx, func(row workbook.Row) error {
-		at, texts := itemPosition{number: row.Number}, textsOf(row)
-		if row.Number < t.line || t.isEmpty(texts) {
-			return nil
-		}
+		texts := textsOf(row)
 		t.typed = row.Cells
-		e := entry{itemPosition: at, length: row.Bytes, read: func() (*item, error) { return t.parseRow(row.Number, texts, nil) }}
-		failed = t.visitRow(name, e, texts, visit)
+		e := entry{number: row.Number, length: row.Bytes, read: func() (*item, error) { return t.parseRow(row.Number, texts) }}
+		if failed = t.visitRow(e, texts, visit); failed != nil {
+			failed = fmt.Errorf("%s: %w", e.formatIn(name), failed)
+		}
 		return failed
 	})
 	if failed != nil || err == nil {
@@ -130,14 +132,14 @@ func (o parseOptions) readSheet(ctx context.Context, name string, sheet *workboo
 }
 
 // checkCell refuses a spreadsheet cell that has no valid value. It also refuses a checksum or a file size that may
-// have lost digits because the spreadsheet converted it to a number. about names the cell's column.
-func checkCell(cell workbook.Cell, about string) error {
+// have lost digits because the spreadsheet converted it to a number. about is the meaning of the cell's column.
+func checkCell(cell workbook.Cell, about listing.Meaning) error {
 	switch {
 	case cell.Kind == workbook.Invalid:
 		return errors.New(cell.Text)
-	case about == columnChecksum && cell.Kind == workbook.Number && !isExactChecksum(cell.Text):
+	case (about == listing.Checksum || about == listing.MD5) && cell.Kind == workbook.Number && !isExactChecksum(cell.Text):
 		return fmt.Errorf("%s is a number, and a spreadsheet turns checksums such as 166201e2 into numbers: format the column as text, and fill it again", cell.Text)
-	case about == columnSize && cell.Scientific:
+	case about == listing.Size && cell.Scientific:
 		// ParseFloat cannot fail, because only a cell that holds a number is marked as being in scientific
 		// notation.
 		n, _ := strconv.ParseFloat(cell.Text, 64)

@@ -1,14 +1,13 @@
 package importer
 
 import (
-	"bufio"
 	"bytes"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"unicode/utf8"
 
@@ -26,7 +25,7 @@ var errNoDestination = errors.New("names no scope and no RSE: give them with --s
 // output of md5sum. head is the beginning of the listing.
 func (o parseOptions) newListingReader(f listing.Form, head []byte) listReader {
 	calledSHA256 := listing.HasSHA256Comment(head)
-	return func(name string, from *bufio.Reader, visit func(entry) error) error {
+	return func(name string, from io.Reader, visit func(entry) error) error {
 		if o.scope == "" || o.rse == "" {
 			return fmt.Errorf("%s: the output of %s %w", name, f.Name, errNoDestination)
 		}
@@ -34,12 +33,15 @@ func (o parseOptions) newListingReader(f listing.Form, head []byte) listReader {
 			return fmt.Errorf("%s: the numbers at the start of the lines can be sizes or parts of names: "+
 				"for sizes, list the files with rclone lsl; for names, put ./ before each line", name)
 		}
-		if len(o.meta) > 0 {
+		if len(o.Meta) > 0 {
 			o.warn(1, "a storage listing has no metadata: if this is a table, choose its names with --column 'TITLE=name'")
 		}
 		isOtherAlgorithm := listing.NamesOtherAlgorithm(name)
 		return dump.EachLine(name, from, func(number int, text []byte) error {
 			line := string(text)
+			if f.Padded && strings.Contains(line, "://") {
+				line = strings.TrimRight(line, " \t")
+			}
 			e, err := f.Parse(line)
 			if err == nil && (e.Path == "" || e.IsDir) {
 				return nil
@@ -48,34 +50,29 @@ func (o parseOptions) newListingReader(f listing.Form, head []byte) listReader {
 			if isOtherAlgorithm && e.SHA256 != "" && !e.CalledSHA256 {
 				e.SHA256, e.Unusable = "", true
 			}
-			// Unquote the path if the listing has only paths. A storage check, for example, may quote the paths in
-			// its list of stored files that the catalogue does not know.
-			if unquoted, wrong := strconv.Unquote(e.Path); wrong == nil && f.Name == "" && e.Path[0] == '"' {
-				e.Path = unquoted
-			}
 			return visit(entry{number: number, length: len(text), read: func() (*item, error) {
 				if err != nil {
 					return nil, err
 				}
 				e.CalledSHA256 = e.CalledSHA256 || calledSHA256
-				return o.listedItem(f, number, line, &e)
+				return o.listedItem(f, line, &e)
 			}})
 		})
 	}
 }
 
 // listedItem checks the entry in a line of a storage listing, and converts it to an item.
-func (o parseOptions) listedItem(f listing.Form, number int, line string, e *listing.Entry) (*item, error) {
-	const noHeader = "the list has no header, so its columns are read as path, size, time and checksum, but "
+func (o parseOptions) listedItem(f listing.Form, line string, e *listing.Entry) (*item, error) {
 	if e.PathIsChecksum {
-		return nil, errors.New(noHeader + "the path is only a checksum, and the third column is not a time: add a header that names the columns, such as sha256, size and path")
-	}
-	if e.Doubt != "" {
-		o.warn(number, noHeader+e.Doubt+": if they mean something else, add a header")
+		return nil, e.Refusal
 	}
 	i, err := o.storedItem(e)
 	if err != nil {
 		return nil, err
+	}
+
+	if e.Refusal != nil {
+		i.doubts = append(i.doubts, e.Refusal.Error())
 	}
 	i.endsInSpace, i.padded = line != strings.TrimRight(line, " \t"), f.Padded
 	// hashdeep's header calls the path filename, which in a table is only the name.
@@ -111,8 +108,11 @@ func (o parseOptions) storedItem(e *listing.Entry) (*item, error) {
 	name := strings.TrimPrefix(e.Path, "./")
 	i := &item{
 		file:     client.NewFile{Scope: o.scope, Name: name, Bytes: e.Bytes, Adler32: e.Adler32, MD5: e.MD5, SHA256: e.SHA256},
-		replicas: []replica{{rse: o.rse, state: "A", path: name}},
+		replicas: []replica{{rse: o.rse, state: "A", path: name, hasWindowsPath: isWindowsPath(e.Path)}},
 		stored:   true, unusable: e.Unusable, calledSHA256: e.CalledSHA256,
+	}
+	if e.Scheme != "" {
+		i.replicas[0].url = &replicaURL{Location: e.Location, namesFile: true}
 	}
 	if !e.Sized {
 		i.unsized = errNoSize
@@ -124,9 +124,6 @@ func (o parseOptions) storedItem(e *listing.Entry) (*item, error) {
 // listing has no size, it reads the size from the local file. at is nil if the import only previews its input,
 // without a cluster.
 func (r *importRun) resolveListedPath(i *item, at *rse.RSE) error {
-	if i.unusable {
-		r.addWarning(i, "rounded sizes, and checksums other than Adler-32, MD5 and SHA-256, are not imported", "")
-	}
 	listed, own := i.file.Name, localFolder(at)
 	folders := []string{".", filepath.Dir(r.sources[i.source].Name)}
 	switch {

@@ -2,11 +2,12 @@ package importer
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
+	"io"
 	"strings"
 	"unicode/utf8"
 
-	"github.com/dapple-catalogue/dapple/internal/units"
 	"github.com/dapple-catalogue/dapple/tools/importer/workbook"
 	"github.com/dapple-catalogue/dapple/tools/listing"
 )
@@ -20,77 +21,79 @@ type Ignored struct {
 
 // table reads rows under a header line, whose titles say what the columns mean.
 type table struct {
-	offset, line int // byte offset and line number of the header in the input
-	separator    rune
-	titles       []string
-	// columns has the parser of each column. For an ignored column, the function set is nil.
-	columns []column
-	// keys has the metadata key of each column, or "" if the column is not stored as metadata.
-	keys []string
-	// renamed has the entry of Config.Columns for each column, or nil.
-	renamed []*renaming
-	// known counts the columns that are stored, or is 0 if none has the name. width counts the columns up to the
-	// last title.
-	known, width int
-	// firstRow is the first line with several cells, which may be above the header.
-	firstRow int
-	// algorithms has, for each column with checksums, the columns that may name their algorithm.
-	algorithms []listing.AlgorithmColumns
-	// urlColumn is the result of findURLColumn.
-	urlColumn int
+	*listing.Header
+	parseOptions
 	// keysError describes the keys that are repeated or invalid, and invalid lists the columns of the latter.
 	keysError error
 	invalid   []int
 	// noSize is the error for new files if the table has no column for the size.
 	noSize error
-	parseOptions
-	// dumped is set if the table is one of Rucio's replica dumps.
-	dumped bool
-	// padded is set if the header has spaces around its titles. Spaces around cells are then
-	// padding too.
-	padded bool
 	// typed holds the cells of the current row with their spreadsheet types, such as text or number. It is nil
 	// unless the table is a sheet of a workbook.
 	typed []workbook.Cell
 }
 
-// dumpTitles are the column titles assumed for one of Rucio's replica dumps, which has no header line. They also
-// apply to a dump that was saved from a spreadsheet.
-var dumpTitles = []string{"RSE", "scope", "name", "checksum", "size", "created_at", "path", "", "state"}
+// newTableReader returns the reader for a text with a header.
+func (o parseOptions) newTableReader(h *listing.Header) listReader {
+	return func(name string, from io.Reader, visit func(entry) error) error {
+		t, err := o.newTable(name, h)
+		if err != nil {
+			return err
+		}
 
-func isDumpRow(cells []string) bool {
-	if last := len(dumpTitles) - 1; len(cells) <= last || classOf(cells[last]) == numberCell || len(cells) > last+1 && !isState(cells[last]) {
-		return false
+		return h.EachRow(name, from, func(row *listing.TableRow) error {
+			if row.Line > h.Line && errors.Is(row.Fault, listing.ErrUnclosed) {
+				return row.Fault // the following lines may be a part of this row
+			}
+			return t.visitRow(entry{number: row.Line, length: len(row.Text), read: func() (*item, error) { return t.parseTextRow(row) }}, row.Cells, visit)
+		})
 	}
-	_, err := units.ParseFileSize(cells[4])
-	return err == nil
 }
 
-func isState(cell string) bool {
-	_, known := stateLetter(cell)
-	return known && len(cell) == 1
+// visitRow calls visit for a row of a text or a sheet. Another header ends the import, because the following cells
+// would be stored under the wrong titles.
+func (t *table) visitRow(e entry, cells []string, visit func(entry) error) error {
+	switch {
+	case e.number < t.Line, t.IsEmpty(cells):
+		return nil
+	case t.IsOtherHeader(e.number, cells):
+		return fmt.Errorf("the row looks like another header, with the titles %s, so the import stops here: "+
+			"put each table into a file or sheet of its own", listing.ListTitles(cells))
+	}
+	return visit(e)
 }
 
-func (o parseOptions) dumpTable(separator rune, width int) *table {
-	titles := make([]string, width)
-	copy(titles, dumpTitles)
-	t := parseOptions{}.tableOf(titles, separator) // no flag selects or renames the columns of a dump
-	t.parseOptions, t.dumped = o, true
-	return t
+// parseTextRow checks the shape of a row, and parses it.
+func (t *table) parseTextRow(row *listing.TableRow) (*item, error) {
+	last, uneven := len(row.Cells)-1, t.CheckWidth(row.Cells)
+	switch {
+	case row.Fault != nil:
+		return nil, row.Fault
+	case uneven != nil && last >= len(t.Titles) && listing.CellAt(row.Cells, last) != "":
+		return nil, uneven
+	case uneven != nil && t.MayBeCut(row) && !t.Columns[last].Meaning.IsChecksum():
+		return nil, fmt.Errorf("the input ends in the column %s, so it may be cut off: if the row is complete, end it with a line break", t.Titles[last])
+	}
+
+	i, err := t.parseRow(row.Line, row.Cells)
+	if err != nil {
+		return nil, cmp.Or(uneven, err)
+	}
+
+	if uneven != nil {
+		i.doubts = append(i.doubts, uneven.Error())
+	} else if !t.IsDump && t.MayBeCut(row) {
+		t.warn(row.Line, fmt.Sprintf("the input ends without a line break: check that its last cell, in the column %s, is not cut off", t.Titles[last]))
+	}
+	return i, nil
 }
 
-// isEmpty reports whether a row holds no data: it is blank, a border line of the table, or a copy
-// of the header.
-func (t *table) isEmpty(cells []string) bool {
-	return listing.IsDecoration(cells, t.separator) || t.repeatsHeader(cells)
-}
-
-// parseRow parses the cells of the row in a line. text is the row as it is written, or nil for a sheet.
-func (t *table) parseRow(line int, cells []string, text []byte) (*item, error) {
+// parseRow parses the cells of the row in a line.
+func (t *table) parseRow(line int, cells []string) (*item, error) {
 	if t.losesCell(cells) {
 		return nil, t.keysError
 	}
-	calledSHA256, err := t.checkAlgorithms(cells)
+	calledSHA256, err := t.CheckAlgorithms(cells)
 	if err != nil {
 		return nil, err
 	}
@@ -98,50 +101,31 @@ func (t *table) parseRow(line int, cells []string, text []byte) (*item, error) {
 	if err != nil {
 		return nil, err
 	}
-	i.calledSHA256 = calledSHA256
-	if t.urlColumn >= 0 {
-		i.url, i.urlIsMeta = cellAt(cells, t.urlColumn), t.keys[t.urlColumn] != ""
+
+	i.calledSHA256, i.unsized = calledSHA256, cmp.Or(t.noSize, i.unsized)
+	if n := t.FindURL(); n >= 0 {
+		i.url, i.urlIsMeta = listing.CellAt(cells, n), t.Columns[n].Key != ""
 	}
-	if n := t.findColumn(columnSHA256); n >= 0 {
-		if err := i.setSHA256(cellAt(cells, n), t.keys[n] != ""); err != nil {
+	if n := t.Find(listing.SHA256); n >= 0 {
+		if err := i.setSHA256(listing.CellAt(cells, n), t.Columns[n].Key != ""); err != nil {
 			return nil, err
 		}
 	}
-	if !t.dumped {
-		t.warnOfCells(line, cells)
+	if !t.IsDump {
+		t.WarnOfCells(cells, func(text string) { t.warn(line, text) })
 	}
-	i.unsized = cmp.Or(t.noSize, i.unsized)
-	if spaced := t.spacedCells(cells, text); spaced != nil {
+
+	if t.hasSpacedName(cells) {
 		// Spaces around the file's name or path may be part of it, so parse the row a second time with them. If the
 		// columns then contradict each other, the spaces were only padding, and the second result stays nil.
-		i.spaced, _ = t.parseCells(spaced, true)
+		i.spaced, _ = t.parseCells(cells, true)
 	}
 	return i, nil
 }
 
-func (t *table) isChecksumColumn(column int) bool {
-	return t.columns[column].kind == columnChecksum || t.columns[column].kind == columnSHA256
-}
-
-// checkAlgorithms refuses a checksum of another algorithm in a row, and reports whether a checksum is called a SHA-256.
-func (t *table) checkAlgorithms(cells []string) (calledSHA256 bool, err error) {
-	for n := range t.columns {
-		if !t.isChecksumColumn(n) {
-			continue
-		}
-		sum := t.algorithms[n].Label(t.titles, n, func(n int) string { return cellAt(cells, n) })
-		isCalled, err := checkAlgorithm(sum, t.renamed[n])
-		if err != nil {
-			return false, err
-		}
-		calledSHA256 = calledSHA256 || isCalled
-	}
-	return calledSHA256, nil
-}
-
 // parseCells reads the cells of a row. With spaced, names and paths keep the spaces at their ends.
 func (t *table) parseCells(cells []string, spaced bool) (*item, error) {
-	l := &line{dumped: t.dumped}
+	l := &line{dumped: t.IsDump}
 	for i, cell := range cells {
 		if trimmed := strings.TrimSpace(cell); !spaced || trimmed == "" {
 			cell = trimmed
@@ -149,17 +133,15 @@ func (t *table) parseCells(cells []string, spaced bool) (*item, error) {
 		switch {
 		case cell == "":
 			continue
-		case i >= len(t.columns) && t.typed != nil:
+		case i >= len(t.Columns):
 			return nil, fmt.Errorf("column %d has a value, but no title: give it one, or empty the cell", i+1)
-		case i >= len(t.columns):
-			return nil, t.tooManyCells(len(cells))
-		case !t.isStored(i):
+		case !t.IsStored(i):
 			continue
 		case !utf8.ValidString(cell):
-			return nil, fmt.Errorf("column %s: %q is not in UTF-8: save the table in that encoding", t.titles[i], cell)
+			return nil, fmt.Errorf("column %s: %q is not in UTF-8: save the table in that encoding", t.Titles[i], cell)
 		}
 		if err := t.setCell(l, i, cell); err != nil {
-			return nil, fmt.Errorf("column %s: %w", t.titles[i], err)
+			return nil, fmt.Errorf("column %s: %w", t.Titles[i], err)
 		}
 	}
 	if err := l.checkTotals(); err != nil {
@@ -181,12 +163,12 @@ func (l *line) checkTotals() error {
 // setCell parses one cell, and stores its value in l.
 func (t *table) setCell(l *line, column int, cell string) error {
 	if t.typed != nil {
-		if err := checkCell(t.typed[column], t.columns[column].kind); err != nil {
+		if err := checkCell(t.typed[column], t.Columns[column].Meaning); err != nil {
 			return err
 		}
 	}
-	if key := t.keys[column]; key != "" {
-		value, err := parseMetaCell(key, cell, t.separator == ';')
+	if key := t.Columns[column].Key; key != "" {
+		value, err := parseMetaCell(key, cell, t.Separator == ';')
 		if t.typed != nil && t.typed[column].Kind == workbook.Text && !isTimeKey(key) && !failedFormula.MatchString(cell) {
 			value, err = cell, nil
 		}
@@ -195,8 +177,8 @@ func (t *table) setCell(l *line, column int, cell string) error {
 		}
 		l.setMeta(key, value)
 	}
-	if t.columns[column].set == nil {
-		return nil
+	if meaning := t.Columns[column].Meaning; column == t.Names || (meaning != listing.File && meaning != listing.URL) {
+		return l.set(meaning, cell)
 	}
-	return t.columns[column].set(l, cell)
+	return nil
 }

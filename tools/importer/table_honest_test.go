@@ -29,7 +29,7 @@ func TestValidRowsThatResembleDamage(t *testing.T) {
 		"name,size,batch,note\na,1,3,ok\nb,2,4b", "name,size,temp,note\na,1,3,ok\nb,2,NA",
 		"name,size,unit,unit\na,1,mg,mg\nb,2,,g", "name,size,No.\na,1,\nb,2",
 	} {
-		inEachFormat(t, text, Config{Meta: []string{"*"}, Create: true, PathNames: true}, func(got outcome, about string) {
+		inEachFormat(t, text, Config{Meta: []string{"*"}, Create: true, PathNames: true, Lenient: true}, func(got outcome, about string) {
 			require.Empty(t, got.refused, about)
 			require.Len(t, got.files, 2, about)
 		})
@@ -41,7 +41,7 @@ func TestValidRowsThatResembleDamage(t *testing.T) {
 		"name,size,checksum,algorithm\na,5,062c0215,CRC screening\nb,5,adler32:062c0215,crc32\n",
 		`{"name":"a","size":1,"size":1,"Size": 1}` + "\n" + `{"name":"b","size":2,"u":null,"u":3}`,
 	} {
-		require.Len(t, importFile(t, text, withAllColumns()).files, 2, text)
+		require.Len(t, importFile(t, text, leniently()).files, 2, text)
 	}
 }
 
@@ -60,7 +60,7 @@ func TestRowsBesideLabels(t *testing.T) {
 	for _, label := range []string{"Batch A", "2024", "\nControls", "Dataset,first", "\nSection,B", "Name"} {
 		for _, end := range []string{"", ",dry"} {
 			text := "name,size,note\n" + label + "\na,1" + end + "\n" + label + "\nb.raw,2,wet"
-			inEachFormat(t, text, withAllColumns(), func(got outcome, about string) { require.Len(t, got.files, 2, about) })
+			inEachFormat(t, text, leniently(), func(got outcome, about string) { require.Len(t, got.files, 2, about) })
 		}
 	}
 }
@@ -103,15 +103,15 @@ func TestValuesThatCannotBeWhatTheirColumnMeans(t *testing.T) {
 		text, column, said string
 		files              int
 	}{
-		{"name,size,url\na.raw,1,https://h/pub/a.raw\n", "url=path", "is a whole URL", 0},
+		{"name,size,url\na.raw,1,https://h/pub/a.raw\n", "url=path", "", 1},
 		{"name,size,path\na.raw,1,pub/run1/\n", "", "is a folder", 0},
 		{"name,size,pfn\na.raw,1,https://h/pub/\n", "", "is a folder", 0},
 		{"name,size,path\na.raw,1,pub/run1\n", "", "may be folders", 1},
 		{"name,size,checksum,checksum_type\na,5000,3610a686,CRC32\n", "", "the checksum is a CRC32", 0},
 		{"name,size,crc32c\na,5000,3610a686\n", "crc32c=checksum", "the checksum is a crc32c", 0},
 		{"name,size,md5,hash_type\na,5," + md5 + ",crc32\n", "", "ignored [hash_type]", 1},
-		{"name,size,adler32\na,5,3610a686\n", "", "cannot be the Adler-32", 1},
-		{`[{"name":"a","size":5,"adler32":"3610a686"}]`, "", "first in, object 1", 1},
+		{"name,size,adler32\na,5,3610a686\n", "", "cannot be the Adler-32", 0},
+		{`[{"name":"a","size":5,"adler32":"3610a686"}]`, "", "in, object 1", 0},
 		{`{"name":"a","size":5000,"crc32":"3610a686"}`, "crc32=adler32", "the checksum is a crc32", 0},
 		{`{"name":"a","size":5000,"checksum":"3610a686","hash_type":"crc"}`, "hash_type=", "the checksum is a crc", 0},
 		{"name,size,crc\na,5,062c0215\nb,5,32ab0215\n", "crc=adler32", "", 2},
@@ -119,11 +119,11 @@ func TestValuesThatCannotBeWhatTheirColumnMeans(t *testing.T) {
 		{"name,size\n1,a.raw,5\n", "", "the row has 3 columns", 0},
 		{"file,md5\na.raw," + md5 + "\n", "", `the titles are "file"`, 0},
 		{"name,size,md5\na,5," + md5 + ";" + md5 + "\n", "", "one row for each file", 0},
-		{"lab.v1 | /data/t.nc | 1000 | mod_time=1700000000.0\n", "", "the path contains a |", 1},
-		{"v1|t.nc|1000\n", "", "the path contains a |", 1},
-		{"a.raw\t1000\t0cc737eb\n", "", "is not a time", 1},
-		{"a.raw|1767225600|1000\n", "", "is not a time", 1},
-		{"a.raw|1000|1767225600|644\n", "", "too small for a checksum", 1},
+		{"lab.v1 | /data/t.nc | 1000 | mod_time=1700000000.0\n", "", "the path contains a |", 0},
+		{"v1|t.nc|1000\n", "", "the path contains a |", 0},
+		{"a.raw\t1000\t0cc737eb\n", "", "is not a time", 0},
+		{"a.raw|1767225600|1000\n", "", "is not a time", 0},
+		{"a.raw|1000|1767225600|644\n", "", "too small for a checksum", 0},
 	} {
 		got := importFile(t, c.text, Config{Columns: strings.Fields(c.column), PathNames: true})
 		require.Contains(t, got.said(), c.said, c.text)
@@ -160,6 +160,6 @@ func TestNumbersAsTitles(t *testing.T) {
 		})
 	}
 	for _, line := range []string{"README\t2020\t1767225600", "README\t2020\t2026-01-01", "README|2020|0", "./gene\t2020\t2021"} {
-		require.Len(t, importFile(t, line+"\n", Config{}).files, 1, line)
+		require.Len(t, importFile(t, line+"\n", Config{Lenient: true}).files, 1, line)
 	}
 }

@@ -45,6 +45,8 @@ func importFile(t *testing.T, content string, cfg Config) (o outcome) {
 
 func withAllColumns(columns ...string) Config { return Config{Meta: []string{"*"}, Columns: columns} }
 
+func leniently() Config { return Config{Meta: []string{"*"}, Lenient: true} }
+
 var tableFormats = []string{",", "\t", "xlsx"}
 
 // writeTable writes rows without quoting them.
@@ -173,7 +175,7 @@ func TestDamagedTablesAreCleanOrReported(t *testing.T) {
 				r := 2 + random.IntN(len(rows)-2)
 				rows = d.apply(rows, r, random.IntN(len(rows[0])))
 				text := writeTable(t, format, rows)
-				got := importFile(t, text, withAllColumns())
+				got := importFile(t, text, leniently())
 				about := fmt.Sprintf("seed %d, %s in %q: %q\n%s", seed, d.name, format, rows, got.said())
 				switch {
 				case d.harmless:
@@ -189,7 +191,7 @@ func TestDamagedTablesAreCleanOrReported(t *testing.T) {
 					require.True(t, got.namesLine(r+1) || isSplit && got.namesLine(r+2), about)
 					require.Subset(t, got.files, slices.Delete(slices.Clone(want), r-1, r), about)
 					if !isSplit { // a line break in the first or last cell leaves one row of the full width
-						strict := importFile(t, text, Config{Meta: []string{"*"}, Strict: true})
+						strict := importFile(t, text, withAllColumns())
 						require.Subset(t, want, strict.files, about)
 					}
 				default:
@@ -230,7 +232,7 @@ func TestOnlyItsOwnCellsRefuseARow(t *testing.T) {
 		random := rand.New(rand.NewPCG(seed, 88))
 		titles := []string{"name", "size", "batch", "adler32", "note", "note"}[:2+random.IntN(5)]
 		random.Shuffle(len(titles), func(a, b int) { titles[a], titles[b] = titles[b], titles[a] })
-		format, cfg := tableFormats[seed%3], Config{Meta: []string{"*"}, Strict: seed%5 == 0}
+		format, cfg := tableFormats[seed%3], Config{Meta: []string{"*"}, Lenient: seed%5 != 0}
 		rows := [][]string{titles}
 		var want []string
 		for n := range 6 {
@@ -270,7 +272,7 @@ func TestDoubtfulRows(t *testing.T) {
 	t.Parallel()
 	for rows, want := range map[string]string{
 		"b.raw,1,000,5,x\n":         "the row has 5 columns and the header 4",
-		"b.raw\n":                   "no size",
+		"b.raw\n":                   "the row has 1 columns and the header 4",
 		"b.raw,2":                   "may be cut off",
 		"\nDatei,Umfang,Ort,Wert\n": `in:4: column size: "Umfang" is not a size`,
 		"Total size,1,,\nSumme,1,,\nRun 1 total,1,,\n": "row of totals",
@@ -279,7 +281,7 @@ func TestDoubtfulRows(t *testing.T) {
 		require.Equal(t, []string{"a.raw 1 map[note:dry temp:5]"}, got.files, rows)
 		require.Contains(t, got.said(), want)
 	}
-	require.Contains(t, importFile(t, "name,size,note\na,1,\"\nb,2,\"\n", withAllColumns()).said(), "seems to contain another row")
+	require.Contains(t, importFile(t, "name,size,note\na,1,\"\nb,2,\"\n", withAllColumns()).said(), "in:2: the quotation mark")
 }
 
 func TestUnusualTablesAreNotRefused(t *testing.T) {
@@ -294,7 +296,7 @@ func TestUnusualTablesAreNotRefused(t *testing.T) {
 		" name | size | x\n--+--+--\n a | 1 | u\n b | 2 | v\n(2 rows)\n",
 		"# listing\na\t1\nb\t2\n", "Bucket,Key,Size\n\"b\",\"a\",\"1\"\n\"b\",\"b\",\"2\"\n",
 	} {
-		got := importFile(t, text, withAllColumns())
+		got := importFile(t, text, leniently())
 		require.Empty(t, got.refused, text)
 		require.Len(t, got.files, 2, text)
 	}
@@ -303,13 +305,13 @@ func TestUnusualTablesAreNotRefused(t *testing.T) {
 func TestUnevenRowsAreNamedOrRefused(t *testing.T) {
 	t.Parallel()
 	const text = "name,size,temp,ph\na,1000,20,7\nb,2000,21\nc,22,7\nd,4,5,6,\n"
-	got := importFile(t, text, withAllColumns())
+	got := importFile(t, text, leniently())
 	require.Len(t, got.files, 4)
-	require.Regexp(t, `3 of the header's 4 columns.*\(2 items, first in:3, line 4\)\n.*more separators.*\(1 items, first in:5\)$`, got.said())
-	got = importFile(t, text, Config{Meta: []string{"*"}, Strict: true})
+	require.Regexp(t, `3 columns and the header 4.*\(2 items, first in:3, line 4\)\n.*5 columns and the header 4.*\(1 items, first in:5\)$`, got.said())
+	got = importFile(t, text, withAllColumns())
 	require.Equal(t, []string{"a 1000 map[ph:7 temp:20]"}, got.files)
 	require.Len(t, got.refused, 3)
-	got = importFile(t, "name,size,note\n"+strings.Repeat("a,1\n", 200), Config{})
+	got = importFile(t, "name,size,note\n"+strings.Repeat("a,1\n", 200), Config{Lenient: true})
 	require.Contains(t, got.said(), "line 101, and more)")
 }
 

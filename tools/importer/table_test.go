@@ -46,7 +46,7 @@ func TestTables(t *testing.T) {
 		"index column":  ",name,size,checksum,rse,dataset\n0,data:f1,1000.0,0cc737eb,DISK,set\n1,data:f2,20000000.0,1,TAPE,\n",
 		"array":         `[{"scope":"data","name":"f1","bytes":"1000","adler32":"0cc737eb","rse":"DISK","dataset":"data:set"},` + "\n\n" + `{"did":"data:f2","size":2e7,"checksum":"1","replicas":[{"rse":"TAPE"}]}]`,
 		"pretty":        "{\n\"scope\":\"data\",\"name\":\"f1\",\n\"Bytes\":1000.0,\"adler32\":\"0cc737eb\",\"rse\":\"DISK\",\"dataset\":\"set\"\n}\n{\"did\":\"data:f2\",\"size\":20000000,\"adler32\":\"1\",\"rse\":\"TAPE\"}",
-		"little endian": utf16(plain, 0),
+		"little endian": utf16("\ufeff"+plain, 0),
 		"big endian":    utf16("\ufeff"+plain, 1),
 	} {
 		t.Run(what, func(t *testing.T) {
@@ -63,7 +63,7 @@ func TestRemarksAboveEntries(t *testing.T) {
 	t.Parallel()
 	for _, entry := range []string{
 		`{"scope":"s","name":"f","bytes":1,"rse":"R"}`,
-		"R\ts\tf\t0cc737eb\t1\t-\t/f\t-\tA",
+		"R\ts\tf\t0cc737eb\t1000\t-\t/f\t-\tA",
 	} {
 		files, refused, err := preview(t, "# columns: rse, scope, name, size\n"+entry+"\n")
 		require.NoError(t, err)
@@ -123,7 +123,7 @@ func TestRefusedRows(t *testing.T) {
 		`s,f,1,1.2E+45,R`:        `column Checksum: "1.2E+45" is not an Adler-32 or MD5`,
 		`s,f,,1,R`:               "in:2: bytes is required",
 		`s,f,1,1,`:               "no replicas",
-		`s,"f" x,1,1,R`:          "the quotation mark at character 5 is in the middle of a text",
+		`s,"f" x,1,1,R`:          "in:2: a quotation mark is in the middle of a quoted text",
 		"s,caf\xe9,1,1,R":        `column Name: "caf\xe9" is not in UTF-8`,
 		"s,f,1,1,R\n\ns,f,x,1,R": `in:4: column Size: "x" is not a size`,
 	} {
@@ -145,13 +145,14 @@ func TestBrokenLists(t *testing.T) {
 		"scope,name,rse\ns,f,R":                               "in:1: the table has no column for the size of the files",
 		"scope,name,size\ns,f,1":                              "in:1: the table has no column for the RSE of the files",
 		"name,size,rse\ns:f,1,R\n\"s:f,1,R\ns:f,1,R\ns:f,1,R": "in:3: the quotation mark that begins a text in this row is not closed",
-		"name,size,rse\n\"" + strings.Repeat("x\n", 4<<20):    "in:1: this is longer than",
-		`[{"scope":"s"},`:                                     "in, object 2: unexpected end of JSON input",
-		`[{"scope":"s"}`:                                      "in, object 2: unexpected end of JSON input",
+		"name,size,rse\n\"" + strings.Repeat("x\n", 4<<20):    "in:2: the quotation mark that begins",
+		`[{"scope":"s"},`:                                     "in, object 2: the list breaks off",
+		`[{"scope":"s"}`:                                      "in, object 2: the list breaks off",
 		`[{"scope":"s"}] {}`:                                  "in, object 2: there is more after the array",
-		`[{"scope":"s"} x`:                                    "in, object 2: invalid character 'x' after array element",
-		"{\n\"scope\":\"s\"\n}\n{":                            "in, object 2: unexpected EOF",
+		`[{"scope":"s"} x`:                                    "in, object 2: this is not valid JSON: invalid character 'x'",
+		"{\n\"scope\":\"s\"\n}\n{":                            "in, object 2: the list breaks off",
 		`[{"scope":"` + strings.Repeat("x", 5<<20):            "in, object 1: this is longer than",
+		utf16("name,size\n", 0):                               "save it in UTF-8",
 		"PK\x03\x04":                                          "save the table as CSV",
 	} {
 		_, _, err := preview(t, text)

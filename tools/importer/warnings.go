@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+
+	"github.com/dapple-catalogue/dapple/tools/listing"
 )
 
 // namedLines is the maximum number of lines that one warning names.
@@ -64,6 +66,15 @@ func (r *importRun) warnOfLine(source int, at itemPosition, text string) {
 	}
 }
 
+// doubt refuses an item that may describe another file than it seems to. With Config.Lenient, it only warns.
+func (r *importRun) doubt(i *item, cause string) error {
+	if r.cfg.Lenient {
+		r.warnOfLine(i.source, i.itemPosition, cause)
+		return nil
+	}
+	return itemError{fmt.Errorf("%s. If the entry is right as it is, import it with --no-strict", cause)}
+}
+
 // reportWarnings passes the collected warnings to Config.Warning at the end of the import.
 func (r *importRun) reportWarnings() {
 	if r.cfg.Warning == nil {
@@ -75,9 +86,9 @@ func (r *importRun) reportWarnings() {
 	if r.tally.files.Load() == 0 {
 		return
 	}
-	for _, one := range r.renamings {
-		if !one.used {
-			r.cfg.Warning(columnFlag(one.title, one.meaning) + " had no effect: no table or JSON object has that title")
+	for _, one := range r.naming.Renamings {
+		if !one.IsUsed {
+			r.cfg.Warning(listing.ColumnFlag(one.Title, one.Meaning) + " had no effect: no table or JSON object has that title")
 		}
 	}
 	for _, flag := range r.unusedFlags {
@@ -104,7 +115,7 @@ func (c Config) listOptionalFlags() []optionalFlag {
 		{c.PathNames, "--path-names", "it is only for the scopes that --create adds", func(i *item) bool { return i.pathNames }},
 	}
 	for _, key := range c.Meta {
-		flags = append(flags, optionalFlag{key != otherColumns, "--meta " + key, "no entry has a value for it", func(i *item) bool { return i.meta[key] != nil }})
+		flags = append(flags, optionalFlag{key != listing.OtherColumns, "--meta " + key, "no entry has a value for it", func(i *item) bool { return i.meta[key] != nil }})
 	}
 	return slices.DeleteFunc(flags, func(flag optionalFlag) bool { return !flag.given })
 }

@@ -1,6 +1,7 @@
 package listing
 
 import (
+	"fmt"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -36,19 +37,19 @@ func canProduce(algorithms, value string) bool {
 	return likeSHA256.MatchString(algorithms)
 }
 
-// AlgorithmColumns holds the columns of a table, or the keys of a JSON object, that may name the algorithm of one
+// algorithmColumns holds the columns of a table, or the keys of a JSON object, that may name the algorithm of one
 // checksum column.
-type AlgorithmColumns struct {
+type algorithmColumns struct {
 	// own have the checksum's title in theirs, as checksum_type has for checksum. loose may be about something else.
 	own, loose []int
 }
 
-// FindAlgorithmColumns returns the columns that may name the algorithm of the checksums in a column. isRead
-// reports whether a column is read as a checksum.
-func FindAlgorithmColumns(titles []string, column int, isRead func(column int) bool) (found AlgorithmColumns) {
+// findAlgorithmColumns returns the columns that may name the algorithm of the checksums in a column.
+func (h *Header) findAlgorithmColumns(column int) (found algorithmColumns) {
+	titles := h.Titles
 	var others []string // the titles of checksums that are not read
 	for n, title := range titles {
-		if checksumTitle.MatchString(title) && !algorithmTitle.MatchString(title) && !isRead(n) {
+		if checksumTitle.MatchString(title) && !algorithmTitle.MatchString(title) && !h.Columns[n].Meaning.IsChecksum() {
 			others = append(others, title)
 		}
 	}
@@ -70,55 +71,85 @@ func FindAlgorithmColumns(titles []string, column int, isRead func(column int) b
 	return found
 }
 
-// LabelledChecksum is a checksum with everything that its entry says about its algorithm.
-type LabelledChecksum struct {
-	Title, Value string
-	// Meaning is the title that the user gives the column, or "".
-	Meaning string
-	// own and loose have the values of the AlgorithmColumns, one per line.
+// labelledChecksum is a checksum with everything that its entry says about its algorithm.
+type labelledChecksum struct {
+	title, value string
+	// meaning is the title that the user gives the column, or "".
+	meaning string
+	// own and loose have the values of the algorithmColumns, one per line.
 	own, loose string
 }
 
-// Label returns the checksum in a column of an entry. cell returns the entry's value in a column.
-func (a AlgorithmColumns) Label(titles []string, column int, cell func(column int) string) LabelledChecksum {
+// label returns the checksum in a column of a row.
+func (h *Header) label(cells []string, column int) labelledChecksum {
 	join := func(columns []int) string {
 		var values []string
 		for _, n := range columns {
-			values = append(values, cell(n))
+			values = append(values, CellAt(cells, n))
 		}
 		return strings.Join(slices.DeleteFunc(values, IsUnknown), "\n")
 	}
-	return LabelledChecksum{Title: titles[column], Value: cell(column), own: join(a.own), loose: join(a.loose)}
+
+	c := &h.Columns[column]
+	sum := labelledChecksum{title: h.Titles[column], value: CellAt(cells, column), own: join(c.algorithms.own), loose: join(c.algorithms.loose)}
+	if c.Renamed != nil {
+		sum.meaning = c.Renamed.Meaning
+	}
+	return sum
 }
 
 // String returns the checksum and its labels, one per line, so that no match spans two of them.
-func (c LabelledChecksum) String() string {
-	return c.Title + "\n" + c.Value + "\n" + c.own + "\n" + c.loose
+func (c labelledChecksum) String() string {
+	return c.title + "\n" + c.value + "\n" + c.own + "\n" + c.loose
 }
 
-// OtherAlgorithm returns the algorithm of a checksum that is said to be only of one that the catalogue does not keep,
+// otherAlgorithm returns the algorithm of a checksum that is said to be only of one that the catalogue does not keep,
 // and otherwise "". isKnown is false if the result is only the text of a column such as checksum_type.
-func (c LabelledChecksum) OtherAlgorithm() (name string, isKnown bool) {
-	if IsUnknown(c.Value) || keptAlgorithm.MatchString(c.String()) {
+func (c labelledChecksum) otherAlgorithm() (name string, isKnown bool) {
+	isPlain := c.own+c.loose == "" && MeaningOf(c.title) != NoMeaning && !strings.Contains(c.value, ":")
+	if isPlain || IsUnknown(c.value) || keptAlgorithm.MatchString(c.String()) {
 		return "", false
 	}
 
-	if !canProduce(c.loose, c.Value) {
+	if !canProduce(c.loose, c.value) {
 		c.loose = "" // the column is about something else
 	}
 	if other := otherAlgorithm.FindString(strings.TrimSpace(c.String())); other != "" {
 		return other, true
 	}
 
-	if keptAlgorithm.MatchString(c.Meaning) {
+	if keptAlgorithm.MatchString(c.meaning) {
 		return "", false
 	}
 	return c.own, false
 }
 
-// IsCalledSHA256 reports whether the value has the digits of a SHA-256, and a label says that it is one.
-func (c LabelledChecksum) IsCalledSHA256() bool {
-	return ParseSHA256(c.Value) != "" && NamesSHA256(c.String()+"\n"+c.Meaning)
+var adler32Name = regexp.MustCompile(`(?im)adler|^ad(:|$)`)
+
+func (c labelledChecksum) namesAdler32() bool {
+	return adler32Name.MatchString(c.String() + "\n" + c.meaning)
+}
+
+// CheckAlgorithms refuses a row with a checksum that is said to be only of an algorithm that the catalogue does not
+// keep. It reports whether a checksum has the digits of a SHA-256, and a label says that it is one.
+func (h *Header) CheckAlgorithms(cells []string) (calledSHA256 bool, err error) {
+	for at := range h.Columns {
+		if !h.Columns[at].Meaning.IsChecksum() {
+			continue
+		}
+
+		sum := h.label(cells, at)
+		switch other, isKnown := sum.otherAlgorithm(); {
+		case other == "":
+			calledSHA256 = calledSHA256 || (ParseSHA256(sum.value) != "" && NamesSHA256(sum.String()+"\n"+sum.meaning))
+		case isKnown:
+			return false, fmt.Errorf("the checksum is a %s, which the catalogue does not keep: leave it out with %s", other, ColumnFlag(sum.title, ""))
+		default:
+			return false, fmt.Errorf("the type of the checksum is %.100q, and the catalogue keeps only adler32, md5 and sha256: leave it out with %s, or name its algorithm, as in %s",
+				other, ColumnFlag(sum.title, ""), ColumnFlag(sum.title, kindMD5))
+		}
+	}
+	return calledSHA256, nil
 }
 
 // NamesSHA256 reports whether a text has the name of the algorithm SHA-256.

@@ -14,10 +14,13 @@ const (
 	MD5Digits     = 32
 )
 
-// KindMD5 makes ParseChecksum accept only an MD5.
-const KindMD5 = "md5"
+const (
+	kindAdler32 = "adler32"
+	kindMD5     = "md5"
+)
 
-const kindAdler32 = "adler32"
+// otherLengths has the algorithms that the catalogue does not keep, by their numbers of digits.
+var otherLengths = map[int]string{40: "SHA-1", 56: "SHA-224", 96: "SHA-384", 128: "SHA-512"}
 
 var (
 	hexadecimal = regexp.MustCompile(`^[0-9a-fA-F]+$`)
@@ -42,8 +45,9 @@ func CanBeAdler32(text string, bytes uint64) bool {
 	return err == nil && sum != 0 && sum&0xffff <= 1+255*min(bytes, 0xffff)
 }
 
-// IsHexadecimal reports whether a text consists of hexadecimal digits.
-func IsHexadecimal(text string) bool { return hexadecimal.MatchString(text) }
+func isLongChecksum(text string) bool {
+	return otherLengths[len(text)] != "" && hexadecimal.MatchString(text)
+}
 
 // CheckShortAdler32 checks an Adler-32 with fewer than 8 digits, which may really be a decimal
 // number or a word. It returns an error if no file of this size can have that checksum.
@@ -73,27 +77,39 @@ func ParseChecksum(kind, text string) (adler32, md5 string, err error) {
 		if kind, digits = strings.ToLower(named), rest; kind == "ad" {
 			kind = kindAdler32
 		}
-		if kind != kindAdler32 && kind != KindMD5 {
+		if kind != kindAdler32 && kind != kindMD5 {
 			return "", "", fmt.Errorf("%q is not an adler32, md5 or sha256", text)
 		}
 	}
 	switch {
-	case kind != KindMD5 && decimalAdler32.MatchString(digits):
+	case kind != kindMD5 && decimalAdler32.MatchString(digits):
 		return "", "", fmt.Errorf("%q looks like an Adler-32 in decimal digits: write all checksums of the list in hexadecimal ones", text)
 	case !hexadecimal.MatchString(digits) && severalChecksums.MatchString(digits):
 		return "", "", fmt.Errorf("%q has several checksums: write one row for each file", text)
 	case !hexadecimal.MatchString(digits):
 		return "", "", fmt.Errorf("%q is not an Adler-32 or MD5 in hexadecimal digits; in a spreadsheet, format the column as text", text)
-	case kind != KindMD5 && len(digits) <= Adler32Digits:
+	case kind != kindMD5 && len(digits) <= Adler32Digits:
 		return digits, "", nil
 	case kind != kindAdler32 && len(digits) == MD5Digits:
 		return "", digits, nil
 	}
-	if other := map[int]string{40: "SHA-1", 56: "SHA-224", 96: "SHA-384", 128: "SHA-512"}[len(digits)]; other != "" {
+	if other := otherLengths[len(digits)]; other != "" {
 		return "", "", fmt.Errorf("%q looks like a %s: the catalogue keeps only Adler-32, MD5 and SHA-256, so give one of these, or leave the column out with --column 'TITLE='", text, other)
 	}
 	return "", "", fmt.Errorf("%q has the wrong number of digits for %s: it has %d, an MD5 has %d, and an Adler-32 up to %d",
 		text, cmp.Or(kind, "a checksum"), len(digits), MD5Digits, Adler32Digits)
+}
+
+// ParseCell parses a cell in a column with the meaning Checksum or MD5. At most one of the results is not "".
+func ParseCell(meaning Meaning, text string) (adler32, md5, sha256 string, err error) {
+	kind := kindMD5
+	if meaning == Checksum {
+		kind, sha256 = "", ParseSHA256(text)
+	}
+	if sha256 == "" {
+		adler32, md5, err = ParseChecksum(kind, text)
+	}
+	return adler32, md5, sha256, err
 }
 
 // ParseSHA256 returns the lower-case digits of a SHA-256, or "" if the text is not one.

@@ -1,6 +1,7 @@
 package listing
 
 import (
+	"errors"
 	"net/url"
 	"regexp"
 	"slices"
@@ -18,7 +19,7 @@ const rcloneLs = "rclone ls"
 
 // forms lists the line-based formats, in the order in which FindForm tries them.
 var forms = []Form{
-	{Name: "md5sum", pattern: regexp.MustCompile(`^(?P<more>\\)?(?:(?P<sum>[0-9a-fA-F]{32,128})(?: [ *](?P<path>.+)|[ \t]+` + manifestPath + `)|` +
+	{Name: "md5sum", pattern: regexp.MustCompile(`^(?P<more>\\)?(?:(?P<sum>[0-9a-fA-F]{32,128})(?: [ *](?P<path>.+)| (?P<path>[^\t |][^\t]*\|[^\t]*)|[ \t]+` + manifestPath + `)|` +
 		`(?P<algorithm>(?:MD|SHA|BLAKE|SM|RIPEMD|KECCAK|XXH)[\w/-]*) ?\((?P<path>.+)\) ?= (?P<sum>[0-9a-fA-F]+)\s*)$`), finish: unescapeSum},
 	{Name: "eos find", pattern: regexp.MustCompile(`^(?:path|url)=(?:"(?P<path>.+?)"|(?P<path>.+?))(?P<more>(?: +[a-z_]+=\S*)*) *$`), finish: parseKeyValues},
 	{Name: "xrdfs ls -l", pattern: regexp.MustCompile(`^(?:(?P<kind>d)|-)[-rwxsStT]{3,9} +(?:` + dateTime + ` +(?P<size>[0-9]+)|` +
@@ -27,25 +28,13 @@ var forms = []Form{
 	{Name: rcloneLs, pattern: regexp.MustCompile(`^(?P<size>[ 0-9]{8}[0-9]+) (?:` + dateTime + `\.[0-9]{9} )?(?P<path>.+)$`)},
 	{Name: "an S3 inventory", pattern: regexp.MustCompile(`^"(?P<bucket>[a-z0-9][a-z0-9._-]*)","(?P<path>[^"]+)"(?P<more>(?:,"[^"]*")*)\s*$`), finish: parseInventoryColumns, isInventory: true},
 	{Name: "an S3 inventory that a spreadsheet has saved", pattern: regexp.MustCompile(`^"?(?P<bucket>[a-z0-9][a-z0-9._-]*)"?[,;\t]"?(?P<path>[^",;\t]+)"?[,;\t]"?(?P<size>[0-9]+)"?[,;\t]"?[0-9-]{10}T`), finish: parseInventoryColumns, isInventory: true},
-	{Name: "path|size|time|checksum", pattern: regexp.MustCompile(`^(?P<path>.+?) *\| *(?P<size>[0-9]+) *(?:\|(?P<time>[^|]*)(?:\|(?P<sum>[^|]*).*)?)?$`), finish: checkBars, separator: '|'},
-	{Name: "paths and sizes with tabs", pattern: regexp.MustCompile(`^(?P<path>[^\t]+)\t(?P<size>[0-9]+) *(?:\t(?P<time>[^\t]*)(?:\t(?P<sum>[^\t]*).*)?)?$`), finish: checkColumns, separator: '\t'},
+	{Name: "path|size|time|checksum", pattern: regexp.MustCompile(`^(?P<path>.+?) *\| *(?P<size>[0-9]+) *(?:\|(?P<time>[^|]*)(?:\|(?P<sum>[^|]*)(?P<more>.*))?)?$`), finish: checkColumns, separator: '|'},
+	{Name: "paths and sizes with tabs", pattern: regexp.MustCompile(`^(?P<path>[^\t]+)\t(?P<size>[0-9]+) *(?:\t(?P<time>[^\t]*)(?:\t(?P<sum>[^\t]*)(?P<more>.*))?)?$`), finish: checkColumns, separator: '\t'},
 }
 
-// urlPrefix matches the part of a URL before the path, including the bucket of s3:// and the web
-// service of SRM.
-var urlPrefix = regexp.MustCompile(`^(?:s3://[^/]+/|[a-z][a-z0-9+]*://[^/]*(?:/[^?]*\?SFN=)?)`)
-
-// trimHost returns the path of a URL. Any other text is a path already.
-func trimHost(path string) string {
-	if !strings.Contains(path, "://") {
-		return path
-	}
-	return urlPrefix.ReplaceAllLiteralString(path, "")
-}
-
-func (e *Entry) setPath(path string) {
-	path = trimHost(path)
-	e.Path, e.IsDir = path, strings.HasSuffix(path, "/")
+func (e *Entry) setPath(text string) {
+	e.Location = ReadLocation(text)
+	e.IsDir = strings.HasSuffix(e.Path, "/")
 }
 
 func (e *Entry) setSize(text string) {
@@ -111,25 +100,35 @@ func looksLikeTime(text string) bool {
 func checkColumns(e *Entry, group func(string) string) {
 	if at := strings.TrimSpace(group("time")); !IsUnknown(at) {
 		if !looksLikeTime(at) {
-			e.Doubt = "the third column is not a time"
+			e.doubtPosition("the third column is not a time")
 		}
 		isTime := anyTime.MatchString(at) && onlyTime.MatchString(at)
-		e.PathIsChecksum = !isTime && onlyChecksum.MatchString(e.Path) && !decimalName.MatchString(e.Path)
+		if e.PathIsChecksum = !isTime && onlyChecksum.MatchString(e.Path) && !decimalName.MatchString(e.Path); e.PathIsChecksum {
+			e.doubtPosition("the path is only a checksum, and the third column is not a time")
+		}
 	}
 
 	// One Adler-32 in 65,536 begins with four zeros, but a count or an id is not written with them.
 	isSmall := strings.HasPrefix(e.Adler32, "0000") && !strings.Contains(group("sum"), "0000")
 	if isSmall && e.Bytes > 0 {
-		e.Doubt = "the fourth column is too small for a checksum"
+		e.doubtPosition("the fourth column is too small for a checksum")
 	}
+
+	if IsUnknown(strings.TrimSpace(group("time")+group("sum"))) && IsTotalsLabel(e.Path) {
+		e.Refusal = errors.New("the line looks like a row of totals: delete it, or write ./ before the name of a file")
+	}
+
+	further := strings.FieldsFunc(group("more"), func(r rune) bool { return r == '|' || r == '\t' })
+	e.hasFurtherColumns = slices.ContainsFunc(further, func(cell string) bool { return !IsUnknown(strings.TrimSpace(cell)) })
 }
 
-// checkBars also checks the path, which can contain a bar. A bar before a space or a slash separates columns.
-func checkBars(e *Entry, group func(string) string) {
-	checkColumns(e, group)
-	if path := group("path"); strings.Contains(path, "|") {
-		e.Doubt = "the path contains a |"
-	}
+const (
+	byPosition   = "the list has no header that is understood, so its columns are read as path, size, time and checksum, but "
+	adviceHeader = ": if they mean something else, add a header that names them"
+)
+
+func (e *Entry) doubtPosition(cause string) {
+	e.Refusal = errors.New(byPosition + cause + adviceHeader)
 }
 
 var sumEscapes = strings.NewReplacer(`\\`, `\`, `\n`, "\n", `\r`, "\r")
@@ -138,7 +137,7 @@ var sumEscapes = strings.NewReplacer(`\\`, `\`, `\n`, "\n", `\r`, "\r")
 // a newline, and then starts the line with a backslash.
 func unescapeSum(e *Entry, group func(string) string) {
 	if group("more") != "" {
-		e.Path = sumEscapes.Replace(e.Path)
+		e.setPath(sumEscapes.Replace(group("path")))
 	}
 }
 
@@ -157,7 +156,8 @@ func parseKeyValues(e *Entry, group func(string) string) {
 // inventory of all versions has three more columns before the size. The ETag is ignored, because it
 // is not always an MD5.
 func parseInventoryColumns(e *Entry, group func(string) string) {
-	if key, err := url.QueryUnescape(e.Path); err == nil {
+	e.bucket = group("bucket")
+	if key, err := url.QueryUnescape(group("path")); err == nil {
 		e.setPath(key)
 	}
 	cells := strings.Split(`"`+strings.TrimSuffix(group("more"), `"`), `","`)[1:]

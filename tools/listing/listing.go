@@ -1,24 +1,24 @@
-// Package listing reads lists of stored files as sites and tools write them
-// (docs/reference/formats.md). It detects the format from the first lines, and holds only those in
-// memory. It also has the titles and checksum cells of tables, which the import and the storage check share.
+// Package listing reads lists of files as people, sites and tools write them (docs/reference/formats.md), for both the
+// import and the storage check. It detects the form from the first lines, and holds only those in memory.
+//
+// header_search.go finds the header of a table, and naming.go and header.go name its columns. table_text.go splits its
+// rows, and objects.go a JSON list. listing.go and line_formats.go read the forms without titles. location.go reads
+// each path or URL, and sites.go finds the RSE of a URL. row.go begins the rows of the storage check.
 package listing
 
 import (
-	"bufio"
 	"bytes"
+	"cmp"
 	"fmt"
-	"io"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
-
-	"github.com/dapple-catalogue/dapple/internal/dump"
 )
 
 // Entry is a file or a folder of a listing.
 type Entry struct {
-	// Path is as the listing has it, without the scheme and host of a URL.
-	Path  string
+	Location
 	IsDir bool
 	// Bytes is the size, if Sized is set.
 	Bytes uint64
@@ -30,67 +30,13 @@ type Entry struct {
 	// Unusable is set if the listing gives a size or checksum that cannot be used: only a rounded size, or only a
 	// checksum of another algorithm.
 	Unusable bool
-	// Doubt names a column that does not look like the meaning that its position gives it, or is "".
-	Doubt string
+	// Refusal says why the entry may describe another file than it seems to, or is nil.
+	Refusal error
 	// PathIsChecksum is set if the first column has only a checksum, and the third is no time, so the path may be there.
 	PathIsChecksum bool
-}
 
-// headLength is the number of leading bytes from which the format of a listing is detected.
-const headLength = 64 << 10
-
-var (
-	beginXML  = regexp.MustCompile(`^\s*<(\?xml|dump[\s>])`)
-	beginJSON = regexp.MustCompile(`^\s*(\[\s*)?\{\s*"|^\s*\[\s*\]\s*$`)
-)
-
-// Read visits the entries of a listing. An error begins with the name of the listing.
-func Read(name string, from io.Reader, visit func(Entry) error) error {
-	text, head, err := peekHead(name, from)
-	if err != nil {
-		return err
-	}
-
-	switch {
-	case beginXML.Match(head):
-		err = readSynCat(text, func(r Row) error { return visit(r.Entry) })
-	case beginJSON.Match(head):
-		err = readObjects(text, head, func(object []byte, _ func() int) error {
-			e, err := ParseObject(object)
-			if err != nil {
-				return err
-			}
-			return visit(e)
-		})
-	default:
-		form := FindForm(head)
-		return dump.EachLine(name, text, func(_ int, line []byte) error {
-			e, err := form.Parse(string(line))
-			if err != nil || e.Path == "" {
-				return err
-			}
-			return visit(e)
-		})
-	}
-	return withName(name, err)
-}
-
-// withName puts the name of the listing before an error, if there is one.
-func withName(name string, err error) error {
-	if err != nil {
-		return fmt.Errorf("%s: %w", name, err)
-	}
-	return nil
-}
-
-// peekHead returns a reader of the whole listing, and its first bytes, which are valid until it is read.
-func peekHead(name string, from io.Reader) (text *bufio.Reader, head []byte, err error) {
-	text = bufio.NewReaderSize(from, headLength)
-	head, err = text.Peek(headLength)
-	if err != nil && err != io.EOF { //nolint:errorlint // a reader returns io.EOF itself
-		return nil, nil, fmt.Errorf("%s: %w", name, err)
-	}
-	return text, head, nil
+	bucket            string // of an inventory
+	hasFurtherColumns bool
 }
 
 // Form is a line-based listing format, such as the output of md5sum.
@@ -103,7 +49,9 @@ type Form struct {
 	// Padded is set if all of the first lines end in white space, which then belongs to no path.
 	Padded bool
 	// separator is the character between the columns path, size, time and checksum, or 0 for other formats.
-	separator   rune
+	separator rune
+	// width is the most frequent number of cells in the first lines, or -1 if the format has no columns.
+	width       int
 	isInventory bool
 	// pattern matches one line. It has the named group "path" and, depending on the format, "size", "sum",
 	// "algorithm", "time", "kind", "bucket" and "more".
@@ -132,8 +80,25 @@ func FindForm(head []byte) Form {
 	if !found {
 		form = findFitting(lines)
 	}
+
+	form.width = -1
+	counts := map[int]int{}
+	for _, line := range lines {
+		count := form.countCells(line)
+		if counts[count]++; count > 1 && counts[count] > counts[form.width] {
+			form.width = count
+		}
+	}
+
 	form.Padded = len(lines) > 1 && !slices.ContainsFunc(lines, func(line string) bool { return line == strings.TrimRight(line, " \t") })
 	return form
+}
+
+func (f Form) countCells(line string) int {
+	if f.separator == 0 {
+		return 1
+	}
+	return 1 + strings.Count(line, string(f.separator))
 }
 
 // findFitting returns the first format that matches most of the lines, or the zero Form.
@@ -185,25 +150,17 @@ func areNumbered(lines []string) bool {
 var nonEntry = regexp.MustCompile(`^\s*$|^#|^(?i)\W*(bucket\W+)?(path|name|key|file)\W+(size|bytes)\b|^\s*Total (Objects|Size): `)
 
 // Parse reads a line without its line break. The path is "" if the line names no file.
-func (f Form) Parse(line string) (Entry, error) {
-	e, _, err := f.parseWithHost(line)
-	return e, err
-}
-
-// parseWithHost is like Parse, but also returns the host of a URL, or the bucket of an inventory.
-func (f Form) parseWithHost(line string) (e Entry, host string, err error) {
+func (f Form) Parse(line string) (e Entry, err error) {
 	if f.pattern == nil {
-		if !isBlank(line) {
-			e.setPath(line)
-		}
-		return e, hostOf(line), nil
+		return parseBarePath(line), nil
 	}
+
 	part := f.pattern.FindStringSubmatch(line)
 	if part == nil {
 		if nonEntry.MatchString(line) {
-			return e, "", nil
+			return e, nil
 		}
-		return e, "", fmt.Errorf("%.200q is not a line of %s, as the other lines are", line, f.Name)
+		return e, fmt.Errorf("%.200q is not a line of %s, as the other lines are", line, f.Name)
 	}
 	group := func(name string) string {
 		for i, found := range f.pattern.SubexpNames() {
@@ -213,6 +170,7 @@ func (f Form) parseWithHost(line string) (e Entry, host string, err error) {
 		}
 		return ""
 	}
+
 	e.setPath(group("path"))
 	e.setSize(group("size"))
 	e.setChecksum(group("algorithm"), group("sum"))
@@ -221,10 +179,23 @@ func (f Form) parseWithHost(line string) (e Entry, host string, err error) {
 		f.finish(&e, group)
 	}
 
-	if f.isInventory {
-		return e, group("bucket"), nil
+	// A line with a bar in its path has more cells than the others.
+	if f.separator == '|' && strings.Contains(group("path"), "|") && f.countCells(line) <= f.width {
+		e.doubtPosition("the path contains a |")
 	}
-	return e, hostOf(group("path")), nil
+	return e, nil
 }
 
-func isBlank(line string) bool { return strings.TrimSpace(line) == "" }
+// parseBarePath reads a line with only a path. The path may be quoted, as in a list of dark files.
+func parseBarePath(line string) (e Entry) {
+	if strings.TrimSpace(line) == "" {
+		return e
+	}
+
+	e.setPath(line)
+	if unquoted, err := strconv.Unquote(line); err == nil && line[0] == '"' {
+		e.setPath(unquoted)
+		e.Written = cmp.Or(e.Written, line)
+	}
+	return e
+}

@@ -1,31 +1,39 @@
 package listing
 
 import (
+	"bufio"
+	"cmp"
+	"errors"
+	"fmt"
 	"io"
+	"regexp"
 	"strings"
+
+	"github.com/dapple-catalogue/dapple/internal/dump"
 )
 
 // Row is an entry as a storage check needs it. A file that the check misses counts as lost, so a row keeps each
-// reading of its path.
+// reading of its path. A row without a path is a remark, or is refused.
 type Row struct {
 	Entry
-	// Written is another possible reading of Path, or "". It may have the spaces, quotation marks or escapes of the
-	// cell. If Path is "", the row is probably a remark, and Written is the file that it would otherwise name.
-	Written string
-	// Literal is the path that the row would have without its header, if that is another one.
-	Literal string
-	// Fallback is the place according to a second column, such as name beside url. It is empty if there is none.
-	// It counts if Path and Written are both "".
-	Fallback Place
-	// Host is the host of the row's URL, in a form that is the same for all its spellings, or "".
-	Host string
+	// Line counts from 1. If IsObject is set, it counts JSON objects.
+	Line     int
+	IsObject bool
+	// Fallback is the place according to a second column, such as name beside url. It counts if Path is "".
+	Fallback Location
+	// Maybe has further paths that a remark or a refused row may mean.
+	Maybe []string
+	// Origin is the server of the row's URL, in whichever column, or the bucket of an inventory, or "".
+	Origin string
+	// IsUnlabelled is set if only its length says that Adler32 is one. A CRC-32 has 8 digits too.
+	IsUnlabelled bool
 }
 
-// Place holds the readings of a cell with a path, as Row has them.
-type Place struct{ Path, Written, Literal string }
+// refuse records the first reason why the row may describe another file than it seems to.
+func (r *Row) refuse(cause error) { r.Refusal = cmp.Or(r.Refusal, cause) }
 
-// MayBeMisread reports whether a table's cell with exactly this path can yield it only as Row.Written. Escapes in
-// URLs are not considered.
+// MayBeMisread reports whether a table's cell with exactly this path can yield it only as Location.Written. URLs are
+// not considered.
 func MayBeMisread(path string) bool {
 	const longestLabel = len("grand totals bytes:")
 	if len(path) <= longestLabel && IsTotalsLabel(path) {
@@ -37,31 +45,68 @@ func MayBeMisread(path string) bool {
 // Visitor receives the content of a listing.
 type Visitor struct {
 	Row func(Row) error
-	// Doubt is called for a line with something that is not understood. The text has no values of cells, so it is the
+	// Warn is called for a line with something that is not compared. The text has no values of cells, so it is the
 	// same for all lines with that cause.
-	Doubt func(line int, text string)
+	Warn func(line int, text string)
 }
 
-// ReadRows is like Read, but also reads a table by the titles of its header and JSON objects by their keys, and keeps
-// a row with an unusable cell.
-func ReadRows(name string, from io.Reader, to Visitor) error {
-	text, head, err := peekHead(name, from)
-	if err != nil {
-		return err
-	}
+var (
+	beginXML  = regexp.MustCompile(`^\s*<(\?xml|dump[\s>])`)
+	beginJSON = regexp.MustCompile(`^\s*(\[\s*)?\{\s*"|^\s*\[\s*\]\s*$`)
+)
 
-	if beginXML.Match(head) { // XML declares its encoding, and its reader checks that
-		return withName(name, readSynCat(text, to.Row))
+// ReadRows visits the rows of a listing in any form. An error begins with the name of the listing.
+func (n *Naming) ReadRows(name string, from io.Reader, to Visitor) error {
+	text := bufio.NewReaderSize(from, HeadLength)
+	head, err := text.Peek(HeadLength)
+	if err != nil && err != io.EOF { //nolint:errorlint // a reader returns io.EOF itself
+		return fmt.Errorf("%s: %w", name, err)
 	}
-
-	checked := &encodingCheck{from: text, doubt: to.Doubt}
 	if beginJSON.Match(head) {
-		return withName(name, readObjectRows(checked, head, to))
+		return n.readObjectRows(name, text, to)
 	}
 
-	form := FindForm(head)
-	if t := findTable(string(head), form); t != nil {
-		return t.read(name, checked, to)
+	form, header := FindForm(head), n.FindHeader(string(head))
+	isTable := header != nil && header.listsFiles(string(head), form)
+	if isTable {
+		header.MarkUsed()
 	}
-	return form.readRows(name, checked, form.countColumns(string(head)), to)
+	if err := n.CheckUsed(cmp.Or(header, &Header{}).Titles); err != nil {
+		return fmt.Errorf("%s: %w. One of them must be the path", name, err)
+	}
+
+	switch {
+	case beginXML.Match(head):
+		return readSynCat(name, text, to.Row)
+	case isTable:
+		return n.readTableRows(name, text, header, to)
+	}
+	return dump.EachLine(name, text, func(number int, line []byte) error { return form.visitLine(number, string(line), to) })
+}
+
+// visitLine visits a line of a listing without titles.
+func (f Form) visitLine(number int, line string, to Visitor) error {
+	e, err := f.Parse(line)
+	row := Row{Entry: e, Line: number, Origin: cmp.Or(e.bucket, e.Server())}
+
+	switch {
+	case err != nil && f.countCells(line) == f.width:
+		row.refuse(errors.New(byPosition + "the second column is not a number of bytes" + adviceHeader))
+	case err != nil:
+		return err
+	case e.Path == "":
+		return nil
+	}
+
+	if row.Refusal != nil {
+		cells := splitRow(line, f.separator)
+		row.Maybe = listReadings(&cells, f.separator)
+	}
+	if f.separator != 0 && e.Sized && e.Unusable {
+		to.Warn(number, byPosition+"the fourth column is not an Adler-32, MD5 or SHA-256")
+	}
+	if e.hasFurtherColumns {
+		to.Warn(number, byPosition+"the columns after the fourth are not compared")
+	}
+	return to.Row(row)
 }

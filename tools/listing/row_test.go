@@ -23,15 +23,17 @@ func TestKeysOfObjectsAreTitles(t *testing.T) {
 		// values that are not compared
 		{"[\n{\"path\":\"a\"},\n{\n\"path\":\"b\",\n\"hash\":\"<MD5>\"\n}\n]", "a ?;b ?;", `3: the key "hash" is not understood`},
 		{`{"path":"a","sums":{"md5":"<MD5>","size":[1,2]},"size":5}`, "a 5;", `the key "sums" is not understood`},
-		{`{"path":"a","checksum":{"md5":"<MD5>"}}`, "a ?;", `the key "checksum" has values that are not`},
 		{`{"path":"a","checksum":"0cc737eb","checksum_type":"crc32"}`, "a ?;", `the key "checksum" has values that are not`},
-		{`{"path":"a","size":"1.5 KiB"}`, "a ?;", "not an exact size"},
-		{`{"path":"a","size":5,"size":6}`, "a 5;", "contradicts an earlier key"},
-		{`{"path":"a","md5":"<MD5>","hashes":{"md5":"` + strings.Repeat("1", 32) + `"}}`, "a ? <MD5>;", "contradicts"},
 		{`{"path":"a","hashes":["<MD5>"]}`, "a ?;", `the key "hashes" is not understood`},
 
+		// values that refuse the object
+		{`{"path":"a","checksum":{"md5":"<MD5>"}}`, "a ?;", `1 refused: the key "checksum"`},
+		{`{"path":"a","size":"1.5 KiB"}`, "a ?;", `1 refused: the key "size"`},
+		{`{"path":"a","size":5,"size":6}`, "a 5;", "contradicts an earlier one"},
+		{`{"path":"a","md5":"<MD5>","hashes":{"md5":"` + strings.Repeat("1", 32) + `"}}`, "a ? <MD5>;", "contradicts"},
+
 		// rclone's objects, and those that resemble them
-		{`{"Path":"https://h/a","Name":"a","Size":5,"IsDir":false,"New":1,"Hashes":{"md5":"<MD5>"}}`, "https://h/a 5 <MD5>;", ""},
+		{`{"Path":"https://h/a","Name":"a","Size":5,"IsDir":false,"New":1,"Hashes":{"md5":"<MD5>"}}`, "/a 5 <MD5>;", ""},
 		{`{"Path":"a","Size":-1,"MimeType":"text/csv","ModTime":""}`, "a ?;", ""},
 		{`{"path":"a","size":5,"isdir":false,"hashes":{"sha1":"00","MD5":"<MD5>"}}`, "a 5 <MD5>;", ""},
 		{`{"Path":"a","Size":5,"IsDir":false,"SHA256":"<SHA>"}`, "a 5 <SHA>;", ""},
@@ -48,10 +50,7 @@ func TestKeysOfObjectsAreTitles(t *testing.T) {
 func TestObjectsOfFolders(t *testing.T) {
 	var folders []bool
 	text := `{"path":"d","isDir":true} {"Path":"d","IsDir":true} {"name":"d/"} {"path":"f","isDir":false}`
-	require.NoError(t, ReadRows("in", strings.NewReader(text), Visitor{Row: func(r Row) error {
-		folders = append(folders, r.IsDir)
-		return nil
-	}}))
+	require.NoError(t, read(strings.NewReader(text), func(r Row) { folders = append(folders, r.IsDir) }))
 	require.Equal(t, []bool{true, true, true, false}, folders)
 }
 
@@ -59,13 +58,8 @@ func TestObjectsOfFolders(t *testing.T) {
 func TestObjectsWithoutPath(t *testing.T) {
 	for _, object := range []string{`{"files":[{"path":"a"}]}`, `{"path":"","size":5}`, `{"path":["a"]}`, `{"path":null}`, `{}`, `["path","a"]`, `5`} {
 		_, _, err := readRows(`[{"path":"a"},` + object + "]")
-		assert.ErrorContains(t, err, "in: object 2: "+object+" has no path")
+		assert.ErrorContains(t, err, "in, object 2: "+object+" has no path")
 	}
-}
-
-func TestDamagedObjectOfRclone(t *testing.T) {
-	_, _, err := readRows(`{"Path":"a","Size":"n/a","IsDir":false}`)
-	require.ErrorContains(t, err, "is not an object of rclone lsjson")
 }
 
 func TestBlankLinesAreEmptyLines(t *testing.T) {
@@ -93,25 +87,11 @@ func TestBlankLinesAreEmptyLines(t *testing.T) {
 	}
 }
 
-func TestEncodingIsCheckedAcrossReads(t *testing.T) {
-	const lines = 20_000 // enough for several reads, which end within characters
-	text := strings.Repeat("é€😀\ufffd\n", lines)
-
-	for end, want := range map[string][]int{"": nil, "\xe9\n": {lines + 1}, "a\nb\xc3": {lines + 2}} {
-		var doubted []int
-		require.NoError(t, ReadRows("in", strings.NewReader(text+end), Visitor{
-			Row:   func(Row) error { return nil },
-			Doubt: func(line int, _ string) { doubted = append(doubted, line) },
-		}))
-		assert.Equal(t, want, doubted, "%q", end)
-	}
-}
-
 func TestHostsOfRows(t *testing.T) {
 	for text, want := range map[string]string{
 		"https://joe:secret@Store.example:443/a": "store.example",
 		"davs://store.example:2880/a":            "store.example:2880",
-		"root://[::1]:1094//a":                   "[::1]",
+		"root://[::1]:1094//a":                   "::1",
 		"s3://bucket/a":                          "bucket",
 		`"bucket","a","5"`:                       "bucket",
 		"pfn,path,size\n,https://h/a,5\n":        "h",
@@ -119,10 +99,7 @@ func TestHostsOfRows(t *testing.T) {
 		"saved/https://h/a":                      "",
 	} {
 		var hosts []string
-		require.NoError(t, ReadRows("in", strings.NewReader(text), Visitor{Row: func(r Row) error {
-			hosts = append(hosts, r.Host)
-			return nil
-		}}))
+		require.NoError(t, read(strings.NewReader(text), func(r Row) { hosts = append(hosts, r.Origin) }))
 		assert.Equal(t, []string{want}, hosts, text)
 	}
 }

@@ -1,228 +1,242 @@
 package listing
 
 import (
-	"bufio"
 	"cmp"
 	"errors"
 	"fmt"
 	"io"
-	"net/url"
 	"regexp"
 	"slices"
 	"strings"
 )
 
-// tableLine is a row of a table with its text.
-type tableLine struct {
-	cells
-	text string // with its line break, unless the listing ends without one
-	// isAboveHeader is set for a title, a remark, or a row that sorting has moved there.
-	isAboveHeader bool
-	doubt         func(text string)
+// table is a header as a storage check reads it.
+type table struct {
+	*Header
+	// path is the column that the import would take for the place of a file, and fallback the next best, or -1.
+	path, fallback int
+	// fourth is the column whose position and title suggest a checksum, although that title has no meaning, or -1.
+	fourth int
+	// isWarnedOf is set once warnOfTitles has run.
+	isWarnedOf bool
 }
 
-// read visits the rows of a table. A later header replaces the first, as where two files were joined.
-func (t *table) read(name string, from io.Reader, to Visitor) error {
-	rows := bufio.NewScanner(from)
-	rows.Buffer(make([]byte, 2*headLength), maxEntry)
-	rows.Split(func(data []byte, ended bool) (int, []byte, error) { return t.scanRow(data, ended && rows.Err() == nil) })
+var (
+	timeTitle = regexp.MustCompile(`(?i)time|date|modif|creat`)
+	sumTitle  = regexp.MustCompile(`(?i)sum|adler|md5|hash|etag|digest|sha|crc`)
+)
 
-	number, headerLine := 1, t.line
-	doubt := func(text string) { to.Doubt(number, text) }
-	for ; rows.Scan(); number += strings.Count(rows.Text(), "\n") {
-		l := &tableLine{text: rows.Text(), isAboveHeader: number < headerLine, doubt: doubt}
-		l.cells, _ = splitRow(l.text, t.separator)
+func (h *Header) asTable() *table {
+	if h.table != nil {
+		return h.table
+	}
 
-		if next := t.findHeader(l, number == headerLine); next != nil {
-			t = next
-			for _, text := range t.doubts {
-				doubt(text)
-			}
+	places := []int{h.Find(PFN), h.Find(Path), -1, h.Find(Name), h.Find(File)}
+	if h.Separator == 0 { // in JSON, the key path is also rclone's, and so always counts
+		places[0], places[1] = places[1], places[0]
+	}
+	if h.Find(PFN, Path) < 0 {
+		places[2] = h.Find(URL)
+	}
+	places = append(slices.DeleteFunc(places, func(column int) bool { return column < 0 }), -1, -1)
+	h.table = &table{Header: h, path: places[0], fallback: places[1], fourth: -1}
+
+	const fourth = 3
+	hasUsualOrder := hasBareQuotes(h.Separator) && places[0] == 0 && h.Find(Size) == 1 && len(h.Columns) > fourth
+	if hasUsualOrder && h.isUnknownColumn(fourth) && sumTitle.MatchString(h.Titles[fourth]) && !algorithmTitle.MatchString(h.Titles[fourth]) {
+		h.table.fourth = fourth
+	}
+	return h.table
+}
+
+// isUnknownColumn reports whether neither its title, nor the user, nor a column of checksums explains a column.
+func (h *Header) isUnknownColumn(at int) bool {
+	namesAlgorithm := func(c Column) bool {
+		return slices.Contains(c.algorithms.own, at) || slices.Contains(c.algorithms.loose, at)
+	}
+	return h.Columns[at].Meaning == NoMeaning && h.Columns[at].Renamed == nil && !slices.ContainsFunc(h.Columns, namesAlgorithm)
+}
+
+// listsFiles reports whether a check reads a text as a table under this header. A comment or a file's name can look
+// like a header too. form is the form that the first lines have without a header.
+func (h *Header) listsFiles(head string, form Form) bool {
+	isInventory := form.isInventory && strings.EqualFold(strings.Trim(h.Titles[0], "# "), "bucket") // its paths have escapes
+	switch {
+	case h.Known == 0, h.IsDump, h.asTable().path < 0:
+		return false
+	case slices.ContainsFunc(h.Columns, func(c Column) bool { return c.Renamed != nil }):
+		return true
+	case h.countMeasures() == 0, form.Name == Hashdeep, isInventory:
+		return false
+	}
+
+	lines, separated := 0, 0
+	for _, line := range slices.Collect(strings.Lines(head))[h.Line:] {
+		if nonEntry.MatchString(line) {
 			continue
 		}
 
-		row, err := t.parseRow(l)
-		if err == nil && row != (Row{}) {
-			err = to.Row(row)
+		lines++
+		if cells := splitRow(line, h.Separator).Cells; len(cells) > 1 {
+			if h.describesFile(cells) {
+				return true
+			}
+			separated++
 		}
+	}
+	return !h.IsComment() && 2*separated >= lines
+}
+
+// warnOfTitles warns of the columns that are not understood, once.
+func (t *table) warnOfTitles(warn func(text string)) {
+	for at := 0; at < len(t.Titles) && !t.isWarnedOf; at++ {
+		if title := t.Titles[at]; t.isUnknownColumn(at) && title != "" && at != t.fourth && !timeTitle.MatchString(title) {
+			warn(t.describe(at) + " is not understood, so it is not compared: if it has paths, sizes or checksums, say so with --column")
+		}
+	}
+	t.isWarnedOf = true
+}
+
+// describe names a column in a message.
+func (t *table) describe(column int) string {
+	if t.Separator == 0 {
+		return fmt.Sprintf("the key %.100q", t.Titles[column])
+	}
+	return fmt.Sprintf("the column %.100q", cmp.Or(t.Titles[column], NumberedTitle("", column)))
+}
+
+// readTableRows visits the rows of a table. A later header replaces the first, as where two files were joined.
+func (n *Naming) readTableRows(name string, from io.Reader, h *Header, to Visitor) error {
+	t := h.asTable()
+	t.warnOfTitles(func(text string) { to.Warn(h.Line, text) })
+
+	return h.EachRow(name, from, func(given *TableRow) error {
+		warn := func(text string) { to.Warn(given.Line, text) }
+		if given.Line > h.Line && t.IsOtherHeader(given.Line, given.Cells) && !t.describesFile(given.Cells) {
+			given.Cells[0] = strings.TrimPrefix(given.Cells[0], "\ufeff")
+			if next := n.nameColumns(given.Cells, h.Separator).asTable(); next.path >= 0 && next.countMeasures() > 0 {
+				t, next.Line = next, given.Line
+				t.warnOfTitles(warn)
+				return nil
+			}
+		}
+
+		row, err := t.parseRow(given, warn)
 		if err != nil {
-			return fmt.Errorf("%s:%d: %w", name, number, err)
+			return err
 		}
-	}
-
-	if err := rows.Err(); err != nil {
-		return fmt.Errorf("%s:%d: %w", name, number, err)
-	}
-	return nil
-}
-
-// findHeader returns the table that begins with a line, or nil if the line is not a header.
-func (t *table) findHeader(l *tableLine, isFirstHeader bool) *table {
-	switch {
-	case isFirstHeader:
-		return t
-	case l.isAboveHeader, t.hasSize(l.cells), t.hasChecksum(l.cells):
-		return nil
-	case strings.HasPrefix(l.text, "#") && !strings.HasPrefix(t.titles[0], "#"):
-		return nil
-	}
-
-	// Other cells of a file's row can equal titles, as "file" and "md5" do.
-	if !t.isTitle(l.at(t.path).value) {
-		return nil
-	}
-	return newTable(l.cells, t.separator, t.hasUsualOrder && nonEntry.MatchString(l.text))
-}
-
-// isTitle reports whether a cell has a known title, or the title of this table's paths.
-func (t *table) isTitle(cell string) bool {
-	return MeaningOf(cell) != NoMeaning || strings.EqualFold(strings.TrimPrefix(cell, "\ufeff"), t.titles[t.path])
+		row.Line = given.Line
+		return to.Row(row)
+	})
 }
 
 // programMessage matches a line such as "find: 'raw': Permission denied", which shows that a listing is incomplete.
 var programMessage = regexp.MustCompile(`^[a-z/][\w./-]*: |^(?i:error|fatal)\b|^\[(?:ERROR|FATAL)\]`)
 
-// parseRow reads a row. The result is empty if the row names no file.
-func (t *table) parseRow(l *tableLine) (Row, error) {
-	if l.at(t.path).value == "" && IsDecoration(l.values(), t.separator) {
-		return Row{}, nil
-	}
-
-	other := t.rejoinPath(l)
-	place, fallback := t.readPlace(l.cells, t.path), t.readPlace(l.cells, t.fallback)
-	place.Written = cmp.Or(other, place.Written)
-	path := cmp.Or(place.Path, fallback.Path)
-
-	isRemark, err := t.checkRemark(l, path)
-	if isRemark {
-		return Row{Written: path}, err
-	}
-	if path == "" {
-		return Row{}, t.checkPathless(l)
-	}
-	if l.at(t.path).isOpen() && !t.canHaveBareQuotes() {
-		l.doubt("the quotation mark that begins a path is not closed")
-		place = Place{Path: strings.TrimPrefix(place.Path, `"`), Written: place.Path}
-	}
-
-	row := t.newRow(l.cells, place, fallback)
-	if !row.IsDir {
-		t.readMeasures(&row.Entry, l)
-	}
-
-	isEntryWithoutHeader := t.hasUsualOrder && row.Sized
-	if !isEntryWithoutHeader && IsTotalsLabel(path) && !t.hasChecksum(l.cells) {
-		return Row{Written: path}, nil
-	}
-	return row, nil
-}
-
-// newRow returns a row without size and checksums. place and fallback are the readings of its two columns with paths.
-func (t *table) newRow(from cells, place, fallback Place) Row {
-	row := Row{Path: place.Path, Written: place.Written, Literal: place.Literal, Fallback: fallback}
-	row.Host = cmp.Or(hostOf(from.at(t.path).value), hostOf(from.at(t.fallback).value), hostOf(from.at(t.url).value))
-
-	path := cmp.Or(place.Path, fallback.Path)
-	row.IsDir = strings.HasSuffix(path, "/") && strings.HasSuffix(cmp.Or(fallback.Path, path), "/")
-	return row
-}
-
-// canHaveBareQuotes reports whether the table's separator is one with which programs write paths as they are.
-func (t *table) canHaveBareQuotes() bool { return t.separator == '\t' || t.separator == '|' }
-
-// checkRemark reports whether a line is probably not a file's row. It returns an error if the line shows that the
-// listing is incomplete.
-func (t *table) checkRemark(l *tableLine, path string) (isRemark bool, err error) {
-	text := strings.TrimRight(l.text, "\r\n")
-	isShort := len(l.cells) < len(t.titles)
-	switch {
-	case l.isAboveHeader && (isShort || !t.describesFile(l.cells)):
-		if len(l.cells) > 1 && !strings.HasPrefix(text, "#") && slices.ContainsFunc(l.values()[1:], HasText) {
-			l.doubt("rows above the header are not compared")
-		}
-		return true, nil
-	case t.hasSize(l.cells), t.hasChecksum(l.cells):
-		return false, nil
-	case nonEntry.MatchString(text), IsDecoration(l.values(), t.separator):
-		return true, nil
-	case isShort && programMessage.MatchString(text):
-		return true, fmt.Errorf("%.200q is not a row of the table, so the listing may be incomplete", text)
-	case isShort && text == l.text && !strings.Contains(text, " "):
-		return true, errors.New("the listing breaks off in this row: copy it again, or end it with a line break if it is complete")
-	case len(l.cells) == 1, strings.Contains(path, " ") && !slices.ContainsFunc(l.values()[1:], HasText):
-		l.doubt("rows with only one cell are not compared, and are never dark")
-		return true, nil
-	}
-	return false, nil
-}
-
-// checkPathless refuses a row that has a file's checksum but no path, because that file would look lost.
-func (t *table) checkPathless(l *tableLine) error {
-	if t.hasChecksum(l.cells) {
-		return fmt.Errorf("the row has a checksum, but %s is empty: fill it, or remove the row", t.describe(t.path))
-	}
-
-	l.doubt("rows without a path are left out")
-	return nil
-}
-
-// rejoinPath handles a path that has the separator, but no quotation marks. If the size shows where the path ends,
-// rejoinPath joins its cells. It returns the other possible path, or "".
-func (t *table) rejoinPath(l *tableLine) (other string) {
-	surplus := len(l.cells) - len(t.titles)
-	if len(t.sizes) == 0 || t.sizes[0] < t.path || t.hasSize(l.cells) {
-		if surplus <= 0 || t.hasUsualOrder || l.cells[len(l.cells)-1].value == "" {
-			return ""
-		}
-		return t.readPlace(l.joined(t.path, surplus, t.separator), t.path).Path
-	}
-
-	size := t.sizes[0]
-	for count := 1; size+count < len(l.cells); count++ {
-		if !plainNumber.MatchString(l.cells[size+count].value) {
-			continue
-		}
-
-		joined := l.joined(t.path, count, t.separator)
-		mayLackCells := t.separator == '|' && surplus != 0 && !IsUnknown(l.cells[size].value)
-		if count > surplus && !mayLackCells {
-			return t.readPlace(joined, t.path).Path
-		}
-
-		l.doubt(fmt.Sprintf("paths seem to contain the separator %q", t.separator))
-		other = t.readPlace(l.cells, t.path).Path
-		l.cells = joined
-		return other
-	}
-	return ""
-}
-
-var webURL = regexp.MustCompile(`^(?i:https?|davs?)://`)
-
-// readPlace reads a cell with a path or a URL.
-func (t *table) readPlace(row cells, column int) Place {
-	c := row.at(column)
-	if c.value == "" {
-		return Place{}
-	}
-
-	value, written := c.value, c.spaced
-	if t.canHaveBareQuotes() && c.spaced == c.value {
-		written = c.written
-	}
-	if webURL.MatchString(value) {
-		value, _, _ = strings.Cut(value, "?")
-		if decoded, err := url.PathUnescape(value); err == nil {
-			value = decoded
+// parseRow reads a row. It returns an error if the row shows that the listing is incomplete.
+func (t *table) parseRow(given *TableRow, warn func(text string)) (row Row, err error) {
+	cells, isShort := given.Cells, len(given.Cells) < t.Width
+	if !t.describesFile(cells) {
+		switch {
+		case given.Line < t.Line, t.IsEmpty(cells), nonEntry.MatchString(given.Text):
+			return Row{Maybe: listReadings(given, t.Separator)}, nil
+		case isShort && programMessage.MatchString(given.Text):
+			return row, fmt.Errorf("%.200q is not a row of the table, so the listing may be incomplete", strings.TrimSpace(given.Text))
+		case isShort && t.MayBeCut(given) && !strings.Contains(given.Text, " "):
+			return row, errors.New("the listing breaks off in this row: copy it again, or end it with a line break if it is complete")
 		}
 	}
 
-	place := Place{Path: trimHost(value)}
-	if written != value {
-		place.Written = trimHost(written)
+	row.refuse(t.CheckWidth(cells))
+	if !hasBareQuotes(t.Separator) {
+		row.refuse(given.Fault)
 	}
-	if t.hasUsualOrder && column == pathPosition && strings.TrimRight(c.written, " ") != value {
-		place.Literal = trimHost(c.written)
+
+	isShifted := len(cells) > len(t.Titles) && CellAt(cells, len(cells)-1) != ""
+	isNote := len(cells) == 1 && isShort
+	if row.Refusal != nil {
+		row.Maybe = listReadings(given, t.Separator)
 	}
-	return place
+	if isShifted || isNote || (given.Line < t.Line && isShort) {
+		return row, nil
+	}
+	return t.readCells(&row, given, warn)
+}
+
+// readCells reads a row whose cells may be in their columns.
+func (t *table) readCells(row *Row, given *TableRow, warn func(text string)) (Row, error) {
+	row.Location, row.Fallback = t.readPlace(given, t.path), t.readPlace(given, t.fallback)
+	t.completeRow(row, given.Cells)
+
+	switch path := cmp.Or(row.Path, row.Fallback.Path); {
+	case path == "" && t.hasChecksum(given.Cells):
+		return *row, fmt.Errorf("the row has a checksum, but %s is empty: fill it, or remove the row", t.describe(t.path))
+	case path == "":
+		warn("rows without a path are left out")
+	case IsTotalsLabel(path) && !t.hasChecksum(given.Cells):
+		t.readMeasures(row, given.Cells, func(string) {})
+		row.Location, row.Fallback, row.Refusal = Location{Written: path}, Location{}, nil
+	case !row.IsDir:
+		t.readMeasures(row, given.Cells, warn)
+		t.WarnOfCells(given.Cells, warn)
+	}
+
+	if row.Refusal != nil {
+		row.Maybe = listReadings(given, t.Separator)
+	}
+	return *row, nil
+}
+
+// completeRow sets the fields of a row that follow from its places.
+func (t *table) completeRow(row *Row, cells []string) {
+	row.Origin = cmp.Or(row.Server(), row.Fallback.Server())
+	if row.Origin == "" {
+		beside := ReadLocation(CellAt(cells, t.Find(URL)))
+		row.Origin = beside.Server()
+	}
+
+	path := cmp.Or(row.Path, row.Fallback.Path)
+	row.IsDir = strings.HasSuffix(path, "/") && strings.HasSuffix(cmp.Or(row.Fallback.Path, path), "/")
+}
+
+// maxJoined is the number of cells into which a path may have fallen at its separators.
+const maxJoined = 8
+
+// listReadings returns the paths that a row may have if its cells are not in their columns.
+func listReadings(given *TableRow, separator rune) (paths []string) {
+	for first, cell := range given.Cells {
+		paths = append(paths, cell, strings.TrimSpace(cell))
+		for end := first + 1; end <= min(first+maxJoined, len(given.Cells)); end++ {
+			joined := strings.Join(given.written[first:end], string(separator))
+			paths = append(paths, joined, strings.Trim(joined, `" `))
+		}
+	}
+	slices.Sort(paths)
+	return slices.Compact(paths)
+}
+
+// readPlace reads a cell with a path or a URL. Its spaces and quotation marks may be part of the path.
+func (t *table) readPlace(given *TableRow, column int) Location {
+	value := CellAt(given.Cells, column)
+	if value == "" {
+		return Location{}
+	}
+
+	written := given.Cells[column]
+	if written == value && hasBareQuotes(t.Separator) {
+		written = given.written[column]
+	}
+
+	l := t.readLocation(value, column)
+	if written != value && (l.Scheme == "" || IsURL(written)) {
+		l.Written = ReadPFN(written).Path
+	}
+	return l
+}
+
+func (t *table) readLocation(text string, column int) Location {
+	if t.Columns[column].Meaning == PFN {
+		return ReadPFN(text)
+	}
+	return ReadLocation(text)
 }

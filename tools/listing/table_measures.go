@@ -2,84 +2,66 @@ package listing
 
 import (
 	"cmp"
-	"slices"
+	"errors"
+	"fmt"
+	"strings"
 
 	"github.com/dapple-catalogue/dapple/internal/units"
 )
 
-// hasSize reports whether a row has a usable size.
-func (t *table) hasSize(row cells) bool {
-	return slices.ContainsFunc(t.sizes, func(column int) bool {
-		_, err := units.ParseFileSize(row.at(column).value)
-		return err == nil
-	})
-}
+var errContradiction = errors.New("it contradicts an earlier one: if one of them means something else, ignore it with --column 'TITLE='")
 
-// hasChecksum reports whether a row has the digits of a checksum where one belongs.
-func (t *table) hasChecksum(row cells) bool {
-	return slices.ContainsFunc(t.checksums, func(c checksumColumn) bool { return onlyChecksum.MatchString(row.at(c.at).value) })
-}
-
-// describesFile reports whether a row has a size or a checksum, or a placeholder for one.
-func (t *table) describesFile(row cells) bool {
-	if t.hasSize(row) || t.hasChecksum(row) {
-		return true
+// readMeasures sets the size and the checksums of a row. It refuses the row for a damaged value.
+func (t *table) readMeasures(row *Row, cells []string, warn func(text string)) {
+	fail := func(column int, err error) {
+		if err != nil {
+			row.Unusable = true
+			row.refuse(fmt.Errorf("%s: %w", t.describe(column), err))
+		}
 	}
 
-	isPlaceholder := func(column int) bool { return row.at(column).value != "" && IsUnknown(row.at(column).value) }
-	return slices.ContainsFunc(t.sizes, isPlaceholder)
+	for at, c := range t.Columns {
+		switch {
+		case c.Meaning != Size:
+		case IsUnknown(CellAt(cells, at)):
+			row.Unusable = true
+			warn(t.describe(at) + " lacks sizes, which are not compared")
+		default:
+			fail(at, row.addSize(CellAt(cells, at)))
+		}
+	}
+
+	for at, c := range t.Columns {
+		if (!c.Meaning.IsChecksum() && at != t.fourth) || IsUnknown(CellAt(cells, at)) {
+			continue
+		}
+
+		sum, err := t.parseChecksum(row, cells, at)
+		switch {
+		case err != nil:
+			fail(at, err)
+		case sum.Adler32+sum.MD5+sum.SHA256 == "":
+			row.Unusable = true
+			warn(t.describe(at) + " has values that are not an Adler-32, MD5 or SHA-256, and are not compared")
+		case !row.addChecksums(&sum):
+			fail(at, errContradiction)
+		case sum.Adler32 != "":
+			row.IsUnlabelled = at != t.fourth && !t.label(cells, at).namesAdler32()
+		}
+	}
 }
 
-// readMeasures sets the size and the checksums of an entry, and reports the cells that it cannot use.
-func (t *table) readMeasures(e *Entry, l *tableLine) {
-	beyondHeader := l.values()[min(len(l.cells), len(t.titles)):]
-	if slices.ContainsFunc(beyondHeader, HasText) && !t.hasUsualOrder {
-		l.doubt("rows with more cells than the header are not compared: put a text with the separator into quotation marks")
-		e.Unusable = true
-		return
-	}
-
-	for _, column := range t.sizes {
-		t.readSize(e, l, column)
-	}
-	for _, column := range t.checksums {
-		t.readChecksum(e, l, column)
-	}
-	t.doubtOtherCells(l)
-}
-
-func (t *table) readSize(e *Entry, l *tableLine, column int) {
-	switch size, err := units.ParseFileSize(l.at(column).value); {
+func (e *Entry) addSize(text string) error {
+	size, err := units.ParseFileSize(text)
+	switch {
 	case err != nil:
-		l.doubt(t.describeCells(column) + " that are not an exact size, and are not compared")
-		e.Unusable = true
-	case !e.Sized:
-		e.Bytes, e.Sized = size, true
-	case e.Bytes != size:
-		t.doubtContradiction(l, column)
-	}
-}
-
-func (t *table) readChecksum(e *Entry, l *tableLine, column checksumColumn) {
-	text := l.at(column.at).value
-	if IsUnknown(text) {
-		return
+		return err
+	case e.Sized && e.Bytes != size:
+		return errContradiction
 	}
 
-	sum := t.parseChecksum(e, l.cells, column)
-	if sum.Adler32+sum.MD5+sum.SHA256 == "" {
-		l.doubt(t.describeCells(column.at) + " that are not an Adler-32, MD5 or SHA-256 as its title says, and are not compared")
-		e.Unusable = true
-		return
-	}
-
-	if !e.addChecksums(&sum) {
-		t.doubtContradiction(l, column.at)
-	}
-}
-
-func (t *table) doubtContradiction(l *tableLine, column int) {
-	l.doubt(t.describe(column) + " contradicts an earlier " + t.columnWord() + ", and is not compared")
+	e.Bytes, e.Sized = size, true
+	return nil
 }
 
 // addChecksums takes the checksums that the entry lacks from another one, and reports whether the others agree.
@@ -95,64 +77,25 @@ func (e *Entry) addChecksums(from *Entry) (agree bool) {
 	return agree
 }
 
-// parseChecksum returns an entry with only the checksum in a cell, or with none. file has the row's size.
-func (t *table) parseChecksum(file *Entry, row cells, column checksumColumn) (sum Entry) {
-	text, title := row.at(column.at).value, t.title(column.at)
-	if column.mayBeOther {
-		labelled := column.algorithms.Label(t.titles, column.at, func(n int) string { return row.at(n).value })
-		if other, _ := labelled.OtherAlgorithm(); other != "" {
-			return Entry{}
-		}
+// parseChecksum returns an entry with only the checksum in a cell, or with none if it is of another algorithm.
+func (t *table) parseChecksum(row *Row, cells []string, column int) (sum Entry, err error) {
+	text, meaning := CellAt(cells, column), t.Columns[column].Meaning
+	if other, _ := t.label(cells, column).otherAlgorithm(); other != "" || (meaning == Checksum && isLongChecksum(text)) {
+		return sum, nil
 	}
-
-	if sum = parseTitledChecksum(file, column.meaning, text); sum != (Entry{}) {
-		return sum
-	}
-
-	hasUsualPlace := t.hasUsualOrder && column.at == checksumPosition
-	isCalledChecksum := title == "" || sumTitle.MatchString(title)
-	if hasUsualPlace && (isCalledChecksum || onlyChecksum.MatchString(text)) {
+	if column == t.fourth {
 		sum.setChecksum("", text)
+		return sum, nil
 	}
-	return sum
-}
-
-// parseTitledChecksum reads a cell as the import does under a title with this meaning.
-func parseTitledChecksum(file *Entry, meaning Meaning, text string) Entry {
-	kind := KindMD5
-	switch sha256 := ParseSHA256(text); {
-	case meaning == NoMeaning:
-		return Entry{}
-	case meaning == SHA256, meaning == Checksum && sha256 != "":
-		return Entry{SHA256: sha256}
-	case meaning == Checksum:
-		kind = ""
+	if meaning == SHA256 {
+		sum.SHA256 = ParseSHA256(text)
+		return sum, nil
 	}
 
-	adler32, md5, err := ParseChecksum(kind, text)
-	if err == nil && file.Sized {
-		err = CheckShortAdler32(adler32, file.Bytes)
+	sum.Adler32, sum.MD5, sum.SHA256, err = ParseCell(meaning, text)
+	if err == nil && row.Sized {
+		err = CheckShortAdler32(sum.Adler32, row.Bytes)
 	}
-	if err != nil {
-		return Entry{}
-	}
-
-	var sum Entry
-	sum.setChecksum("", FullAdler32(adler32)+md5)
-	return sum
-}
-
-// doubtOtherCells reports values without a title, and values under the title of a time that are not one.
-func (t *table) doubtOtherCells(l *tableLine) {
-	for n, c := range l.cells {
-		isUntitled := slices.Contains(t.unused, n) || (n >= len(t.titles) && !t.isChecksum(n))
-		switch {
-		case IsUnknown(c.value):
-		case isUntitled && t.hasUsualOrder && n == timePosition && looksLikeTime(c.value):
-		case isUntitled:
-			l.doubt(t.describe(n) + " has no title, and is not compared")
-		case slices.Contains(t.times, n) && !looksLikeTime(c.value):
-			l.doubt(t.describeCells(n) + " that are not times, and is not compared")
-		}
-	}
+	sum.Adler32, sum.MD5 = strings.ToLower(FullAdler32(sum.Adler32)), strings.ToLower(sum.MD5)
+	return sum, err
 }

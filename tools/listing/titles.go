@@ -30,13 +30,22 @@ const (
 	Path
 	Created
 	Dataset
+	// File and URL have spare titles, which count only if no other column says the same. Many tables use them for
+	// something else than the place of a file.
+	File
+	URL
 )
 
-// The spare titles. They have no Meaning, because many tables use them for something else than the place of a file.
 const (
-	TitleFile = "file"
-	TitleURL  = "url"
+	titleFile = "file"
+	titleURL  = "url"
 )
+
+// IsChecksum reports whether a column with this meaning has checksums.
+func (m Meaning) IsChecksum() bool { return m == Checksum || m == MD5 || m == SHA256 }
+
+// isStored reports whether a title alone shows that a column is for the import. A SHA-256 may be metadata too.
+func (m Meaning) isStored() bool { return m != NoMeaning && m != SHA256 && m != File && m != URL }
 
 // meanings has the known titles, reduced to lower-case letters and digits.
 var meanings = map[string]Meaning{
@@ -67,7 +76,7 @@ var meanings = map[string]Meaning{
 
 var sha256Title = regexp.MustCompile(`^(?i)(checksum[ _-]?)?sha[ _-]?256([ _-]?(sum|checksum|hash))?$`)
 
-// MeaningOf returns the meaning of a title, in any case and with any punctuation.
+// MeaningOf returns the meaning of a title that is not a spare one, in any case and with any punctuation.
 func MeaningOf(title string) Meaning {
 	if sha256Title.MatchString(title) {
 		return SHA256
@@ -88,15 +97,15 @@ func HasText(cell string) bool { return strings.ContainsFunc(cell, isLetterOrDig
 
 var rowCount = regexp.MustCompile(`^\([0-9]+ rows?\)$`)
 
-// IsDecoration reports whether a row is blank, a border line, or the total that Rucio's commands and psql print below
+// isDecoration reports whether a row is blank, a border line, or the total that Rucio's commands and psql print below
 // a table.
-func IsDecoration(cells []string, separator rune) bool {
+func isDecoration(cells []string, separator rune) bool {
 	if !slices.ContainsFunc(cells, HasText) {
 		return true
 	}
 
-	isRucioTotal := separator == '|' && strings.HasPrefix(cells[0], "Total ")
-	return len(cells) == 1 && (isRucioTotal || rowCount.MatchString(cells[0]))
+	isRucioTotal := separator == '|' && strings.HasPrefix(CellAt(cells, 0), "Total ")
+	return len(cells) == 1 && (isRucioTotal || rowCount.MatchString(CellAt(cells, 0)))
 }
 
 var totalsLabel = regexp.MustCompile(`^(?i:(?:grand |sub)?totals?(?: size| bytes)?|sum|(?:gesamt|zwischen)?summe|gesamt):?$`)

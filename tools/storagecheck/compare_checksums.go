@@ -13,10 +13,17 @@ import (
 )
 
 // measure holds the size and checksums of a file according to a listing or the catalogue. An unknown part is "".
-type measure struct{ bytes, adler32, md5, sha256 string }
+type measure struct {
+	bytes, adler32, md5, sha256 string
+	// unlabelled has 8 digits that may be an Adler-32 or a CRC-32.
+	unlabelled string
+}
 
-func measureOf(e *listing.Entry) measure {
+func measureOf(e *listing.Row) measure {
 	m := measure{adler32: e.Adler32, md5: e.MD5, sha256: e.SHA256}
+	if e.IsUnlabelled {
+		m.adler32, m.unlabelled = "", e.Adler32
+	}
 	if e.Sized {
 		m.bytes = strconv.FormatUint(e.Bytes, 10)
 	}
@@ -42,13 +49,14 @@ func knownMeasure(bytes uint64, checksums ...string) measure {
 }
 
 func (m measure) toRecord(path string, from source) record {
-	return record(path + "\x00" + string(rune(from)) + m.bytes + "\t" + m.adler32 + "\t" + m.md5 + "\t" + m.sha256)
+	return record(path + "\x00" + string(rune(from)) + m.bytes + "\t" + m.adler32 + "\t" + m.md5 + "\t" + m.sha256 + "\t" + m.unlabelled)
 }
 
 func parseMeasure(text string) (m measure) {
 	m.bytes, text, _ = strings.Cut(text, "\t")
 	m.adler32, text, _ = strings.Cut(text, "\t")
-	m.md5, m.sha256, _ = strings.Cut(text, "\t")
+	m.md5, text, _ = strings.Cut(text, "\t")
+	m.sha256, m.unlabelled, _ = strings.Cut(text, "\t")
 	return m
 }
 
@@ -64,6 +72,7 @@ func (m *measure) merge(row measure, replaced *measure) {
 	mergePart(&m.adler32, row.adler32, &replaced.adler32)
 	mergePart(&m.md5, row.md5, &replaced.md5)
 	mergePart(&m.sha256, row.sha256, &replaced.sha256)
+	mergePart(&m.unlabelled, row.unlabelled, &replaced.unlabelled)
 }
 
 // describeDifference says how a file's size or checksum in a storage listing (m) differs from that in the catalogue

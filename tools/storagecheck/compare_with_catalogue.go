@@ -12,6 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/dump"
 	"github.com/dapple-catalogue/dapple/internal/storage"
+	"github.com/dapple-catalogue/dapple/tools/listing"
 	"github.com/dapple-catalogue/dapple/tools/marker"
 	"github.com/dapple-catalogue/dapple/tools/mover"
 )
@@ -29,6 +30,12 @@ type Config struct {
 	// in it too, and calls Differs, if set, for each file that differs from the catalogue's.
 	ListingName string
 	Differs     func(file client.DIDName, why string)
+	// Columns says what the columns of that file mean, as TITLE=MEANING.
+	Columns []string
+	// Refused, if set, is called for each doubtful row of that file. Its file is neither lost nor dark, and is not
+	// compared. With Lenient, Run uses as much of such a row as it can, and does not count it as refused.
+	Refused func(text string)
+	Lenient bool
 	// Warning, if set, is called once for each column or kind of row in that file that Run does not understand.
 	Warning func(text string)
 	// Compared, if set, is called at the end of a successful Run. It counts each listed path once: by checksum if the
@@ -95,6 +102,8 @@ type Summary struct {
 	// catalogue lacks.
 	Differing  int64 `json:"differing,omitempty"`
 	Uncompared int64 `json:"uncompared,omitempty"`
+	// Refused counts the doubtful rows of the listing.
+	Refused int64 `json:"refused,omitempty"`
 	// Pathless counts the available replicas for which the catalogue has no path. The check cannot match them with
 	// their stored files, which therefore look dark (unknown to the catalogue).
 	Pathless int64 `json:"pathless,omitempty"`
@@ -110,6 +119,7 @@ type check struct {
 	Config
 	ctx      context.Context // the context of Run
 	folders  folders
+	sites    *listing.Sites
 	others   overlaps
 	dark     darkPaths
 	summary  Summary
@@ -139,6 +149,8 @@ type check struct {
 	// storage is listed live. measures is set if that file has sizes or checksums.
 	mapping       *pathMapping
 	measures      bool
+	unlabelled    unlabelledChecksums
+	doubts        listingDoubts
 	needChecksums []queuedFile // files whose checksums must be fetched from the catalogue
 }
 
@@ -180,7 +192,10 @@ func Run(ctx context.Context, cfg Config) (Summary, error) {
 	if err != nil {
 		return Summary{}, err
 	}
-	names := cfg.Folders
+	var names []string
+	for _, name := range cfg.Folders {
+		names = append(names, listing.FromWindows(name))
+	}
 	for _, p := range rse.Protocols {
 		if len(cfg.Folders) == 0 {
 			names = append(names, p.Prefix)
@@ -190,9 +205,10 @@ func Run(ctx context.Context, cfg Config) (Summary, error) {
 		names = []string{"/"}
 	}
 	c.folders = newFolders(names)
-	if c.others, err = findOverlaps(ctx, cfg.Client, &rse); err != nil {
+	if c.sites, err = listing.ReadSites(ctx, cfg.Client); err != nil {
 		return Summary{}, err
 	}
+	c.others = findOverlaps(&rse, c.sites.RSEs)
 	if err = comparePaths(ctx, c.readBothSides, c.classifyPath); err == nil {
 		err = c.flushDarkBefore("")
 	}
@@ -200,7 +216,7 @@ func Run(ctx context.Context, cfg Config) (Summary, error) {
 		err = c.checkMatched()
 	}
 	if err == nil {
-		err = errors.Join(c.confirmLost(), c.compareQueued())
+		err = errors.Join(c.confirmLost(), c.releaseUnlabelled(), c.compareQueued())
 	}
 	if cfg.Witnesses != nil {
 		*cfg.Witnesses = c.listed
@@ -233,6 +249,8 @@ func (c *check) readBothSides(ctx context.Context, add func(record) error) (err 
 	switch {
 	case err != nil:
 		return err
+	case c.summary.Listed == 0 && c.summary.Refused > 0:
+		return errAllRefused
 	case c.summary.Listed == 0 && c.summary.Elsewhere > 0:
 		return fmt.Errorf("no listed file is in %s, where %s keeps its files:%sname the folder of the RSE in the listing with --prefix",
 			strings.Join(c.folders, " or "), c.RSE, c.formatExamples())
@@ -408,7 +426,7 @@ func (c *check) classifyPath(e *entry) (err error) {
 		c.dark.add(e)
 		return nil // it is counted once it is known to be no folder
 	case e.listed != (measure{}) && e.before == available && e.after == available:
-		return c.compareMeasures(e)
+		return c.compareOrHold(e)
 	}
 
 	c.countCompared(e, depthName)

@@ -122,7 +122,7 @@ func TestCheckFindsWhatWasPlanted(t *testing.T) {
 		listed = append(listed, s.folder+"/"+path)
 	}
 	listed = append(listed, "/elsewhere/a", s.folder+"/", s.folder+"/data/")
-	listing := ListingFile(writeLines(t, "listing.zst", listed))
+	listing := listingFile(writeLines(t, "listing.zst", listed))
 	var lostList []string
 	for name, cfg := range map[string]Config{
 		"two dumps": {Listing: listing, Before: catalogue, After: catalogue},
@@ -176,7 +176,7 @@ func TestCheckOfPathsWithTwoSlashes(t *testing.T) {
 	path := s.register(t, "/store/mc/a")[0]
 	require.Contains(t, path, "//store")
 	for _, listed := range []string{path, strings.Replace(path, "//", "/", 1), s.folder + "/" + path} {
-		listing := ListingFile(writeLines(t, "list", []string{listed, "data//dark", "data/dark", "data//dark"}))
+		listing := listingFile(writeLines(t, "list", []string{listed, "data//dark", "data/dark", "data//dark"}))
 		summary, lost, dark := s.check(t, Config{Listing: listing})
 		require.Empty(t, lost, listed)
 		require.ElementsMatch(t, []string{"data//dark", "data/dark"}, dark, "as the storage writes them")
@@ -223,13 +223,13 @@ func TestCheckRefusesMistakes(t *testing.T) {
 		"no such RSE":  {Config{RSE: "NONE"}, "NONE"},
 		"one dump":     {Config{RSE: rse, Before: "x"}, "not only one"},
 		"no such dump": {Config{RSE: rse, Before: "/no/such", After: "/no/such"}, "/no/such"},
-		"other folder": {Config{RSE: rse, Listing: ListingFile(writeLines(t, "list", []string{"/other/a"}))}, "--prefix"},
-		"not mounted":  {Config{RSE: rse, Listing: ListingFile(writeLines(t, "list", nil))}, "the storage has no file"},
-		"zero bytes":   {Config{RSE: rse, Listing: ListingFile(writeLines(t, "list", []string{"a\x00b"}))}, "one path per line"},
-		"no such list": {Config{RSE: rse, Listing: ListingFile("/no/such")}, "/no/such"},
-		"not zstd":     {Config{RSE: rse, Listing: ListingFile(writeLines(t, "list", nil) + ".zst")}, "list.zst"},
+		"other folder": {Config{RSE: rse, Listing: listingFile(writeLines(t, "list", []string{"/other/a"}))}, "--prefix"},
+		"not mounted":  {Config{RSE: rse, Listing: listingFile(writeLines(t, "list", nil))}, "the storage has no file"},
+		"zero bytes":   {Config{RSE: rse, Listing: listingFile(writeLines(t, "list", []string{"data/a\x00b"}))}, "one path per line"},
+		"no such list": {Config{RSE: rse, Listing: listingFile("/no/such")}, "/no/such"},
+		"not zstd":     {Config{RSE: rse, Listing: listingFile(writeLines(t, "list", nil) + ".zst")}, "list.zst"},
 		"no replicas":  {Config{RSE: rse, Before: writeLines(t, "d", []string{"a"}), After: "/no/such"}, "d:1: not a line of a replica dump"},
-		"endless line": {Config{RSE: rse, Listing: ListingFile(writeLines(t, "list", []string{strings.Repeat("a", 5<<20)}))}, "longer than"},
+		"endless line": {Config{RSE: rse, Listing: listingFile(writeLines(t, "list", []string{strings.Repeat("a", 5<<20)}))}, "longer than"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c.cfg.Client, c.cfg.Lost, c.cfg.Dark = s.Client, &bytes.Buffer{}, &bytes.Buffer{}

@@ -74,7 +74,7 @@ func TestAsksForNoMoreThanMayBeLost(t *testing.T) {
 	paths := s.register(t, names...)
 	var asked atomic.Int64
 	cfg := Config{
-		Client: s.Client, RSE: rse, Listing: ListingFile(writeLines(t, "list", paths[:1])), Lost: io.Discard, Dark: io.Discard, MaxLost: &Limit{files: 10},
+		Client: s.Client, RSE: rse, Listing: listingFile(writeLines(t, "list", paths[:1])), Lost: io.Discard, Dark: io.Discard, MaxLost: &Limit{files: 10},
 		Exists: func(_ context.Context, path string) (bool, error) {
 			if path == paths[0] { // the witness
 				return true, nil
@@ -174,7 +174,7 @@ func TestRulesChangeNothingInTheStorage(t *testing.T) {
 	}
 	require.NoError(t, s.UpdateStates(t.Context(), rse, []client.NewState{{Scope: "data", Name: "found", State: "A"}}))
 	paths := s.register(t, "kept", "new")
-	listing := ListingFile(writeLines(t, "list", []string{s.folder + "/" + paths[0]}))
+	listing := listingFile(writeLines(t, "list", []string{s.folder + "/" + paths[0]}))
 	summary, lost, _ := s.check(t, Config{Listing: listing, ListedAt: listedAt})
 	require.Equal(t, Summary{Replicas: 4, Listed: 1, Lost: 1, Changed: 2}, summary)
 	require.Equal(t, "lost", lost[1])

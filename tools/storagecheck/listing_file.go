@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/dapple-catalogue/dapple/internal/dump"
 	"github.com/dapple-catalogue/dapple/internal/storage"
@@ -24,6 +25,10 @@ const sampledEntries = 50_000
 // reads a sample of the listing, then the catalogue, then the rest, because the catalogue's paths reveal which
 // leading folder the listing's paths have.
 func (c *check) readListed(ctx context.Context, add func(record) error) error {
+	naming, err := listing.NewNaming(c.Columns, nil, nil)
+	if err != nil {
+		return fmt.Errorf("%w: %w", ErrConfig, err)
+	}
 	from, err := dump.Open(c.ListingName)
 	if err != nil {
 		return err
@@ -32,11 +37,10 @@ func (c *check) readListed(ctx context.Context, add func(record) error) error {
 
 	var head []listing.Row
 	var failed error // an error from reading the catalogue, not from a line of the listing
-	var doubts listingDoubts
 	var hosts listingHosts
 	begin := func() error {
 		c.mapping = newPathMapping(c.folders, head)
-		c.measures = slices.ContainsFunc(head, func(r listing.Row) bool { return r.Unusable || measureOf(&r.Entry) != measure{} })
+		c.measures = slices.ContainsFunc(head, func(r listing.Row) bool { return r.Unusable || measureOf(&r) != measure{} })
 		if failed = c.readCatalogues(ctx, add, func() error { return nil }); failed != nil {
 			return failed
 		}
@@ -51,7 +55,10 @@ func (c *check) readListed(ctx context.Context, add func(record) error) error {
 		return nil
 	}
 	visit := func(r listing.Row) error {
-		hosts.add(r.Host)
+		if isUsable, err := c.screenRow(&r); !isUsable {
+			return err
+		}
+		hosts.add(r.Origin)
 		if c.mapping != nil {
 			return c.addListed(&r, add)
 		}
@@ -61,20 +68,56 @@ func (c *check) readListed(ctx context.Context, add func(record) error) error {
 		return begin()
 	}
 
-	err = listing.ReadRows(c.ListingName, from, listing.Visitor{Row: visit, Doubt: doubts.add})
+	err = naming.ReadRows(c.ListingName, from, listing.Visitor{Row: visit, Warn: c.doubts.add})
 	if err == nil && c.mapping == nil {
 		err = begin()
 	}
-	c.warnOfListing(&doubts, &hosts)
+	c.warnOfListing(&hosts)
 	return cmp.Or(failed, err)
 }
 
-func (c *check) warnOfListing(doubts *listingDoubts, hosts *listingHosts) {
+const notUTF8 = "the listing is not in UTF-8, so such a name matches none in the catalogue: save the listing in that encoding"
+
+var errAllRefused = errors.New("all files of the listing were refused, so nothing was compared: correct the rows, or pass --no-strict")
+
+// screenRow reports whether a row can be one of the RSE's. It returns an error for a name in another encoding, because
+// nothing shows which file would look lost.
+func (c *check) screenRow(r *listing.Row) (isUsable bool, err error) {
+	if !utf8.ValidString(r.Path) || !utf8.ValidString(r.Fallback.Path) {
+		if !c.Lenient {
+			return false, errors.New(notUTF8 + ". If the stored files really have such names, check with --no-strict")
+		}
+		c.doubts.add(r.Line, notUTF8)
+	}
+
+	url := &r.Location
+	if r.Path == "" {
+		url = &r.Fallback
+	}
+	if url.Scheme == "" {
+		return true, nil
+	}
+
+	// The files in the folder of an RSE inside this one are counted later.
+	owner, below := c.sites.Locate(c.RSE, url, url.Path)
+	if owner == "" || owner == c.RSE || below != "" {
+		return true, nil
+	}
+
+	c.doubts.add(r.Line, fmt.Sprintf("URLs in the folder of %s are no copies at %s, and are left out: "+
+		"if their column has only the sources of the files, ignore it with --column 'TITLE='", owner, c.RSE))
+	if !r.IsDir {
+		c.summary.Elsewhere++
+	}
+	return false, nil
+}
+
+func (c *check) warnOfListing(hosts *listingHosts) {
 	if c.Warning == nil {
 		return
 	}
 
-	doubts.report(c.ListingName, c.Warning)
+	c.doubts.report(c.ListingName, c.Warning)
 	hosts.report(c.ListingName, c.Warning)
 	if c.mapping != nil && c.mapping.usesFallback {
 		c.Warning(c.ListingName + ": the column with the paths or URLs matches nothing in the catalogue, so a second column, such as name, gives the paths")
@@ -88,9 +131,21 @@ func (c *check) addListed(r *listing.Row, add func(record) error) error {
 		return nil
 	}
 
-	listed, other := c.mapping.choosePath(r)
-	if err := c.addPossible(other, add); err != nil {
-		return err
+	place := c.mapping.choosePlace(r)
+	listed, other := c.mapping.choosePath(place)
+	cause := r.Refusal
+	if cause == nil && place.Doubt != nil && !c.mapping.has(cmp.Or(place.Written, place.Path)) {
+		cause = place.Doubt
+	}
+
+	possible := append([]string{other, c.mapping.chooseSpare(r, place)}, readingsOf(r.Maybe)...)
+	if cause != nil && c.refuseRow(r, cause) {
+		possible, listed = append(possible, place.Path, place.Written, place.Guess, r.Fallback.Path), ""
+	}
+	for _, path := range possible {
+		if err := c.addPossible(path, add); err != nil {
+			return err
+		}
 	}
 	if listed == "" {
 		return nil
@@ -114,10 +169,35 @@ func (c *check) addListed(r *listing.Row, add func(record) error) error {
 	if r.Unusable {
 		c.summary.Uncompared++
 	}
-	if m := measureOf(&r.Entry); m != (measure{}) {
+	if m := measureOf(r); m != (measure{}) {
 		return add(m.toRecord(relative, listedMeasure))
 	}
 	return nil
+}
+
+// readingsOf returns each path that some cells may mean.
+func readingsOf(cells []string) (paths []string) {
+	for _, cell := range cells {
+		l := listing.ReadLocation(cell)
+		paths = append(paths, l.Path, l.Written, l.Guess)
+	}
+	return paths
+}
+
+// refuseRow reports a doubtful row, and whether it is refused.
+func (c *check) refuseRow(r *listing.Row, cause error) bool {
+	at := fmt.Sprintf("%s:%d", c.ListingName, r.Line)
+	if r.IsObject {
+		at = fmt.Sprintf("%s, object %d", c.ListingName, r.Line)
+	}
+	if c.Refused != nil {
+		c.Refused(fmt.Sprintf("%s: %v", at, cause))
+	}
+
+	if !c.Lenient {
+		c.summary.Refused++
+	}
+	return !c.Lenient
 }
 
 // addPossible records a path that a row of the listing may mean, so that such a file is neither lost nor dark.
@@ -144,23 +224,4 @@ func (c *check) checkMatched() error {
 	}
 	return fmt.Errorf("%s: %w of %s, so nothing was done:%smake sure that the listing is of this RSE and in a known form, and name the folder of the RSE in it with --prefix",
 		c.ListingName, ErrNoMatch, c.RSE, c.formatExamples())
-}
-
-// ListingFile returns a Listing that reads a file, which may be compressed. It yields only paths.
-// To read a table by its titles, and to compare sizes and checksums, use Config.ListingName.
-func ListingFile(name string) storage.Listing {
-	return func(ctx context.Context, visit func(storage.File) error) error {
-		from, err := dump.Open(name)
-		if err != nil {
-			return err
-		}
-		defer from.Close()
-		err = listing.Read(name, from, func(e listing.Entry) error {
-			if e.IsDir {
-				return nil
-			}
-			return visit(storage.File{Path: e.Path})
-		})
-		return cmp.Or(err, ctx.Err())
-	}
 }

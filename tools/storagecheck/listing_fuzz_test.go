@@ -1,6 +1,7 @@
 package storagecheck
 
 import (
+	"context"
 	"os"
 	"path/filepath"
 	"slices"
@@ -11,7 +12,24 @@ import (
 
 	"github.com/dapple-catalogue/dapple/internal/dump"
 	"github.com/dapple-catalogue/dapple/internal/storage"
+	"github.com/dapple-catalogue/dapple/tools/listing"
 )
+
+// listingFile stands for a storage that has the paths in a file.
+func listingFile(name string) storage.Listing {
+	return func(_ context.Context, visit func(storage.File) error) error {
+		from, err := dump.Open(name)
+		if err != nil {
+			return err
+		}
+		defer from.Close()
+
+		return new(listing.Naming).ReadRows(name, from, listing.Visitor{
+			Warn: func(int, string) {},
+			Row:  func(r listing.Row) error { return visit(storage.File{Path: r.Path}) },
+		})
+	}
+}
 
 // FuzzListingFile checks that a text lists the same files whether it is compressed or not. A compressed
 // file that is cut off is an error, and never a shorter listing.
@@ -26,7 +44,7 @@ func FuzzListingFile(f *testing.F) {
 			return // it is compressed already
 		}
 		list := func(name string) (paths []string, err error) {
-			err = ListingFile(name)(t.Context(), func(file storage.File) error {
+			err = listingFile(name)(t.Context(), func(file storage.File) error {
 				paths = append(paths, file.Path)
 				return nil
 			})

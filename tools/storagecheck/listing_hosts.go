@@ -19,6 +19,6 @@ func (h *listingHosts) add(host string) {
 func (h *listingHosts) report(name string, warn func(string)) {
 	if h.second != "" {
 		warn(fmt.Sprintf("%s: the listing has several hosts, such as %.100q and %.100q, and a file at any of them counts as stored: "+
-			"remove the rows of other storages, or they can hide lost files", name, h.first, h.second))
+			"if the URLs say where the files are stored, remove the rows of other storages, or they can hide lost files", name, h.first, h.second))
 	}
 }

@@ -18,17 +18,17 @@ type pathMapping struct {
 	bases []string
 	// paths and fallbacks sample the two columns of a table that may have the paths. Other listings have no fallbacks.
 	paths, fallbacks pathSample
-	// decoded samples the paths that are listed only with padding, quotation marks or escapes, in a table that could be
-	// read without its header. Unless the catalogue has one of them, that table has its paths as they are.
-	decoded pathSample
+	// guesses samples the paths with slashes for backslashes, and the PFNs without their escapes. Unless the catalogue
+	// has one of them, the listing has such paths as they are.
+	guesses pathSample
 	// base is the leading folder of the listing's relative paths: the candidate in bases with which the most
 	// catalogue paths were found in the listing.
 	base         string
 	usesFallback bool
 	// literal holds the catalogue's paths that a listing could be taken to pad, quote or escape. For all other paths,
-	// it does so. hasEscapes is set if the listing has URLs with escapes.
-	literal    map[string]bool
-	hasEscapes bool
+	// it does so. A value is false if a sampled row has that path in any case. hasURLs is set if the listing has URLs.
+	literal map[string]bool
+	hasURLs bool
 }
 
 // pathSample holds the paths among a listing's first entries.
@@ -50,35 +50,15 @@ func newPathMapping(roots folders, head []listing.Row) *pathMapping {
 		}
 	}
 
-	s.paths, s.fallbacks = newPathSample(len(s.bases)), newPathSample(len(s.bases))
-	var places []listing.Place
-	for _, r := range head {
+	s.paths, s.fallbacks, s.guesses = newPathSample(len(s.bases)), newPathSample(len(s.bases)), newPathSample(len(s.bases))
+	for n := range head {
+		r := &head[n]
 		s.paths.add(roots, r.Path)
 		s.fallbacks.add(roots, r.Fallback.Path)
-		s.hasEscapes = s.hasEscapes || strings.ContainsAny(r.Written+r.Fallback.Written, "%?")
-		places = append(places, placeOf(&r), r.Fallback)
+		s.guesses.add(roots, cmp.Or(r.Guess, r.Fallback.Guess))
+		s.hasURLs = s.hasURLs || r.Scheme+r.Fallback.Scheme != ""
 	}
-
-	s.sampleDecoded(places)
 	return s
-}
-
-func placeOf(r *listing.Row) listing.Place {
-	return listing.Place{Path: r.Path, Written: r.Written, Literal: r.Literal}
-}
-
-func (s *pathMapping) sampleDecoded(places []listing.Place) {
-	isPlain := map[string]bool{}
-	for _, place := range places {
-		isPlain[place.Path] = isPlain[place.Path] || place.Literal == ""
-	}
-
-	s.decoded = newPathSample(len(s.bases))
-	for path, plain := range isPlain {
-		if !plain {
-			s.decoded.add(s.roots, path)
-		}
-	}
 }
 
 func newPathSample(bases int) pathSample {
@@ -95,28 +75,40 @@ func (s *pathSample) add(roots folders, listed string) {
 	}
 }
 
-// count checks whether a path from the catalogue occurs in the sample, once with each candidate leading folder in
-// front of it, and counts the hits per candidate.
-func (s *pathSample) count(bases []string, path string) {
-	s.matches = s.matches || s.absolute[path]
+// count reports whether a path from the catalogue occurs in the sample, with any candidate leading folder in front of
+// it, and counts the hits per candidate.
+func (s *pathSample) count(bases []string, path string) (occurs bool) {
+	occurs = s.absolute[path]
 	for i := 0; i < len(bases) && len(s.relative) > 0; i++ {
 		if s.relative[bases[i]+path] {
 			s.hits[i]++
-			s.matches = true
+			occurs = true
 		}
 	}
+	s.matches = s.matches || occurs
+	return occurs
 }
 
 func trimPadding(path string) string { return strings.TrimRight(path, " \t\r") }
 
 // countMatches compares a path from the catalogue with the samples.
 func (s *pathMapping) countMatches(path string) {
-	if listing.MayBeMisread(path) || (s.hasEscapes && strings.ContainsAny(path, "%?")) {
-		s.literal[path] = true
-	}
-	s.paths.count(s.bases, path)
+	isListed := s.paths.count(s.bases, path)
 	s.fallbacks.count(s.bases, path)
-	s.decoded.count(s.bases, path)
+	s.guesses.count(s.bases, path)
+
+	switch {
+	case listing.MayBeMisread(path), strings.Contains(path, `\`):
+		s.literal[path] = true
+	case s.hasURLs && strings.ContainsAny(path, "%?#"):
+		s.literal[path] = !isListed // a%20b means "a b" if another row has a%2520b
+	}
+}
+
+// has reports whether the catalogue has a listed path that could be misread.
+func (s *pathMapping) has(listed string) bool {
+	_, found := s.literal[s.cataloguePath(listed)]
+	return found
 }
 
 // choose decides which column has the paths, and which leading folder they have. Call it after the whole catalogue
@@ -127,25 +119,41 @@ func (s *pathMapping) choose() {
 	if s.usesFallback {
 		hits = s.fallbacks.hits
 	}
+	for i := range hits {
+		hits[i] += s.guesses.hits[i]
+	}
 	s.base = s.bases[slices.Index(hits, slices.Max(hits))]
 }
 
-// choosePath returns the path of a row, and another one that it may mean. Each is "" if there is none.
-func (s *pathMapping) choosePath(r *listing.Row) (path, other string) {
-	place := placeOf(r)
-	if s.usesFallback || place == (listing.Place{}) {
-		place = cmp.Or(r.Fallback, place)
+// choosePlace returns the reading of the column that has a row's path.
+func (s *pathMapping) choosePlace(r *listing.Row) *listing.Location {
+	if r.Fallback.Path != "" && (s.usesFallback || r.Path+r.Written == "") {
+		return &r.Fallback
 	}
+	return &r.Location
+}
 
+// chooseSpare returns the path in a row's second column if its first is outside the RSE's folder, or "".
+func (s *pathMapping) chooseSpare(r *listing.Row, place *listing.Location) string {
+	if r.Fallback.Path != "" && s.cataloguePath(place.Path) == "" { // such as the URL of a mirror
+		return r.Fallback.Path
+	}
+	return ""
+}
+
+// choosePath returns the path of a place, and another one that it may mean. Each is "" if there is none.
+func (s *pathMapping) choosePath(place *listing.Location) (path, other string) {
 	switch {
+	case s.literal[s.cataloguePath(place.Written)] && place.Scheme != "":
+		return place.Written, place.Path
 	case s.literal[s.cataloguePath(place.Written)]:
 		return place.Written, ""
-	case place.Literal != "" && !s.decoded.matches:
-		return place.Literal, place.Path
-	case r.Fallback.Path != "" && s.cataloguePath(place.Path) == "": // such as the URL of a mirror
-		return place.Path, r.Fallback.Path
+	case place.Guess == "", s.has(place.Path):
+		return place.Path, place.Written
+	case s.guesses.matches:
+		return place.Guess, place.Written
 	}
-	return place.Path, place.Written
+	return place.Path, place.Guess
 }
 
 // belowBase removes the leading folder and the padding from a listed path. found is false if a relative path is not

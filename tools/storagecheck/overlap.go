@@ -2,7 +2,6 @@ package storagecheck
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -31,32 +30,19 @@ type outerRSE struct {
 }
 
 // findOverlaps compares the protocols of an RSE with those of all others.
-func findOverlaps(ctx context.Context, c *client.Client, own *client.RSEDetails) (o overlaps, err error) {
-	var names []string
-	for one, err := range c.ListRSEs(ctx, "") {
-		if err != nil {
-			return o, err
-		}
-		if one.RSE != own.RSE.RSE {
-			names = append(names, one.RSE)
-		}
-	}
-	for _, name := range names {
-		other, err := c.GetRSE(ctx, name)
-		// Skip an RSE that was deleted after the RSEs were listed.
-		if errors.Is(err, client.ErrNotFound) {
+func findOverlaps(own *client.RSEDetails, all []client.RSEDetails) (o overlaps) {
+	for n := range all {
+		other := &all[n]
+		if other.RSE.RSE == own.RSE.RSE {
 			continue
-		}
-		if err != nil {
-			return o, err
 		}
 		for i := range own.Protocols {
 			for j := range other.Protocols {
-				o.add(name, &own.Protocols[i], &other.Protocols[j])
+				o.add(other.RSE.RSE, &own.Protocols[i], &other.Protocols[j])
 			}
 		}
 	}
-	return o, nil
+	return o
 }
 
 // add records whether the storage folder of the RSE name contains that of the RSE being checked, or lies inside it.

@@ -38,6 +38,8 @@ type checkCmd struct {
 	AfterDump   string   `help:"Replica dump from after the storage was listed." placeholder:"FILE"`
 	ListedAt    pastTime `help:"When the listing of --storage-dump began, such as 2026-01-31T06:00:00Z. Replaces --before-dump and --after-dump: the check reads the live catalogue, and skips replicas that changed since then." placeholder:"TIME"`
 	Prefix      []string `help:"Folder of the RSE in the listing; by default the prefixes of its protocols." placeholder:"PATH"`
+	Column      []string `env:"-" sep:"none" help:"What a column or JSON key of --storage-dump means, such as uri=url. TITLE= ignores the column, and TITLE#6 means only the sixth column. Repeat the flag for each column." placeholder:"TITLE=MEANING"`
+	StrictRows  bool     `name:"strict" env:"-" default:"true" negatable:"" help:"Refuse the doubtful rows of --storage-dump, and exit with code 1. Their files are never lost. With --no-strict, the check uses what it can of such a row, and warns."`
 	Output      string   `help:"The results are in PATH.lost and PATH.dark; by default PATH is the name of the RSE." placeholder:"PATH"`
 	JSON        bool     `name:"json" help:"Print the summary as JSON."`
 	Strict      *bool    `name:"fail-on-findings" negatable:"" help:"Exit with code 21 if a file is missing or dark, or if its listed size or checksum differs from the catalogue. This is the default, except for dark files in a catalogued folder."`
@@ -132,14 +134,13 @@ func (k *checkCmd) Run(ctx context.Context, s *cli.Streams) error {
 		if err := c.RefuseConfined(ctx, "dapple check"); err != nil {
 			return err
 		}
-		if tree.Exists == nil && (tree.List == nil || k.DeclareLost || k.QuarantineDark) {
+		needsStorage := k.StorageDump == "" || k.DeclareLost || k.QuarantineDark
+		if tree.Exists == nil && needsStorage {
 			own, err := k.openProtocols(ctx, c)
 			if err != nil {
 				return err
 			}
-			if tree.Exists, tree.Size = own.Exists, own.Size; tree.List == nil {
-				tree.List = own.List
-			}
+			tree.Exists, tree.Size, tree.List = own.Exists, own.Size, own.List
 		}
 		result, err := k.checkStorage(ctx, s, c, tree)
 		if err != nil {
@@ -204,6 +205,9 @@ func (k *checkCmd) checkStorage(ctx context.Context, s *cli.Streams, c *client.C
 	if result.Unknown > 0 {
 		err = errors.Join(err, fmt.Errorf("%d files are not listed, and the storage does not say whether it has them: nothing was done about them", result.Unknown))
 	}
+	if result.Refused > 0 {
+		err = errors.Join(err, fmt.Errorf("%d rows of the listing were refused, so their files were not checked: correct them, or pass --no-strict", result.Refused))
+	}
 	return result, errors.Join(err, k.printResult(s.Out, &result, tree.Exists != nil))
 }
 
@@ -226,13 +230,14 @@ func (k *checkCmd) checkIdentity(ctx context.Context, c *client.Client, tree *st
 }
 
 // openTree returns a Tree with the functions that list and query the storage, and refuses incompatible flags.
-// Tree.Exists is nil if the flags name only a file with a listing. Tree.List is nil too if they name neither a
-// listing nor a storage.
+// The Tree is empty unless the flags name a storage.
 func (k *checkCmd) openTree() (*storage.Tree, error) {
 	dumps := k.BeforeDump != "" && k.AfterDump != ""
 	switch {
 	case k.Datasets != "":
 		return nil, errors.New("--datasets goes with --undo")
+	case k.StorageDump == "" && len(k.Column) > 0:
+		return nil, errors.New("--column goes with --storage-dump")
 	case (k.BeforeDump != "") != (k.AfterDump != ""):
 		return nil, errors.New("--before-dump and --after-dump go together")
 	case k.StorageDump == "" && (dumps || !k.ListedAt.IsZero()):
@@ -240,17 +245,10 @@ func (k *checkCmd) openTree() (*storage.Tree, error) {
 	case k.StorageDump != "" && dumps == !k.ListedAt.IsZero():
 		return nil, errors.New("with --storage-dump, say what the catalogue had at that time: give --before-dump and --after-dump, or --listed-at")
 	}
-	tree := &storage.Tree{}
-	if k.Storage != "" {
-		var err error
-		if tree, err = k.openStorage(k.Storage); err != nil {
-			return nil, err
-		}
+	if k.Storage == "" {
+		return &storage.Tree{}, nil
 	}
-	if k.StorageDump != "" {
-		tree.List = storagecheck.ListingFile(k.StorageDump)
-	}
-	return tree, nil
+	return k.openStorage(k.Storage)
 }
 
 // openAccess loads the credentials for storage servers only once, because a file may be a pipe.
@@ -338,13 +336,23 @@ func (k *checkCmd) writeLists(
 		}
 	}
 	warn := func(text string) { files.addWarning(terminal, "warning: %s", text) }
+	doubtfulRows, verdict := 0, "refused"
+	if !k.StrictRows {
+		verdict = "warning"
+	}
+	refused := func(text string) {
+		if doubtfulRows++; doubtfulRows <= shownRefusals {
+			files.addWarning(terminal, "%s: %s", verdict, text)
+		}
+	}
 	compared := func(byChecksum, bySize, byName int64) {
 		files.compared = fmt.Sprintf("listed files compared: %d by checksum, %d by size only, %d by name only", byChecksum, bySize, byName)
 	}
 	show, done := startProgress(terminal)
 	summary, err = storagecheck.Run(ctx, storagecheck.Config{
 		Client: c, RSE: k.RSE, Listing: tree.List, Exists: tree.Exists, Doubtful: doubtful, Folders: k.Prefix, Before: k.BeforeDump, After: k.AfterDump, ListedAt: k.ListedAt.Time, MinAge: time.Duration(k.MinAge),
-		ListingName: k.StorageDump, Differs: differs, Warning: warn, Compared: compared, MaxLost: most, Suspect: files.suspects, Witnesses: &files.witnesses, Lost: lost, Dark: dark, Progress: func(step string, files int64) {
+		ListingName: k.StorageDump, Columns: k.Column, Lenient: !k.StrictRows, Refused: refused,
+		Differs: differs, Warning: warn, Compared: compared, MaxLost: most, Suspect: files.suspects, Witnesses: &files.witnesses, Lost: lost, Dark: dark, Progress: func(step string, files int64) {
 			if show != nil {
 				show(fmt.Sprintf("%s: %d files", step, files), 0)
 			}
@@ -357,6 +365,9 @@ func (k *checkCmd) writeLists(
 	if err != nil {
 		lost.Discard()
 		dark.Discard()
+		if errors.Is(err, storagecheck.ErrConfig) {
+			err = cli.WithCode(exitUsage, err)
+		}
 		if errors.Is(err, storagecheck.ErrTooMany) {
 			err = fmt.Errorf("nothing was declared bad, and the check has ended early: %w; for the complete lists, leave out --declare-lost; %s --max-lost", err, adviceLimit)
 		}

@@ -37,15 +37,15 @@ func TestCheckCountsWhatItCompares(t *testing.T) {
 	s := newComparedSite(t)
 
 	for text, want := range map[string][3]int{
-		"a\nb\n":                                  {0, 0, 2},
-		"a\nb\ndir\ndir/dark\n":                   {0, 0, 3},
-		"a\t1200\nb\t3400\n":                      {0, 2, 0},
-		"<md5>  a\n<md5>  b\n":                    {2, 0, 0},
-		"<md5>  a\n<md5>  a\n<md5>  dark\n":       {1, 0, 1},
-		"<sha>  a\n<sha>  b\n":                    {1, 0, 1},
-		"path,size,sha256\na,1,<sha>\nb,1,<sha>":  {1, 1, 0},
-		"path,size,hash\na,1200,<md5>\nb,?,<md5>": {0, 1, 1},
-		"a\n.dapple-trash/x/a\n/elsewhere/a\n":    {0, 0, 1},
+		"a\nb\n":                                   {0, 0, 2},
+		"a\nb\ndir\ndir/dark\n":                    {0, 0, 3},
+		"a\t1200\nb\t3400\n":                       {0, 2, 0},
+		"<md5>  a\n<md5>  b\n":                     {2, 0, 0},
+		"<md5>  a\n<md5>  a\n<md5>  dark\n":        {1, 0, 1},
+		"<sha>  a\n<sha>  b\n":                     {1, 0, 1},
+		"path,size,sha256\na,1,<sha>\nb,1,<sha>":   {1, 1, 0},
+		"path,size,hash\na,1200,<md5>\nb,NA,<md5>": {0, 1, 1},
+		"a\n.dapple-trash/x/a\n/elsewhere/a\n":     {0, 0, 1},
 
 		"path,size,sha256\na,1200,<sha>\nb,3400,<sha>\n":                 {1, 1, 0},
 		`"bucket","a","1200","2026-01-01T00:00:00.000Z","<md5>"`:         {0, 1, 0},
@@ -70,7 +70,7 @@ func TestCheckComparesAJSONManifest(t *testing.T) {
 
 	for _, a := range []string{
 		`{"path":"a","bytes":17}`, `{"path":"a","bytes":1200,"sha256":"<othersha>"}`, `{"PATH":"a","File Size":"1200","MD5":"<low>"}`,
-		`{"pfn":"https://cdn.example/old/a","path":"a","size":17}`, `{"path":"a","bytes":1200,"size":17}`,
+		`{"pfn":"https://cdn.example/old/a","path":"a","size":17}`,
 	} {
 		result := s.check(exitFindings, shortSums.Replace(a+"\n"+b))
 		assert.Equal(t, [3]int64{0, 0, 1}, result.findings(), a)
@@ -131,12 +131,11 @@ func TestCheckWarnsOfOtherEncodings(t *testing.T) {
 	s := newComparedSite(t)
 
 	for _, text := range []string{"a\nr\xe9sum\xe9\n", "path,size\nr\xe9,1\na,1200\n", "{\"path\":\"a\"}\n{\"Path\":\"\xe9\",\"IsDir\":false}"} {
-		_, stderr := s.checkAsText(0, text)
-		assert.Regexp(t, `:2: the listing is not in UTF-8[^(\n]*\n`, stderr, text)
+		stdout, stderr := s.checkAsText(exitFailure, text)
+		assert.Regexp(t, `[: ]2: the listing is not in UTF-8`, stderr, text)
+		assert.NotContains(t, stdout, "lost", text)
+		assert.Contains(t, s.check(exitFindings, text, "--no-strict").Warnings[0], ":2: the listing is not in UTF-8", text)
 	}
-
-	_, stderr := s.checkAsText(exitFailure, "path,size\nr\xe9,1\n")
-	assert.Contains(t, stderr, "not in UTF-8", "it explains why nothing matches")
 
 	var wide []byte
 	for _, unit := range utf16.Encode([]rune("\ufeffa\nrésumé\n")) {

@@ -35,10 +35,12 @@ func (s *tableSite) importTable(text string) {
 }
 
 // check compares a listing with the latest import.
-func (s *tableSite) check(code int, text string) (result checkResult) {
+func (s *tableSite) check(code int, text string, flags ...string) (result checkResult) {
 	s.Helper()
-	stdout, _ := s.do(code, "check", "--rse", s.rse(), "--json", "--fail-on-findings", "--output", filepath.Join(s.TempDir(), "out"),
-		"--before-dump", s.dump, "--after-dump", s.dump, "--storage-dump", writeFile(s.T, text))
+	stdout, _ := s.do(code, append([]string{
+		"check", "--rse", s.rse(), "--json", "--fail-on-findings", "--output", filepath.Join(s.TempDir(), "out"),
+		"--before-dump", s.dump, "--after-dump", s.dump, "--storage-dump", writeFile(s.T, text),
+	}, flags...)...)
 	require.NoError(s, json.Unmarshal([]byte(stdout), &result))
 	return result
 }
@@ -56,14 +58,14 @@ func TestCheckComparesAManifest(t *testing.T) {
 	require.Equal(t, []string{"differs: s1:raw/other.csv: its SHA-256 is " + now + " in the listing and " + then + " in the catalogue"},
 		s.check(exitFindings, strings.Replace(manifest, then, now, 1)).Warnings)
 
-	for _, row := range []string{"\tNA\t" + then, "\t5\t1.2E+45", "\t\t", ""} {
-		result := s.check(0, strings.Replace(manifest, "\t5\t"+then, row, 1))
+	for row, code := range map[string]int{"\tNA\t" + then: 0, "\t5\t1.2E+45": 0, "\t\t": 0, "\tfive\t" + then: exitFailure, "": exitFailure} {
+		result := s.check(code, strings.Replace(manifest, "\t5\t"+then, row, 1))
 		require.Zero(t, result.findings(), row)
 		require.NotEmpty(t, result.Warnings, row)
 	}
 
 	_, rows, _ := strings.Cut(manifest, "\n")
-	require.Contains(t, strings.Join(s.check(0, rows).Warnings, "\n"), "the third column is not a time")
+	require.Contains(t, strings.Join(s.check(0, rows, "--no-strict").Warnings, "\n"), "the third column is not a time")
 	require.Contains(t, strings.Join(s.check(0, "path\tbytes\tblake\n"+rows).Warnings, "\n"), `the column "blake" is not understood`)
 }
 

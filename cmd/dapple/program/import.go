@@ -30,7 +30,7 @@ type importCmd struct {
 	RSE        string   `name:"rse" env:"-" help:"RSE for lines that name none." predictor:"rse"`
 	Meta       []string `env:"-" help:"Columns to store as metadata of the files; * selects all otherwise unused columns. Files that are already registered need no size or RSE in the table." placeholder:"COLUMN"`
 	Column     []string `env:"-" sep:"none" help:"What a column or JSON key means, such as file=name, or its key for --meta. TITLE= ignores the column, and TITLE#6 means only the sixth column. Repeat the flag for each column." placeholder:"TITLE=MEANING"`
-	Strict     bool     `env:"-" help:"Refuse each row of a table that has more or fewer cells than the header. By default, such a row is imported with a warning, unless it has a value beyond the header."`
+	Strict     bool     `env:"-" default:"true" negatable:"" help:"Refuse doubtful entries, such as a row with too few cells, an impossible Adler-32, or a URL with a query or an unknown host. With --no-strict, they are imported with a warning."`
 	Folder     string   `env:"-" type:"existingdir" help:"Base folder of the paths in a listing such as md5sum's; by default the RSE's folder, or the current one. Missing sizes are read from the files there." placeholder:"PATH"`
 	JSON       bool     `name:"json" env:"-" help:"Print the summary as JSON."`
 	DryRun     bool     `env:"-" help:"Check the input and show how the first items are parsed, but import nothing. If you are logged in, also compare the input with the catalogue."`
@@ -72,7 +72,7 @@ func (i *importCmd) Run(ctx context.Context, s *cli.Streams) error {
 	cfg := importer.Config{
 		Targets: login.URLs, User: login.User, Password: login.Password, Token: login.Token, Account: login.Account, TLS: login.TLS,
 		ReloadPassword: login.ReloadPassword, Clients: i.Clients, Batch: i.Batch, Create: i.Create, Dataset: dataset, Checkpoint: i.Checkpoint,
-		Scope: i.Scope, RSE: i.RSE, PathNames: i.PathNames, Meta: i.Meta, Columns: i.Column, Folder: i.Folder, Strict: i.Strict,
+		Scope: i.Scope, RSE: i.RSE, PathNames: i.PathNames, Meta: i.Meta, Columns: i.Column, Folder: i.Folder, Lenient: !i.Strict,
 		Resuming: func(source string, line int) { fmt.Fprintf(s.Err, "resuming at %s:%d\n", source, line) },
 		Ignored: func(t importer.Ignored) {
 			result.addWarning(fmt.Sprintf("%s:%d: columns that are not imported: %s", t.Source, t.Line, strings.Join(t.Columns, ", ")))

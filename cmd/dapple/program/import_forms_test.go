@@ -68,8 +68,10 @@ func TestImportAsPeopleHaveIt(t *testing.T) {
 	// Path at a deterministic RSE.
 	_, said = do(exitFailure, "import", writeFile(t, "scope,name,size,rse,path\nplain,a.txt,2,HASHED,a.txt\n"))
 	require.Contains(t, said, "--non-deterministic")
-	_, said = do(0, "import", writeFile(t, "HASHED\tplain\tdumped\tNone\t1\t-\tplain/aa/bb/dumped\t-\tA\t-\t\n"))
-	require.Contains(t, said, "at other paths than the dump has")
+	for flag, code := range map[string]int{"--strict": exitFailure, "--no-strict": 0} {
+		_, said = do(code, "import", flag, writeFile(t, "HASHED\tplain\tdumped\tNone\t1\t-\tplain/aa/bb/dumped\t-\tA\t-\t\n"))
+		require.Contains(t, said, "at other paths than the dump has")
+	}
 
 	// A dry run refuses what the import refuses.
 	do(0, "import", "--dataset", "plain:closed", writeFile(t, "did,size,rse,path\nplain:known,1,LAB,known\n"))

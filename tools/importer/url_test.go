@@ -25,7 +25,7 @@ func TestColumnOfURLs(t *testing.T) {
 		{list: named("url", "b", "100%.txt"), name: "b", path: "100%.txt"},
 		{list: named("url", "c", "c%201?X-Amz-Signature=0"), name: "c", path: "c 1", said: "signatures"},
 		{list: named("url", "d ", "d%20"), name: "d ", path: "d ", said: "spaces at the ends"},
-		{list: named("url", "e", "e#1"), name: "e", path: "e#1", said: "fragment"},
+		{list: named("url", "e", "e#1"), said: "fragment"},
 		{list: named("link", "f", "f%201"), column: "link=url", name: "f", path: "f 1"},
 		{list: `{"did": "lab:g", "size": 1, "url": "` + folder + `g%201"}`, name: "g", path: "g 1"},
 		{list: `{"scope": "lab", "size": 1, "link": "` + folder + `h%201"}`, column: "link=url", name: "h 1", path: "h 1"},

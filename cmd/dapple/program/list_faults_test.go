@@ -1,0 +1,251 @@
+package program
+
+import (
+	"encoding/json"
+	"fmt"
+	"hash/adler32"
+	"hash/crc32"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/internal/dump"
+)
+
+// listSite is a cluster with the RSEs STORE and MIRROR, and the scope lab, whose names are paths.
+type listSite struct {
+	*testing.T
+	do func(code int, args ...string) (stdout, stderr string)
+}
+
+const (
+	atStore  = "https://store.example.org/data/"
+	atMirror = "https://mirror.example.net/data/"
+)
+
+func newListSite(t *testing.T) listSite {
+	t.Helper()
+	s := listSite{t, asRoot(t)}
+	s.do(0, "scope", "add", "lab", "--path-names")
+	s.do(0, "rse", "add", "STORE", "--non-deterministic", "--protocol", "https://store.example.org:443/data")
+	s.do(0, "rse", "add", "MIRROR", "--non-deterministic", "--protocol", "https://mirror.example.net:443/data")
+	return s
+}
+
+// importAt imports a list into the scope lab, and returns the messages.
+func (s listSite) importAt(code int, rse, text string, flags ...string) string {
+	s.Helper()
+	_, said := s.do(code, append([]string{"import", "--scope", "lab", "--rse", rse, writeFile(s.T, text)}, flags...)...)
+	return said
+}
+
+// replicas returns the replicas at an RSE as "NAME at PATH: SIZE".
+func (s listSite) replicas(rse string) (all []string) {
+	s.Helper()
+	dumped, _ := s.do(0, "dump", "--rse", rse, "-")
+	for line := range strings.Lines(dumped) {
+		r, err := dump.ParseReplica(strings.TrimSuffix(line, "\n"))
+		require.NoError(s, err)
+		all = append(all, fmt.Sprintf("%s at %s: %d", r.Name, strings.TrimPrefix(r.Path, "/"), r.Bytes))
+	}
+	slices.Sort(all)
+	return all
+}
+
+// checkAt compares a listing with the replicas at an RSE.
+func (s listSite) checkAt(code int, rse, text string, flags ...string) (result checkResult) {
+	s.Helper()
+	dumped, _ := s.do(0, "dump", "--rse", rse, "-")
+	name := writeFile(s.T, dumped)
+	stdout, _ := s.do(code, append([]string{
+		"check", "--rse", rse, "--json", "--output", filepath.Join(s.TempDir(), "out"), "--before-dump", name, "--after-dump", name,
+		"--storage-dump", writeFile(s.T, text),
+	}, flags...)...)
+	require.NoError(s, json.Unmarshal([]byte(stdout), &result), text)
+	return result
+}
+
+// formsOfURL has one line of each kind of list, for a URL with 5 bytes.
+var formsOfURL = []string{
+	"%s\t5\n", "%s|5\n", "path=%s size=5\n", "        5 %s\n", "url,size\n%s,5\n", "path;size\n%s;5\n", "file\tsize\n%s\t5\n", "name,size\n%s,5\n",
+	`{"url": "%s", "size": 5}`, `[{"path": "%s", "bytes": 5}]`,
+}
+
+func TestImportReadsAURLAlikeInEveryForm(t *testing.T) {
+	t.Parallel()
+	s := newListSite(t)
+
+	for _, form := range formsOfURL {
+		s.importAt(0, "STORE", fmt.Sprintf(form, atStore+"day%201.csv"))
+		s.importAt(0, "STORE", fmt.Sprintf(form, "https://STORE.example.org/data/lake.csv?X-Amz-Algorithm=AWS4-HMAC-SHA256&X-Amz-Signature=0123abcd"))
+
+		for url, cause := range map[string]string{
+			atStore + "c.csv?versionId=7": "selects a version", atStore + "download?id=17": "has a query", atMirror + "river.csv": "in the folder of MIRROR",
+			"https://Mirror.Example.NET:443/data/river.csv": "in the folder of MIRROR", "https://other.example/data/river.csv": "is not a server of STORE",
+		} {
+			assert.Contains(t, s.importAt(exitFailure, "STORE", fmt.Sprintf(form, url)), cause, form)
+		}
+		s.importAt(exitFailure, "STORE", fmt.Sprintf(form, atMirror+"river.csv"), "--no-strict")
+
+		require.Equal(t, []string{"day 1.csv at day 1.csv: 5", "lake.csv at lake.csv: 5"}, s.replicas("STORE"), form)
+	}
+}
+
+func TestURLOfAnotherRSEIsNoCopy(t *testing.T) {
+	t.Parallel()
+	s := newListSite(t)
+	s.importAt(0, "STORE", "path,size\nlake.csv,5\nriver.csv,5\n")
+	list := atMirror + "lake.csv\n" + atStore + "river.csv\n"
+
+	assert.Contains(t, s.importAt(exitFailure, "MIRROR", list), ":2: ")
+	assert.Equal(t, []string{"lake.csv at lake.csv: 5"}, s.replicas("MIRROR"))
+
+	result := s.checkAt(exitFindings, "STORE", list)
+	assert.Equal(t, [3]int64{1, 0, 0}, result.findings())
+	assert.Contains(t, result.Warnings[0], ":1: URLs in the folder of MIRROR are no copies at STORE")
+
+	s.do(0, "rse", "add", "HASHED", "--protocol", "https://hashed.example.org:443/data")
+	s.importAt(exitFailure, "HASHED", "name,size,url\nlake.csv,5,"+atStore+"lake.csv\n")
+	assert.Empty(t, s.replicas("HASHED"))
+}
+
+func TestImportRefusesDoubtfulRowsUnlessAsked(t *testing.T) {
+	t.Parallel()
+	s := newListSite(t)
+
+	for text, cause := range map[string]string{
+		"path,size,temp\nshort,37\n":                              "has 2 columns and the header 3",
+		"path,size,note\nlong,1,000,\n":                           "has 4 columns and the header 3",
+		"path,size,adler32\ncrc,5,3610a686\n":                     "cannot be the Adler-32",
+		"name,size,url\nquery,5," + atStore + "download?id=17\n":  "has a query",
+		"path,size\nraw\\windows.csv,5\n":                         "if it separates folders, write /",
+		"\nswapped.csv|1767225600|5\n":                                "the third column is not a time",
+		"url,size\nhttps://other.example/data/other-host.csv,5\n": "is not a server of STORE",
+	} {
+		before := s.replicas("STORE")
+		assert.Regexp(t, ":2: .*"+cause+".*--no-strict", s.importAt(exitFailure, "STORE", text))
+		assert.Equal(t, before, s.replicas("STORE"), text)
+
+		assert.Contains(t, s.importAt(0, "STORE", text, "--no-strict"), cause)
+		assert.Len(t, s.replicas("STORE"), len(before)+1, text)
+	}
+}
+
+func TestCheckFindsFilesInEachSpelling(t *testing.T) {
+	t.Parallel()
+	s := newListSite(t)
+	s.importAt(0, "STORE", "path,size\nraw/day 1.csv,5\nraw/lake.csv,5\ntop.txt,5\n")
+	md5 := strings.Repeat("ab", 16)
+
+	for _, paths := range [][3]string{
+		{atStore + "raw/day%201.csv", atStore + "raw/lake.csv", atStore + "top.txt"},
+		{"file:///data/raw/day%201.csv", "file:/data/raw/lake.csv", "file://localhost/data/top.txt"},
+		{`raw\day 1.csv`, `.\raw\lake.csv`, "top.txt"},
+		{`D:\data\raw\day 1.csv`, `/data/raw\lake.csv`, `D:\data\top.txt`},
+	} {
+		for header, line := range map[string]string{
+			"": "%s\n", "\n": md5 + "  %s\n", "# sizes\n": "%s\t5\n", `"path","bytes"` + "\n": `"%s","5"` + "\n", "pfn;size\n": "%s;5\n", " ": `{"url": %q}`,
+		} {
+			text := header + fmt.Sprintf(strings.Repeat(line, len(paths)), paths[0], paths[1], paths[2])
+			assert.EqualValues(t, 3, s.checkAt(0, "STORE", text).Listed, text)
+		}
+	}
+
+	altered := s.checkAt(exitFindings, "STORE", "path,size\nraw\\day 1.csv,6\nraw\\pond.csv,5\ntop.txt,5\n")
+	assert.Equal(t, [3]int64{1, 1, 1}, altered.findings())
+}
+
+func TestPathsThatAreRegisteredWithEscapesKeepThem(t *testing.T) {
+	t.Parallel()
+	s := newListSite(t)
+	literal := atStore + "a%20b\t5\n" + atStore + "q?x=1\t5\n" + atStore + "e#1\t5\n"
+	s.importAt(0, "STORE", "pfn\tsize\n"+literal)
+	want := []string{"a%20b at a%20b: 5", "e#1 at e#1: 5", "q?x=1 at q?x=1: 5"}
+	require.Equal(t, want, s.replicas("STORE"))
+
+	for _, header := range []string{"", "url\tsize\n", "pfn\tsize\n"} {
+		s.importAt(0, "STORE", header+literal)
+		assert.Equal(t, want, s.replicas("STORE"), header)
+		assert.Empty(t, s.checkAt(0, "STORE", header+literal).Warnings, header)
+	}
+}
+
+func TestCheckNeverLosesTheFileOfARefusedRow(t *testing.T) {
+	t.Parallel()
+	s := newListSite(t)
+	s.importAt(0, "STORE", "path,size\nfirst,5\n\"a,b\",5\nlast,5\n")
+
+	for _, text := range []string{
+		"path,size\nfirst,5\na,b,5\nlast,5\n",
+		"size,path\n5,first\n5,a,b\n5,last\n",
+		"id;path;size\n1;first;5\na,b;5\n3;last;5\n",
+		"path;size\nfirst;5\na,b;five\nlast;5\n",
+		"path;size\nfirst;5\n\"a,b;5\nlast;5\n",
+		"path;size\nfirst;5\na,b\nlast;5\n",
+		"url;size\n" + atStore + "first;5\n" + atStore + "a%2Cb?id=17;5\n" + atStore + "last;5\n",
+		"\nfirst\t5\na,b\tNA\nlast\t5\n",
+		"\nfirst|5|0\na,b|NA|1767225600\nlast|5|0\n",
+		`[{"path": "first"}, {"path": "last"}, {"path": "a,b", "size": 5, "bytes": 6}]`,
+	} {
+		result := s.checkAt(exitFailure, "STORE", text)
+		assert.Zero(t, result.findings(), text)
+		assert.EqualValues(t, 1, result.Refused, text)
+		assert.Regexp(t, `refused: \S+(:| object )3: `, strings.Join(result.Warnings, "\n"), text)
+
+		assert.Zero(t, s.checkAt(0, "STORE", text, "--no-strict", "--no-fail-on-findings").Lost, text)
+	}
+}
+
+func TestCheckTakesTheMeaningsOfColumns(t *testing.T) {
+	t.Parallel()
+	s := newListSite(t)
+	s.importAt(0, "STORE", "path,size\na b,5\nc,5\n")
+
+	for text, flags := range map[string]string{
+		"relative_path,length\na b,5\nc,6\n":                                                    "--column relative_path=path --column length=size",
+		"uri,size\n" + atStore + "a%20b,5\n" + atStore + "c,6\n":                                "--column uri=url",
+		"name,size,url\na b,5," + atMirror + "1\nc,6," + atMirror + "2\n":                       "--column url=",
+		`{"key": "a b", "size": 5, "url": "` + atStore + `"}` + "\n" + `{"key":"c", "size": 6}`: "--column key=path",
+	} {
+		result := s.checkAt(exitFindings, "STORE", text, strings.Fields(flags)...)
+		assert.Equal(t, [3]int64{0, 0, 1}, result.findings(), text)
+	}
+
+	for flag, code := range map[string]int{"uri=url": exitFailure, "size=length": exitUsage} {
+		_, said := s.do(code, "check", "--rse", "STORE", "--output", filepath.Join(t.TempDir(), "out"), "--listed-at", "2026-01-01T00:00:00Z",
+			"--storage-dump", writeFile(t, "path,size\nc,5\n"), "--column", flag)
+		assert.Contains(t, said, "--column")
+	}
+}
+
+func TestCheckTakesNoCRC32ForAnAdler32(t *testing.T) {
+	t.Parallel()
+	s := newListSite(t)
+	manifest := func(key string, sumOf func(n int, content []byte) uint32) (text string) {
+		for n := range 5 {
+			text += fmt.Sprintf(`{"path": "f%d", "size": 1000, %q: "%08x"}`+"\n", n, key, sumOf(n, slices.Repeat([]byte{byte(n + 1)}, 1000)))
+		}
+		return text
+	}
+	adler := func(_ int, content []byte) uint32 { return adler32.Checksum(content) }
+	crc := func(_ int, content []byte) uint32 { return crc32.ChecksumIEEE(content) }
+	s.importAt(0, "STORE", manifest("adler32", adler))
+
+	assert.Contains(t, s.checkAt(0, "STORE", manifest("checksum", crc)).Warnings[0], "5 checksums of 8 digits are not compared")
+	assert.EqualValues(t, 5, s.checkAt(exitFindings, "STORE", manifest("adler32", crc)).Differing)
+	assert.EqualValues(t, 5, s.checkAt(exitFindings, "STORE", manifest("checksum", crc), "--column", "checksum=adler32").Differing)
+
+	for damaged := range 5 {
+		text := manifest("checksum", func(n int, content []byte) uint32 {
+			if n == damaged {
+				content[0]++
+			}
+			return adler(n, content)
+		})
+		assert.EqualValues(t, 1, s.checkAt(exitFindings, "STORE", text).Differing, text)
+	}
+}

@@ -68,11 +68,14 @@ type didWork struct {
 	orphans []kv.Ref
 	// endsEmptied is set if removing the last file of a closed dataset must also make that dataset expire.
 	endsEmptied bool
+	deleted     deletionEvents
 }
 
 func newDIDWork(tx changes.Tx, at kv.Stamp, limit int) (*didWork, error) {
-	level9, err := kv.Reached(tx, kv.Level9)
-	return &didWork{tx: tx, at: at, left: max(limit, 1), level9: level9, looks: did.MaxExtraWork / 2}, err
+	level, err := kv.FeatureLevel(tx)
+	w := &didWork{tx: tx, at: at, left: max(limit, 1), level9: level >= kv.Level9, looks: did.MaxExtraWork / 2}
+	w.deleted.reads = level >= kv.Level20
+	return w, err
 }
 
 // findNamedRefs returns the references of the named DIDs, each once, without those in unknown scopes.
@@ -346,7 +349,7 @@ func (w *didWork) finishRemoval(ref kv.Ref, d *did.DID) error {
 	meta = did.MergeMetadata(meta, []did.MetadataEntry{{Key: did.MetaExpiredAt}})
 	w.tx.Put(did.EndedKey(ref), did.AppendEnded(nil, &did.Ended{Phase: did.PhaseEnded, At: w.at.Time, DID: d, Meta: meta}))
 	w.tx.Put(did.EndedAtKey(w.at.Time, ref), nil)
-	w.tx.Note(w.at, changes.Change{Kind: changes.DIDDeleted, Ref: ref, DID: d.Type})
+	w.tx.Note(w.at, changes.Change{Kind: changes.DIDDeleted, Ref: ref, DID: d.Type, Deletion: &changes.Deletion{Cause: changes.ByExpiry}})
 	w.ended++
 	return nil
 }

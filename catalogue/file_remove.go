@@ -111,7 +111,7 @@ func (w *didWork) resumeFile(ref kv.Ref, d *did.DID, step fileStep) error {
 		if w.keepsRecord(d) || len(d.Replicas) == 0 && !d.Constituent {
 			w.endsEmptied = step.endsEmptied
 			defer func() { w.endsEmptied = false }()
-			return w.removeFiles(ref, d)
+			return w.removeFiles(ref, d, changes.WithLastReplica)
 		}
 		w.tx.Delete(fileStepKey(ref)) // cancel the removal: the file has a replica again, or is in an archive
 		return nil
@@ -130,7 +130,7 @@ func (w *didWork) resumeFile(ref kv.Ref, d *did.DID, step fileStep) error {
 		}
 		w.ended++
 		d.Lost = false // the lost file has expired, so its record no longer needs to reserve the name
-		return w.removeFiles(ref, d)
+		return w.removeFiles(ref, d, changes.ByExpiry)
 	}
 	return w.expireFileFrom(ref, d, step.after)
 }
@@ -159,6 +159,15 @@ func (w *didWork) leaveDatasets(ref kv.Ref, d *did.DID, after kv.Ref, all bool) 
 	if err != nil {
 		return after, false, err
 	}
+
+	endsEmptied := w.endsEmptied && !d.Lost
+	describe := func(dataset *did.DID) *changes.Deletion {
+		if !all {
+			return nil
+		}
+		return w.deleted.ofAttachment(endsEmptied && isEmptied(dataset))
+	}
+
 	for _, parent := range parents {
 		if w.left <= 0 || !all && w.looks <= 0 {
 			return after, false, nil
@@ -176,10 +185,10 @@ func (w *didWork) leaveDatasets(ref kv.Ref, d *did.DID, after kv.Ref, all bool) 
 		}
 		w.left--
 		after = parent
-		if err := did.Detach(w.tx, w.at, parent, ref, d, events); err != nil {
+		if err := did.DetachDescribed(w.tx, w.at, parent, ref, d, events, describe); err != nil {
 			return after, false, err
 		}
-		if w.endsEmptied && !d.Lost {
+		if endsEmptied {
 			if err := w.expireIfEmptied(parent); err != nil {
 				return after, false, err
 			}
@@ -192,11 +201,14 @@ func (w *didWork) leaveDatasets(ref kv.Ref, d *did.DID, after kv.Ref, all bool) 
 // number of changes, and rewriting this many bytes of metadata counts as one change.
 const metadataPerChange = 2 << 10
 
-// expireIfEmptied ends the lifetime of a closed dataset that has no files left, as Rucio removes one. A
-// dataset with a rule stays, because the rule would be deleted with it.
+// isEmptied reports whether a closed dataset has no files left, and so ends, as in Rucio. A dataset with a rule stays,
+// because the rule would be deleted with it.
+func isEmptied(d *did.DID) bool { return !d.Open && d.Length == 0 && !d.Hidden && !d.Ruled }
+
+// expireIfEmptied ends the lifetime of a dataset if isEmptied says so.
 func (w *didWork) expireIfEmptied(ref kv.Ref) error {
 	d, err := did.MustLoad(w.tx, ref)
-	if err != nil || d.Open || d.Length > 0 || d.Hidden || d.Ruled {
+	if err != nil || !isEmptied(d) {
 		return err
 	}
 	meta, err := did.LoadMetadata(w.tx, ref, d)
@@ -214,8 +226,8 @@ func (w *didWork) expireIfEmptied(ref kv.Ref) error {
 
 // removeFiles removes a file without replicas and, if it is an archive, the files that existed only inside it. Later
 // commands do the work that exceeds this command's limit.
-func (w *didWork) removeFiles(ref kv.Ref, d *did.DID) error {
-	if err := w.removeFile(ref, d); err != nil {
+func (w *didWork) removeFiles(ref kv.Ref, d *did.DID, cause changes.Cause) error {
+	if err := w.removeFile(ref, d, cause); err != nil {
 		return err
 	}
 	for len(w.orphans) > 0 && w.left > 0 {
@@ -230,7 +242,7 @@ func (w *didWork) removeFiles(ref kv.Ref, d *did.DID) error {
 			// to an archive that contained itself.
 			continue
 		}
-		if err := w.removeFile(orphan, d); err != nil {
+		if err := w.removeFile(orphan, d, changes.WithLastReplica); err != nil {
 			return err
 		}
 	}
@@ -240,7 +252,7 @@ func (w *didWork) removeFiles(ref kv.Ref, d *did.DID) error {
 // removeFile detaches a file from its datasets and deletes its record. If the command's work limit is reached
 // first, it stores the progress for a later command. A file that was declared lost is only detached, and keeps its
 // record.
-func (w *didWork) removeFile(ref kv.Ref, d *did.DID) error {
+func (w *didWork) removeFile(ref kv.Ref, d *did.DID, cause changes.Cause) error {
 	_, out, err := w.leaveDatasets(ref, d, kv.Ref{}, true)
 	if err == nil && out && d.Archive && !w.keepsRecord(d) {
 		out, err = w.emptyArchive(ref)
@@ -258,6 +270,11 @@ func (w *didWork) removeFile(ref kv.Ref, d *did.DID) error {
 		w.tx.Delete(fileStepKey(ref))
 		return nil
 	}
+
+	deletion, err := w.deleted.ofFile(w.tx, ref, d, cause)
+	if err != nil {
+		return err
+	}
 	if d.HasMetadata {
 		if err := did.ForgetEnd(w.tx, ref, d); err != nil {
 			return err
@@ -268,7 +285,7 @@ func (w *didWork) removeFile(ref kv.Ref, d *did.DID) error {
 	}
 	did.SetBadSince(w.tx, ref, d, 0)
 	w.tx.Delete(did.Key(ref))
-	w.tx.Note(w.at, changes.Change{Kind: changes.DIDDeleted, Ref: ref, DID: d.Type})
+	w.tx.Note(w.at, changes.Change{Kind: changes.DIDDeleted, Ref: ref, DID: d.Type, Deletion: deletion})
 	w.tx.Delete(fileStepKey(ref))
 	return nil
 }

@@ -111,7 +111,7 @@ func (p *plannedFile) trashOutdated(tx changes.Tx, at kv.Stamp, issuer uint32, e
 	}
 	snapshot.DID.Replicas = []did.Replica{r}
 	kv.CountObjects(tx, 1+len(snapshot.Datasets))
-	var dropped droppedReplicas
+	dropped := droppedReplicas{cause: changes.ByReplacement}
 	if err := dropped.drop(tx, at, element, p.ref, former); err != nil {
 		return err
 	}

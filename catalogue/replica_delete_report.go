@@ -47,7 +47,7 @@ func deleteReporting(tx changes.Tx, at kv.Stamp, c *command.DeleteReplicas, vers
 	if err := markDoomed(tx, at, c, element, files); err != nil {
 		return nil, err
 	}
-	return payload, deleteReplicas(tx, at, element, files, false)
+	return payload, deleteReplicas(tx, at, element, files, causeOfRequest(c))
 }
 
 // permittedDeletions returns the RSE of a deletion, and the indexes of the files whose replicas the issuer may delete.

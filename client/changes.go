@@ -38,7 +38,24 @@ type Change struct {
 	Key        string          `json:"key,omitzero"`
 	Value      json.RawMessage `json:"value,omitzero"`
 	Reason     string          `json:"reason,omitzero"`
+
+	// Cause says why a record was deleted, such as CauseRequest. It and the following fields need DeletionEventsLevel.
+	Cause string `json:"cause,omitzero"`
+	// Meta is the metadata of a deleted file, as a JSON object.
+	Meta json.RawMessage `json:"meta,omitzero"`
+	// Doubted is set if a deleted replica was suspect, changed or not vouched for.
+	Doubted bool `json:"doubted,omitzero"`
+	// Emptied is set if a closed dataset has lost its last file, and expires.
+	Emptied bool `json:"emptied,omitzero"`
+	// Incomplete is set if a deletion was so large that the event lacks its Path or Meta.
+	Incomplete bool `json:"incomplete,omitzero"`
 }
+
+// DeletionEventsLevel is the feature level from which the events of a deletion have its cause and the deleted record.
+const DeletionEventsLevel = 20
+
+// CauseRequest is the Cause of a replica whose record was deleted, while its stored file stayed.
+const CauseRequest = "request"
 
 // KindHeartbeat is the kind of a Change that only reports the reader's position in the feed.
 const KindHeartbeat = "heartbeat"
@@ -48,7 +65,10 @@ type ChangeQuery struct {
 	// Since is the revision of the last event that the reader has seen, or 0 for all retained
 	// events.
 	Since uint64
-	// OnlyNew skips all existing events if Since is 0.
+	// SinceTime, unless it is zero, starts with the events at or after that time if Since is 0. If such events may have
+	// been trimmed, the list ends with ErrChangesGone. Nodes before 0.13.0 refuse it.
+	SinceTime time.Time
+	// OnlyNew skips all existing events if Since and SinceTime are zero.
 	OnlyNew bool
 	// Scope is a prefix of scopes, Kinds a comma-separated list of event kinds, and RSEs an RSE
 	// expression. An empty value selects all events.
@@ -170,7 +190,10 @@ func (f *changeFeed) queryParams() url.Values {
 	if !f.query.Heartbeats {
 		q.Set("heartbeat", feedHeartbeat.String())
 	}
-	if f.query.Since > 0 || !f.query.OnlyNew {
+	switch {
+	case f.query.Since == 0 && !f.query.SinceTime.IsZero():
+		q.Set("since", f.query.SinceTime.UTC().Format(time.RFC3339Nano))
+	case f.query.Since > 0 || !f.query.OnlyNew:
 		q.Set("since", strconv.FormatUint(f.query.Since, 10))
 	}
 	for key, value := range map[string]string{"scope": f.query.Scope, "kind": f.query.Kinds, "rse_expression": f.query.RSEs} {

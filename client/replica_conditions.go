@@ -12,16 +12,7 @@ import (
 // number of good copies. Otherwise it deletes nothing and returns ErrVersion, as it does if an IfVersion other than 0
 // does not match. Unless copies is 0, it returns ErrNeedsUpgrade below feature level 14.
 func (c *Client) DeleteReplicasKeeping(ctx context.Context, rse string, files []Versioned, copies uint) error {
-	type item struct {
-		Scope     string `json:"scope"`
-		Name      string `json:"name"`
-		IfVersion uint64 `json:"if_version,omitempty"`
-	}
-	items := make([]item, len(files))
-	for i, f := range files {
-		items[i] = item(f)
-	}
-	r := request{method: http.MethodDelete, path: "/replicas", body: map[string]any{"rse": rse, "files": items}}
+	r := request{method: http.MethodDelete, path: "/replicas", body: map[string]any{"rse": rse, "files": deletionItems(files)}}
 	if copies > 0 {
 		// An earlier release would ignore the parameter and delete. Ask each time, because the cluster behind the URLs
 		// may have been rolled back.
@@ -31,6 +22,29 @@ func (c *Client) DeleteReplicasKeeping(ctx context.Context, rse string, files []
 		r.query = url.Values{"keep_copies": {strconv.FormatUint(uint64(copies), 10)}}
 	}
 	return c.callJSON(ctx, r, nil)
+}
+
+// DeleteGoneReplicas atomically deletes replicas whose stored files no longer exist, so that dapple replica restore does
+// not bring them back. It returns ErrVersion if an IfVersion other than 0 does not match. Below DeletionEventsLevel, it
+// is an ordinary deletion.
+func (c *Client) DeleteGoneReplicas(ctx context.Context, rse string, files []Versioned) error {
+	body := map[string]any{"rse": rse, "files": deletionItems(files), "gone": true}
+	return c.sendWrite(HandlingKept(ctx, "gone"), http.MethodDelete, "/replicas", body)
+}
+
+// deletionItem is a Versioned whose version may be missing.
+type deletionItem struct {
+	Scope     string `json:"scope"`
+	Name      string `json:"name"`
+	IfVersion uint64 `json:"if_version,omitempty"`
+}
+
+func deletionItems(files []Versioned) []deletionItem {
+	items := make([]deletionItem, len(files))
+	for i, f := range files {
+		items[i] = deletionItem(f)
+	}
+	return items
 }
 
 // AddReplicasVersioned is like AddReplicas, and returns the version that each replica has after the write, in the given

@@ -20,6 +20,7 @@ var newFields = fieldLevels{
 // the command if it is the leader. So nodes omit the field below its level.
 var omittedFields = fieldLevels{
 	"dapple.command.DeleteReplicas.deliberate": 20,
+	"dapple.command.DeleteReplicas.gone":       20,
 	"dapple.command.JobReport.confirmed":       20,
 	"dapple.command.SetMetadata.deliberate":    20,
 	"dapple.command.SetTombstones.deliberate":  20,

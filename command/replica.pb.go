@@ -700,6 +700,7 @@ type DeleteReplicas struct {
 	Report             bool                   `protobuf:"varint,4,opt,name=report,proto3" json:"report,omitempty"`                           // since feature level 13: skip the refused files, and list them in an AddReport
 	KeepCopies         uint32                 `protobuf:"varint,5,opt,name=keep_copies,json=keepCopies,proto3" json:"keep_copies,omitempty"` // since feature level 14: the number of good copies of each file that must remain
 	Deliberate         bool                   `protobuf:"varint,6,opt,name=deliberate,proto3" json:"deliberate,omitempty"`                   // since feature level 20: the issuer deletes the files whose other replicas are all obsolete
+	Gone               bool                   `protobuf:"varint,7,opt,name=gone,proto3" json:"gone,omitempty"`                               // since feature level 20: the stored files no longer exist, so the deletion must not be undone
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -772,6 +773,13 @@ func (x *DeleteReplicas) GetKeepCopies() uint32 {
 func (x *DeleteReplicas) GetDeliberate() bool {
 	if x != nil {
 		return x.Deliberate
+	}
+	return false
+}
+
+func (x *DeleteReplicas) GetGone() bool {
+	if x != nil {
+		return x.Gone
 	}
 	return false
 }
@@ -2039,7 +2047,7 @@ const file_replica_proto_rawDesc = "" +
 	"\x03md5\x18\x05 \x01(\tR\x03md5\x12\x16\n" +
 	"\x06sha256\x18\x06 \x01(\tR\x06sha256\x12\x10\n" +
 	"\x03pfn\x18\a \x01(\tR\x03pfnB\b\n" +
-	"\x06_bytes\"\xdf\x01\n" +
+	"\x06_bytes\"\xf3\x01\n" +
 	"\x0eDeleteReplicas\x12\x10\n" +
 	"\x03rse\x18\x01 \x01(\tR\x03rse\x121\n" +
 	"\x05files\x18\x02 \x03(\v2\x1b.dapple.command.ReplicaNameR\x05files\x12/\n" +
@@ -2049,7 +2057,8 @@ const file_replica_proto_rawDesc = "" +
 	"keepCopies\x12\x1e\n" +
 	"\n" +
 	"deliberate\x18\x06 \x01(\bR\n" +
-	"deliberate\"p\n" +
+	"deliberate\x12\x12\n" +
+	"\x04gone\x18\a \x01(\bR\x04gone\"p\n" +
 	"\x15UpdateReplicaStatesIf\x12;\n" +
 	"\x06update\x18\x01 \x01(\v2#.dapple.command.UpdateReplicaStatesR\x06update\x12\x1a\n" +
 	"\bversions\x18\x02 \x03(\x04R\bversions\"j\n" +

@@ -28,6 +28,13 @@ func trimChanges(m *Machine, at kv.Stamp, c *command.TrimChanges) ([]byte, error
 	if err != nil || !due {
 		return nil, err
 	}
+
+	if m.state.entry.level >= kv.Level20 {
+		if feed.ThroughTime, err = changes.TimeOf(m.overlay, feed.Through, at.Time); err != nil {
+			return nil, err
+		}
+	}
+
 	m.state.feed, m.state.feedChanged, m.trimDue = feed, true, true
 	return nil, nil
 }

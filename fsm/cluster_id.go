@@ -46,7 +46,9 @@ func (m *Machine) setClusterID(id [16]byte, replace bool) error {
 	}
 	kv.PutClusterID(m.overlay, id)
 	kv.PutSetting(m.overlay, kv.SettingPauseDeletions, "true")
-	m.restartFeed()
+	if err := m.restartFeed(); err != nil {
+		return err
+	}
 	if err := m.commitBatch(); err != nil {
 		m.latchFailure(fmt.Errorf("give the state a new cluster id: %w", err))
 		return m.Err()
@@ -58,10 +60,16 @@ func (m *Machine) setClusterID(id [16]byte, replace bool) error {
 
 // restartFeed raises the revision to the present time in microseconds, and trims the feed up to there. No cluster uses
 // a revision per microsecond, so each position of a reader in the old cluster is then older than the feed.
-func (m *Machine) restartFeed() {
+func (m *Machine) restartFeed() error {
 	now := max(time.Now().UnixMicro(), 0) //nolint:forbidigo // no other node computes this state: they receive it as a snapshot
 	m.state.revision = max(m.state.revision+1, uint64(now))
 	m.state.feed.Through, m.state.feedChanged, m.trimDue = m.state.revision, true, true
+
+	storesTime, err := kv.Reached(m.overlay, kv.Level20)
+	if storesTime {
+		m.state.feed.ThroughTime = now
+	}
+	return err
 }
 
 // Replaced reports whether this cluster was founded from the data of the cluster with the given id, as its

@@ -68,6 +68,8 @@ type cost struct {
 	// ownBytes counts the written bytes that are subject to the issuer's limit on bytes: all except those under ExemptBytes.
 	ownBytes int
 	exempt   bool
+	// deletions is the size of the records in deletion events. It can delay later commands, but refuses none.
+	deletions int
 }
 
 // chargeRead adds a record that the running command has read to the command's cost. It returns an error that
@@ -104,7 +106,7 @@ func (c *cost) chargeDecode(s *shape, payload []byte) error {
 // totalWork returns the work, in records, that the command counts against its issuer's rate limit (share.Work),
 // given the size of its payload.
 func (c *cost) totalWork(payload int) int {
-	records := c.work + c.extra + (payload+c.written)/bytesPerRecord
+	records := c.work + c.extra + (payload+c.written+c.deletions)/bytesPerRecord
 	return records + max(payload-smallPayload-records*usualBytes, 0)/textPerRecord
 }
 

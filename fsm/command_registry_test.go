@@ -125,7 +125,7 @@ var addedLater = strings.Fields(`
 	ReplicaChange.sha256 ReplicaChange.tombstone ReplicaName.adler32 ReplicaName.bytes ReplicaName.md5 ReplicaName.pfn
 	ReplicaName.sha256 ReportTrash.markers ReportTrash.unmoved SetRSEUsage.stored SetSetting.options SetTombstones.times
 	UpdateReplicaStates.report_versions UpdateRule.created_at UpdateRule.locks
-	DeleteReplicas.deliberate JobReport.confirmed SetMetadata.deliberate SetTombstones.deliberate TrashReport.awaits`)
+	DeleteReplicas.deliberate DeleteReplicas.gone JobReport.confirmed SetMetadata.deliberate SetTombstones.deliberate TrashReport.awaits`)
 
 func fill(m protoreflect.Message, depth int) {
 	fields := m.Descriptor().Fields()

@@ -32,7 +32,7 @@ func (b *entryBudget) charge(c *cost) {
 		b.written += entryBytes // the command's counters depend on the read at which it has noticed its refusal
 		return
 	}
-	b.written += c.written
+	b.written += c.written + c.deletions
 }
 
 // defers reports whether a command must wait for a later entry.

@@ -160,6 +160,15 @@ func (o *overlay) Foresee(estimate func() (share.Cost, error)) error {
 	return o.cost.exceeded
 }
 
+// Uncharged implements kv.Uncharged.
+func (o *overlay) Uncharged(read func() error) error {
+	finished := o.cost.finished
+	o.cost.finished = true
+	defer func() { o.cost.finished = finished }()
+
+	return read()
+}
+
 // ExemptBytes stops counting written bytes against the limit on how much one command of an account may write, until
 // end is called. The bytes still count against that account's rate limit.
 func (o *overlay) ExemptBytes() (end func()) {
@@ -200,6 +209,7 @@ func (o *overlay) Note(at kv.Stamp, c changes.Change) uint64 {
 	}
 	before := o.noted.Size()
 	revision := o.noted.Note(at, &c)
+	o.cost.deletions = o.noted.DeletionBytes()
 	o.cost.chargeWrite(0, o.noted.Size()-before)
 	return revision
 }

@@ -121,6 +121,9 @@ type Change struct {
 	// Locked is set if replication rules protect the file. Rules are notified of added and changed replicas only
 	// for such files. Locked is not stored in the change feed.
 	Locked bool
+	// Deletion describes a deleted replica or DID, or an attachment that goes with its file. It is nil in other events,
+	// and in stored events from below feature level 20.
+	Deletion *Deletion
 }
 
 // Event is a Change as it is read from the change feed, with names, such as the account's, in place of internal

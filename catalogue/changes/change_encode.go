@@ -15,6 +15,10 @@ type changeNames struct {
 	rse        int // index in rses of the previous event's RSE, or -1 if no event has named an RSE yet
 	keys       keyTable
 	format     byte // of the record
+
+	// deleted and deletedPath are the last values that a Deletion had.
+	deleted     Content
+	deletedPath string
 }
 
 // reset begins a record of a format.
@@ -47,6 +51,7 @@ const (
 	changeSHA256Text
 )
 
+// appendChange appends an event without its Deletion.
 func (n *changeNames) appendChange(b []byte, c *Change) []byte {
 	if n.isShort(c) {
 		return n.appendShort(b, c.Key, c.Value)

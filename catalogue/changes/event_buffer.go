@@ -21,6 +21,8 @@ type Log struct {
 	// that such a record would abbreviate.
 	size    int
 	unsplit changeNames
+	// deletionBytes is the length of the events' Deletions, which size omits.
+	deletionBytes int
 	// followed holds the command's events that rules must react to, until package rule fetches them.
 	followed []Followed
 	// made holds the collections that the command has created, until package subscription fetches them.
@@ -45,7 +47,7 @@ var recordBuffers command.BufferPool
 const maxReusedRecords = 128
 
 // UseLevel chooses the form that the records of the running command have at a feature level. Call it right after Begin.
-// Level 16 spreads the events over small records, and level 20 repeats no metadata key in a record.
+// Level 16 spreads the events over small records, and level 20 repeats no metadata key in a record, and stores Deletions.
 func (l *Log) UseLevel(level uint64) {
 	l.splits = level >= kv.Level16
 	if level >= kv.Level20 {
@@ -65,7 +67,7 @@ func (l *Log) Begin() {
 		recordBuffers.Put(r.events)
 	}
 	l.count, l.events, l.followed, l.made, l.edits = 0, l.events[:0], nil, nil, nil
-	l.splits, l.closed, l.size = false, nil, 0
+	l.splits, l.closed, l.size, l.deletionBytes = false, nil, 0, 0
 	l.names.reset(formatPlainKeys)
 }
 
@@ -75,6 +77,9 @@ func (l *Log) Count() uint64 { return l.count }
 // Size returns how many bytes the events of the command take in one record. Further records repeat some names, but
 // that must not push a command over its limit on written bytes. A metadata key may count once in each record.
 func (l *Log) Size() int { return l.size }
+
+// DeletionBytes returns how many bytes the Deletions of the command's events take, in addition to Size.
+func (l *Log) DeletionBytes() int { return l.deletionBytes }
 
 // Note adds a change event of the running command, and returns the event's revision, its position in the change
 // feed. at holds the command's time and first revision.
@@ -98,6 +103,13 @@ func (l *Log) Note(at kv.Stamp, c *Change) (revision uint64) {
 		l.record = l.unsplit.appendChange(l.record[:0], c)
 		l.size += len(l.record)
 	}
+
+	if c.Deletion != nil && l.names.format >= formatIndexedKeys {
+		end := len(l.events)
+		l.events = l.names.appendDeletion(l.events, before, c.Deletion.within(MaxDeletionBytes-l.deletionBytes))
+		l.deletionBytes += len(l.events) - end
+	}
+
 	l.count++
 	return at.Revision + l.count - 1
 }

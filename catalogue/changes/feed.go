@@ -14,6 +14,8 @@ type Feed struct {
 	Through uint64
 	// Total is the size in bytes of all records ever written to the change feed, including trimmed ones.
 	Total uint64
+	// ThroughTime is a log time that no trimmed event exceeds. It is 0 until the first trim at feature level 20.
+	ThroughTime int64
 }
 
 // SystemFeed is the name of the system key under which the state machine stores Feed.
@@ -28,6 +30,9 @@ func GetFeed(v kv.View) (Feed, error) {
 	}
 	r := kv.NewRecordReader(value, kv.SystemFormat)
 	f := Feed{Through: r.Uvarint(), Total: r.Uvarint()}
+	if len(r.Rest) > 0 {
+		f.ThroughTime = r.Varint()
+	}
 	return f, kv.RecordError(r.Done(), "system record", SystemFeed)
 }
 
@@ -35,7 +40,11 @@ func GetFeed(v kv.View) (Feed, error) {
 // state machine calls it, after the commands of a Raft log entry.
 func PutFeed(tx kv.Writer, f Feed) {
 	b := binary.AppendUvarint([]byte{kv.SystemFormat}, f.Through)
-	tx.Put(kv.SystemKey(SystemFeed), binary.AppendUvarint(b, f.Total))
+	b = binary.AppendUvarint(b, f.Total)
+	if f.ThroughTime != 0 {
+		b = binary.AppendVarint(b, f.ThroughTime)
+	}
+	tx.Put(kv.SystemKey(SystemFeed), b)
 }
 
 // FeedOldest returns the log index of the oldest record in the feed, or false if the feed is empty.
@@ -105,6 +114,9 @@ func After(v kv.View, since uint64) iter.Seq2[*Event, error] {
 type changeResolver struct {
 	v      kv.View
 	scopes kv.ScopeNames
+
+	ownerID uint32
+	owner   string
 }
 
 func (n *changeResolver) resolveNames(e *Event) (err error) {
@@ -115,11 +127,29 @@ func (n *changeResolver) resolveNames(e *Event) (err error) {
 	if e.ChildScope, err = n.scopeName(e.child.Scope); err != nil {
 		return err
 	}
-	e.Owner = ""
-	if e.OwnerID != 0 {
-		e.Owner, err = kv.AccountName(n.v, e.OwnerID)
+
+	owner := e.OwnerID
+	if e.Deletion != nil {
+		owner = e.Deletion.OwnerID
 	}
+	e.Owner, err = n.ownerName(owner)
 	return err
+}
+
+// ownerName returns the name of the account with an id, or "" for id 0. Most events repeat the last one.
+func (n *changeResolver) ownerName(id uint32) (name string, err error) {
+	if id == 0 {
+		return "", nil
+	}
+	if id == n.ownerID {
+		return n.owner, nil
+	}
+
+	if name, err = kv.AccountName(n.v, id); err != nil {
+		return "", err
+	}
+	n.ownerID, n.owner = id, name
+	return name, nil
 }
 
 // scopeName returns the name of the scope with an id. For id 0, which stands for no scope, it returns "".
@@ -142,23 +172,33 @@ func FindTrim(v kv.View, before int64, most uint64) (through uint64, err error) 
 	if err != nil {
 		return 0, err
 	}
-	low, high := f.Through, newest // binary search: records up to low must be trimmed, records after high must stay
+
+	last, err := lastOfLeading(v, f.Through, newest, func(c *Record) bool { return c.time < before || f.Total-c.Total > most })
+	if err != nil {
+		return 0, err
+	}
+	if last == f.Through {
+		return 0, nil
+	}
+	return endOfWrite(v, last)
+}
+
+// lastOfLeading returns the last revision of the records after low and up to high for which leads is true, or low if
+// there are none. These records must precede all others.
+func lastOfLeading(v kv.View, low, high uint64, leads func(*Record) bool) (uint64, error) {
 	for low < high {
 		middle := low + (high-low+1)/2
 		c, err := changeAt(v, middle)
 		switch {
 		case err != nil:
 			return 0, err
-		case c != nil && (c.time < before || f.Total-c.Total > most):
+		case c != nil && leads(c):
 			low = c.Last
 		default:
 			high = middle - 1
 		}
 	}
-	if low == f.Through {
-		return 0, nil
-	}
-	return endOfWrite(v, low)
+	return low, nil
 }
 
 // endOfWrite returns the last revision of the record with a revision, or of the records that may continue it. So the

@@ -101,11 +101,23 @@ func (c *Record) eachEvent(visit func(revision uint64, e *Change) (bool, error))
 }
 
 func (c *Record) readEvent() Change {
-	r, n := c.r, &c.names
-	e := Change{Kind: Kind(r.Byte())}
-	if e.Kind == shortChange && c.format >= formatIndexedKeys {
+	kind := Kind(c.r.Byte())
+	switch {
+	case c.format < formatIndexedKeys:
+	case kind == shortChange:
 		return c.readShort()
+	case kind&withDeletion != 0:
+		e := c.readFields(kind &^ withDeletion)
+		e.Deletion = c.readDeletion()
+		return e
 	}
+	return c.readFields(kind)
+}
+
+// readFields reads the flags and fields of an event whose kind has been read.
+func (c *Record) readFields(kind Kind) Change {
+	r, n := c.r, &c.names
+	e := Change{Kind: kind}
 
 	flags := r.Uvarint()
 	has := func(flag uint64) bool { return flags&flag != 0 }
@@ -202,7 +214,11 @@ func (c *Record) Encode() ([]byte, error) {
 	names.reset(c.format)
 	b := c.append(nil)
 	err := c.eachEvent(func(_ uint64, e *Change) (bool, error) {
+		start := len(b)
 		b = names.appendChange(b, e)
+		if e.Deletion != nil {
+			b = names.appendDeletion(b, start, e.Deletion)
+		}
 		return true, nil
 	})
 	return b, err

@@ -74,6 +74,11 @@ func detachFile(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *DID) error {
 // recorded when it was last closed. If the child is a file, events is its number of physics events
 // (MetaEvents). The caller stores d, the child's record.
 func Detach(tx changes.Tx, at kv.Stamp, parent, child kv.Ref, d *DID, events int64) error {
+	return DetachDescribed(tx, at, parent, child, d, events, func(*DID) *changes.Deletion { return nil })
+}
+
+// DetachDescribed is Detach with a Deletion in its event. describe gets the collection's record without the child.
+func DetachDescribed(tx changes.Tx, at kv.Stamp, parent, child kv.Ref, d *DID, events int64, describe func(*DID) *changes.Deletion) error {
 	p, err := MustLoad(tx, parent)
 	if err != nil {
 		return fmt.Errorf("parent of %d:%s: %w", child.Scope, child.Name, err)
@@ -82,8 +87,8 @@ func Detach(tx changes.Tx, at kv.Stamp, parent, child kv.Ref, d *DID, events int
 		return err
 	}
 	DeleteParent(tx, child, d, parent)
-	revision := DeleteAttachment(tx, at, parent, child, d.Type)
 	p.UncountChild(d)
+	revision := deleteAttachment(tx, at, parent, child, d.Type, describe(p))
 	if err := AddEvents(tx, at, parent, p, -events); err != nil {
 		return err
 	}
@@ -102,6 +107,13 @@ func PutAttachment(tx changes.Tx, at kv.Stamp, parent, child kv.Ref, t command.D
 // DeleteAttachment deletes the link from a collection to its child, and returns the revision of the event that it
 // adds to the change feed.
 func DeleteAttachment(tx changes.Tx, at kv.Stamp, parent, child kv.Ref, t command.DIDType) uint64 {
+	return deleteAttachment(tx, at, parent, child, t, nil)
+}
+
+func deleteAttachment(tx changes.Tx, at kv.Stamp, parent, child kv.Ref, t command.DIDType, deletion *changes.Deletion) uint64 {
 	tx.Delete(AttachmentKey(parent, child))
-	return tx.Note(at, changes.EdgeChange(changes.AttachmentRemoved, parent, child, t))
+
+	removed := changes.EdgeChange(changes.AttachmentRemoved, parent, child, t)
+	removed.Deletion = deletion
+	return tx.Note(at, removed)
 }

@@ -33,6 +33,8 @@ type feedReader struct {
 	index     uint64 // log index of the store snapshot that was read last
 	fromNow   bool   // skip past events, and send only those that occur after the request began
 	oldest    bool   // the reader starts with the oldest event that is kept
+	fromTime  bool   // the reader starts at the log time notBefore
+	notBefore int64
 	follow    bool
 	events    bool // the response uses Server-Sent Events instead of one JSON object per line
 	heartbeat time.Duration
@@ -143,20 +145,35 @@ func (f *feedReader) checkRetained(v state.View) error {
 
 // gone returns the goneError for the reader's position. oldest is the oldest revision from which a reader can resume.
 func (f *feedReader) gone(v state.View, oldest uint64) error {
-	index, found, err := changes.FeedOldest(v)
+	gone, err := f.newGoneError(v, oldest)
 	if err != nil {
 		return err
+	}
+	return gone
+}
+
+func (f *feedReader) newGoneError(v state.View, oldest uint64) (*goneError, error) {
+	index, found, err := changes.FeedOldest(v)
+	if err != nil {
+		return nil, err
 	}
 	if !found {
 		index = v.Index()
 	}
-	return &goneError{since: f.since.Load(), oldest: oldest, index: index}
+	return &goneError{since: f.since.Load(), oldest: oldest, index: index}, nil
 }
 
 // goneError reports that the events after a reader's position have been trimmed, or that the position is unknown.
-type goneError struct{ since, oldest, index uint64 }
+type goneError struct {
+	since, oldest, index uint64
+	// completeFrom is set if the reader has asked for an earlier time.
+	completeFrom time.Time
+}
 
 func (e *goneError) Error() string {
+	if !e.completeFrom.IsZero() {
+		return "the changes before " + e.completeFrom.UTC().Format(feedTimeLayout) + " are gone; ask for that time or a later one"
+	}
 	if e.since > e.oldest {
 		return "this cluster has not reached revision " + strconv.FormatUint(e.since, 10) + ", which may be from before a restore; " +
 			"the oldest revision to go on from is " + strconv.FormatUint(e.oldest, 10)
@@ -216,7 +233,7 @@ func appendEventJSON(b []byte, e *changes.Event) []byte {
 	if e.DID != 0 {
 		kind = e.DID.String()
 	}
-	for _, field := range [...]struct{ key, value string }{
+	b = appendTexts(b, []textField{
 		{`,"scope":`, e.Scope},
 		{`,"name":`, e.Name},
 		{`,"rse":`, e.RSE},
@@ -232,10 +249,9 @@ func appendEventJSON(b []byte, e *changes.Event) []byte {
 		{`,"sha256":`, e.SHA256},
 		{`,"path":`, e.Path},
 		{`,"key":`, e.Key},
-	} {
-		if field.value != "" {
-			b = rucio.AppendJSONString(append(b, field.key...), field.value)
-		}
+	})
+	if e.Deletion != nil {
+		b = appendDeletion(b, e)
 	}
 	if e.Bytes != 0 || e.Kind == changes.DIDAdded && e.DID == command.TypeFile {
 		b = strconv.AppendUint(append(b, `,"bytes":`...), e.Bytes, 10)
@@ -247,6 +263,19 @@ func appendEventJSON(b []byte, e *changes.Event) []byte {
 		b = appendFeedTime(append(b, `,"tombstone":`...), time.UnixMicro(e.Tombstone))
 	}
 	return append(appendChangedValue(b, e), '}')
+}
+
+// textField is the value of a field, and the JSON that precedes it.
+type textField struct{ key, value string }
+
+// appendTexts appends the fields that have a value.
+func appendTexts(b []byte, fields []textField) []byte {
+	for _, field := range fields {
+		if field.value != "" {
+			b = rucio.AppendJSONString(append(b, field.key...), field.value)
+		}
+	}
+	return b
 }
 
 // appendChangedValue appends the value field of a change event as JSON. For a change of a key, such as a metadata

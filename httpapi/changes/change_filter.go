@@ -26,6 +26,8 @@ type changeFilter struct {
 	index uint64
 	// access is nil unless the reader is confined.
 	access *confine.Access
+	// notBefore omits the events before a log time, which a node that lags may still apply.
+	notBefore int64
 }
 
 // kindSet says for each kind of event whether it is selected.
@@ -107,6 +109,8 @@ func (filter *changeFilter) selectEvent(e *changes.Event) *changes.Event {
 // matchesEvent reports whether the reader has asked for an event.
 func (filter *changeFilter) matchesEvent(e *changes.Event) bool {
 	switch {
+	case e.Time < filter.notBefore:
+		return false
 	case filter.expression != nil && !filter.rses[e.RSE]:
 		return false
 	case filter.scope != "" && (e.Scope == "" || !strings.HasPrefix(e.Scope, filter.scope)):

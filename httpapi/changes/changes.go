@@ -82,14 +82,11 @@ func (f *Feeds) newReader(req *edge.Request, events bool) (*feedReader, error) {
 		text, given = last, true
 	}
 	if given {
-		since, err := strconv.ParseUint(text, 10, 64)
-		if err != nil {
-			return nil, command.Errorf(command.CodeInvalidValue,
-				"'since' must be a revision, a non-negative integer, not '%.64s'", text)
+		if err := r.readSince(text); err != nil {
+			return nil, err
 		}
-		r.since.Store(since)
 	}
-	r.fromNow, r.oldest = !given, given && r.since.Load() == 0
+	r.fromNow = !given
 	var err error
 	if req.Query("follow") != "" {
 		if r.follow, err = req.QueryBool("follow"); err != nil {
@@ -113,6 +110,7 @@ func (f *Feeds) newReader(req *edge.Request, events bool) (*feedReader, error) {
 		}
 	}
 	r.filter, err = newChangeFilter(req.Query("scope"), req.Query("name"), req.Query("kind"), req.Query("rse_expression"))
+	r.filter.notBefore = r.notBefore
 	return r, err
 }
 
@@ -193,6 +191,12 @@ func (f *feedReader) checkPosition() (behind bool, err error) {
 	if f.fromNow {
 		f.fromNow = false
 		f.since.Store(newest)
+	}
+	if f.fromTime {
+		f.fromTime = false
+		if err := f.startAtTime(v); err != nil {
+			return false, err
+		}
 	}
 	if err := f.checkRetained(v); err != nil {
 		return false, err

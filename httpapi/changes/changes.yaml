@@ -2,7 +2,7 @@ paths:
   /changes:
     get:
       tags: [changes]
-      summary: Stream the changes to the catalogue after a given revision, and then new changes as they happen.
+      summary: Stream the changes to the catalogue after a given revision or time, and then new changes as they happen.
       parameters:
         - {$ref: '#/components/parameters/Consistency'}
         - {$ref: '#/components/parameters/ConsistencyHeader'}
@@ -12,7 +12,9 @@ paths:
         - name: since
           in: query
           schema: {type: string}
-          description: The revision of the last event that you have seen, or 0 for all retained events. Without it, you get only new events.
+          description: >-
+            The revision of the last event that you have seen, or 0 for all retained events. Or a time such as
+            `2026-01-31T06:00:00Z`, for the events at or after it. Without it, you get only new events.
         - name: follow
           in: query
           schema: {type: string}
@@ -38,7 +40,7 @@ paths:
         '406': {$ref: '#/components/responses/NotAcceptable'}
         '409': {$ref: '#/components/responses/Conflict'}
         '410':
-          description: The events after that revision have been trimmed from the feed, or the revision is not of this cluster.
+          description: The events after that revision or time have been trimmed from the feed, or the revision is not of this cluster.
           headers: {ExceptionClass: {schema: {type: string}}, ExceptionMessage: {schema: {type: string}}}
           content: {application/octet-stream: {schema: {$ref: '#/components/schemas/ChangesGone'}}}
         '503': {$ref: '#/components/responses/Busy'}
@@ -82,4 +84,9 @@ components:
         key: {type: string}
         value: {type: [string, number, boolean, object, array, 'null'], description: 'The new value, or null if the key was removed.'}
         reason: {type: string}
+        cause: {type: string, description: 'Why a record was deleted, such as `request` or `mover`.'}
+        meta: {type: object, description: The metadata of a deleted file.}
+        doubted: {type: boolean, description: 'The deleted replica was suspect, changed or not vouched for.'}
+        emptied: {type: boolean, description: 'The closed dataset has lost its last file, and expires.'}
+        incomplete: {type: boolean, description: 'The event lacks its `path` or `meta`, because the write was too large.'}
       additionalProperties: false

@@ -193,6 +193,7 @@ func (w *ReplicaWrite) Deletion(fields Object, limit int) (command.Type, proto.M
 	}
 	ignore := body.FlexibleBool("ignore_availability", false)
 	deletion := &command.DeleteReplicas{Rse: rse, Files: files, IgnoreAvailability: ignore, Deliberate: body.OptionalBool("deliberate", false)}
+	deletion.Gone = body.OptionalBool("gone", false)
 	if versions != nil {
 		return command.TypeDeleteReplicasIf, &command.DeleteReplicasIf{Deletion: deletion, Versions: versions}, body.Err
 	}

@@ -64,6 +64,15 @@ def refuse_items(items: Sequence[Mapping[str, Any]], allow_lifetime: bool) -> No
     refuse_numpy_times(items)
 
 
+def refuse_unclear_start(since: Any) -> None:
+    """Check the position at which the change feed starts."""
+    if _is_local(since):
+        raise ValueError(f"the time in since {_ZONE_ADVICE}")
+    if since != since:  # NaT would be sent as no value
+        raise ValueError("since is a missing value: pass a revision or a time")
+    refuse_numpy_times({"since": since})
+
+
 def _refuse_lifetime(items: Iterable[Mapping[str, Any]], allowed: bool) -> None:
     """Raise ValueError if the metadata of a write would make a file or dataset expire, unless that is allowed."""
     for item in items:

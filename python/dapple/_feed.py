@@ -20,14 +20,15 @@ _PAUSE = 0.2
 _MAX_BREAKS = 5  # in a row, for a reader that does not follow the feed
 
 
-def read_changes(session: Session, since: int, follow: bool, filters: Mapping[str, Any]) -> Iterator[Change]:
-    """Yield the heartbeats, and each event after a revision once, over as many connections as that takes."""
+def read_changes(session: Session, since: int | datetime, follow: bool,
+                 filters: Mapping[str, Any]) -> Iterator[Change]:
+    """Yield the heartbeats, and each event after a revision or from a time once, over any number of connections."""
     connected, breaks = False, 0
     while True:
         try:
             for change in _read_connection(session, {**filters, "since": since, "follow": follow}):
                 connected = True
-                if change.revision > since:
+                if not isinstance(since, int) or change.revision > since:
                     since, breaks = change.revision, 0
                     yield change
                 elif change.kind == "heartbeat":
@@ -40,7 +41,7 @@ def read_changes(session: Session, since: int, follow: bool, filters: Mapping[st
         except EOFError as error:
             breaks += 1
             if not follow and breaks == _MAX_BREAKS:
-                raise Unavailable(f"the change feed breaks off after revision {since}: {error}") from error
+                raise Unavailable(f"the change feed breaks off after {since}: {error}") from error
         session.nodes.advance()
         time.sleep(_PAUSE)
 

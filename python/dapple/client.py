@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterable, Iterator, Mapping
+from datetime import datetime
 from functools import partial
 from itertools import islice
 from pathlib import Path
@@ -256,14 +257,16 @@ class Client:
         if dids := _dids(scope, children):
             self._session.request("DELETE", api_path("dids", scope, name, "dids"), {"dids": dids})
 
-    def changes(self, scope: str | None = None, *, since: int | None = None, follow: bool = True,
+    def changes(self, scope: str | None = None, *, since: int | datetime | None = None, follow: bool = True,
                 name: str | None = None, kind: str | None = None, rse: str | None = None,
                 heartbeats: bool = False) -> Iterator[Change]:
         """Yield each event after the revision `since` once, in order. 0 means all retained events, and None this call.
 
+        `since` may also be a time, for the events at or after it.
         With `follow`, the iterator waits for new events, through any outage. `kind` is a list such as
         "replica,did.added". With `heartbeats`, an event of the kind "heartbeat" reports the position every 2 seconds.
         """
+        _doubts.refuse_unclear_start(since)
         if since is None:
             since = self._session.request("GET", "/changes", params={"follow": False}).data[-1]["revision"]
 

@@ -72,6 +72,10 @@ def test_life_of_a_file(app, scope, name):
     with pytest.raises(FileNotFoundError):
         app.stat(scope, name)
     assert not list(app.changes(scope[:-1], since=0, follow=False))
+    replaced, deleted = app.changes(scope, since=0, follow=False, kind="replica.deleted")
+    assert (replaced.details["cause"], replaced.details["md5"]) == ("replacement", "a" * 32)
+    assert (deleted.details["cause"], deleted.details["md5"]) == ("request", "b" * 32)
+    assert list(app.changes(scope, since=deleted.time, follow=False, kind="replica")) == [deleted]
 
 
 @pytest.mark.parametrize("scope", ["", "--confined"], indirect=True)

@@ -98,7 +98,7 @@ var notMeasured = joinReasons(map[string][]string{
 	"it runs a service or works on a data folder": commands("serve, dev, notify, mover, shadow, skip-entry, cluster restore, cluster recover, cluster root-token"),
 	"it changes the catalogue or the cluster": commands("put, add, free, import, migrate, bench, join-token, trash empty, scope add, " +
 		"did add, did attach, did detach, did close, did reopen, did rename, did delete, " +
-		"replica add, replica state, replica delete, replica bad, replica suspicious, " +
+		"replica add, replica state, replica delete, replica restore, replica bad, replica suspicious, " +
 		"rule add, rule update, rule move, rule approve, rule deny, rule delete, " +
 		"subscription add, subscription update, subscription end, subscription touch, " +
 		"rse add, rse mark, rse update, rse delete, rse attribute, rse protocol, rse limit, rse distance, rse transfers, rse shares, " +

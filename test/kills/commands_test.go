@@ -26,7 +26,7 @@ var withoutRow = map[string][]string{
 		"serve", "dev", "notify", "skip-entry", "health", "shadow", "cluster *", "cluster-key", "tls *", "join-token", "token *",
 		"completion", "man", "version",
 	},
-	"it only adds copies or records": {"get", "import", "replica add", "rule add", "rule wait", "rule approve", "did restore"},
+	"it only adds copies or records": {"get", "import", "replica add", "replica restore", "rule add", "rule wait", "rule approve", "did restore"},
 	"each of its writes is complete by itself": {
 		"did meta", "did detach", "replica state", "replica delete", "replica bad", "replica suspicious",
 		"rule update", "rule move", "rule deny", "rule delete", "rse delete", "rse mark", "verify", "check",

@@ -14,19 +14,19 @@ import (
 type changesCmd struct {
 	Viewer `embed:""`
 	Format `embed:""`
-	Follow bool    `short:"f" env:"-" help:"Print changes as they happen, until you press Ctrl-C. Without --since, only new changes are printed."`
-	Since  *uint64 `env:"-" help:"Start after this revision. 0 starts with the oldest retained change." placeholder:"REVISION"`
-	Kind   string  `env:"-" help:"Only these kinds of change, separated by commas, such as rule.added, or rule for all changes to rules." placeholder:"KIND"`
-	Scope  string  `env:"-" help:"Only scopes that begin with this text."`
-	RSE    string  `name:"rse" env:"-" help:"Only changes at the RSEs of this expression." placeholder:"EXPRESSION"`
-	Limit  int     `env:"-" help:"Exit after this number of changes." placeholder:"N"`
+	Follow bool       `short:"f" env:"-" help:"Print changes as they happen, until you press Ctrl-C. Without --since, only new changes are printed."`
+	Since  *feedStart `env:"-" help:"Start after this revision, at a time such as 2026-01-31T06:00:00Z, or a duration such as 2h ago. 0 starts with the oldest retained change." placeholder:"REVISION|TIME"`
+	Kind   string     `env:"-" help:"Only these kinds of change, separated by commas, such as rule.added, or rule for all changes to rules." placeholder:"KIND"`
+	Scope  string     `env:"-" help:"Only scopes that begin with this text."`
+	RSE    string     `name:"rse" env:"-" help:"Only changes at the RSEs of this expression." placeholder:"EXPRESSION"`
+	Limit  int        `env:"-" help:"Exit after this number of changes." placeholder:"N"`
 }
 
 // Run prints one line per change.
 func (c *changesCmd) Run(ctx context.Context, s *Streams) error {
 	query := client.ChangeQuery{Scope: c.Scope, Kinds: c.Kind, RSEs: c.RSE, Present: !c.Follow, OnlyNew: c.Follow && c.Since == nil}
 	if c.Since != nil {
-		query.Since = *c.Since
+		query.Since, query.SinceTime = c.Since.revision, time.Time(c.Since.time)
 	}
 	show := func(item any) error {
 		_, err := fmt.Fprintln(s.Out, formatChange(item.(*client.Change)))

@@ -13,10 +13,11 @@ import (
 
 // replicaCmd groups the commands for copies of files at RSEs.
 type replicaCmd struct {
-	List   replicaListCmd   `cmd:"" help:"List the replicas of files, or of all files in datasets and containers."`
-	Add    replicaAddCmd    `cmd:"" help:"Register a file that already exists at an RSE."`
-	State  replicaStateCmd  `cmd:"" help:"Change the state of a replica."`
-	Delete replicaDeleteCmd `cmd:"" help:"Delete replicas from the catalogue. The files at the RSE stay."`
+	List    replicaListCmd    `cmd:"" help:"List the replicas of files, or of all files in datasets and containers."`
+	Add     replicaAddCmd     `cmd:"" help:"Register a file that already exists at an RSE."`
+	State   replicaStateCmd   `cmd:"" help:"Change the state of a replica."`
+	Delete  replicaDeleteCmd  `cmd:"" help:"Delete replicas from the catalogue. The files at the RSE stay."`
+	Restore replicaRestoreCmd `cmd:"" help:"Undo deletions of replicas, with their files' metadata and datasets."`
 
 	Bad         replicaBadCmd         `cmd:"" help:"Declare replicas bad, so that they are repaired."`
 	Suspicious  replicaSuspiciousCmd  `cmd:"" help:"Declare replicas suspicious, because reading them has failed."`

@@ -374,7 +374,7 @@ func (u *upload) withdrawReplicas(ctx context.Context, batch []*localFile) {
 		}
 	}
 	if len(unfinished) > 0 {
-		_ = u.api.DeleteReplicasIf(ctx, u.to.RSE.RSE, unfinished)
+		_ = u.api.DeleteGoneReplicas(ctx, u.to.RSE.RSE, unfinished)
 	}
 }
 

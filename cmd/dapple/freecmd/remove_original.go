@@ -74,7 +74,7 @@ func (r *run) freeAll(ctx context.Context, files []*original) error {
 			}
 			continue
 		}
-		if err := r.API.DeleteReplicas(ctx, r.place.Name, []client.DIDName{f.did}); err != nil {
+		if err := r.API.DeleteGoneReplicas(ctx, r.place.Name, []client.Versioned{{Scope: f.did.Scope, Name: f.did.Name}}); err != nil {
 			return fmt.Errorf("%s is removed, but the catalogue still lists it at %s, so run the command again: %w", f.path, r.place.Name, err)
 		}
 		r.freed.Add(1)

@@ -148,16 +148,24 @@ func whenUnlocked(request func() error) error {
 	}
 }
 
-// DropRecords deletes replicas from the catalogue, and touches no stored file. files maps the name of each RSE to
-// the files whose replicas there are to be deleted.
+// DropRecords deletes the replicas of missing or moved files from the catalogue, and touches no stored file. files maps
+// the name of each RSE to the files whose replicas there are to be deleted.
 func DropRecords(ctx context.Context, api *client.Client, files map[string][]client.DIDName) error {
 	return dropRecords(ctx, api, files, false)
 }
 
 func dropRecords(ctx context.Context, api *client.Client, files map[string][]client.DIDName, isDeliberate bool) error {
 	return inBatches(files, func(rse string, some []client.DIDName) error {
-		body := stating(map[string]any{"rse": rse, "files": some}, isDeliberate)
-		return whenUnlocked(func() error { return api.Call(ctx, http.MethodDelete, []string{"replicas"}, body, nil) })
+		if isDeliberate {
+			body := stating(map[string]any{"rse": rse, "files": some}, true)
+			return whenUnlocked(func() error { return api.Call(ctx, http.MethodDelete, []string{"replicas"}, body, nil) })
+		}
+
+		gone := make([]client.Versioned, len(some))
+		for i, file := range some {
+			gone[i] = client.Versioned{Scope: file.Scope, Name: file.Name}
+		}
+		return whenUnlocked(func() error { return api.DeleteGoneReplicas(ctx, rse, gone) })
 	})
 }
 

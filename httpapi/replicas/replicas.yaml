@@ -348,6 +348,7 @@ components:
       required: [rse, files]
       properties:
         deliberate: {type: [boolean, 'null'], description: 'States the deliberate deletion of each file that you own or administer, that is in no dataset, and whose other replicas are all obsolete. Its last copies expire from the trash.'}
+        gone: {type: [boolean, 'null'], description: 'States that the stored files no longer exist, so that `dapple replica restore` never registers these replicas again.'}
         rse: {type: string}
         files:
           type: array

@@ -16,6 +16,9 @@ var (
 	namedRule = regexp.MustCompile(`rule ([0-9a-f]{32})`)
 	// likeDID matches the other words with a colon: URLs, times and the conditions of permissions.
 	likeDID = regexp.MustCompile(`^[ ']?(\w+://|[\dT-]+:\d\d:\d\d|listed:|attribute:)`)
+	// quotedPermission matches the permission that a refusal quotes. Its conditions, such as rse:*MOCK, are not DIDs,
+	// and the account can read them anyway, with dapple account may.
+	quotedPermission = regexp.MustCompile(`(The action \w+ needs|The condition is) '[^ ']+( (or|and) [^ ']+)*'[.,] `)
 )
 
 // ShowsText reports whether a confined account may see the text of a refusal by apply, which reads the whole catalogue.
@@ -24,6 +27,7 @@ func ShowsText(v kv.View, code command.Code, text string) bool {
 	switch code {
 	// These texts name only items of the request, and RSEs.
 	case command.CodeKeyReused, command.CodeQueueFull, command.CodeOverloaded, command.CodeCannotAuthenticate, command.CodeInvalidIdentity,
+		command.CodeNotReady, command.CodeIdentityNotFound,
 		command.CodeInvalidObject, command.CodeInvalidPath, command.CodeInvalidType, command.CodeInputValidation, command.CodeInvalidValueForKey,
 		command.CodeRSENotFound, command.CodeInvalidRSEExpression, command.CodeRSEBlocked, command.CodeRSEWriteBlocked, command.CodeRSEOverQuota,
 		command.CodeDIDNotFound, command.CodeDIDExists, command.CodeAlreadyAttached, command.CodeDuplicateContent,
@@ -50,7 +54,7 @@ func hasBareName(text string) bool {
 // namesOnlyVisible reports whether a view shows each scope and rule in a text. The result is the same for a hidden
 // scope as for one that does not exist.
 func namesOnlyVisible(v kv.View, text string) bool {
-	for _, match := range namedDID.FindAllStringSubmatch(text, -1) {
+	for _, match := range namedDID.FindAllStringSubmatch(quotedPermission.ReplaceAllString(text, ""), -1) {
 		if likeDID.MatchString(match[0]) {
 			continue
 		}

@@ -26,19 +26,26 @@ type declaredURLs struct {
 // readDeclaredURLs calls read with this node's current state, for a number of texts.
 func readDeclaredURLs(req *edge.Request, texts int, read func(d *declaredURLs) error) error {
 	_, err := edge.ReadLocal(req, func(v kv.View) (none struct{}, err error) {
-		d := &declaredURLs{ctx: req.Context(), v: v}
-		if d.links, err = newLinkFinder(v, ""); err != nil {
-			return none, err
-		}
-		if d.pfns, err = did.NewPFNFinder(v); err != nil {
-			return none, err
-		}
-		if d.strays, err = newStrayCheck(v, texts); err != nil {
+		d, err := newDeclaredURLs(req.Context(), v, texts)
+		if err != nil {
 			return none, err
 		}
 		return none, read(d)
 	})
 	return err
+}
+
+func newDeclaredURLs(ctx context.Context, v kv.View, texts int) (d *declaredURLs, err error) {
+	d = &declaredURLs{ctx: ctx, v: v}
+	if d.links, err = newLinkFinder(v, ""); err != nil {
+		return nil, err
+	}
+	if d.pfns, err = did.NewPFNFinder(v); err != nil {
+		return nil, err
+	}
+
+	d.strays, err = newStrayCheck(v, texts)
+	return d, err
 }
 
 // withUnmatched calls use if a text of a declaration matches no PFN, with the position of the first one. Unless all is
@@ -47,7 +54,7 @@ func readDeclaredURLs(req *edge.Request, texts int, read func(d *declaredURLs) e
 // Apply decides on the leader's state, so the node catches up before it calls use. If that fails, the node's own state
 // must do, because the leader may accept the declaration all the same.
 func withUnmatched(req *edge.Request, texts []string, all bool, use func(d *declaredURLs, first int) error) error {
-	if req.Confined || len(texts) == 0 { // apply refuses the PFNs of a confined account
+	if len(texts) == 0 {
 		return nil
 	}
 
@@ -296,6 +303,10 @@ type resultItem struct{ rse, text string }
 // translate replaces the PFNs with replicas if one of them is a link, or if apply would guess its file. allowsStrange is
 // set if apply accepts a text that belongs to no RSE.
 func (t *declaration) translate(req *edge.Request, allowsStrange bool) error {
+	if req.Confined {
+		return t.translateConfined(req)
+	}
+
 	return withUnmatched(req, t.pfns, false, func(d *declaredURLs, first int) error {
 		var (
 			linked   = make([]*linkedReplica, len(t.pfns))

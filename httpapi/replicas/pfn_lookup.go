@@ -1,6 +1,9 @@
 package replicas
 
 import (
+	"iter"
+
+	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 	"github.com/dapple-catalogue/dapple/httpapi/state"
@@ -18,8 +21,21 @@ func didsOfPFNs(req *edge.Request) {
 		req.Fail(body.Err)
 		return
 	}
+
+	var files iter.Seq2[did.PFNFile, error]
+	if req.Confined {
+		var err error
+		if files, err = readableFilesAt(req, rse, pfns); err != nil {
+			req.Fail(err)
+			return
+		}
+	}
+
 	req.StreamLines(func(v state.View, st *edge.Stream) error {
-		for file, err := range filesAtURLs(v, rse, pfns) {
+		if !req.Confined {
+			files = filesAtURLs(v, rse, pfns)
+		}
+		for file, err := range files {
 			if err != nil {
 				return err
 			}

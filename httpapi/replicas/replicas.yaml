@@ -183,7 +183,7 @@ paths:
     post:
       tags: [replicas]
       summary: Find the DIDs of PFNs.
-      description: A PFN can also be a link from a list, a metalink or a redirect. Each line has the text that you sent. Unknown PFNs have no line.
+      description: A PFN can also be a link from a list, a metalink or a redirect. Each line has the text that you sent. Unknown PFNs have no line. A confined account gets 401 unless it can read the files of all PFNs.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}

@@ -13,6 +13,16 @@ func (s *Service) loginWithKeyOrPassword(req *edge.Request, username, secret str
 	if keyErr == nil {
 		return grant, nil
 	}
+
+	grant, err := s.tryKeyAsPassword(req, username, secret, keyErr)
+	if err != nil && isWrongPassword(keyErr) {
+		s.noteRefusedKey(req, secret)
+	}
+	return grant, err
+}
+
+// tryKeyAsPassword returns keyErr, the refusal of the secret as a key, unless the secret may be the user's password.
+func (s *Service) tryKeyAsPassword(req *edge.Request, username, secret string, keyErr error) (*issuedToken, error) {
 	if _, err := s.tokens.readAPIKey(secret); err == nil && username == apikey.Account(secret) {
 		return nil, keyErr // the key is known, but has expired, for example
 	}

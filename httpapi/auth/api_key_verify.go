@@ -59,7 +59,7 @@ func (t *tokens) verifyAPIKey(req *edge.Request, text string) (*claims, error) {
 	}
 	if held.hasExpired(t.now()) {
 		expired := errCannotAuthenticate("the API key has expired: %s ended on %s", held.APIKey.Name, rucio.FormatTime(held.APIKey.Expires))
-		return nil, cmp.Or(t.mayJudgeExpiry(), error(expiredError{expired}))
+		return nil, cmp.Or(t.mayJudgeExpiry(), expired)
 	}
 	if err := t.checkStillValid(held); err != nil {
 		return nil, err

@@ -6,15 +6,18 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 )
 
-// expiredError marks the refusal of a token or API key that has only expired, which is too common to log.
+// expiredError marks the refusal of a token that has only expired, which is too common to log.
 type expiredError struct{ error }
 
 func (e expiredError) Unwrap() error { return e.error }
 
-// logRefusedToken logs a revoked or forged token or API key. It omits the error, whose text may quote the token.
+// logRefusedToken logs a revoked or forged token or API key, and an expired key. It omits the error, whose text may quote the token.
 func (s *Service) logRefusedToken(req *edge.Request, err error) {
 	isMissingOrExpired := bearerToken(req) == "" || errors.As(err, new(expiredError))
 	if !isWrongPassword(err) || isMissingOrExpired {
+		return
+	}
+	if s.noteRefusedKey(req, bearerToken(req)) {
 		return
 	}
 

@@ -29,6 +29,7 @@ type Service struct {
 	logins         *prometheus.CounterVec
 	failedLogins   *edge.RefusalLog
 	refusedTokens  *edge.RefusalLog
+	expiredKeys    *edge.RefusalLog
 	// ignoredCertificate ensures that the warning about an untrusted proxy's certificate headers is logged
 	// only once.
 	ignoredCertificate sync.Once
@@ -44,6 +45,7 @@ func New(shared *edge.Shared, clientAuthorities func() *x509.CertPool, cfg Confi
 		loginQueue: newPasswordQueue(limitLoginQueue, cfg.Logins, cfg.Hashes), hashQueue: newPasswordQueue(limitHashQueue, maxWaitingHashes, cfg.Hashes),
 		failedLogins:  edge.NewRefusalLog(shared.Logger(), "a login has failed"),
 		refusedTokens: edge.NewRefusalLog(shared.Logger(), "a revoked or invalid token or API key was refused"),
+		expiredKeys:   edge.NewRefusalLog(shared.Logger(), "an expired API key was refused"),
 		logins: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "dapple_http_logins_total",
 			Help: "Attempts to log in, by method (userpass, x509 or oidc) and outcome: ok, undecided (the client must choose an account), refused, overloaded or failed.",

@@ -14,19 +14,17 @@ import (
 type timedRequest struct {
 	edge.Request
 	load traffic.Request
-	// refusedAccount is the account of a request that was refused before its login was checked. It grants nothing.
-	refusedAccount string
 }
 
 // account returns the account for which the request counts, or "".
-func (r *timedRequest) account() string { return cmp.Or(r.Issuer(), r.refusedAccount) }
+func (r *timedRequest) account() string { return cmp.Or(r.Issuer(), r.RefusedAccount) }
 
 // noteRefusedAccount lets a request that has failed to wait for the leader count for its token's account.
 func (s *Server) noteRefusedAccount(timed *timedRequest, refusal error) {
 	needsLogin := timed.Route != nil && timed.Route.Access != edge.AccessPublic
 	wasJudged := timed.Principal != nil || edge.CodeOf(refusal) == command.CodeCannotAuthenticate
 	if needsLogin && !wasJudged {
-		timed.refusedAccount = s.Authenticator.KnownAccount(&timed.Request)
+		timed.RefusedAccount = s.Authenticator.KnownAccount(&timed.Request)
 	}
 }
 

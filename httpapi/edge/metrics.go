@@ -23,6 +23,8 @@ const (
 type Metrics struct {
 	// InFlight is the number of requests that are being handled.
 	InFlight prometheus.Gauge
+	// Connections is the number of open connections of clients.
+	Connections prometheus.Gauge
 	// Reads counts read requests by their consistency level, and by whether they were served or refused.
 	Reads *prometheus.CounterVec
 
@@ -79,6 +81,10 @@ func newMetrics(registry *prometheus.Registry, version string, gate *limits.Gate
 			Namespace: namespace, Subsystem: subsystem, Name: "requests_in_flight",
 			Help: "Requests being handled.",
 		}),
+		Connections: prometheus.NewGauge(prometheus.GaugeOpts{
+			Namespace: namespace, Subsystem: subsystem, Name: "connections",
+			Help: "Open connections of clients, idle or busy. --max-connections limits their number, except for those to --admin-addr.",
+		}),
 		brokenStreams: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Namespace: namespace, Subsystem: subsystem, Name: "broken_streams_total",
 			Help: "Streamed responses that ended early, by the side that caused it: client or server.",
@@ -112,7 +118,7 @@ func newMetrics(registry *prometheus.Registry, version string, gate *limits.Gate
 	m.startAtZero()
 
 	for _, c := range slices.Concat(m.ofReads.newCollectors("read"), m.ofWrites.newCollectors("write"), []prometheus.Collector{
-		m.requests, m.errors, m.errorClasses, m.latency, m.InFlight, m.brokenStreams, m.repeated, m.Reads, m.refusals, build, held, long,
+		m.requests, m.errors, m.errorClasses, m.latency, m.InFlight, m.Connections, m.brokenStreams, m.repeated, m.Reads, m.refusals, build, held, long,
 		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}),
 	}) {
 		if err := registry.Register(c); err != nil {

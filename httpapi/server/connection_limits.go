@@ -20,7 +20,7 @@ func (s *Server) limitListener(l net.Listener, most, perSource int) net.Listener
 		s.Refused(limitConnShare)
 		log.Add(func() []any { return []any{"address", source, "limit", perSource} })
 	}
-	return connlimit.Listen(l, connlimit.Config{Max: most, PerSource: perSource, Source: s.sourceOf, Refused: refused})
+	return connlimit.Listen(l, connlimit.Config{Max: most, PerSource: perSource, Source: s.sourceOf, Refused: refused, Count: s.Metrics.Connections.Add})
 }
 
 // noteState tells the limits of a connection when a request begins or ends.

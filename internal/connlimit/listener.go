@@ -21,6 +21,8 @@ type Config struct {
 	Source func(net.Conn) string
 	// Refused is called for each connection beyond PerSource. It is required if Source is set.
 	Refused func(source string)
+	// Count is called with 1 for each connection that the port admits, and with -1 at its end.
+	Count func(change float64)
 }
 
 // limitedListener bounds the connections of a port, in total and per source. It closes a new connection
@@ -50,6 +52,10 @@ type limitedConn struct {
 
 // Listen returns a listener with limits. Set NoteState as the ConnState of its http.Server.
 func Listen(l net.Listener, cfg Config) net.Listener {
+	if cfg.Count == nil {
+		cfg.Count = func(float64) {}
+	}
+
 	limited := &limitedListener{Listener: l, cfg: cfg, open: map[*limitedConn]struct{}{}, sources: map[string]int{}}
 	limited.slotFreed.L = &limited.mu
 	return limited
@@ -99,6 +105,7 @@ func (l *limitedListener) admitConn(c *limitedConn) (bool, error) {
 		return false, net.ErrClosed
 	}
 	l.open[c] = struct{}{}
+	l.cfg.Count(1)
 	if c.source != "" {
 		l.sources[c.source]++
 	}
@@ -145,6 +152,7 @@ func (l *limitedListener) releaseConn(c *limitedConn) {
 		return
 	}
 	delete(l.open, c)
+	l.cfg.Count(-1)
 	if c.source != "" {
 		if l.sources[c.source]--; l.sources[c.source] == 0 {
 			delete(l.sources, c.source)

@@ -3,25 +3,34 @@
 groups:
   - name: dapple
     rules:
-      # A node that does not answer counts as 0, and so does a job without targets. So this alert also fires if all nodes are down.
+      # Each cluster has its own job, whose name begins with dapple. A job without a response counts as 0, so this alert also
+      # fires if all nodes are down, or have left service discovery within a day. A job of another program, such as
+      # dapple-notify, does not count if it has responded within a day.
       - alert: DappleNoLeader
-        expr: max by (job) (dapple_raft_is_leader or 0 * (up{job="dapple"} or absent(up{job="dapple"}))) == 0
+        expr: |
+          max by (job) (dapple_raft_is_leader or 0 * (
+            up{job="dapple"}
+            or last_over_time(dapple_raft_is_leader{job=~"dapple.*"}[1d])
+            or (up{job=~"dapple.*"} unless on (job) max_over_time(up[1d]) == 1)
+            or (absent(up{job="dapple"}) unless on () up{job=~"dapple.*"})
+          )) == 0
         for: 30s
         labels: {severity: critical}
         # Start the nodes that are down. This also fires if no node responds. If all run, check the disk latency
-        # and --election-timeout, and see docs/operate/troubleshooting.md#a-node-has-no-leader.
+        # and --election-timeout, and see docs/operate/troubleshooting.md#a-node-has-no-leader. If you have removed or
+        # renamed the job, silence the alert for a day.
         annotations:
           summary: No node of {{ $labels.job }} is the leader, so the cluster accepts no writes.
-          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/operate/troubleshooting.md#a-node-has-no-leader
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplenoleader
 
       - alert: DappleNodeDown
-        expr: up{job="dapple"} == 0
+        expr: up{job=~"dapple.*"} == 0
         for: 1m
         labels: {severity: warning}
         # Read the node's log, and see docs/reference/exit-codes.md.
         annotations:
           summary: "{{ $labels.instance }} does not answer."
-          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/exit-codes.md
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplenodedown
 
       # DappleNodeDown misses a node whose target has left service discovery, such as a pod that cannot be scheduled.
       - alert: DappleMemberUnreachable
@@ -31,20 +40,20 @@ groups:
         # Start the node, or repair its network. If it is gone for good, see docs/operate/members.md#remove-a-node.
         annotations:
           summary: "The leader of {{ $labels.job }} cannot reach the member {{ $labels.peer }}."
-          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/operate/members.md#remove-a-node
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplememberunreachable
 
       # A service manager restarts a node too quickly for DappleNodeDown. A restart without a crash may be planned, but
       # a node also stops in order after some faults, so ten restarts count in any case.
       - alert: DappleNodeRestarts
         expr: |
-          changes(process_start_time_seconds{job="dapple"}[1h]) > 3
+          changes(process_start_time_seconds{job=~"dapple.*"}[1h]) > 3
           unless on (job, instance) last_over_time(dapple_raft_started_after_crash[1h]) == 0
-          or changes(process_start_time_seconds{job="dapple"}[1h]) >= 10
+          or changes(process_start_time_seconds{job=~"dapple.*"}[1h]) >= 10
         labels: {severity: warning}
         # Read the node's log. If it has no error, see docs/operate/troubleshooting.md#a-node-runs-out-of-memory.
         annotations:
           summary: "{{ $labels.instance }} has restarted {{ $value }} times within an hour."
-          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/operate/troubleshooting.md#a-node-runs-out-of-memory
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplenoderestarts
 
       # The other nodes have a leader, but this one refuses writes, and its reads may be old.
       - alert: DappleNodeWithoutLeader
@@ -60,7 +69,7 @@ groups:
         # docs/operate/troubleshooting.md#a-node-has-no-leader.
         annotations:
           summary: "{{ $labels.instance }} cannot use the leader of {{ $labels.job }}. Its log and its /readyz say why."
-          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/operate/troubleshooting.md#a-node-has-no-leader
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplenodewithoutleader
 
       - alert: DappleReadsFallBack
         expr: sum by (job, instance) (rate(dapple_read_fallbacks_total[5m])) > 0
@@ -70,7 +79,7 @@ groups:
         # docs/use/consistency.md#when-reads-fall-back.
         annotations:
           summary: "{{ $labels.instance }} keeps serving reads that may miss recent writes."
-          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/use/consistency.md#when-reads-fall-back
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplereadsfallback
 
       - alert: DappleLinkBroken
         expr: max by (job, from, to) (dapple_cluster_link_broken) == 1
@@ -78,7 +87,7 @@ groups:
         # See docs/operate/members.md#how-many-nodes-may-fail.
         annotations:
           summary: "{{ $labels.from }} cannot open a new connection to {{ $labels.to }}, so an election may fail."
-          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/operate/members.md#how-many-nodes-may-fail
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplelinkbroken
 
       - alert: DappleNoSpareNode
         # Only the leader knows which voters can write. If they are not a majority, DappleWritesRefused fires instead.
@@ -93,7 +102,7 @@ groups:
         # Restart or repair a failed voter before any other maintenance.
         annotations:
           summary: "{{ $value }} voters can write. If one more fails, {{ $labels.job }} accepts no writes."
-          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplenosparenode
 
       # A single voter may be intended. It fires only for a day after the job had more.
       - alert: DappleTooFewVoters
@@ -105,7 +114,7 @@ groups:
         # See docs/operate/members.md#add-a-node. If you want a single voter, silence the alert for a day.
         annotations:
           summary: "{{ $labels.job }} needs 3 voters to survive the loss of one, and has {{ $value }}."
-          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/operate/members.md#add-a-node
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dappletoofewvoters
 
       # Two halves of one cluster share its id, so leaders are counted too.
       - alert: DappleTwoClusters
@@ -115,19 +124,25 @@ groups:
         for: 1m
         labels: {severity: critical}
         # Compare the ids in `dapple_cluster_info`, and stop the wrong cluster. Give each intended cluster its own
-        # job, and its own copy of the rules.
+        # job, such as `dapple-staging`.
         annotations:
           summary: "The nodes of {{ $labels.job }} form {{ $value }} clusters, which do not share their writes."
-          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dappletwoclusters
 
       - alert: DappleWritesRefused
-        expr: max by (job) (dapple_cluster_accepts_writes or 0 * (up{job="dapple"} or absent(up{job="dapple"}))) == 0
+        expr: |
+          max by (job) (dapple_cluster_accepts_writes or 0 * (
+            up{job="dapple"}
+            or last_over_time(dapple_raft_is_leader{job=~"dapple.*"}[1d])
+            or (up{job=~"dapple.*"} unless on (job) max_over_time(up[1d]) == 1)
+            or (absent(up{job="dapple"}) unless on () up{job=~"dapple.*"})
+          )) == 0
         for: 1m
         labels: {severity: critical}
         # Run `dapple cluster status`. This also fires if no node responds.
         annotations:
           summary: No node of {{ $labels.job }} accepts writes. dapple cluster status says why.
-          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplewritesrefused
 
       - alert: DappleAlarm
         expr: max by (job, reason, member) (dapple_cluster_member_alarm{reason!~"settings_differ|link_broken"})
@@ -135,7 +150,7 @@ groups:
         # See docs/reference/alerts.md#alarms.
         annotations:
           summary: "{{ $labels.reason }}: {{ $labels.member }} needs an operator. dapple cluster status says why."
-          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alarms
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplealarm
 
       # Settings differ while you change them on one node after another.
       - alert: DappleSettingsDiffer
@@ -145,7 +160,7 @@ groups:
         # See docs/reference/alerts.md#settings_differ.
         annotations:
           summary: Not all nodes of {{ $labels.job }} have the same settings. GET /cluster/status names those that differ.
-          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#settings_differ
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplesettingsdiffer
 
       - alert: DappleStateMachineStopped
         expr: dapple_fsm_failed == 1
@@ -153,7 +168,7 @@ groups:
         # See code 3 in docs/reference/exit-codes.md.
         annotations:
           summary: The state machine of {{ $labels.instance }} has stopped.
-          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/exit-codes.md
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplestatemachinestopped
 
       # A node without a leader has its own alert. A node that serves no reads notices no lag, so entries count too.
       - alert: DappleNodeBehind
@@ -167,7 +182,7 @@ groups:
         # Check the node's disk, its CPU and its link to the leader. A new node catches up by itself.
         annotations:
           summary: "{{ $labels.instance }} does not keep up with the leader, so it cannot serve fresh reads."
-          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplenodebehind
 
       - alert: DappleLeaderChanges
         expr: round(sum by (job) (increase(dapple_raft_takeovers_total[15m]))) > 3
@@ -175,7 +190,7 @@ groups:
         # Look for a slow disk, a busy CPU or packet loss.
         annotations:
           summary: The leader of {{ $labels.job }} has changed {{ $value }} times without a handover within 15 minutes.
-          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dappleleaderchanges
 
       # Each window counts with its most free space, which hides compactions. That space must have shrunk twice in a row,
       # each time fast enough to reach the minimum, so one import is not a trend. The first part looks a day ahead: 27
@@ -202,7 +217,7 @@ groups:
         # See docs/operate/troubleshooting.md#a-disk-is-nearly-full.
         annotations:
           summary: The disk of {{ $labels.instance }} will be nearly full within a day. Writes are refused then.
-          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/operate/troubleshooting.md#a-disk-is-nearly-full
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplediskfillsup
 
       # The second part sees a disk that hangs again and again: slow syncs fill over 15 % of the time. It counts each slow
       # sync with the middle of its bucket, and one of over 4 s as 10 s.
@@ -226,7 +241,7 @@ groups:
         # busy disk or a throttled CPU.
         annotations:
           summary: "{{ $labels.instance }} takes {{ $value | humanizeDuration }} to write its log to disk."
-          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dappleslowdisk
 
       # Movers take a while to delete what may go.
       - alert: DappleStorageFull
@@ -236,7 +251,7 @@ groups:
         # Check that a mover runs for this RSE. If one does, it has no replicas left that it may delete.
         annotations:
           summary: "{{ $labels.rse }} has {{ $value | humanize1024 }}B less free space than its minimum."
-          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplestoragefull
 
       - alert: DappleStorageSpaceUnknown
         expr: max by (job, rse) (dapple_catalogue_missing_space_bytes) < 0
@@ -245,7 +260,7 @@ groups:
         # Run a mover that deletes at this RSE. If the storage reports no free space, set `MaxSpaceAvailable`.
         annotations:
           summary: "The free space at {{ $labels.rse }} is unknown, so nothing is deleted to keep some."
-          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplestoragespaceunknown
 
       - alert: DappleStorageAway
         expr: max by (job, rse) (dapple_catalogue_storage_away) == 1
@@ -254,7 +269,7 @@ groups:
         # Mount its disk. See docs/reference/copies.md#markers.
         annotations:
           summary: "The storage of {{ $labels.rse }} is away, so it gets no copies."
-          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/copies.md#markers
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplestorageaway
 
       - alert: DappleTrashShortened
         expr: max by (job, rse) (dapple_catalogue_trash_alarm) == 1
@@ -263,7 +278,7 @@ groups:
         # Add space, or see docs/use/damaged-files.md#empty-the-trash.
         annotations:
           summary: "{{ $labels.rse }} lacks space, so files leave its trash early, or last copies fill it."
-          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/use/damaged-files.md#empty-the-trash
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dappletrashshortened
 
       - alert: DappleFilesLost
         expr: max by (job) (dapple_catalogue_lost_files) > 0
@@ -272,7 +287,7 @@ groups:
         # See docs/use/damaged-files.md#recover-a-lost-file. Deleting the files ends the alert too.
         annotations:
           summary: "Files in {{ $labels.job }} have no good copy."
-          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/use/damaged-files.md#recover-a-lost-file
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplefileslost
 
       - alert: DappleReplicasBad
         expr: max by (job, rse) (dapple_catalogue_replicas{state="BAD"}) > 0
@@ -281,7 +296,7 @@ groups:
         # See docs/use/damaged-files.md.
         annotations:
           summary: "{{ $value }} replicas at {{ $labels.rse }} stay bad."
-          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/use/damaged-files.md
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplereplicasbad
 
       # The window bridges the retries, during which a rule may not be stuck.
       - alert: DappleRulesStuck
@@ -291,7 +306,7 @@ groups:
         # See docs/use/rules.md#fix-a-stuck-rule.
         annotations:
           summary: "Rules for {{ $labels.rse_expression }} stay stuck."
-          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/use/rules.md#fix-a-stuck-rule
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplerulesstuck
 
       - alert: DappleServerErrors
         expr: |
@@ -303,7 +318,7 @@ groups:
         # leader. See docs/operate/monitoring.md#is-it-up.
         annotations:
           summary: "{{ $value | humanizePercentage }} of the requests to {{ $labels.job }} fail."
-          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dappleservererrors
 
       # A node that hangs for longer than its clients wait has no failed requests.
       - alert: DappleClientsGiveUp
@@ -316,7 +331,7 @@ groups:
         # docs/operate/monitoring.md#is-it-slow.
         annotations:
           summary: "Clients leave before {{ $labels.instance }} has responded to {{ $value | humanizePercentage }} of their {{ $labels.kind }}s."
-          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/operate/monitoring.md#is-it-slow
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dappleclientsgiveup
 
       - alert: DappleReadsShortOfMemory
         expr: |
@@ -327,7 +342,7 @@ groups:
         # docs/reference/limits.md#the-memory-of-reads.
         annotations:
           summary: "{{ $labels.instance }} lacks the memory for its long reads."
-          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/limits.md#the-memory-of-reads
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplereadsshortofmemory
 
       # A site has movers if an RSE names one, if one has ever tried a copy, or if one has lately asked for copies.
       - alert: DappleCopiesWait
@@ -343,7 +358,7 @@ groups:
         # this RSE.
         annotations:
           summary: "A copy to {{ $labels.rse }} has waited {{ $value | humanizeDuration }} for a mover."
-          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/tools/mover.md#run-a-mover
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplecopieswait
 
       - alert: DappleCertificateEnds
         expr: dapple_certificate_expiry_timestamp_seconds - time() < 14 * 86400
@@ -352,7 +367,16 @@ groups:
         # docs/operate/security.md#renew-a-certificate.
         annotations:
           summary: The {{ $labels.use }} certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}, or cannot be used.
-          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/operate/security.md#renew-a-certificate
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplecertificateends
+
+      - alert: DappleAPIKeyEnds
+        expr: min by (job) (dapple_api_key_expiry_timestamp_seconds) - time() < 14 * 86400
+        labels: {severity: warning}
+        # A key has under 14 days left. `dapple account api-key list --all` names it. Revoke the key if no program needs
+        # it, and otherwise see docs/operate/authentication.md#rotate-a-key.
+        annotations:
+          summary: An API key of {{ $labels.job }} expires in {{ $value | humanizeDuration }}.
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dappleapikeyends
 
       # A node without --backup-to lacks this metric. The query looks back two weeks, in case the setting was lost.
       # The second part finds a cluster that has had the setting for two days but has never made a backup.
@@ -366,7 +390,7 @@ groups:
         # silence the alert for two weeks.
         annotations:
           summary: "{{ if $value }}The last backup of {{ $labels.job }} was made {{ $value | humanizeDuration }} ago.{{ else }}{{ $labels.job }} has never had a backup.{{ end }}"
-          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplebackuptooold
 
       # The second part finds a gap that a node has counted before its first scrape.
       - alert: DappleArchiveGap
@@ -380,4 +404,4 @@ groups:
         # starts again, mount the share on every node.
         annotations:
           summary: The archive of {{ $labels.job }} has a new gap, whose times cannot be restored.
-          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
+          runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplearchivegap

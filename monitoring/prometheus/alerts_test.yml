@@ -53,11 +53,11 @@ tests:
           - exp_labels: {job: dapple, severity: warning, instance: a}
             exp_annotations:
               summary: "a lacks the memory for its long reads."
-              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/limits.md#the-memory-of-reads
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplereadsshortofmemory
           - exp_labels: {job: dapple, severity: warning, instance: b}
             exp_annotations:
               summary: "b lacks the memory for its long reads."
-              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/limits.md#the-memory-of-reads
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplereadsshortofmemory
       - {alertname: DappleReadsShortOfMemory, eval_time: 35m}
 
   - name: one of three voters is down, and two read replicas answer
@@ -80,14 +80,14 @@ tests:
           - exp_labels: {severity: warning, job: dapple, instance: c}
             exp_annotations:
               summary: c does not answer.
-              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/exit-codes.md
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplenodedown
       - alertname: DappleNoSpareNode
         eval_time: 10m
         exp_alerts:
           - exp_labels: {severity: critical, job: dapple}
             exp_annotations:
               summary: "2 voters can write. If one more fails, dapple accepts no writes."
-              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplenosparenode
 
   - name: a shared setting is changed on one node after another, and forgotten on the last
     interval: 1m
@@ -102,7 +102,7 @@ tests:
           - exp_labels: {severity: warning, job: dapple}
             exp_annotations:
               summary: Not all nodes of dapple have the same settings. GET /cluster/status names those that differ.
-              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#settings_differ
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplesettingsdiffer
 
   - name: one of five voters is down
     interval: 1m
@@ -127,7 +127,7 @@ tests:
           - exp_labels: {severity: critical, job: dapple}
             exp_annotations:
               summary: No node of dapple accepts writes. dapple cluster status says why.
-              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplewritesrefused
 
   - name: nobody leads
     interval: 15s
@@ -141,7 +141,7 @@ tests:
           - exp_labels: {severity: critical, job: dapple}
             exp_annotations:
               summary: "No node of dapple is the leader, so the cluster accepts no writes."
-              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/operate/troubleshooting.md#a-node-has-no-leader
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplenoleader
 
   - name: members in trouble
     interval: 1m
@@ -160,28 +160,28 @@ tests:
           - exp_labels: {severity: critical, job: dapple, reason: disk_low, member: c}
             exp_annotations:
               summary: "disk_low: c needs an operator. dapple cluster status says why."
-              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alarms
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplealarm
       - alertname: DappleStateMachineStopped
         eval_time: 5m
         exp_alerts:
           - exp_labels: {severity: critical, job: dapple, instance: b}
             exp_annotations:
               summary: The state machine of b has stopped.
-              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/exit-codes.md
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplestatemachinestopped
       - alertname: DappleNodeBehind
         eval_time: 5m
         exp_alerts:
           - exp_labels: {severity: warning, job: dapple, instance: b}
             exp_annotations:
               summary: "b does not keep up with the leader, so it cannot serve fresh reads."
-              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplenodebehind
       - alertname: DappleLeaderChanges
         eval_time: 5m
         exp_alerts:
           - exp_labels: {severity: warning, job: dapple}
             exp_annotations:
               summary: The leader of dapple has changed 5 times without a handover within 15 minutes.
-              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dappleleaderchanges
 
   - name: disks
     interval: 5m
@@ -200,7 +200,7 @@ tests:
           - exp_labels: {severity: warning, job: dapple, instance: a}
             exp_annotations:
               summary: The disk of a will be nearly full within a day. Writes are refused then.
-              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/operate/troubleshooting.md#a-disk-is-nearly-full
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplediskfillsup
 
   - name: a disk that hangs for 4 s in every 15 is slow, but one stall is not
     interval: 1m
@@ -226,7 +226,7 @@ tests:
           - exp_labels: {severity: warning, job: dapple, instance: a}
             exp_annotations:
               summary: a takes 4.096s to write its log to disk.
-              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dappleslowdisk
 
   - name: slow writes of the log
     interval: 1m
@@ -241,7 +241,7 @@ tests:
           - exp_labels: {severity: warning, job: dapple, instance: a}
             exp_annotations:
               summary: a takes 497.5ms to write its log to disk.
-              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dappleslowdisk
 
   - name: clients' mistakes with status 500 are not failures, and a few clients may leave
     interval: 1m
@@ -270,14 +270,14 @@ tests:
           - exp_labels: {severity: warning, job: dapple}
             exp_annotations:
               summary: 12.5% of the requests to dapple fail.
-              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dappleservererrors
       - alertname: DappleClientsGiveUp
         eval_time: 15m
         exp_alerts:
           - exp_labels: {severity: warning, job: dapple, instance: c, kind: write}
             exp_annotations:
               summary: Clients leave before c has responded to 100% of their writes.
-              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/operate/monitoring.md#is-it-slow
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dappleclientsgiveup
 
   - name: failing requests and a certificate
     interval: 1m
@@ -292,14 +292,90 @@ tests:
           - exp_labels: {severity: warning, job: dapple}
             exp_annotations:
               summary: 25% of the requests to dapple fail.
-              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dappleservererrors
       - alertname: DappleCertificateEnds
         eval_time: 15m
         exp_alerts:
           - exp_labels: {severity: warning, job: dapple, instance: a, use: cluster}
             exp_annotations:
               summary: "The cluster certificate of a expires in 1d 0h 0m 0s, or cannot be used."
-              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/operate/security.md#renew-a-certificate
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplecertificateends
+
+  - name: an API key ends, and is rotated
+    interval: 1m
+    input_series:
+      - {series: 'dapple_api_key_expiry_timestamp_seconds{job="dapple",instance="a"}', values: "1210200x30 7776000x30"}
+      - {series: 'dapple_api_key_expiry_timestamp_seconds{job="dapple",instance="b"}', values: "1210200x30 7776000x30"}
+    alert_rule_test:
+      - {alertname: DappleAPIKeyEnds, eval_time: 5m}
+      - alertname: DappleAPIKeyEnds
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: dapple}
+            exp_annotations:
+              summary: An API key of dapple expires in 13d 23h 50m 0s.
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dappleapikeyends
+      - {alertname: DappleAPIKeyEnds, eval_time: 40m}
+
+  - name: of two clusters beside a notifier, one leaves service discovery
+    interval: 1m
+    input_series:
+      - {series: 'up{job="dapple-production",instance="a"}', values: "1x60"}
+      - {series: 'dapple_raft_is_leader{job="dapple-production",instance="a"}', values: "1x60"}
+      - {series: 'dapple_cluster_accepts_writes{job="dapple-production",instance="a"}', values: "1x60"}
+      - {series: 'up{job="dapple-staging",instance="b"}', values: "1x20 stale"}
+      - {series: 'dapple_raft_is_leader{job="dapple-staging",instance="b"}', values: "1x20 stale"}
+      - {series: 'dapple_cluster_accepts_writes{job="dapple-staging",instance="b"}', values: "1x20 stale"}
+      - {series: 'up{job="dapple-notify",instance="n"}', values: "1x30 0x30"}
+    alert_rule_test:
+      - {alertname: DappleNoLeader, eval_time: 15m}
+      - {alertname: DappleWritesRefused, eval_time: 15m}
+      - {alertname: DappleTwoClusters, eval_time: 15m}
+      - alertname: DappleNoLeader
+        eval_time: 50m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: dapple-staging}
+            exp_annotations:
+              summary: No node of dapple-staging is the leader, so the cluster accepts no writes.
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplenoleader
+      - alertname: DappleWritesRefused
+        eval_time: 50m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: dapple-staging}
+            exp_annotations:
+              summary: No node of dapple-staging accepts writes. dapple cluster status says why.
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplewritesrefused
+
+  - name: a second cluster has never responded
+    interval: 1m
+    input_series:
+      - {series: 'up{job="dapple",instance="a"}', values: "1x60"}
+      - {series: 'dapple_raft_is_leader{job="dapple",instance="a"}', values: "1x60"}
+      - {series: 'dapple_cluster_accepts_writes{job="dapple",instance="a"}', values: "1x60"}
+      - {series: 'up{job="dapple-staging",instance="b"}', values: "0x60"}
+      - {series: 'up{job="postgres",instance="p"}', values: "0x60"}
+    alert_rule_test:
+      - alertname: DappleNoLeader
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: dapple-staging}
+            exp_annotations:
+              summary: No node of dapple-staging is the leader, so the cluster accepts no writes.
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplenoleader
+      - alertname: DappleWritesRefused
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: dapple-staging}
+            exp_annotations:
+              summary: No node of dapple-staging accepts writes. dapple cluster status says why.
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplewritesrefused
+      - alertname: DappleNodeDown
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: dapple-staging, instance: b}
+            exp_annotations:
+              summary: b does not answer.
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplenodedown
 
   - name: gaps in the archive
     interval: 1m
@@ -314,14 +390,14 @@ tests:
           - exp_labels: {severity: warning, job: running}
             exp_annotations:
               summary: The archive of running has a new gap, whose times cannot be restored.
-              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplearchivegap
       - alertname: DappleArchiveGap
         eval_time: 142m
         exp_alerts:
           - exp_labels: {severity: warning, job: started}
             exp_annotations:
               summary: The archive of started has a new gap, whose times cannot be restored.
-              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplearchivegap
       - {alertname: DappleArchiveGap, eval_time: 210m}
 
   - name: backups
@@ -337,7 +413,7 @@ tests:
           - exp_labels: {severity: warning, job: dapple}
             exp_annotations:
               summary: The last backup of dapple was made 2d 1h 0m 0s ago.
-              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplebackuptooold
 
   - name: all nodes were started again without --backup-to
     interval: 1h
@@ -351,7 +427,7 @@ tests:
           - exp_labels: {severity: warning, job: dapple}
             exp_annotations:
               summary: The last backup of dapple was made 2d 1h 0m 0s ago.
-              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplebackuptooold
 
   - name: there has never been a backup
     interval: 1h
@@ -366,7 +442,7 @@ tests:
           - exp_labels: {severity: warning, job: dapple}
             exp_annotations:
               summary: dapple has never had a backup.
-              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplebackuptooold
 
   - name: storage is full
     interval: 1m
@@ -382,14 +458,14 @@ tests:
           - exp_labels: {severity: warning, job: dapple, rse: FULL}
             exp_annotations:
               summary: FULL has 2kiB less free space than its minimum.
-              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplestoragefull
       - alertname: DappleStorageSpaceUnknown
         eval_time: 90m
         exp_alerts:
           - exp_labels: {severity: warning, job: dapple, rse: SILENT}
             exp_annotations:
               summary: "The free space at SILENT is unknown, so nothing is deleted to keep some."
-              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplestoragespaceunknown
 
   - name: movers copy to one RSE only
     interval: 1m
@@ -406,7 +482,7 @@ tests:
           - exp_labels: {severity: warning, job: dapple, rse: FAR}
             exp_annotations:
               summary: "A copy to FAR has waited 5h 0m 0s for a mover."
-              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/tools/mover.md#run-a-mover
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplecopieswait
 
   - name: the site has never had a mover
     interval: 1m
@@ -428,7 +504,7 @@ tests:
           - exp_labels: {job: dapple, severity: warning, rse: FAR}
             exp_annotations:
               summary: "A copy to FAR has waited 5h 0m 0s for a mover."
-              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/tools/mover.md#run-a-mover
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplecopieswait
 
   - name: the only mover died before its first copy, and the node has restarted since
     interval: 1m
@@ -458,14 +534,14 @@ tests:
           - exp_labels: {job: dapple, severity: warning, instance: a}
             exp_annotations:
               summary: "a has restarted 5 times within an hour."
-              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/operate/troubleshooting.md#a-node-runs-out-of-memory
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplenoderestarts
       - alertname: DappleReadsFallBack
         eval_time: 15m
         exp_alerts:
           - exp_labels: {job: dapple, severity: warning, instance: a}
             exp_annotations:
               summary: "a keeps serving reads that may miss recent writes."
-              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/use/consistency.md#when-reads-fall-back
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplereadsfallback
 
   - name: alarms name their members
     interval: 1m
@@ -481,14 +557,14 @@ tests:
           - exp_labels: {job: dapple, severity: critical, reason: disk_low, member: n2}
             exp_annotations:
               summary: "disk_low: n2 needs an operator. dapple cluster status says why."
-              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alarms
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplealarm
       - alertname: DappleLinkBroken
         eval_time: 2m
         exp_alerts:
           - exp_labels: {job: dapple, severity: critical, from: n2, to: n3}
             exp_annotations:
               summary: "n2 cannot open a new connection to n3, so an election may fail."
-              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/operate/members.md#how-many-nodes-may-fail
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplelinkbroken
 
   - name: problems of the catalogue last at DISK, and pass at USB
     interval: 1m
@@ -507,35 +583,35 @@ tests:
           - exp_labels: {job: dapple, severity: warning, rse: DISK}
             exp_annotations:
               summary: "The storage of DISK is away, so it gets no copies."
-              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/copies.md#markers
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplestorageaway
       - alertname: DappleTrashShortened
         eval_time: 370m
         exp_alerts:
           - exp_labels: {job: dapple, severity: warning, rse: DISK}
             exp_annotations:
               summary: "DISK lacks space, so files leave its trash early, or last copies fill it."
-              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/use/damaged-files.md#empty-the-trash
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dappletrashshortened
       - alertname: DappleReplicasBad
         eval_time: 370m
         exp_alerts:
           - exp_labels: {job: dapple, severity: warning, rse: DISK}
             exp_annotations:
               summary: "2 replicas at DISK stay bad."
-              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/use/damaged-files.md
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplereplicasbad
       - alertname: DappleFilesLost
         eval_time: 15m
         exp_alerts:
           - exp_labels: {job: dapple, severity: critical}
             exp_annotations:
               summary: "Files in dapple have no good copy."
-              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/use/damaged-files.md#recover-a-lost-file
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplefileslost
       - alertname: DappleRulesStuck
         eval_time: 370m
         exp_alerts:
           - exp_labels: {job: dapple, severity: warning, rse_expression: DISK}
             exp_annotations:
               summary: "Rules for DISK stay stuck."
-              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/use/rules.md#fix-a-stuck-rule
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplerulesstuck
 
   - name: b lags by a few entries, c has no leader, and d needs half a minute to catch up
     interval: 15s
@@ -555,7 +631,7 @@ tests:
           - exp_labels: {job: dapple, severity: warning, instance: b}
             exp_annotations:
               summary: "b does not keep up with the leader, so it cannot serve fresh reads."
-              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#alerts
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplenodebehind
 
   - name: the target of n5 disappears, n4 restarts, and a follower cannot reach n3
     interval: 1m
@@ -574,7 +650,7 @@ tests:
           - exp_labels: {job: dapple, severity: warning, peer: n5}
             exp_annotations:
               summary: "The leader of dapple cannot reach the member n5."
-              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/operate/members.md#remove-a-node
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplememberunreachable
 
   - name: a has four planned restarts after an old crash and is down for the fifth, b crashes four times, and c keeps stopping
     interval: 1m
@@ -592,8 +668,8 @@ tests:
           - exp_labels: {job: dapple, severity: warning, instance: b}
             exp_annotations:
               summary: "b has restarted 4 times within an hour."
-              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/operate/troubleshooting.md#a-node-runs-out-of-memory
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplenoderestarts
           - exp_labels: {job: dapple, severity: warning, instance: c}
             exp_annotations:
               summary: "c has restarted 12 times within an hour."
-              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/operate/troubleshooting.md#a-node-runs-out-of-memory
+              runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplenoderestarts

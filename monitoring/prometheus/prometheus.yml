@@ -1,4 +1,4 @@
-# A starting point: put the addresses of your nodes into targets. The rules expect the job's name to be dapple.
+# A starting point: put the addresses of your nodes into targets. Give each cluster a job whose name begins with dapple.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s

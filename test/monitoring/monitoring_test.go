@@ -29,9 +29,10 @@ const (
 // conditional are metrics that a cluster has only with certain settings; the tests of their packages cover them.
 var conditional = map[string]bool{
 	"dapple_certificate_expiry_timestamp_seconds": true, "dapple_backup_last_success_timestamp_seconds": true, "dapple_archive_lag_seconds": true,
-	"dapple_archive_gaps_total":              true,
-	"dapple_catalogue_missing_space_bytes":   true, // without RSEs that keep space free
-	"dapple_transfer_oldest_waiting_seconds": true, "dapple_transfer_copies_total": true, "dapple_transfer_requests": true,
+	"dapple_api_key_expiry_timestamp_seconds": true, // without API keys
+	"dapple_archive_gaps_total":               true,
+	"dapple_catalogue_missing_space_bytes":    true, // without RSEs that keep space free
+	"dapple_transfer_oldest_waiting_seconds":  true, "dapple_transfer_copies_total": true, "dapple_transfer_requests": true,
 	"dapple_transfer_copied_bytes_total": true, "dapple_transfer_failures_total": true, // without RSEs or copies
 	"dapple_catalogue_replicas": true, "dapple_catalogue_replica_bytes": true, "dapple_catalogue_storage_away": true,
 	"dapple_catalogue_trash_bytes": true, "dapple_catalogue_trash_kept_bytes": true, "dapple_catalogue_trash_alarm": true, // without files
@@ -76,16 +77,15 @@ func TestAlertsFireWhenTheyShould(t *testing.T) {
 	}
 }
 
-func TestEveryAlertLinksToItsRemedy(t *testing.T) {
+func TestEveryAlertLinksToItsSection(t *testing.T) {
+	const path = "docs/reference/alerts.md"
+	page, err := os.ReadFile("../../" + path)
+	require.NoError(t, err)
+
 	for _, rule := range alerts(t) {
-		_, link, found := strings.Cut(rule.Annotations["runbook_url"], "/blob/main/")
-		require.True(t, found, rule.Alert)
-		path, anchor, _ := strings.Cut(link, "#")
-		page, err := os.ReadFile("../../" + path)
-		require.NoError(t, err)
-		if anchor != "" {
-			require.Regexp(t, "(?im)^#+ "+strings.ReplaceAll(anchor, "-", ".")+`\??$`, string(page), rule.Alert)
-		}
+		_, link, _ := strings.Cut(rule.Annotations["runbook_url"], "/blob/main/")
+		require.Equal(t, path+"#"+strings.ToLower(rule.Alert), link)
+		require.Contains(t, string(page), "\n### "+rule.Alert+"\n")
 	}
 }
 

@@ -1,7 +1,7 @@
 package reference
 
 import (
-	"cmp"
+	"fmt"
 	"go/ast"
 	"go/constant"
 	"maps"
@@ -172,13 +172,13 @@ func TestReferenceOfRSEAttributes(t *testing.T) {
 	}
 }
 
-// An alert's row has its summary, and the comment above its annotations.
+// An alert's section has its summary, and the comment above its annotations. Its runbook_url leads there.
 func TestReferenceOfAlerts(t *testing.T) {
 	text, err := os.ReadFile(root + "/monitoring/prometheus/alerts.yml")
 	require.NoError(t, err)
 	var file struct{ Groups []struct{ Rules []yaml.Node } }
 	require.NoError(t, yaml.Unmarshal(text, &file))
-	table := testpage.Header("alert", "severity", "after", "summary", "what to do")
+	var sections []string
 	for _, node := range file.Groups[0].Rules {
 		var rule struct {
 			Alert, For          string
@@ -188,9 +188,15 @@ func TestReferenceOfAlerts(t *testing.T) {
 		key := node.Content[slices.IndexFunc(node.Content, func(n *yaml.Node) bool { return n.Value == "annotations" })]
 		require.NotEmpty(t, key.HeadComment, "%s needs a comment above its annotations that says what to do", rule.Alert)
 		remedy := regexp.MustCompile(`(?m)^# `).ReplaceAllString(key.HeadComment, "")
-		table += testpage.Row(testpage.Code(rule.Alert), rule.Labels["severity"], cmp.Or(rule.For, "0s"), cell(t, withPlaceholders(rule.Annotations["summary"])), cell(t, remedy))
+
+		when := "at once"
+		if rule.For != "" {
+			when = "after " + rule.For
+		}
+		sections = append(sections, fmt.Sprintf("### %s\n\n*%s, %s:* %s.\n\n%s.\n",
+			rule.Alert, cell(t, rule.Labels["severity"]), when, cell(t, withPlaceholders(rule.Annotations["summary"])), cell(t, remedy)))
 	}
-	testpage.CheckTable(t, pages+"alerts.md", "alerts", table)
+	testpage.CheckTable(t, pages+"alerts.md", "alerts", strings.Join(sections, "\n"))
 }
 
 // withPlaceholders replaces the templates in an alert's summary with words such as JOB.

@@ -33,8 +33,20 @@ type ListedAccount struct {
 
 // ListAccounts lists the active accounts.
 func (c *Client) ListAccounts(ctx context.Context) iter.Seq2[ListedAccount, error] {
-	return streamLines[ListedAccount](ctx, c, request{method: http.MethodGet, path: escapePath("accounts")})
+	return c.listAccounts(ctx, nil)
 }
+
+// ListSuspendedAccounts lists the suspended accounts.
+func (c *Client) ListSuspendedAccounts(ctx context.Context) iter.Seq2[ListedAccount, error] {
+	return c.listAccounts(ctx, suspendedAccounts())
+}
+
+func (c *Client) listAccounts(ctx context.Context, filter url.Values) iter.Seq2[ListedAccount, error] {
+	return streamLines[ListedAccount](ctx, c, request{method: http.MethodGet, path: escapePath("accounts"), query: filter})
+}
+
+// suspendedAccounts returns the query with which the routes of accounts accept suspended ones.
+func suspendedAccounts() url.Values { return url.Values{"account_status": {"SUSPENDED"}} }
 
 // AddAccount adds an account of type USER, GROUP, SERVICE or, from feature level 13, READER.
 func (c *Client) AddAccount(ctx context.Context, account, kind, email string) error {

@@ -39,6 +39,22 @@ type ClusterStatus struct {
 	// Warnings lists the members' lasting faults that are not alarms. It is nil if no member has reported its
 	// measurements.
 	Warnings []MemberWarning `json:"warnings,omitzero"`
+	// EndingAPIKeys is nil unless an API key of an active account expires within 14 days.
+	EndingAPIKeys *EndingAPIKeys `json:"ending_api_keys,omitempty"`
+}
+
+// EndingAPIKeys describes the API keys that expire within 14 days.
+type EndingAPIKeys struct {
+	Count int `json:"count"`
+	// First has up to five of the keys, the earliest end first.
+	First []EndingAPIKey `json:"first"`
+}
+
+// EndingAPIKey names an API key and its end, which has the API's time format.
+type EndingAPIKey struct {
+	Account string `json:"account"`
+	Name    string `json:"name"`
+	Expires string `json:"expires_at"`
 }
 
 // Writes reports whether a cluster accepts writes.
@@ -103,6 +119,10 @@ type Member struct {
 	StartedAfterCrash *bool `json:"started_after_crash,omitempty"`
 	// DiskFreeBytes is the free space of the data folder's file system, or nil if unknown.
 	DiskFreeBytes *uint64 `json:"disk_free_bytes,omitempty"`
+	// MemoryBytes is the resident memory of the member's process. MemoryLimitBytes is the limit of its container or
+	// service, or else the machine's memory. Each is 0 if unknown.
+	MemoryBytes      uint64 `json:"memory_bytes,omitempty"`
+	MemoryLimitBytes uint64 `json:"memory_limit_bytes,omitempty"`
 	// LogSyncSeconds is the mean time of the member's latest syncs of its log, or nil if unknown.
 	LogSyncSeconds *float64 `json:"log_sync_seconds,omitempty"`
 	// HTTPSCertificateExpires and ClusterCertificateExpires are the ends of the certificates for clients and for other

@@ -16,10 +16,10 @@ const vitalsInterval = time.Second
 // responses counts the responses to clients since the start, and those that failed by the node's fault. certificates
 // returns the Unix time at which each certificate expires, by its use, and 0 for one that cannot be used. Status
 // calls it too, so it must not wait for a file.
-func (m *Member) WatchVitals(ctx context.Context, responses func() (all, failed uint64), certificates func() map[string]int64) {
+func (m *Member) WatchVitals(ctx context.Context, responses func() (all, failed uint64), certificates func() map[string]int64, memory func() vitals.Memory) {
 	m.certificateEnds.Store(&certificates)
 	measure := func() {
-		reading := vitals.Reading{Certificates: certificates(), FreeDisk: m.freeDisk()}
+		reading := vitals.Reading{Certificates: certificates(), FreeDisk: m.freeDisk(), Memory: memory()}
 		reading.Responses, reading.Failures = responses()
 		if m.core.Raft() != nil { // until then, the store may be replaced
 			reading.RunningSync = m.core.Store.Stuck()

@@ -4,6 +4,9 @@ import (
 	"context"
 	"time"
 
+	"github.com/prometheus/procfs"
+
+	"github.com/dapple-catalogue/dapple/cluster/vitals"
 	"github.com/dapple-catalogue/dapple/internal/timing"
 )
 
@@ -20,8 +23,31 @@ func (n *Node) watchCertificates(ctx context.Context) {
 }
 
 // watchVitals gives the cluster the measurements of this node that only the node has, until ctx ends.
-func (n *Node) watchVitals(ctx context.Context) {
-	n.cluster.WatchVitals(ctx, n.server.Metrics.Responses, n.certificateExpiry.ends)
+func (n *Node) watchVitals(ctx context.Context, memoryLimit int64) {
+	memory := func() vitals.Memory { return vitals.Memory{Used: residentMemory(), Limit: uint64(memoryLimit)} }
+	n.cluster.WatchVitals(ctx, n.server.Metrics.Responses, n.certificateExpiry.ends, memory)
+}
+
+// residentMemory returns the resident memory of the process in bytes, or 0 on a system without /proc.
+func residentMemory() uint64 {
+	self, err := procfs.Self()
+	if err != nil {
+		return 0
+	}
+
+	stat, err := self.Stat()
+	if err != nil {
+		return 0
+	}
+	return uint64(stat.ResidentMemory())
+}
+
+// availableMemory returns the smaller of the node's limit and the machine's memory, or 0 if both are unknown.
+func (c *Config) availableMemory() int64 {
+	if c.MemoryLimit == 0 || c.MachineMemory == 0 {
+		return max(c.MemoryLimit, c.MachineMemory)
+	}
+	return min(c.MemoryLimit, c.MachineMemory)
 }
 
 // checkCertificateHost returns an error if the cluster's certificate in use is not for the node's address or name.

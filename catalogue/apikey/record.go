@@ -5,6 +5,8 @@ package apikey
 import (
 	"bytes"
 	"encoding/binary"
+	"iter"
+	"time"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 )
@@ -14,6 +16,8 @@ const (
 	MaxSeconds = 366 * 24 * 3600
 	// MaxPerAccount bounds the records of an account, which several commands scan.
 	MaxPerAccount = 100
+	// Notice is the remaining lifetime below which a key is announced, as in the alert DappleAPIKeyEnds.
+	Notice = 14 * 24 * time.Hour
 
 	recordFormat = 1
 )
@@ -67,6 +71,22 @@ func Find(v kv.View, account string, digest []byte) (*Record, error) {
 func List(v kv.View, account string) ([]*Record, error) {
 	low := storeKey(account, nil)
 	return kv.List(v, low, func(key, value []byte) (*Record, error) { return Parse(key[len(low):], value) })
+}
+
+// Owned is a key with its account.
+type Owned struct {
+	Account string
+	*Record
+}
+
+// All returns the keys of all accounts, including expired keys.
+func All(v kv.View) iter.Seq2[Owned, error] {
+	low := []byte{kv.TableAPIKey}
+	return kv.Records(v, low, kv.PrefixEnd(low), func(key, value []byte) (Owned, error) {
+		account, digest, _ := bytes.Cut(key[len(low):], []byte{0})
+		k, err := Parse(digest, value)
+		return Owned{string(account), k}, err
+	})
 }
 
 // Put stores a key of an account.

@@ -64,6 +64,9 @@ func (c *Core) openStore() (err error) {
 		return err
 	}
 	c.Store.DiskFull, c.Store.WriteFailed = c.Config.Reserve.Free, c.noteFailedWrite
+	if c.Store.Crashed {
+		c.Log.Warn("the last run of this node ended in a crash or a kill: if its log has no error, look for a lack of memory or a power failure")
+	}
 	if flaw := c.Store.Damage.Harmless; flaw != nil {
 		c.Log.Warn("the journal is damaged beyond its last record, so no write is lost: check the disk", "file", raftlog.JournalName, "error", flaw)
 	}

@@ -19,9 +19,10 @@ const (
 
 // Reading holds the measurements that a Monitor does not make itself.
 type Reading struct {
-	// FreeDisk, Crashed and Certificates are as in Report.
+	// FreeDisk, Memory, Crashed and Certificates are as in Report.
 	Crashed      *bool
 	FreeDisk     *uint64
+	Memory       Memory
 	Certificates map[string]int64
 	// RunningSync is the age of the append to the log that is running, or 0.
 	RunningSync time.Duration
@@ -104,7 +105,10 @@ func (m *Monitor) Report(now time.Time, r Reading, log *slog.Logger) *Report {
 	found := slices.Concat(m.slowDisk(recurring), m.failingRequests(), m.endingCertificates(now, r.Certificates))
 	m.logChanges(found, log)
 
-	report := &Report{Uptime: now.Sub(m.started), FreeDisk: r.FreeDisk, LogSync: m.shownSync(hanging), Crashed: r.Crashed, Certificates: r.Certificates}
+	report := &Report{
+		Uptime: now.Sub(m.started), FreeDisk: r.FreeDisk, Memory: r.Memory, LogSync: m.shownSync(hanging),
+		Crashed: r.Crashed, Certificates: r.Certificates,
+	}
 	for _, f := range found {
 		report.Warnings = append(report.Warnings, Warning{Reason: f.reason, Message: f.message, Since: f.since})
 	}

@@ -136,7 +136,8 @@ func (w *Watcher) ReachableVoters() float64 {
 }
 
 // describeReach says how many of the voters are reachable, and for how long the others have not responded.
-// failing holds the time of each unreachable voter's first failure, by name.
+// failing holds the time of each unreachable voter's first failure, by name. A voter may have been down for longer,
+// because a follower calls the other followers only once it has lost the leader.
 func describeReach(voters int, failing map[string]time.Time) string {
 	var ages []string
 	byAge := map[string][]string{}
@@ -153,7 +154,7 @@ func describeReach(voters int, failing map[string]time.Time) string {
 	}
 	parts := make([]string, len(ages))
 	for i, age := range ages {
-		parts[i] = strings.Join(byAge[age], ", ") + " unreachable for " + age
+		parts[i] = strings.Join(byAge[age], ", ") + " unreachable for at least " + age
 	}
 	return text + " (" + strings.Join(parts, "; ") + ")"
 }

@@ -3,6 +3,7 @@ paths:
     get:
       tags: [accounts]
       summary: List the accounts.
+      description: Any other parameter filters by the attribute of that name. `admin=true` lists all admins besides root.
       parameters:
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}

@@ -88,6 +88,7 @@ func (o *Operator) showStatus(req *edge.Request) {
 			status.NextLevel = kv.NewestFeatureLevel
 		}
 		status.IndexedPercent, _ = edge.ReadLocal(req, indexes.Percent)
+		status.EndingAPIKeys, _ = edge.ReadLocal(req, endingKeys)
 	}
 
 	if err := req.Shared.CheckLevel(); err != nil && status.Writes.Accepted {

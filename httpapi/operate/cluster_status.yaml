@@ -75,10 +75,12 @@ components:
               reachable: {type: boolean, description: 'Whether the leader reaches the member or, without a leader, whether this node does.'}
               fault: {type: string, description: 'What is wrong with the member, if it is not healthy.'}
               reads: {type: string, enum: [refused, fall_back], description: 'Set while the member refuses default reads because it cannot catch up with a leader, or lets them fall back under `--default-consistency fresh`.'}
-              unreachable_since: {type: string, description: 'The time since which the member has not responded, such as Mon, 02 Jan 2006 15:04:05 UTC.'}
-              unreachable_seconds: {type: number, description: The number of seconds for which the member has not responded.}
-              uptime_seconds: {type: number, description: 'The time since the member started. It is omitted, like the next four fields, if the member cannot be reached.'}
+              unreachable_since: {type: string, description: 'The time of the first call that the member has not responded to, such as Mon, 02 Jan 2006 15:04:05 UTC. It may have failed earlier, because followers do not call each other while they have a leader.'}
+              unreachable_seconds: {type: number, description: The number of seconds since that time.}
+              uptime_seconds: {type: number, description: 'The time since the member started. It is omitted, like the next six fields, if the member cannot be reached.'}
               disk_free_bytes: {type: integer, description: The free space of the file system with the member's data folder.}
+              memory_bytes: {type: integer, description: The resident memory of the member's process. Only Linux reports it.}
+              memory_limit_bytes: {type: integer, description: "The limit of the member's container or service, or the machine's memory if that is less or there is no limit."}
               log_sync_seconds: {type: number, description: 'The mean time that the member took to sync its log, over the 10 s up to its latest sync. While a slow sync runs, it is at least the age of that sync.'}
               https_certificate_expires: {type: string, description: 'The end of the certificate for clients, or of an authority in its chain that ends earlier, such as Mon, 02 Jan 2006 15:04:05 UTC. It is omitted without such a certificate, and is 1 January 1970 if the certificate cannot be used.'}
               cluster_certificate_expires: {type: string, description: The same for the certificate between nodes.}
@@ -112,6 +114,20 @@ components:
               member: {type: string, description: The id of the member.}
               message: {type: string}
               since: {type: string, description: 'The start of the fault, such as Mon, 02 Jan 2006 15:04:05 UTC.'}
+        ending_api_keys:
+          type: object
+          description: The API keys of active accounts that expire within 14 days. It is omitted if there are none.
+          properties:
+            count: {type: integer}
+            first:
+              type: array
+              description: Up to five of the keys, the earliest end first.
+              items:
+                type: object
+                properties:
+                  account: {type: string}
+                  name: {type: string}
+                  expires_at: {type: string, description: 'A time such as Mon, 02 Jan 2006 15:04:05 UTC.'}
         alarms:
           type: array
           description: 'Faults of members that need an operator; the metric dapple_cluster_alarms counts them by reason.'

@@ -18,6 +18,7 @@ func addVitals(status *client.ClusterStatus, shown *client.Member, m cluster.Mem
 	shown.UptimeSeconds = new(v.Uptime.Round(time.Second).Seconds())
 	shown.StartedAfterCrash = v.Crashed
 	shown.DiskFreeBytes = v.FreeDisk
+	shown.MemoryBytes, shown.MemoryLimitBytes = v.Memory.Used, v.Memory.Limit
 	if v.LogSync != nil {
 		shown.LogSyncSeconds = new(v.LogSync.Round(time.Microsecond).Seconds())
 	}

@@ -15,7 +15,7 @@ import (
 )
 
 // Sizes is a Prometheus collector that reports each RSE's replica counts and bytes, shortfall of free space, and
-// trash size, and the stuck rules and lost files. It reads the catalogue's counters at each scrape.
+// trash size, the stuck rules and lost files, and the next end of an API key. It reads the catalogue at each scrape.
 type Sizes struct{ Reader state.Reader }
 
 var (
@@ -39,7 +39,7 @@ var (
 
 // Describe implements prometheus.Collector.
 func (z *Sizes) Describe(out chan<- *prometheus.Desc) {
-	for _, d := range []*prometheus.Desc{sizeReplicas, sizeBytes, sizeMissing, sizeAway, sizeMover, sizeTrash, sizeKept, sizeTrashAlarm, stuckRules, lostFiles} {
+	for _, d := range []*prometheus.Desc{sizeReplicas, sizeBytes, sizeMissing, sizeAway, sizeMover, sizeTrash, sizeKept, sizeTrashAlarm, stuckRules, lostFiles, keyExpiry} {
 		out <- d
 	}
 }
@@ -74,7 +74,7 @@ func (z *Sizes) collectSizes(out chan<- prometheus.Metric) error {
 			out <- prometheus.MustNewConstMetric(sizeBytes, prometheus.GaugeValue, float64(tally.Bytes), rse.Name, name)
 		}
 	}
-	return errors.Join(collectMissing(v, out), collectProblems(v, out))
+	return errors.Join(collectMissing(v, out), collectProblems(v, out), collectKeyExpiry(v, out))
 }
 
 func collectMissing(v state.View, out chan<- prometheus.Metric) error {

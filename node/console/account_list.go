@@ -15,8 +15,13 @@ type accountList struct {
 	ByName bool
 	// Close counts the accounts that are close to a quota.
 	Close int
+	// Admins has the names of all admins, also of those on other pages.
+	Admins []string
 	list[accountUse]
 }
+
+// IsAdmin reports whether an account is an admin.
+func (l accountList) IsAdmin(name string) bool { return slices.Contains(l.Admins, name) }
 
 // listedAccount is embedded under this name, so that templates reach its field Account.
 type listedAccount = client.ListedAccount
@@ -55,6 +60,10 @@ func showAccounts(p *page) error {
 		return err
 	}
 	page := accountList{ByName: partial || p.Query("sort") == "name" || p.Query("after") != ""}
+	if page.Admins, err = p.api().Admins(p.ctx()); err != nil {
+		return err
+	}
+
 	var all list[listedAccount]
 	if page.ByName {
 		all, err = getList[listedAccount](p, "/accounts", nil)

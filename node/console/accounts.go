@@ -19,7 +19,8 @@ func (a account) IsConfined() bool { return a.Type == client.AccountConfined }
 // accountPage holds the data of the page about one account.
 type accountPage struct {
 	account
-	Usage []accountSpace
+	IsAdmin bool
+	Usage   []accountSpace
 	// Hidden is set if the usage is not known: the user may not see it, or the account is not active.
 	Hidden bool
 	// Files, Bytes and Unlocked are the sums of Usage.
@@ -100,6 +101,12 @@ func showAccount(p *page) error {
 	}
 
 	page := accountPage{account: account(found)}
+	if page.Status != "DELETED" {
+		if page.IsAdmin, err = p.quietAPI().IsAdmin(p.ctx(), name); err != nil {
+			return err
+		}
+	}
+
 	page.Usage, err = p.accountSpaces(name)
 	// After a 403 or 404, still show the account's page, but without its storage usage. The user may lack
 	// permission to see the usage, or the account may be suspended.

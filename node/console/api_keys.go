@@ -4,11 +4,9 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/dapple-catalogue/dapple/catalogue/apikey"
 	"github.com/dapple-catalogue/dapple/client"
 )
-
-// keyWarning is the remaining lifetime from which the list marks an API key.
-const keyWarning = 14 * 24 * time.Hour
 
 // apiKey is a row in an account's list of API keys.
 type apiKey struct {
@@ -34,7 +32,7 @@ func (p *page) readAPIKeys(name string) (keys []apiKey, shown bool, err error) {
 			return nil, false, err
 		}
 		left := time.Until(ends)
-		keys = append(keys, apiKey{APIKey: key, Expired: left <= 0, EndsSoon: left <= keyWarning})
+		keys = append(keys, apiKey{APIKey: key, Expired: left <= 0, EndsSoon: left < apikey.Notice})
 	}
 	return keys, true, nil
 }

@@ -41,7 +41,7 @@ func limitConcerns[T any](o *overview, all []T) []T {
 
 // findConcerns fills o.Concerns, the most urgent first.
 func (o *overview) findConcerns() {
-	o.Concerns = slices.Concat(o.clusterConcerns(), o.pausedDeletions(), o.lostFiles(), o.badReplicas(), o.stuckRules(), o.awayRSEs(), o.crowdedRSEs(), o.failedCopies(), o.lateCopies(), o.overdueMaintenance())
+	o.Concerns = slices.Concat(o.clusterConcerns(), o.pausedDeletions(), o.lostFiles(), o.badReplicas(), o.stuckRules(), o.awayRSEs(), o.crowdedRSEs(), o.failedCopies(), o.lateCopies(), o.overdueMaintenance(), o.endingKeys())
 	o.Concerns = append(o.Concerns, limitConcerns(o, withdrawnConcerns(o.Withdrawn, time.Now()))...)
 	slices.SortStableFunc(o.Concerns, func(a, b concern) int { return cmp.Compare(b.Tone, a.Tone) })
 }
@@ -71,6 +71,23 @@ func (o *overview) clusterConcerns() (found []concern) {
 			c.Label, c.Tone = stateLabel(p.Reason), toneSoon
 		}
 		found = append(found, c)
+	}
+	return found
+}
+
+// endingKeys returns a concern per API key that expires soon.
+func (o *overview) endingKeys() (found []concern) {
+	if o.Cluster == nil || o.Cluster.EndingAPIKeys == nil {
+		return nil
+	}
+
+	keys := o.Cluster.EndingAPIKeys
+	o.More = o.More || keys.Count > len(keys.First)
+	for _, k := range keys.First {
+		found = append(found, concern{
+			Tone: toneSoon, Label: "Key ends", Where: k.Account, Text: "needs a successor for its API key " + k.Name,
+			Why: "The key expires on " + k.Expires + ". Rotate it, or revoke it.", Path: accountPath(k.Account), Link: "Show keys",
+		})
 	}
 	return found
 }

@@ -26,7 +26,7 @@ type vital struct {
 	IsNumber bool
 }
 
-// Vitals returns a member's uptime, free disk, time to sync its log, and the end of its certificates.
+// Vitals returns a member's uptime, free disk, memory, time to sync its log, and the end of its certificates.
 func (o overview) Vitals(m client.Member) []vital {
 	uptime := vital{Label: "Uptime", IsNumber: true}
 	if m.UptimeSeconds != nil {
@@ -49,13 +49,26 @@ func (o overview) Vitals(m client.Member) []vital {
 		logSync.Class = "text-amber"
 	}
 
-	cells := []vital{uptime, disk, logSync, certificateVital(m)}
+	cells := []vital{uptime, disk, memoryVital(m), logSync, certificateVital(m)}
 	for i := range cells {
 		if cells[i].Text == "" {
 			cells[i].Text, cells[i].Class = "unknown", "soft"
 		}
 	}
 	return cells
+}
+
+func memoryVital(m client.Member) vital {
+	memory := vital{Label: "Memory", IsNumber: true}
+	if m.MemoryBytes == 0 {
+		return memory
+	}
+
+	memory.Text = formatBytes(m.MemoryBytes)
+	if m.MemoryLimitBytes > 0 {
+		memory.Text += " of " + formatBytes(m.MemoryLimitBytes)
+	}
+	return memory
 }
 
 func formatMilliseconds(ms float64) string {

@@ -14,7 +14,10 @@ func TestOverviewKnowsEveryMember(t *testing.T) {
 		return time.Now().AddDate(0, 0, days).Add(2 * time.Hour).UTC().Format(time.RFC1123)
 	}
 	members := []client.Member{
-		{ID: "n1@1", Name: "n1", UptimeSeconds: new(7200.0), DiskFreeBytes: new(uint64(76e9)), LogSyncSeconds: new(0.0012), HTTPSCertificateExpires: inDays(5)},
+		{
+			ID: "n1@1", Name: "n1", UptimeSeconds: new(7200.0), DiskFreeBytes: new(uint64(76e9)), LogSyncSeconds: new(0.0012),
+			HTTPSCertificateExpires: inDays(5), MemoryBytes: 490e6, MemoryLimitBytes: 2e9,
+		},
 		{
 			ID: "n2@1", Name: "n2", UptimeSeconds: new(5.0), DiskFreeBytes: new(uint64(3e6)), LogSyncSeconds: new(0.3),
 			HTTPSCertificateExpires: inDays(300), ClusterCertificateExpires: inDays(30),
@@ -38,9 +41,9 @@ func TestOverviewKnowsEveryMember(t *testing.T) {
 		rows = append(rows, row)
 	}
 	require.Equal(t, [][]string{
-		{"2 h|", "76 GB|", "1.2 ms|", "in 5 days|text-amber"},
-		{"5 s|", "3.0 MB|", "300 ms|text-amber", "in 30 days|"},
-		{"unknown|soft", "unknown|soft", "unknown|soft", "unknown|soft"},
+		{"2 h|", "76 GB|", "490 MB of 2.0 GB|", "1.2 ms|", "in 5 days|text-amber"},
+		{"5 s|", "3.0 MB|", "unknown|soft", "300 ms|text-amber", "in 30 days|"},
+		{"unknown|soft", "unknown|soft", "unknown|soft", "unknown|soft", "unknown|soft"},
 	}, rows)
 	require.Equal(t, &freeDisk{Node: "n2", Free: 3e6, IsLeast: true}, o.FullestDisk())
 

@@ -111,23 +111,14 @@ func (p *page) identifyUser() error {
 		return nil
 	}
 
-	attributes, err := getJSON[[]struct {
-		Key   string
-		Value any
-	}](p.quiet(), apiPath("accounts", who.Account, "attr"), nil)
+	p.Admin, err = p.quietAPI().IsAdmin(p.ctx(), who.Account)
 	if statusOf(err) == http.StatusServiceUnavailable && p.showsCluster() {
 		// The node refuses the catalogue's routes, but it still shows the cluster's status, and only to admins.
 		_, err = p.quietAPI().ClusterStatus(p.ctx())
 		p.Admin = err == nil
 		return nil
 	}
-	if err != nil {
-		return err
-	}
-	for _, a := range attributes {
-		p.Admin = p.Admin || a.Key == "admin" && a.Value == true
-	}
-	return nil
+	return err
 }
 
 // renderPage responds with status 200 and the named template.

@@ -28,6 +28,7 @@ func TestConsole(t *testing.T) {
 		{"escape leads back", testEscape},
 		{"charts", testCharts},
 		{"parts of pages", testParts},
+		{"review of access", testAccessReview},
 		{"operator tasks", testOperatorTasks},
 		{"tasks by keyboard", testTasksByKeyboard},
 	} {

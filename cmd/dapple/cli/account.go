@@ -3,7 +3,10 @@ package cli
 import (
 	"context"
 	"errors"
+	"fmt"
 	"iter"
+	"slices"
+	"strings"
 
 	"github.com/dustin/go-humanize"
 
@@ -13,12 +16,13 @@ import (
 
 // accountCmd groups the commands for accounts and their logins.
 type accountCmd struct {
-	List              accountListCmd       `cmd:"" help:"List the accounts."`
+	List              accountListCmd       `cmd:"" help:"List the accounts, and say which are admins."`
 	Show              accountShowCmd       `cmd:"" help:"Show an account with its quotas and the space that it uses."`
 	Add               accountAddCmd        `cmd:"" help:"Add an account."`
 	Delete            accountDeleteCmd     `cmd:"" help:"Delete an account. It can no longer log in; its data and rules stay."`
 	Suspend           accountSuspendCmd    `cmd:"" help:"Refuse all logins and requests of an account until you resume it. Its data and rules stay."`
 	Resume            accountResumeCmd     `cmd:"" help:"Let a suspended account work again."`
+	Admin             accountAdminCmd      `cmd:"" help:"Make an account an admin, or take that right away."`
 	Identity          accountIdentityCmd   `cmd:"" help:"Show or change who can log in to an account."`
 	Quota             accountQuotaCmd      `cmd:"" help:"Show or change how much space the rules of an account may use at RSEs."`
 	AddApplication    addApplicationCmd    `cmd:"" help:"Add an account, login, scope and quota for a program that manages its own replicas and rules at the given RSEs."`
@@ -40,15 +44,47 @@ type accountListCmd struct {
 	Limit  int `env:"-" help:"Maximum number of lines." placeholder:"N"`
 }
 
-// Run lists the active accounts.
+// listedAccount is a line of account list.
+type listedAccount struct {
+	client.ListedAccount
+	Admin bool `json:"admin"`
+}
+
+// Run lists the active accounts. Scripts rely on the columns of a piped table, so its admins go to standard error.
 func (l *accountListCmd) Run(ctx context.Context, s *Streams) error {
 	return l.View(ctx, s, func(api *client.Client) error {
-		return PrintList(s, &l.Format, atMost(api.ListAccounts(ctx), l.Limit),
-			Col("ACCOUNT", func(a *client.ListedAccount) string { return a.Account }),
-			Col("TYPE", func(a *client.ListedAccount) string { return a.Type }),
-			Col("EMAIL", func(a *client.ListedAccount) string { return a.Email }),
-		)
+		admins, err := api.Admins(ctx)
+		if err != nil {
+			return err
+		}
+
+		accounts := func(yield func(listedAccount, error) bool) {
+			for a, err := range atMost(api.ListAccounts(ctx), l.Limit) {
+				if !yield(listedAccount{a, slices.Contains(admins, a.Account)}, err) {
+					return
+				}
+			}
+		}
+		if err := PrintList(s, &l.Format, accounts, accountColumns(isTerminal(s.Out))...); err != nil {
+			return err
+		}
+
+		if !l.ForPrograms() && !isTerminal(s.Out) {
+			fmt.Fprintln(s.Err, "admins:", strings.Join(admins, ", "))
+		}
+		return nil
 	})
+}
+
+func accountColumns(withAdmin bool) []Column[listedAccount] {
+	columns := []Column[listedAccount]{
+		Col("ACCOUNT", func(a *listedAccount) string { return a.Account }),
+		Col("TYPE", func(a *listedAccount) string { return a.Type }),
+	}
+	if withAdmin {
+		columns = append(columns, Col("ADMIN", func(a *listedAccount) string { return yesNo(a.Admin) }))
+	}
+	return append(columns, Col("EMAIL", func(a *listedAccount) string { return a.Email }))
 }
 
 type accountShowCmd struct {
@@ -60,6 +96,7 @@ type accountShowCmd struct {
 // shownAccount is the output of account show.
 type shownAccount struct {
 	client.Account
+	Admin      bool                   `json:"admin"`
 	Identities []client.Identity      `json:"identities"`
 	Usage      []client.AccountUsage  `json:"usage"`
 	Unlocked   []client.UnlockedUsage `json:"unlocked,omitempty"`
@@ -69,37 +106,58 @@ type shownAccount struct {
 // Run shows the account.
 func (c *accountShowCmd) Run(ctx context.Context, s *Streams) error {
 	return c.View(ctx, s, func(api *client.Client) error {
-		found, err := api.GetAccount(ctx, c.Name)
+		a, err := readAccount(ctx, api, c.Name)
 		if err != nil {
 			return err
 		}
-		a := shownAccount{Account: found}
-		fields := []field{{"account", found.Account}, {"type", found.Type}, {"status", found.Status}, {"email", found.Email}}
-		if a.Identities, err = collectIfPermitted(api.Identities(ctx, c.Name)); err != nil {
-			return err
-		}
-		for _, identity := range a.Identities {
-			fields = append(fields, field{"identity", identity.Identity + " (" + identity.Type + ")"})
-		}
-		if found.Type == client.AccountConfined && found.Status == "ACTIVE" {
-			if a.Grants, err = api.GrantedScopes(ctx, c.Name); err != nil {
-				return err
-			}
-		}
-		for _, scope := range a.Grants {
-			fields = append(fields, field{"grant", scope})
-		}
-		if a.Usage, err = collectIfPermitted(api.AccountUsage(ctx, c.Name, "")); err != nil {
-			return err
-		}
-		for _, usage := range a.Usage {
-			fields = append(fields, usageFields(s, &usage)...)
-			if usage.Unlocked > 0 {
-				a.Unlocked = append(a.Unlocked, client.UnlockedUsage{RSE: usage.RSE, Bytes: usage.Unlocked})
-			}
-		}
-		return printItem(s, &c.Format, a, fields...)
+		return printItem(s, &c.Format, a, a.fields(s)...)
 	})
+}
+
+func readAccount(ctx context.Context, api *client.Client, name string) (a shownAccount, err error) {
+	if a.Account, err = api.GetAccount(ctx, name); err != nil {
+		return a, err
+	}
+	if a.Status != "DELETED" {
+		if a.Admin, err = api.IsAdmin(ctx, a.Account.Account); err != nil {
+			return a, err
+		}
+	}
+
+	if a.Identities, err = collectIfPermitted(api.Identities(ctx, name)); err != nil {
+		return a, err
+	}
+	if a.Type == client.AccountConfined && a.Status == "ACTIVE" {
+		if a.Grants, err = api.GrantedScopes(ctx, name); err != nil {
+			return a, err
+		}
+	}
+
+	a.Usage, err = collectIfPermitted(api.AccountUsage(ctx, name, ""))
+	for _, usage := range a.Usage {
+		if usage.Unlocked > 0 {
+			a.Unlocked = append(a.Unlocked, client.UnlockedUsage{RSE: usage.RSE, Bytes: usage.Unlocked})
+		}
+	}
+	return a, err
+}
+
+func (a *shownAccount) fields(s *Streams) []field {
+	fields := []field{{"account", a.Account.Account}, {"type", a.Type}, {"status", a.Status}, {"email", a.Email}}
+	if a.Admin {
+		fields = append(fields, field{"admin", "yes"})
+	}
+
+	for _, identity := range a.Identities {
+		fields = append(fields, field{"identity", identity.Identity + " (" + identity.Type + ")"})
+	}
+	for _, scope := range a.Grants {
+		fields = append(fields, field{"grant", scope})
+	}
+	for _, usage := range a.Usage {
+		fields = append(fields, usageFields(s, &usage)...)
+	}
+	return fields
 }
 
 // collectIfPermitted returns the items of a short list. It returns an empty list if the user may

@@ -8,12 +8,11 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/apikey"
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
 )
 
 type apiKeyCmd struct {
 	Add    apiKeyAddCmd    `cmd:"" help:"Make an API key for your account, and print it. This needs your password."`
-	List   apiKeyListCmd   `cmd:"" help:"List the API keys of an account."`
+	List   apiKeyListCmd   `cmd:"" help:"List the API keys of an account, or of all accounts, with their ends."`
 	Revoke apiKeyRevokeCmd `cmd:"" help:"Revoke an API key and its tokens."`
 }
 
@@ -55,7 +54,7 @@ func (c *apiKeyAddCmd) Run(ctx context.Context, s *Streams) error {
 		if err != nil {
 			return err
 		}
-		if isAdmin, _ := locations.IsAdmin(ctx, api, me.Account); isAdmin { // the key exists, so a failure must not hide it
+		if isAdmin, _ := api.IsAdmin(ctx, me.Account); isAdmin { // the key exists, so a failure must not hide it
 			c.warnOfRights(s, me.Account)
 		}
 		if !c.JSON {
@@ -72,33 +71,6 @@ func (c *apiKeyAddCmd) warnOfRights(s *Streams, account string) {
 		rights = "to read data"
 	}
 	s.printWarnings([]string{"the key keeps all rights of " + account + " " + rights + "; give a job the key of its own account"})
-}
-
-type apiKeyListCmd struct {
-	Viewer `embed:""`
-	Format `embed:""`
-	Owner  string `env:"-" help:"Account of the keys; by default your own." placeholder:"ACCOUNT" predictor:"account"`
-}
-
-// Run lists the keys.
-func (c *apiKeyListCmd) Run(ctx context.Context, s *Streams) error {
-	return c.View(ctx, s, func(api *client.Client) error {
-		me, err := api.LogIn(ctx)
-		if err != nil {
-			return err
-		}
-
-		keys, err := api.APIKeys(ctx, cmp.Or(c.Owner, me.Account))
-		if err != nil {
-			return err
-		}
-		return PrintList(s, &c.Format, Each(keys),
-			Col("NAME", func(k *client.APIKey) string { return k.Name }),
-			Col("IDENTITY", func(k *client.APIKey) string { return k.Identity }),
-			Col("READ-ONLY", func(k *client.APIKey) string { return yesNo(k.ReadOnly) }),
-			Col("EXPIRES", func(k *client.APIKey) string { return Moment(&k.Expires) }),
-		)
-	})
 }
 
 type apiKeyRevokeCmd struct {

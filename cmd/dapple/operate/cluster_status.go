@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"strconv"
 	"strings"
@@ -170,6 +171,7 @@ func printStatus(s *cli.Streams, status client.ClusterStatus) error {
 	for _, warning := range status.Warnings {
 		fmt.Fprintf(w, "warning %s: %s\n", warning.Reason, warning.Message)
 	}
+	printEndingKeys(w, status.EndingAPIKeys)
 	for _, m := range status.Members {
 		alarmed := slices.ContainsFunc(status.Alarms, func(a client.Alarm) bool { return a.Member == m.ID })
 		if m.Fault != "" && m.Reachable && !alarmed {
@@ -183,6 +185,21 @@ func printStatus(s *cli.Streams, status client.ClusterStatus) error {
 		}
 	}
 	return nil
+}
+
+// printEndingKeys announces the API keys that expire soon. They are not a fault of the cluster, and any account can
+// make such a key, so --check passes with them.
+func printEndingKeys(w io.Writer, keys *client.EndingAPIKeys) {
+	if keys == nil {
+		return
+	}
+
+	for _, k := range keys.First {
+		fmt.Fprintf(w, "the API key %s of %s expires on %s: rotate it, or revoke it\n", k.Name, k.Account, cli.Moment(&k.Expires))
+	}
+	if keys.Count > len(keys.First) {
+		fmt.Fprintf(w, "%d API keys expire soon: dapple account api-key list --all shows them\n", keys.Count)
+	}
 }
 
 // upgradeState says what a rolling upgrade waits for, or returns "" if none is in progress.
@@ -257,7 +274,7 @@ func stateOf(m *client.Member) string {
 	case m.Reachable:
 		return "reachable"
 	case m.UnreachableSeconds != nil:
-		return "away for " + time.Duration(*m.UnreachableSeconds*float64(time.Second)).Round(time.Second).String()
+		return "away for at least " + time.Duration(*m.UnreachableSeconds*float64(time.Second)).Round(time.Second).String()
 	}
 	return "unknown"
 }

@@ -34,8 +34,9 @@ func printVitals(s *cli.Streams, members []client.Member) error {
 		cli.Col("NAME", func(m *client.Member) string { return m.Name }),
 		cli.Col("UPTIME", uptimeOf),
 		cli.Col("FREE DISK", freeDiskOf),
+		cli.Col("MEMORY", memoryOf),
 		cli.Col("LOG SYNC", logSyncOf),
-		cli.Col("CERTIFICATE ENDS", certificateEndOf),
+		cli.Col("CERT ENDS", certificateEndOf),
 		cli.Col("ROUND TRIP", roundTripOf),
 	)
 
@@ -76,6 +77,16 @@ func freeDiskOf(m *client.Member) string {
 	return humanize.Bytes(*m.DiskFreeBytes)
 }
 
+func memoryOf(m *client.Member) string {
+	switch {
+	case m.MemoryBytes == 0:
+		return unknownVital
+	case m.MemoryLimitBytes == 0:
+		return humanize.Bytes(m.MemoryBytes)
+	}
+	return humanize.Bytes(m.MemoryBytes) + " of " + humanize.Bytes(m.MemoryLimitBytes)
+}
+
 func logSyncOf(m *client.Member) string { return formatMilliseconds(m.LogSyncSeconds) }
 
 func formatMilliseconds(seconds *float64) string {
@@ -90,10 +101,10 @@ func certificateEndOf(m *client.Member) string {
 	case m.UptimeSeconds == nil:
 		return unknownVital
 	case end.IsZero():
-		return "no certificate"
+		return "none"
 	case end.Unix() == 0:
 		return "cannot be used"
 	default:
-		return end.UTC().Format("2006-01-02 15:04 UTC")
+		return end.UTC().Format(time.DateOnly)
 	}
 }

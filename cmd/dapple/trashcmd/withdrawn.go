@@ -29,7 +29,7 @@ func (c *restoreCmd) findWithdrawn(ctx context.Context, api *client.Client) (fil
 	if err != nil {
 		return nil, err
 	}
-	isAdmin, err := locations.IsAdmin(ctx, api, me.Account)
+	isAdmin, err := api.IsAdmin(ctx, me.Account)
 	if err != nil {
 		return nil, err
 	}

@@ -24,25 +24,33 @@ func newQuotaUse(files, locked, unlocked int64, limit string) quotaUse {
 
 func (u quotaUse) total() uint64 { return u.locked + u.unlocked }
 
-// usageColumns returns the columns of a table of used space, beginning with those in first. It adds columns only if a
-// row has unlocked bytes. On a terminal, USED then includes them. In a pipe, scripts rely on USED as the space that
-// rules lock, so the total comes last.
+// usageColumns returns the columns of a table of used space, beginning with those in first. On a terminal, USED is
+// all that counts against the quota, and its parts follow only if rules lock some of it. In a pipe, scripts rely on
+// USED as the space that rules lock, so the total comes last.
 func usageColumns[T any](s *Streams, rows []T, use func(*T) quotaUse, first ...Column[T]) []Column[T] {
 	size := func(title string, bytes func(quotaUse) uint64) Column[T] {
 		return Col(title, func(row *T) string { return humanize.Bytes(bytes(use(row))) })
 	}
-	files := Col("FILES", func(row *T) string { return strconv.FormatInt(use(row).files, 10) })
-	limit := Col("LIMIT", func(row *T) string { return use(row).limit })
-	locked := size("USED", func(u quotaUse) uint64 { return u.locked })
-	unlocked := size("WITHOUT RULE", func(u quotaUse) uint64 { return u.unlocked })
-	switch {
-	case !slices.ContainsFunc(rows, func(row T) bool { return use(&row).unlocked > 0 }):
-		return append(first, files, locked, limit)
-	case isTerminal(s.Out):
-		files.title = "FILES IN RULES"
-		return append(first, files, size("USED", quotaUse.total), limit, unlocked)
+	files := func(title string) Column[T] {
+		return Col(title, func(row *T) string { return strconv.FormatInt(use(row).files, 10) })
 	}
-	return append(first, files, locked, limit, unlocked, size("TOTAL USED", quotaUse.total))
+	locked := func(u quotaUse) uint64 { return u.locked }
+	unlocked := func(u quotaUse) uint64 { return u.unlocked }
+	limit := Col("LIMIT", func(row *T) string { return use(row).limit })
+
+	if isTerminal(s.Out) {
+		columns := slices.Concat(first, []Column[T]{size("USED", quotaUse.total), limit})
+		if slices.ContainsFunc(rows, func(row T) bool { return use(&row).files > 0 }) {
+			columns = append(columns, size("REGISTERED", unlocked), size("IN RULES", locked), files("FILES IN RULES"))
+		}
+		return columns
+	}
+
+	columns := slices.Concat(first, []Column[T]{files("FILES"), size("USED", locked), limit})
+	if slices.ContainsFunc(rows, func(row T) bool { return use(&row).unlocked > 0 }) {
+		columns = append(columns, size("WITHOUT RULE", unlocked), size("TOTAL USED", quotaUse.total))
+	}
+	return columns
 }
 
 // usageFields returns the lines of dapple account show for one RSE. As in a table, the line usage includes the
@@ -52,11 +60,15 @@ func usageFields(s *Streams, at *client.AccountUsage) []field {
 	line := func(name string, bytes uint64, rest string) field {
 		return field{name, at.RSE + ": " + humanize.Bytes(bytes) + rest}
 	}
+	ofLimit := " of " + u.limit
+
 	switch {
 	case u.unlocked == 0:
-		return []field{line("usage", u.locked, " of "+u.limit)}
-	case isTerminal(s.Out):
-		return []field{line("usage", u.total(), " of "+u.limit+", including "+humanize.Bytes(u.unlocked)+" without a rule")}
+		return []field{line("usage", u.locked, ofLimit)}
+	case !isTerminal(s.Out):
+		return []field{line("usage", u.locked, ofLimit), line("unlocked", u.unlocked, " without a rule"), line("total", u.total(), ofLimit)}
+	case u.locked == 0:
+		return []field{line("usage", u.unlocked, ofLimit)}
 	}
-	return []field{line("usage", u.locked, " of "+u.limit), line("unlocked", u.unlocked, " without a rule"), line("total", u.total(), " of "+u.limit)}
+	return []field{line("usage", u.total(), ofLimit+" ("+humanize.Bytes(u.unlocked)+" registered, "+humanize.Bytes(u.locked)+" in rules)")}
 }

@@ -35,8 +35,9 @@ func TestUsedSpaceIsWhatTheQuotaCheckCounts(t *testing.T) {
 	t.Setenv("NO_COLOR", "1")
 	terminal, screen := openTerminal(t)
 	for words, want := range map[string]string{
-		"usage app":        "RSE FILES IN RULES USED LIMIT WITHOUT RULE NORTH 1 1.0 kB 1.0 kB 900 B",
-		"account show app": "usage: NORTH: 1.0 kB of 1.0 kB, including 900 B without a rule",
+		"usage app":        "RSE USED LIMIT REGISTERED IN RULES FILES IN RULES NORTH 1.0 kB 1.0 kB 900 B 100 B 1",
+		"account show app": "usage: NORTH: 1.0 kB of 1.0 kB (900 B registered, 100 B in rules)",
+		"account list":     "ACCOUNT TYPE ADMIN EMAIL app SERVICE no",
 	} {
 		require.Zero(t, run(t.Context(), strings.Fields(words), terminal, io.Discard))
 		_, err := terminal.WriteString("\x00")

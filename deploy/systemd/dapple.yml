@@ -1,4 +1,4 @@
-# Settings of one node: `dapple serve --help` lists all of them. You may delete the file with the password once the cluster is formed.
+# Settings of one node: `dapple help --all serve` lists all of them. You may delete the file with the password once the cluster is formed.
 node-id: n1
 data-dir: /var/lib/dapple/node
 cluster-advertise: n1.example.org:7080

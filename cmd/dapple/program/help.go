@@ -27,9 +27,12 @@ func helpPrinter(all bool) kong.HelpPrinter {
 		if command == nil {
 			command = ctx.Model.Node
 			fmt.Fprint(ctx.Stdout, firstScreen)
-			putEverydayFirst(command)
+			arrangeCommands(command)
 		} else {
 			printExamples(ctx.Stdout, command)
+		}
+		if isServe(command) {
+			arrangeServeFlags(command)
 		}
 		command.Help = "" // the description was printed above
 		if command.FullPath() != "dapple login" {

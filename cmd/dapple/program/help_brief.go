@@ -10,20 +10,27 @@ import (
 
 // firstScreen is the introduction at the top of dapple help.
 const firstScreen = `Dapple is a replica catalogue: it records which copies of which files exist on
-which storage. It can also make those copies, and check them.
+which storage. It runs as a cluster, and serves Rucio's REST API.
 
 Example, with a running server (dapple help serve):
   dapple login --url http://127.0.0.1:8080 --user admin
-  dapple add /data lab:all                # catalogue a folder
-  dapple rse add DISK2 /mnt/backup        # add a second location
-  dapple rule add lab:all 1 DISK2 --wait  # keep a copy there
-  dapple verify lab:all                   # check every copy
-  dapple get lab:all ./copy               # download the dataset
+  dapple rse add STORE --protocol https://store.example.org/data
+  dapple scope add lab
+  dapple replica add STORE lab:run1.csv 1000  # register a copy of a file
+  dapple replica list lab:run1.csv            # find its URLs
+  dapple cluster status                       # check the nodes
 
 `
 
-// everydayCommands are listed first, in this order.
-var everydayCommands = []string{"serve", "login", "add", "put", "get", "verify", "did", "rule", "rse", "trash", "mover", "import"}
+// commandSections divide the commands in dapple help, in this order. All other commands follow them.
+var commandSections = []struct {
+	title string
+	names []string
+}{
+	{"The catalogue", []string{"login", "replica", "did", "ls", "rse", "scope", "account", "changes", "import", "dump"}},
+	{"The cluster", []string{"serve", "dev", "cluster", "tls", "token", "health", "cluster-key", "join-token", "skip-entry"}},
+	{"Managing storage", []string{"add", "put", "get", "verify", "check", "rule", "subscription", "mover", "trash", "free"}},
+}
 
 // rareCommands are aliases, and commands for developers, scripts and emergencies. To keep the help short, they are
 // listed only by dapple help --all. The manual and the shell's completion have them.
@@ -33,24 +40,31 @@ var rareCommands = []string{
 	"dapple account add-identity", "dapple account delete-identity", "dapple account limit",
 }
 
-// rareFlags are aliases and flags for developers.
-var rareFlags = []string{"debug-addr", "net-http", "no-log-journal", "write-log-first"}
-
 // storagePrefix is the prefix of the flags for access to storage servers. Only the help of dapple
 // mover explains them.
 const storagePrefix = "storage-"
 
-// putEverydayFirst moves the everyday commands into a group at the beginning.
-func putEverydayFirst(program *kong.Node) {
-	everyday := &kong.Group{Key: "everyday", Title: "Everyday commands:"}
-	rank := func(command *kong.Node) int {
-		if i := slices.Index(everydayCommands, command.Name); i >= 0 {
-			command.Group = everyday
-			return i
+// arrangeCommands sorts the commands into commandSections.
+func arrangeCommands(program *kong.Node) {
+	left := slices.Clone(program.Children)
+	program.Children = nil
+
+	for _, section := range commandSections {
+		group := &kong.Group{Key: section.title, Title: section.title + ":"}
+		for _, name := range section.names {
+			if i := slices.IndexFunc(left, func(c *kong.Node) bool { return c.Name == name }); i >= 0 { // Windows lacks some
+				left[i].Group = group
+				program.Children = append(program.Children, left[i])
+				left = slices.Delete(left, i, i+1)
+			}
 		}
-		return len(everydayCommands)
 	}
-	slices.SortStableFunc(program.Children, func(a, b *kong.Node) int { return rank(a) - rank(b) })
+
+	other := &kong.Group{Key: "other", Title: "Other commands:"}
+	for _, command := range left {
+		command.Group = other
+	}
+	program.Children = append(program.Children, left...)
 }
 
 // hideRare hides the rare subcommands and flags of a command. It returns a footer that says how to
@@ -64,7 +78,7 @@ func hideRare(command *kong.Node) (footer string) {
 	}
 	for _, flag := range command.Flags {
 		switch {
-		case slices.Contains(rareFlags, flag.Name) || flag.Tag.Has("rare"):
+		case flag.Tag.Has("rare"), isRareNodeFlag(command, flag):
 			flag.Hidden, hidden = true, true
 		case flag.Tag.Prefix == storagePrefix && command.Name != "mover":
 			flag.Hidden, storage = true, true

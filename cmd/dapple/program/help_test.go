@@ -2,6 +2,7 @@ package program
 
 import (
 	"bytes"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -87,12 +88,18 @@ func shellWords(command string) (words []string) {
 
 func TestFirstScreenIsForNewUsers(t *testing.T) {
 	help := helpOf(t, "")
-	_, everyday, _ := strings.Cut(help, "Everyday commands:\n")
-	everyday, _, _ = strings.Cut(everyday, "\n\n")
-	require.Less(t, strings.Index(help, "Everyday commands:"), strings.Index(help, "Catalogue commands:"))
-	for _, name := range everydayCommands {
-		require.Contains(t, "\n"+everyday, "\n  "+name+" ")
+	beforeStorage, _, _ := strings.Cut(help, "Managing storage:\n")
+	require.Regexp(t, `(?s)\nThe catalogue:\n.*\n  replica .*\nThe cluster:\n.*\n  cluster `, beforeStorage)
+	require.NotRegexp(t, "rule|mover|trash", beforeStorage)
+
+	var whole bytes.Buffer
+	require.Zero(t, run(t.Context(), []string{"help", "--all"}, &whole, &whole))
+	for _, section := range commandSections {
+		for _, name := range section.names {
+			require.Contains(t, whole.String(), "\n  "+name+" ")
+		}
 	}
+
 	for line := range strings.Lines(firstScreen) {
 		if command, _, _ := strings.Cut(line, "#"); strings.HasPrefix(line, "  dapple ") {
 			args := shellWords(command)[1:]
@@ -104,10 +111,22 @@ func TestFirstScreenIsForNewUsers(t *testing.T) {
 	}
 }
 
+func TestShortHelpOfServeHasTheCommonFlagsUnderHeadings(t *testing.T) {
+	help := helpOf(t, "serve")
+	var shown []string
+	for _, match := range regexp.MustCompile(`(?m)^  --([a-z-]+)`).FindAllStringSubmatch(help, -1) {
+		shown = append(shown, match[1])
+	}
+	require.ElementsMatch(t, commonServeFlags, shown)
+	require.Contains(t, help, "\nBackups:\n  --backup-to")
+	require.NotContains(t, help, "Change feed:", "a heading without flags")
+	require.Contains(t, help, "dapple help --all serve")
+}
+
 func TestRareThingsAreOnlyInTheWholeHelp(t *testing.T) {
 	testrun.Slow(t)
 	rare := map[string][]string{"mover": {"--target"}, "get": {"--storage-token-hosts"}}
-	for _, flag := range rareFlags {
+	for _, flag := range developerFlags {
 		rare["serve"] = append(rare["serve"], "--"+flag)
 	}
 	for _, command := range rareCommands {

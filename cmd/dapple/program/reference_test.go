@@ -32,19 +32,6 @@ These variables have no flag. Two are secrets, and every user of a host can see 
 	"| `" + joinTokenVariable + "` | Token that lets this node join a cluster, instead of `--join-token-file`. |\n" +
 	"| `" + httpHostVariable + "` | Host of `--http-addr` and `--admin-addr` if they have only a port. The container image sets it to `0.0.0.0`. |\n"
 
-// flagSections divide the flags of serve by name. A flag belongs to the first section that matches.
-var flagSections = []struct{ title, names string }{
-	{"The node", `^(config|check|node-id|data-dir|join|bootstrap-expect|learner|name-schema|root-.*|allow-readable-secrets|.*-addr|.*-advertise)$`},
-	{"Traffic between nodes", `^(cluster-|join-token)`},
-	{"HTTPS, proxies and optional features", `^(http|net-http|cors-|console|geoip-|store-keys)|-proxy$`},
-	{"Logins and tokens", `^(oidc-|login-|token-|password-|signing-)`},
-	{"Backups", `^(backup-|archive|s3-)`},
-	{"Logs and traces", `^(log-level|log-format|trace-|otlp-)|-log$`},
-	{"Change feed", `^changes-`},
-	{"Timeouts and limits", `-timeout$|^(max-|idempotency-|stop-)`},
-	{"Storage, replication and background work", ``},
-}
-
 // documentedFlags returns the flags of a command that its help shows.
 func documentedFlags(command *kong.Node) []*kong.Flag {
 	return slices.DeleteFunc(slices.Clone(command.Flags), func(flag *kong.Flag) bool { return flag.Hidden || flag.Name == "help" })

@@ -31,6 +31,6 @@ func TestUsedSpaceIncludesReplicasWithoutARule(t *testing.T) {
 		}
 	}
 	_, page, _ := v.get("/ui/accounts/app")
-	require.Regexp(t, `including 990.B without a rule`, page)
+	require.Regexp(t, `<strong>990.B</strong> used</p>`, page)
 	require.Regexp(t, `<td class="num opt">10.B</td>`, page)
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"sync"
 
 	"github.com/prometheus/client_golang/prometheus"
 
@@ -28,6 +27,9 @@ type Config struct {
 	// FollowerLag returns how many entries the slowest follower has yet to apply, or 0 if this node is not the
 	// leader.
 	FollowerLag func(context.Context) uint64
+	// OnlyKeepsRecords reports whether the cluster has no rule, trash entry or mover. The pages then leave out all about
+	// them. If it is nil, they never do.
+	OnlyKeepsRecords func() bool
 	// Issuers are the names of the OpenID Connect issuers at which users can log in.
 	Issuers []string
 	// LongReads is the value of --max-long-reads, or 0 for that flag's default. The limit on the number of
@@ -41,15 +43,14 @@ type Config struct {
 type Console struct {
 	Config
 	http.Handler
-	pages  templates
+	// pages has the templates of each variant. They are parsed at their first use, because most clusters need only one.
+	pages  map[variant]func() (templates, error)
 	assets *assets
 	load   load.History
 	slots  *limits.Pool // limits how many pages are built concurrently
 	// searches allows each account only one search at a time. A search makes many short API requests, which the
 	// API's own limits do not restrict.
 	searches *limits.Pool
-	// confinedTemplates returns the pages for confined accounts, which most clusters never need.
-	confinedTemplates func() (templates, error)
 }
 
 // New returns a console. An error indicates a bug, such as an invalid template.
@@ -57,12 +58,13 @@ func New(cfg Config) (*Console, error) {
 	c := &Console{Config: cfg, slots: newPageSlots(cfg.LongReads), searches: &limits.Pool{Share: 1}}
 	var err error
 	if c.assets, err = newAssets(); err == nil {
-		c.pages, err = parseTemplates(c.assets, false)
+		c.pages = lazyTemplates(c.assets)
+		_, err = c.pages[variant{}]()
 	}
 	if err != nil {
 		return nil, fmt.Errorf("console: %w", err)
 	}
-	c.confinedTemplates = sync.OnceValues(func() (templates, error) { return parseTemplates(c.assets, true) })
+
 	mux := http.NewServeMux()
 	mux.Handle("GET "+Root+"static/{file}", c.assets)
 	mux.HandleFunc("GET "+Root+"login", c.publicHandler(showLogin))

@@ -77,6 +77,16 @@ func newCatalogue(t *testing.T, names ...string) (base string, root *client.Clie
 	return base, root
 }
 
+// useRules adds a rule that keeps no file, so that the pages show their parts about rules, the trash and movers.
+func useRules(t *testing.T, root *client.Client) {
+	t.Helper()
+	require.NoError(t, root.AddScope(t.Context(), "root", "z"))
+	require.NoError(t, root.AddDIDs(t.Context(), []client.NewDID{{Scope: "z", Name: "z", Type: "DATASET"}}))
+	require.NoError(t, root.SetAccountLimit(t.Context(), "root", "DISK", -1))
+	_, err := root.AddRules(t.Context(), []client.DIDName{{Scope: "z", Name: "z"}}, client.NewRule{Copies: 1, RSEExpression: "DISK"})
+	require.NoError(t, err)
+}
+
 func TestLogin(t *testing.T) {
 	base, _ := newCatalogue(t)
 	v := newVisitor(t, base)

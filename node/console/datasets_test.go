@@ -26,6 +26,7 @@ func TestLocationsOfAContainer(t *testing.T) {
 		{Scope: "s", Name: "outer", Type: "CONTAINER", Children: []client.DIDName{did("inner"), did("second")}},
 	}))
 	require.NoError(t, root.SetOpen(ctx, did("two"), false))
+	useRules(t, root)
 	v := newVisitor(t, base)
 	v.logIn("")
 	_, page, _ := v.get("/ui/dids/s/outer")
@@ -51,6 +52,7 @@ func TestLocationsOfADataset(t *testing.T) {
 	require.NoError(t, root.AddDIDs(ctx, []client.NewDID{{Scope: "s", Name: "one", Type: "DATASET", Children: []client.DIDName{f, g}}}))
 	require.NoError(t, root.AddRSE(ctx, "NEXT", client.RSESettings{}))
 	require.NoError(t, root.SetAccountLimit(ctx, "root", "NEXT", -1))
+	useRules(t, root)
 	v := newVisitor(t, base)
 	v.logIn("")
 	_, page, _ := v.get("/ui/dids/s/one")

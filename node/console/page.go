@@ -134,13 +134,11 @@ func (p *page) renderUnless(err error, name string, data any) error {
 
 func (p *page) renderAs(status int, name string, data any) error {
 	p.Data = data
-	pages := p.console.pages
-	if p.Confined {
-		var err error
-		if pages, err = p.console.confinedTemplates(); err != nil {
-			return err
-		}
+	pages, err := p.console.pages[p.variant()]()
+	if err != nil {
+		return err
 	}
+
 	template, part := pages[name], "layout"
 	if strings.HasSuffix(name, ".part") {
 		part = "content"

@@ -12,6 +12,7 @@ import (
 
 func TestRSEFormStoresOnlyAChosenProtection(t *testing.T) {
 	base, root := newCatalogue(t)
+	useRules(t, root)
 	v := newVisitor(t, base)
 	_, page, _ := v.logIn("/ui/actions/add-rse")
 	require.Contains(t, page, `value="default" selected`)

@@ -5,7 +5,9 @@ import (
 	"html/template"
 	"io/fs"
 	"path"
+	"slices"
 	"strings"
+	"sync"
 )
 
 //go:embed pages
@@ -15,11 +17,34 @@ var pageFiles embed.FS
 // complete page. Names that end in ".part" are fragments that scripts load.
 type templates map[string]*template.Template
 
-// parseTemplates parses the pages for confined accounts, or for all others. The function confined tells which, because
-// shared templates, such as a table of rules, do not get the page.
-func parseTemplates(a *assets, confined bool) (templates, error) {
+// variant selects a set of templates. They ask for it with the functions confined and storage, because shared
+// templates, such as a table of rules, do not get the page.
+type variant struct {
+	confined bool
+	// storage is set if the pages show rules, the trash and movers.
+	storage bool
+}
+
+// storageSections are about managing storage. Their pages are complete even while the menu leaves them out.
+var storageSections = []string{"rules", "requests", "trash"}
+
+func (p *page) variant() variant {
+	isUnused := p.Account == "" || (p.console.OnlyKeepsRecords != nil && p.console.OnlyKeepsRecords())
+	return variant{confined: p.Confined, storage: !isUnused || slices.Contains(storageSections, p.Section)}
+}
+
+func lazyTemplates(a *assets) map[variant]func() (templates, error) {
+	all := map[variant]func() (templates, error){}
+	for _, v := range []variant{{}, {confined: true}, {storage: true}, {confined: true, storage: true}} {
+		all[v] = sync.OnceValues(func() (templates, error) { return parseTemplates(a, v) })
+	}
+	return all
+}
+
+func parseTemplates(a *assets, v variant) (templates, error) {
 	funcs := templateFuncs(a)
-	funcs["confined"] = func() bool { return confined }
+	funcs["confined"] = func() bool { return v.confined }
+	funcs["storage"] = func() bool { return v.storage }
 	shared, err := template.New("").Funcs(funcs).ParseFS(pageFiles, "pages/layout.html", "pages/shared.html")
 	if err != nil {
 		return nil, err

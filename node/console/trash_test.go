@@ -106,6 +106,7 @@ func TestPagesShowWhenReplicasWereVerified(t *testing.T) {
 		Modified:       time.Now().Add(time.Hour), Clock: time.Now(),
 	})
 	require.NoError(t, err)
+	useRules(t, root)
 	v := newVisitor(t, base)
 	v.logIn("/ui/")
 	for path, texts := range map[string][]string{

@@ -35,7 +35,7 @@ var viewsWithoutPermit = map[string]int{
 	"auth/api_key_login.go": 1, "auth/api_key_verify.go": 1, "auth/identity_password.go": 1, "auth/login.go": 1,
 	"auth/oidc_callback.go": 2, "auth/oidc_login.go": 1, "auth/oidc_token.go": 1, "auth/token_renew.go": 1,
 	"auth/token_revocation_check.go": 1, "auth/token_revoke.go": 1, "auth/token_verify.go": 2, "auth/x509_login.go": 1,
-	"server/api_key_in_path.go": 1,
+	"auth/api_key_refusal.go": 2, "server/api_key_in_path.go": 1,
 	// The change feed is bounded by --changes-readers, and has fewer permits of its own.
 	"changes/changes.go": 2, "changes/change_events.go": 1, "changes/change_event_cache.go": 1,
 	// At most four scrapes run at once.

@@ -134,7 +134,7 @@ class Publication:
     def _compare_pfns(self, pfns: Mapping[tuple[str, str], str]) -> None:
         try:
             found = self._resolved(pfns)
-        except AccessDenied:  # a confined account may not look up a PFN
+        except AccessDenied:  # a confined account gets no result if one PFN is unknown
             found = self._listed(pfns)
         for did, pfn in pfns.items():
             if did not in found:

@@ -140,16 +140,5 @@ nav:
   - Releases:
       - Changelog: changelog.md
       - 0.12.0: releases/0.12.0.md
-      - 0.11.0: releases/0.11.0.md
-      - 0.10.0: releases/0.10.0.md
-      - 0.9.0: releases/0.9.0.md
-      - 0.8.0: releases/0.8.0.md
-      - 0.7.0: releases/0.7.0.md
-      - 0.6.0: releases/0.6.0.md
-      - 0.5.0: releases/0.5.0.md
-      - 0.4.0: releases/0.4.0.md
-      - 0.3.0: releases/0.3.0.md
-      - 0.2.0: releases/0.2.0.md
-      - 0.1.0, second release: releases/0.1.0-second.md
-      - 0.1.0, first release: releases/0.1.0-first.md
+      - Before 0.12.0: releases/earlier.md
   - Reporting a vulnerability: reporting.md

@@ -89,7 +89,7 @@ func TestMoverUnit(t *testing.T) {
 		chown -R dapple-mover /srv/data /srv/disk2/copies`)
 	h.addSecret("/etc/dapple/mover-password", "dapple-mover", h.run("dapple account add-mover mover 'DATA|COPIES' 2>/dev/null"))
 	h.appendTo("/etc/dapple/mover.env", "DAPPLE_RSES=DATA|COPIES\nDAPPLE_FOLDER=/srv/data,/srv/disk2/copies\n")
-	h.run(manualCommand(t, "install.md", "systemctl enable --now dapple-mover"))
+	h.run(manualCommand(t, "../tools/mover.md", "systemctl enable --now dapple-mover"))
 
 	h.run("dapple rule add lab:all 1 COPIES")
 	h.await("cmp /srv/data/first /srv/disk2/copies/lab/first")

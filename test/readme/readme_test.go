@@ -168,12 +168,13 @@ func TestConsoleSessions(t *testing.T) {
 	for _, page := range []string{quickStart, "docs/start/cluster.md"} {
 		t.Run(page, func(t *testing.T) { check(t, nil, sessions(t, page)) })
 	}
-	t.Run("docs/use/command-line.md, storage.md, datasets.md and subscriptions.md", func(t *testing.T) {
+	t.Run("docs/use/command-line.md and the pages that continue it", func(t *testing.T) {
 		general := sessions(t, "docs/use/command-line.md")
 		needsData := slices.IndexFunc(general, func(l line) bool { return strings.HasPrefix(l.command, "dapple changes") })
 		require.Positive(t, needsData, "the examples from dapple changes on use the data of datasets.md")
 		lines := slices.Concat(general[:needsData], sessions(t, "docs/use/storage.md"), sessions(t, "docs/use/datasets.md"),
-			general[needsData:], sessions(t, "docs/use/subscriptions.md"))
+			general[needsData:], sessions(t, "docs/start/managing-storage.md"), sessions(t, "docs/use/deleting-data.md"),
+			sessions(t, "docs/use/subscriptions.md"))
 		check(t, testcluster.Start(t, 3).URLs(), lines)
 	})
 	t.Run("docs/use/changing-files.md", func(t *testing.T) {

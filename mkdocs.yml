@@ -20,70 +20,87 @@ markdown_extensions:
       permalink: true
 nav:
   - Dapple: index.md
-  - Find a task: tasks.md
-  - Start:
-      - Quick start: start/quick-start.md
-      - Try a cluster: start/cluster.md
-      - Your first application: start/first-application.md
+  - Contents: tasks.md
+  - The catalogue:
       - Concepts: start/concepts.md
-  - Use:
+      - REST API: use/api.md
       - Command line: use/command-line.md
-      - Add and manage storage: use/storage.md
-      - Register, find and delete data: use/datasets.md
+      - Add and change RSEs: use/storage.md
+      - Register and find files: use/datasets.md
+      - Follow and undo changes: use/change-feed.md
       - Accounts, quotas and access: use/accounts.md
-      - Teams and guests: use/teams.md
-      - Web console: use/console.md
-      - Upload and download: use/upload-and-download.md
-      - Rules: use/rules.md
-      - Subscriptions: use/subscriptions.md
-      - When files change: use/when-files-change.md
-      - Deleted and damaged files: use/damaged-files.md
-      - API: use/api.md
-      - Tasks of an application: use/application-tasks.md
-      - Overwrite and move files: use/changing-files.md
-      - Consistency: use/consistency.md
-      - Change feed: use/change-feed.md
-      - Python client: use/python-client.md
-      - Go client: use/go-client.md
-  - Tools:
-      - Mover: tools/mover.md
-      - Storage servers: tools/storage-servers.md
-      - Notify: tools/notify.md
-      - Import and dump: tools/import-and-dump.md
-      - Storage check: tools/storage-check.md
-      - Moving from Rucio: tools/moving-from-rucio.md
-      - Compare Dapple with your Rucio: tools/shadow.md
-      - Migrate back to Rucio: tools/migrating-back.md
-  - Operate:
-      - Install: operate/install.md
-      - Kubernetes: operate/kubernetes.md
-      - Configure: operate/configuration.md
-      - Security: operate/security.md
-      - Authentication: operate/authentication.md
-      - Load balancers: operate/load-balancers.md
-      - Members: operate/members.md
-      - Several sites: operate/multi-site.md
-      - Backup and restore: operate/backup-and-restore.md
-      - Upgrading: operate/upgrading.md
-      - Monitoring: operate/monitoring.md
-      - Logs: operate/logs.md
-      - Clocks: operate/clocks.md
-      - Troubleshooting: operate/troubleshooting.md
-      - Disaster recovery: operate/disaster-recovery.md
-      - Sizing: operate/sizing.md
-      - Several clusters: operate/several-clusters.md
+      - Install a cluster: operate/install.md
+      - Secure a cluster: operate/security.md
+      - Add, remove and replace nodes: operate/members.md
+      - Back up and restore: operate/backup-and-restore.md
+      - Monitor a cluster: operate/monitoring.md
+  - More on the catalogue and the cluster:
+      - Programs:
+          - Consistency and retries: use/consistency.md
+          - Your first application: start/first-application.md
+          - Tasks of an application: use/application-tasks.md
+          - Python client: use/python-client.md
+          - Go client: use/go-client.md
+          - Other clients: use/other-clients.md
+      - People and tools:
+          - Web console: use/console.md
+          - Teams and guests: use/teams.md
+          - Import and dump: tools/import-and-dump.md
+          - Storage check: tools/storage-check.md
+          - Notifications: tools/notify.md
+      - Set up a cluster:
+          - Try a cluster: start/cluster.md
+          - Containers: operate/containers.md
+          - Kubernetes: operate/kubernetes.md
+          - Sizing: operate/sizing.md
+          - Configuration: operate/configuration.md
+          - Authentication: operate/authentication.md
+          - Load balancers: operate/load-balancers.md
+          - Several sites: operate/multi-site.md
+          - Several clusters: operate/several-clusters.md
+      - Run a cluster:
+          - Upgrading: operate/upgrading.md
+          - Logs: operate/logs.md
+          - Traces and bug reports: operate/tracing.md
+          - Troubleshooting: operate/troubleshooting.md
+          - Wrong clocks: operate/clocks.md
+          - Disaster recovery: operate/disaster-recovery.md
+      - Replace Rucio:
+          - Moving from Rucio: tools/moving-from-rucio.md
+          - Compare Dapple with your Rucio: tools/shadow.md
+          - Migrate back to Rucio: tools/migrating-back.md
+  - Managing storage:
+      - Start:
+          - Manage storage with rules: start/managing-storage.md
+          - Quick start: start/quick-start.md
+          - Upload and download: use/upload-and-download.md
+      - Keep copies:
+          - Rules: use/rules.md
+          - Subscriptions: use/subscriptions.md
+          - Mover: tools/mover.md
+          - Storage servers: tools/storage-servers.md
+      - Change and repair:
+          - When files change: use/when-files-change.md
+          - Overwrite and move files: use/changing-files.md
+          - Delete stored data: use/deleting-data.md
+          - Deleted and damaged files: use/damaged-files.md
+          - Drain an RSE: use/drain.md
+          - Reconcile the storage after a restore: operate/resume-deletions.md
   - Reference:
+      - Terms: reference/terms.md
       - Commands: reference/commands.md
       - Flags of serve: reference/flags.md
       - Cluster settings: reference/cluster-settings.md
       - Exit codes: reference/exit-codes.md
       - Routes: reference/routes.md
       - API conventions: reference/api-conventions.md
+      - Details of replica and file routes: reference/replica-routes.md
       - Metadata, lifetimes and search: reference/metadata.md
       - Export and import of RSEs: reference/rse-export.md
       - Permissions: reference/permissions.md
       - Names and paths: reference/names-and-paths.md
       - Limits: reference/limits.md
+      - Details of running a cluster: reference/cluster-details.md
       - Alerts and alarms: reference/alerts.md
       - Metrics: reference/metrics.md
       - Guarantees: reference/guarantees.md

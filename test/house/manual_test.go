@@ -15,9 +15,13 @@ import (
 
 // The most words that a reader should have to face, counted as wc does.
 const (
-	mostReadmeWords = 1_500
-	mostGuideWords  = 3_000
+	mostReadmeWords    = 900
+	mostGuideWords     = 3_000
+	mostFirstPartWords = 20_000
 )
+
+// mostFirstPartGuides limits the guides that a user of only the catalogue has to read.
+const mostFirstPartGuides = 12
 
 // manualLink matches a page of the manual, and its optional anchor, in a message or a comment.
 var manualLink = regexp.MustCompile(`(docs/[\w/.-]+\.md)(?:#([\w-]+))?`)
@@ -40,6 +44,24 @@ func TestReadmeAndGuidesStayShort(t *testing.T) {
 			assert.LessOrEqual(t, len(strings.Fields(readText(t, page))), mostGuideWords, "words of %s", page)
 		}
 	}
+}
+
+// The first part of the manual is short, and its reader needs to know nothing of managing storage.
+func TestFirstPartIsOnlyTheCatalogue(t *testing.T) {
+	part := regexp.MustCompile(`(?m)^  - The catalogue:\n(?:    .*\n)+`).FindString(readText(t, "mkdocs.yml"))
+	guides := regexp.MustCompile(`\S+\.md`).FindAllString(part, -1)
+	require.NotEmpty(t, guides, "the part in mkdocs.yml")
+	assert.LessOrEqual(t, len(guides), mostFirstPartGuides, "guides")
+
+	storageWord := regexp.MustCompile(`(?i)\b(rules?|movers?|trash|tombstones?)\b`)
+	words := 0
+	for _, guide := range guides {
+		text := readText(t, "docs/"+guide)
+		words += len(strings.Fields(text))
+		assert.Empty(t, storageWord.FindAllString(text, -1), guide)
+	}
+
+	assert.LessOrEqual(t, words, mostFirstPartWords, "words")
 }
 
 // Only the pages on upgrades, the decision records, the guarantees and the measurements name a release or a feature level.

@@ -90,7 +90,7 @@ func TestNewClusterFromOldStatePausesDeletions(t *testing.T) {
 	}
 }
 
-// The steps of "Resume deletions" in backup-and-restore.md save the files that were freed after the backup.
+// The steps of docs/operate/resume-deletions.md save the files that were freed after the backup.
 func TestStepsAfterARestoreKeepFreedFiles(t *testing.T) {
 	testrun.Slow(t)
 	l, _ := newKeptElsewhere(t, map[string]string{"edited": "old"})

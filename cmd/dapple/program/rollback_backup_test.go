@@ -18,12 +18,11 @@ import (
 	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
 
-// The test follows "Resume deletions", and saves the content of a rollback only if that section says so.
+// The test follows the steps after a restore, and saves the content of a rollback only if their page says so.
 func TestResumingDeletionsKeepsARollback(t *testing.T) {
-	manual, err := os.ReadFile(testrun.InRepository("docs/operate/backup-and-restore.md"))
+	manual, err := os.ReadFile(testrun.InRepository("docs/operate/resume-deletions.md"))
 	require.NoError(t, err)
-	_, steps, _ := strings.Cut(string(manual), "## Resume deletions")
-	beforeResuming, _, _ := strings.Cut(steps, "--reset pause-deletions")
+	beforeResuming, _, _ := strings.Cut(string(manual), "--reset pause-deletions")
 
 	l := newWithVersions(t)
 	l.prints("rse attribute OUT keep_last_copies=true")

@@ -85,7 +85,7 @@ type Config struct {
 	Version string
 	// Features is the newest feature level that the program knows.
 	Features uint64
-	// Learner makes the node a read replica: it joins, forms no cluster, and never votes.
+	// Learner keeps the node from voting: it joins as a learner, and forms no cluster.
 	Learner bool
 	// PreferredLeaders are the names of the nodes that should be the leader, in any order. Another leader transfers
 	// the leadership to one of them once it is healthy.

@@ -60,7 +60,7 @@ tests:
               runbook_url: https://github.com/dapple-catalogue/dapple/blob/main/docs/reference/alerts.md#dapplereadsshortofmemory
       - {alertname: DappleReadsShortOfMemory, eval_time: 35m}
 
-  - name: one of three voters is down, and two read replicas answer
+  - name: one of three voters is down, and two learners answer
     interval: 1m
     input_series:
       - {series: 'up{job="dapple",instance="a"}', values: "1x20"}

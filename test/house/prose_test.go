@@ -26,6 +26,7 @@ var terms = []wording{
 	{`[Ss]ettled (?:records?|data)`, "reference data", "settled records"},
 	{`[Mm]aster node|[Pp]rimary node`, "leader", "primary node"},
 	{`[Ss]lave|[Ss]econdary node`, "follower", "secondary node"},
+	{`[Aa] read replica`, "a learner", "a read replica"},
 	{`change stream`, "change feed", "change stream"},
 	{`rucio`, "Rucio", "rucio"},
 	{`github`, "GitHub", "github"},

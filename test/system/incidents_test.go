@@ -40,7 +40,7 @@ var incidents = []incident{
 		}
 		return ""
 	}},
-	{"lagging read replica", "DappleNodeBehind", func(s *scene) string {
+	{"lagging learner", "DappleNodeBehind", func(s *scene) string {
 		l := newLAN(s.t, 4, "--heartbeat-timeout", "2s")
 		l.lead(l.root, l.nodes[0])
 		dapple(s.t, "cluster", "demote", "n4", "--url", l.nodes[0].url(), "--user", rootUser)

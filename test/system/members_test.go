@@ -168,7 +168,7 @@ func TestRemovedNodeLearnsOfItsRemoval(t *testing.T) {
 	c.waitVoters(root, 3)
 }
 
-// A read replica has the data and never votes: not when it has long caught up, and not when it could
+// A learner has the data and never votes: not when it has long caught up, and not when it could
 // make a majority.
 func TestReadReplicaNeverVotes(t *testing.T) {
 	t.Parallel()

@@ -10,7 +10,7 @@ import (
 )
 
 // membershipSteps let a fourth node join, give it a vote, and remove one of the four. If the
-// newcomer is a read replica, it gets no vote and is the one that goes.
+// newcomer is a learner, it gets no vote and is the one that goes.
 func (w *world) membershipSteps() []step {
 	newcomer := w.machines[memberCount]
 	newcomer.readReplica = w.rand.IntN(4) == 0

@@ -21,8 +21,8 @@ type ClusterCommands struct {
 	Members        clusterMembersCmd `cmd:"" help:"List the members with their ids and addresses."`
 	Join           joinCmd           `cmd:"" help:"Create a join token, and print the command that starts a new node."`
 	Remove         clusterRemoveCmd  `cmd:"" help:"Remove a member."`
-	Promote        clusterPromoteCmd `cmd:"" help:"Turn a read replica (learner) into a voter."`
-	Demote         clusterDemoteCmd  `cmd:"" help:"Turn a voter into a read replica, which has no vote."`
+	Promote        clusterPromoteCmd `cmd:"" help:"Turn a learner into a voter."`
+	Demote         clusterDemoteCmd  `cmd:"" help:"Turn a voter into a learner, which has no vote."`
 	TransferLeader clusterLeaderCmd  `cmd:"" help:"Transfer leadership to another member."`
 	ConfirmTime    confirmTimeCmd    `cmd:"" help:"Confirm the clock of a single node after a jump, so that writes resume."`
 	Setting        clusterSettingCmd `cmd:"" help:"Show the settings and permissions of the cluster, or change them (root only)."`

@@ -145,7 +145,7 @@ const (
   %s
 
 NAME is the new node's id. The node gets a vote when it has caught up and is stable.
-For a read replica, which never votes, add --learner.
+For a node that never votes, add --learner.
 `
 	packageHelp = `
 With the Debian package, store the token instead:

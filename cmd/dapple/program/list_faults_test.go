@@ -123,7 +123,7 @@ func TestImportRefusesDoubtfulRowsUnlessAsked(t *testing.T) {
 		"path,size,adler32\ncrc,5,3610a686\n":                     "cannot be the Adler-32",
 		"name,size,url\nquery,5," + atStore + "download?id=17\n":  "has a query",
 		"path,size\nraw\\windows.csv,5\n":                         "if it separates folders, write /",
-		"\nswapped.csv|1767225600|5\n":                                "the third column is not a time",
+		"\nswapped.csv|1767225600|5\n":                            "the third column is not a time",
 		"url,size\nhttps://other.example/data/other-host.csv,5\n": "is not a server of STORE",
 	} {
 		before := s.replicas("STORE")

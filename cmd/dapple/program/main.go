@@ -27,31 +27,31 @@ import (
 
 // commandLine is the kong grammar of all commands.
 type commandLine struct {
-	cli.Commands `embed:"" group:"catalogue"`
-	Put          copycmd.Put       `cmd:"" group:"catalogue" help:"Upload files and folders into a dataset."`
-	Get          copycmd.Get       `cmd:"" group:"catalogue" help:"Download files, datasets and containers into a folder."`
-	Add          addcmd.Command    `cmd:"" group:"catalogue" help:"Catalogue a folder in place, with checksums."`
-	Verify       verifycmd.Command `cmd:"" group:"catalogue" help:"Read every copy, and name the damaged, changed and missing ones."`
-	Free         freecmd.Command   `cmd:"" group:"catalogue" help:"Remove originals from a catalogued folder once they are safe elsewhere."`
-	Trash        trashcmd.Commands `cmd:"" group:"catalogue" help:"List and restore deleted files, or destroy them early."`
-	Import       importCmd         `cmd:"" group:"catalogue" help:"Register files, replicas and datasets from a list."`
-	Dump         dumpCmd           `cmd:"" group:"catalogue" help:"Write the files and replicas of a catalogue to a file."`
-	Check        checkCmd          `cmd:"" group:"catalogue" help:"Compare the storage of an RSE with the catalogue: find missing and dark files."`
-	Migrate      migrateCmd        `cmd:"" group:"catalogue" help:"Keep a copy of a running Rucio in sync until you cut over."`
+	cli.Commands `embed:""`
+	Put          copycmd.Put       `cmd:"" help:"Upload files and folders into a dataset."`
+	Get          copycmd.Get       `cmd:"" help:"Download files, datasets and containers into a folder."`
+	Add          addcmd.Command    `cmd:"" help:"Catalogue a folder in place, with checksums."`
+	Verify       verifycmd.Command `cmd:"" help:"Read every copy, and name the damaged, changed and missing ones."`
+	Free         freecmd.Command   `cmd:"" help:"Remove originals from a catalogued folder once they are safe elsewhere."`
+	Trash        trashcmd.Commands `cmd:"" help:"List and restore deleted files, or destroy them early."`
+	Import       importCmd         `cmd:"" help:"Register files, replicas and datasets from a list."`
+	Dump         dumpCmd           `cmd:"" help:"Write the files and replicas of a catalogue to a file."`
+	Check        checkCmd          `cmd:"" help:"Compare the storage of an RSE with the catalogue: find missing and dark files."`
+	Migrate      migrateCmd        `cmd:"" help:"Keep a copy of a running Rucio in sync until you cut over."`
 
 	serverCommands       `embed:""`
-	operate.NodeCommands `embed:"" group:"node"`
-	Mover                moverCmd  `cmd:"" group:"node" help:"Run the transfer agent: copy and delete files to satisfy rules."`
-	Shadow               shadowCmd `cmd:"" group:"node" help:"Run a proxy in front of Rucio, and compare its responses with those of a cluster."`
+	operate.NodeCommands `embed:""`
+	Mover                moverCmd  `cmd:"" help:"Run the transfer agent: copy and delete files to satisfy rules."`
+	Shadow               shadowCmd `cmd:"" help:"Run a proxy in front of Rucio, and compare its responses with those of a cluster."`
 
-	Cluster                  clusterCmd    `cmd:"" group:"cluster" help:"Show and change the members of a cluster; back up, restore and recover it."`
-	ClusterKey               clusterKeyCmd `cmd:"" group:"cluster" help:"Print a new key for --cluster-key-file."`
-	TLS                      tlsCmd        `cmd:"" group:"cluster" name:"tls" help:"Create certificates for the nodes of a cluster."`
-	operate.OperatorCommands `embed:"" group:"cluster"`
+	Cluster                  clusterCmd    `cmd:"" help:"Show and change the members of a cluster; back up, restore and recover it."`
+	ClusterKey               clusterKeyCmd `cmd:"" help:"Print a new key for --cluster-key-file."`
+	TLS                      tlsCmd        `cmd:"" name:"tls" help:"Create certificates for the nodes of a cluster."`
+	operate.OperatorCommands `embed:""`
 
-	Bench             benchCmd `cmd:"" group:"other" help:"Measure the speed of a Dapple or Rucio server."`
-	cli.ShellCommands `embed:"" group:"other"`
-	Version           versionCmd `cmd:"" group:"other" help:"Print the version."`
+	Bench             benchCmd `cmd:"" help:"Measure the speed of a Dapple or Rucio server."`
+	cli.ShellCommands `embed:""`
+	Version           versionCmd `cmd:"" help:"Print the version."`
 }
 
 // Main runs the command that the arguments of the process name, and returns its exit code.
@@ -238,10 +238,6 @@ func newParser(c *commandLine, options ...kong.Option) (*kong.Kong, error) {
 		flagMappers(),
 		kong.PostBuild(tidyArguments),
 		kong.ExplicitGroups([]kong.Group{
-			{Key: "catalogue", Title: "Catalogue commands:"},
-			{Key: "node", Title: "Node commands:"},
-			{Key: "cluster", Title: "Cluster commands:"},
-			{Key: "other", Title: "Other commands:"},
 			{Key: loginGroup, Title: "Nodes and login:"},
 		}),
 		kong.ConfigureHelp(kong.HelpOptions{Compact: true, NoExpandSubcommands: true}),

@@ -7,10 +7,10 @@ import "github.com/alecthomas/kong"
 // serverCommands are the commands that need the server code or file locks. The Windows build has
 // neither.
 type serverCommands struct {
-	Serve     serveCmd     `cmd:"" group:"node" help:"Run one node of a cluster."`
-	Dev       devCmd       `cmd:"" group:"node" help:"Run a whole cluster in one process, for development and for trying it out."`
-	Notify    notifyCmd    `cmd:"" group:"node" help:"Send the catalogue's events to a webhook, to a STOMP broker or by email, as Rucio's Hermes does."`
-	SkipEntry skipEntryCmd `cmd:"" group:"cluster" help:"Show a log entry of a stopped node, or skip it. Read docs/operate/troubleshooting.md first."`
+	Serve     serveCmd     `cmd:"" help:"Run one node of a cluster."`
+	Dev       devCmd       `cmd:"" help:"Run a whole cluster in one process, for development and for trying it out."`
+	Notify    notifyCmd    `cmd:"" help:"Send the catalogue's events to a webhook, to a STOMP broker or by email, as Rucio's Hermes does."`
+	SkipEntry skipEntryCmd `cmd:"" help:"Show a log entry of a stopped node, or skip it. Read docs/operate/troubleshooting.md first."`
 }
 
 // folderCommands are the subcommands of `dapple cluster` that read or write the data folder of a

@@ -32,6 +32,7 @@ var textMatches = map[string]struct {
 	"catalogue/confine.showRuleError":          {1, "httpapi.TestTeamSeesEachCauseThatApplyStores"},
 	"catalogue/confine.hasBareName":            {3, "httpapi.TestRefusalWithABareNameIsWithheld"},
 	"catalogue/confine.namesHiddenRule":        {1, "httpapi.TestRefusalHelpsUnlessItNamesAnotherScope"},
+	"catalogue/confine.namesOnlyVisible":       {1, "httpapi.TestTeamIsToldItsOwnMistakes"},
 	"catalogue/job.hasBadFile":                 {2, "cmd/dapple/program.TestPauseWithholdsOnlyTheCopiesThatReplaceAFile"},
 
 	// Old movers send only the text.

@@ -90,3 +90,23 @@ func TestTeamIsToldItsOwnMistakes(t *testing.T) {
 		require.NotContains(t, got.Body.String(), "may concern another scope", request)
 	}
 }
+
+// The paths of TWO do not tell a file's name, so their lookup fails. That must not show how far the node has read the list.
+func TestLaterURLTellsNothingOfAHiddenFile(t *testing.T) {
+	ts := newTeamServer(t)
+	ts.Do("POST", "/rses/TWO/attr/lfn2pfn_algorithm", `{"value": "{name}"}`).Want(t, 201, "")
+	ts.Do("POST", "/rses/TWO/protocols/davs", `{"hostname": "flat.example", "port": 443, "prefix": "/", "impl": "a.b"}`).Want(t, 201, "")
+	requests := urlRequests(t, ndFolder+"team/other", "davs://flat.example:443/a")
+
+	unknown := map[string]string{}
+	for path, body := range requests {
+		unknown[path] = ts.team("POST", path, body).Body.String()
+	}
+
+	ts.Do("POST", "/replicas", teamReplica("hidden:other", "team/other")).Want(t, 201, "")
+	for path, body := range requests {
+		require.Equal(t, unknown[path], ts.team("POST", path, body).Want(t, 401, "AccessDenied").Body.String(), path)
+	}
+
+	ts.team("POST", "/replicas/dids", `{"rse": "NONE", "pfns": ["davs://flat.example:443/a"]}`).Want(t, 404, "RSENotFound")
+}

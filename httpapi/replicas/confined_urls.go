@@ -19,31 +19,29 @@ func errUnreadableURL(text string) error {
 		"The account is confined, and can use only the URLs of replicas in its own and granted scopes. This URL does not name one: %.512s ", text)
 }
 
-// readableFilesAt is filesAtURLs for a confined account.
+// readableFilesAt is filesAtURLs for a confined account. It looks up each text by itself, because filesAtURLs reads on
+// after an unknown text, but would stop at a hidden one. A later text's error, or the time, would tell the two apart.
 func readableFilesAt(req *edge.Request, rseName string, texts []string) (iter.Seq2[did.PFNFile, error], error) {
 	var files []did.PFNFile
 	err := req.ReadBeyondConfinement(func(whole kv.View, readable []string) error {
-		for file, err := range filesAtURLs(whole, rseName, texts) {
-			if command.CodeOf(err) == command.CodeTooManyItems { // hidden files affect the search budget
-				break
-			}
-			if err != nil {
+		for _, text := range texts {
+			if err := req.Context().Err(); err != nil {
 				return err
 			}
 
-			isNext := file.PFN == texts[len(files)] // the files come in the order of the texts
-			if !isNext || !slices.Contains(readable, file.Scope) {
-				break
+			found, err := kv.Collect(filesAtURLs(whole, rseName, []string{text}))
+			if err != nil && command.CodeOf(err) != command.CodeInvalidPath { // a hidden file can end the search before that error
+				return err
 			}
-			files = append(files, file)
+			if len(found) == 0 || !slices.Contains(readable, found[0].Scope) {
+				return errUnreadableURL(text)
+			}
+			files = append(files, found[0])
 		}
 		return nil
 	})
 	if err != nil {
 		return nil, err
-	}
-	if len(files) < len(texts) {
-		return nil, errUnreadableURL(texts[len(files)])
 	}
 
 	return kv.Rows(func(yield func(did.PFNFile) bool) error {

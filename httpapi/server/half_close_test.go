@@ -33,6 +33,11 @@ func TestClientThatClosesItsSendingSide(t *testing.T) {
 		edge.Get("/short", waitFor(80*time.Millisecond)).Public(), edge.Get("/long", waitFor(time.Hour)).Public(),
 	})
 	require.NoError(t, err)
+	ts.Handle("/ui/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if timing.Sleep(r.Context(), 80*time.Millisecond) != nil {
+			w.WriteHeader(http.StatusServiceUnavailable)
+		}
+	}))
 	url := ts.Start()
 
 	ask := func(head string) (int, string) {
@@ -52,6 +57,9 @@ func TestClientThatClosesItsSendingSide(t *testing.T) {
 	for _, version := range []string{"HTTP/1.1", "HTTP/1.0"} {
 		status, body := ask("GET /short " + version)
 		assert.Equal(t, http.StatusOK, status, "%s: %s", version, body)
+
+		status, _ = ask("GET /ui/ " + version)
+		assert.Equal(t, http.StatusOK, status, version)
 
 		status, body = ask("GET /long " + version)
 		assert.Equal(t, http.StatusServiceUnavailable, status, version)

@@ -132,10 +132,12 @@ func (s *Server) newEngine() *gin.Engine {
 // access log, and each has an X-Request-Id. The path without its slash is redirected. Call Handle before Serve.
 func (s *Server) Handle(path string, handler http.Handler) {
 	api := s.http.Handler
+	page := plainhttp.WatchLater(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { s.serveNonAPI(handler, w, r) }))
+
 	s.http.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if strings.HasPrefix(r.URL.Path, path) {
 			s.closeIfCostly(w, r)
-			s.serveNonAPI(handler, w, r)
+			page.ServeHTTP(w, r)
 			return
 		}
 		if r.URL.Path+"/" == path {

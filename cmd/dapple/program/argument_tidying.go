@@ -69,7 +69,7 @@ func (m tidyingMapper) Decode(ctx *kong.DecodeContext, target reflect.Value) err
 func tidyWord(word string) string {
 	tidy := strings.TrimRight(strings.TrimPrefix(word, "\ufeff"), "\r")
 	if strings.TrimSpace(tidy) == "" {
-		return ""
+		tidy = ""
 	}
 
 	if tidy != word {

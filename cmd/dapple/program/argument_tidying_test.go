@@ -1,6 +1,7 @@
 package program
 
 import (
+	"os"
 	"strings"
 	"testing"
 
@@ -49,4 +50,12 @@ func TestLocalFileKeepsItsCarriageReturn(t *testing.T) {
 	code, _, problem := l.runArgs("put", "data/Icon\r", "lab:all")
 	require.NotZero(t, code)
 	assert.Contains(t, problem, `Icon\r`)
+}
+
+func TestLocalFileMayBeNamedByASpace(t *testing.T) {
+	t.Chdir(t.TempDir())
+	require.Empty(t, tidyWord(" "))
+
+	require.NoError(t, os.WriteFile(" ", nil, 0o600))
+	require.Equal(t, " ", tidyWord(" "))
 }

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"strings"
+	"unicode/utf8"
 
 	"github.com/rivo/uniseg"
 )
@@ -14,14 +15,22 @@ const (
 	minWidth = 12
 )
 
-// measureColumns returns the width of each column on a terminal, where some characters count twice.
+// cellWidth returns the width of an escaped cell on a terminal, where some characters count twice.
+func cellWidth(cell string) int {
+	if utf8.RuneCountInString(cell) == len(cell) { // uniseg would take most of the time of a long list
+		return len(cell)
+	}
+	return uniseg.StringWidth(cell)
+}
+
+// measureColumns returns the width of each column.
 func measureColumns(rows [][]string) (widths []int) {
 	for _, cells := range rows {
 		for i, cell := range cells {
 			if i == len(widths) {
 				widths = append(widths, 0)
 			}
-			widths[i] = max(widths[i], uniseg.StringWidth(cell))
+			widths[i] = max(widths[i], cellWidth(cell))
 		}
 	}
 
@@ -58,7 +67,7 @@ func fitColumns(rows [][]string, width int) {
 // shortenCell cuts a cell to width characters. It removes the end of a text with spaces, and
 // otherwise the middle, because names often differ only at the end.
 func shortenCell(cell string, width int) string {
-	whole := uniseg.StringWidth(cell)
+	whole := cellWidth(cell)
 	if whole <= width {
 		return cell
 	}

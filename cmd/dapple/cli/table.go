@@ -5,7 +5,6 @@ import (
 	"os"
 	"strings"
 
-	"github.com/rivo/uniseg"
 	"golang.org/x/term"
 
 	"github.com/dapple-catalogue/dapple/internal/attention"
@@ -77,7 +76,7 @@ func (t *table) flush() error {
 func (t *table) formatRow(cells []string, widths []int, areTitles bool) string {
 	var line strings.Builder
 	for i, cell := range cells {
-		padding := widths[i] - uniseg.StringWidth(cell) + columnGap
+		padding := widths[i] - cellWidth(cell) + columnGap
 
 		if t.colours && areTitles {
 			cell = plain + cell + reset

@@ -79,3 +79,8 @@ func BenchmarkAppendSpaced(b *testing.B) {
 func TestAppendXML(t *testing.T) {
 	require.Equal(t, `a&amp;b&lt;c&gt;&#34;`+"\ufffd", string(appendXML(nil, "a&b<c>\"\x01")))
 }
+
+func TestOrdinaryTextOfAMetalinkNeedsNoAllocation(t *testing.T) {
+	b := make([]byte, 0, 100)
+	require.Zero(t, testing.AllocsPerRun(10, func() { appendXML(b, "davs://se.example.org:443/data/run 1.root") }))
+}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/xml"
 	"strconv"
+	"strings"
 
 	"github.com/dapple-catalogue/dapple/catalogue/query"
 )
@@ -82,7 +83,15 @@ func (e *MetalinkEncoder) appendURL(b []byte, p *query.ListedPFN, priority int) 
 
 // appendXML appends text for an element or an attribute. Characters that XML cannot represent become U+FFFD.
 func appendXML(b []byte, text string) []byte {
+	if !strings.ContainsFunc(text, mayNeedEscape) { // spares most texts two allocations
+		return append(b, text...)
+	}
+
 	buffer := bytes.NewBuffer(b)
 	_ = xml.EscapeText(buffer, []byte(text)) // a buffer accepts every write
 	return buffer.Bytes()
+}
+
+func mayNeedEscape(r rune) bool {
+	return r < ' ' || r > '~' || r == '&' || r == '<' || r == '>' || r == '"' || r == '\''
 }

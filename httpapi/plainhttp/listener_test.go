@@ -92,7 +92,7 @@ func TestNextRequestComesEarly(t *testing.T) {
 	})
 	const post = "POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 3\r\n\r\n"
 	conn, answers := s.send(post + "abc")
-	time.Sleep(2 * watchAfter) // so that it is watched; both ways must work
+	time.Sleep(watchAfter + 100*time.Millisecond) // so that it is watched; both ways must work
 	_, err := io.WriteString(conn, post+"def")
 	require.NoError(t, err)
 	went <- true

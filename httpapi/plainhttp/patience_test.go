@@ -58,7 +58,9 @@ func TestClientThatLeavesIsNoticed(t *testing.T) {
 func TestRequestAfterAFullBuffer(t *testing.T) {
 	const head = "GET / HTTP/1.1\r\nHost: h\r\nX: "
 	s := serve(t, func(w http.ResponseWriter, r *http.Request) {
-		time.Sleep(3 * watchAfter)
+		if r.URL.Path == "/" {
+			time.Sleep(watchAfter + 100*time.Millisecond)
+		}
 		_, _ = io.WriteString(w, r.Method+r.URL.Path)
 	})
 	_, from := s.send(head + strings.Repeat("x", smallBuffer-len(head)-4) + "\r\n\r\nGET /next HTTP/1.1\r\nHost: h\r\n\r\n")

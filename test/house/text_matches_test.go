@@ -72,7 +72,6 @@ var textMatches = map[string]struct {
 // noMatches lists the functions that the scan finds although they rely on the wording of no error or reason.
 var noMatches = map[string]string{
 	"httpapi/auth.distinguishedNames": "it parses a certificate's subject",
-	"internal/shell.Command":          "it looks at its own template",
 	"tools/listing.FindForm":          "it parses a listing",
 	"tools/listing.Parse":             "it parses a listing",
 	"tools/listing.listsFiles":        "it parses a listing",

@@ -3,6 +3,8 @@ package client
 import (
 	"context"
 	"encoding/json"
+	"encoding/json/jsontext"
+	jsonv2 "encoding/json/v2"
 	"errors"
 	"io"
 	"iter"
@@ -151,10 +153,13 @@ func (f *changeFeed) readConnection(ctx context.Context) (done bool, err error) 
 		return false, err
 	}
 	defer response.Body.Close()
-	decoder := json.NewDecoder(f.watchSilence(ctx, response.Body, cancel))
+
+	// json.Decoder would parse each event twice. The options admit all metadata that the catalogue may have stored.
+	decoder := jsontext.NewDecoder(f.watchSilence(ctx, response.Body, cancel), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
+	var change Change
 	for {
-		var change Change
-		if err := decoder.Decode(&change); err != nil {
+		change = Change{}
+		if err := jsonv2.UnmarshalDecode(decoder, &change); err != nil {
 			if ctx.Err() != nil && decoder.InputOffset() == 0 {
 				f.silence = min(2*f.silence, longestFeedSilence)
 			}

@@ -22,6 +22,12 @@ func (req *Request) isFromNewerRelease() bool {
 	return false
 }
 
+// IsFromOldGoClient reports whether a write may come from a command or Go client before 0.13.0. These name no release,
+// and give each write an idempotency key.
+func (req *Request) IsFromOldGoClient() bool {
+	return strings.HasPrefix(req.Field("User-Agent"), "Go-http-client/") && req.Field(headerKey) != ""
+}
+
 // releaseNumbers returns the numbers of a version such as 0.13.0 or 0.14.0-dev.1, or nil if it is malformed.
 func releaseNumbers(release string) []int {
 	if suffix := strings.IndexAny(release, "-+"); suffix >= 0 {

@@ -107,6 +107,11 @@ func (w *replicaWrite) decodeDeletion(req *edge.Request) (deletion *command.Dele
 		deletion = c.Deletion
 	}
 	deletion.Report, deletion.KeepCopies = w.wantsReport, keep
+
+	// Before 0.13.0, the commands that remove or move a catalogued folder's files send a plain deletion.
+	if req.IsFromOldGoClient() && isCataloguedFolder(req, deletion.Rse) {
+		deletion.Gone = true
+	}
 	return deletion, nil
 }
 

@@ -306,6 +306,31 @@ func TestRestoreMakesNoPhantomCopy(t *testing.T) {
 	l.fails(cli.ExitNotFound, "dapple trash list", restoreAll)
 }
 
+// The commands of 0.12.0 delete the replica of a freed, missing or renamed file with a plain request.
+func TestRestoreDistrustsOldCommandsInACataloguedFolder(t *testing.T) {
+	testrun.Slow(t)
+	l := newLaboratory(t, map[string]string{"freed": "1", "plain": "2"})
+	l.prints("add data lab:all")
+	l.prints("rse add EU --protocol https://eu.example.org/data")
+	l.prints("replica add EU lab:remote 3")
+
+	target, err := url.Parse(l.urls[0])
+	require.NoError(t, err)
+	old := httptest.NewServer(&httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
+		r.SetURL(target)
+		r.Out.Header.Set("User-Agent", "Go-http-client/1.1")
+	}})
+	t.Cleanup(old.Close)
+
+	l.logIn([]string{old.URL}, "")
+	l.prints("replica delete DATA lab:freed")
+	l.prints("replica delete EU lab:remote")
+
+	l.logIn(l.urls, "")
+	l.prints("replica delete DATA lab:plain")
+	require.ElementsMatch(t, []string{"plain", "remote"}, strings.Fields(l.prints(restoreAll+" -o {{.name}}")))
+}
+
 func TestRestoreLeavesOutDoubtfulAndReplacedCopies(t *testing.T) {
 	s := newRestoreSite(t, "")
 	s.register("EU", appFile("a", 1), appFile("suspect", 1), appFile("z", 1), appFile("replaced", 1))

@@ -19,6 +19,9 @@ const (
 	restorePause    = 200 * time.Millisecond
 )
 
+// adviceIfIntact follows the reason why a replica is in doubt.
+const adviceIfIntact = "; if the stored file is intact, register it with dapple replica add, and run this command again"
+
 // restorePlan has the selected replicas and attachments that the catalogue lacks.
 type restorePlan struct {
 	history  *deletionHistory
@@ -243,7 +246,9 @@ func (r *deletedReplica) obstacle(present *presentFile) string {
 	case r.isIncomplete:
 		return "the deletion was so large that the feed lacks its path"
 	case r.isDoubted:
-		return "it was suspect, changed or not vouched for; if the stored file is intact, register it with dapple replica add"
+		return "it was suspect, changed or not vouched for" + adviceIfIntact
+	case r.state == "BAD" && present != nil && present.availability == "LOST":
+		return "it was bad, and its file is lost" + adviceIfIntact
 	}
 	return ""
 }

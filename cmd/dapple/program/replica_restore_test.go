@@ -331,6 +331,25 @@ func TestRestoreDistrustsOldCommandsInACataloguedFolder(t *testing.T) {
 	require.ElementsMatch(t, []string{"plain", "remote"}, strings.Fields(l.prints(restoreAll+" -o {{.name}}")))
 }
 
+func TestRestoreLeavesALostFileAlone(t *testing.T) {
+	s := newRestoreSite(t, "")
+	s.register("EU", appFile("lost", 1))
+	s.prints("did add app:set app:lost" + s.asApp)
+	s.prints("replica bad EU app:lost --reason damaged")
+	s.unregister("EU", "lost")
+
+	code, out, said := s.run(restoreAll + " -o {{.name}}")
+	require.Equal(t, cli.ExitConflict, code, said)
+	require.Empty(t, out)
+	require.Contains(t, said, "app:lost at EU: it was bad, and its file is lost")
+	require.Contains(t, said, "restored 0 replicas")
+
+	// The advice works, and a second run then completes the datasets.
+	s.register("EU", appFile("lost", 1))
+	s.prints(restoreAll)
+	require.Equal(t, "lost\n", s.prints("did content app:set -o {{.name}}"))
+}
+
 func TestRestoreLeavesOutDoubtfulAndReplacedCopies(t *testing.T) {
 	s := newRestoreSite(t, "")
 	s.register("EU", appFile("a", 1), appFile("suspect", 1), appFile("z", 1), appFile("replaced", 1))

@@ -45,8 +45,16 @@ func CanBeAdler32(text string, bytes uint64) bool {
 	return err == nil && sum != 0 && sum&0xffff <= 1+255*min(bytes, 0xffff)
 }
 
-func isLongChecksum(text string) bool {
-	return otherLengths[len(text)] != "" && hexadecimal.MatchString(text)
+// objectChecksum matches what object stores list instead of an MD5's digits: the ETag of an object that was uploaded
+// in parts, or a checksum in base64.
+var objectChecksum = regexp.MustCompile(`^[0-9a-fA-F]{32}-[0-9]+$|^[A-Za-z0-9+/]{6,}==?$`)
+
+// isForeignChecksum reports whether a cell has an intact checksum that the catalogue cannot compare.
+func isForeignChecksum(meaning Meaning, text string) bool {
+	if meaning == Checksum && otherLengths[len(text)] != "" && hexadecimal.MatchString(text) {
+		return true
+	}
+	return strings.ContainsAny(text, "-=") && objectChecksum.MatchString(text)
 }
 
 // CheckShortAdler32 checks an Adler-32 with fewer than 8 digits, which may really be a decimal

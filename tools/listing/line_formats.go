@@ -67,7 +67,7 @@ func (e *Entry) setChecksum(kind, text string) {
 	isHex := strings.Trim(text, "0123456789abcdef") == ""
 	switch {
 	case isHex && len(text) <= 8 && slices.Contains([]string{"", "ad", "adler", "adler32"}, kind):
-		e.Adler32 = strings.Repeat("0", 8-len(text)) + text
+		e.Adler32 = FullAdler32(text)
 	case isHex && len(text) == 32 && slices.Contains([]string{"", "md", "md5"}, kind):
 		e.MD5 = text
 	case isHex && len(text) == 64 && slices.Contains([]string{"", "sha256", "sha-256", "sha2-256"}, kind):

@@ -80,7 +80,7 @@ func (e *Entry) addChecksums(from *Entry) (agree bool) {
 // parseChecksum returns an entry with only the checksum in a cell, or with none if it is of another algorithm.
 func (t *table) parseChecksum(row *Row, cells []string, column int) (sum Entry, err error) {
 	text, meaning := CellAt(cells, column), t.Columns[column].Meaning
-	if other, _ := t.label(cells, column).otherAlgorithm(); other != "" || (meaning == Checksum && isLongChecksum(text)) {
+	if other, _ := t.label(cells, column).otherAlgorithm(); other != "" || isForeignChecksum(meaning, text) {
 		return sum, nil
 	}
 	if column == t.fourth {

@@ -38,7 +38,7 @@ func knownMeasure(bytes uint64, checksums ...string) measure {
 		switch sum = strings.ToLower(sum); {
 		case listing.IsUnknown(sum):
 		case len(sum) <= 8:
-			m.adler32 = strings.Repeat("0", 8-len(sum)) + sum
+			m.adler32 = listing.FullAdler32(sum)
 		case len(sum) == 2*sha256.Size:
 			m.sha256 = sum
 		default:

@@ -190,14 +190,19 @@ func (c *check) refuseRow(r *listing.Row, cause error) bool {
 	if r.IsObject {
 		at = fmt.Sprintf("%s, object %d", c.ListingName, r.Line)
 	}
-	if c.Refused != nil {
-		c.Refused(fmt.Sprintf("%s: %v", at, cause))
-	}
 
-	if !c.Lenient {
-		c.summary.Refused++
-	}
+	c.refuseRows(1, fmt.Sprintf("%s: %v", at, cause))
 	return !c.Lenient
+}
+
+// refuseRows reports doubtful rows, and makes the check fail unless it is lenient.
+func (c *check) refuseRows(count int, text string) {
+	if c.Refused != nil {
+		c.Refused(text)
+	}
+	if !c.Lenient {
+		c.summary.Refused += int64(count)
+	}
 }
 
 // addPossible records a path that a row of the listing may mean, so that such a file is neither lost nor dark.

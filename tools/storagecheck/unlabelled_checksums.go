@@ -46,7 +46,6 @@ func (c *check) compareHeld() error {
 			u.held[n].withAdler32()
 		} else {
 			u.dropped++
-			c.summary.Uncompared++
 		}
 
 		if err := c.compareMeasures(&u.held[n]); err != nil {
@@ -58,14 +57,15 @@ func (c *check) compareHeld() error {
 }
 
 // releaseUnlabelled compares the files that are still held back. A single checksum shows no pattern, so it counts.
+// Several are refused, because a set of damaged files looks like a list of CRC-32s.
 func (c *check) releaseUnlabelled() error {
 	u := &c.unlabelled
 	u.areAdler32 = u.areAdler32 || u.dropped+len(u.held) == 1
-	err := c.compareHeld()
-
-	if u.dropped > 0 && c.Warning != nil {
-		c.Warning(fmt.Sprintf("%s: %d checksums of 8 digits are not compared, because none agrees with the catalogue, and the listing does not name their algorithm: "+
-			"if they are Adler-32s, and not CRC-32s, add --column 'TITLE=adler32'", c.ListingName, u.dropped))
+	if err := c.compareHeld(); err != nil || u.dropped == 0 {
+		return err
 	}
-	return err
+
+	c.refuseRows(u.dropped, fmt.Sprintf("%s: %d checksums of 8 digits differ from the catalogue, but the listing does not name their algorithm: "+
+		"if they are Adler-32s, add --column 'TITLE=adler32', and if they are CRC-32s, ignore them with --column 'TITLE='", c.ListingName, u.dropped))
+	return nil
 }

@@ -192,6 +192,10 @@ func (r *importRun) prepareReplica(ctx context.Context, i *item, one *replica) e
 		// catalogue.
 		one.pfn = ""
 	}
+	if err := r.checkOwnerOfPFN(ctx, i, one); err != nil {
+		return err
+	}
+
 	hasFullName := i.pathNames && !i.stored && strings.HasPrefix(i.file.Name, "/")
 	if hasFullName && one.path+one.pfn == "" && one.url == nil {
 		one.path = i.file.Name
@@ -209,6 +213,7 @@ func (r *importRun) prepareReplica(ctx context.Context, i *item, one *replica) e
 func (r *importRun) locateReplica(ctx context.Context, i *item, one *replica, hasFullName, deterministic bool) (err error) {
 	switch {
 	case one.url != nil:
+		one.pathIsSpare = false
 		err = r.locateURL(ctx, i, one)
 	case i.stored:
 		err = cmp.Or(asItemError(r.resolveListedPath(i, one.at)), r.resolveFullPath(i, one, false, deterministic))
@@ -220,7 +225,7 @@ func (r *importRun) locateReplica(ctx context.Context, i *item, one *replica, ha
 	}
 
 	switch {
-	case one.path == "", deterministic && one.pathIsSpare && one.url == nil:
+	case one.path == "", deterministic && one.pathIsSpare:
 	case deterministic:
 		return r.checkPath(i, one.path, one.at)
 	default:

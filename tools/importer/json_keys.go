@@ -14,11 +14,12 @@ import (
 )
 
 // checkKeysDiffer returns an error if an object within a JSON value has two values for a key, because the decoder would keep
-// only the last value. The text must be valid JSON.
+// only the last value. A value under meta is passed on as it is, so it may have any keys. The text must be valid JSON.
 func (o parseOptions) checkKeysDiffer(text []byte) error {
 	type member struct{ key, rest []byte }
 	keys := make([]member, 0, 16) // of the objects that are open
 	starts := make([]int, 0, 4)   // the index of each such object's first key
+	metaDepth := 0                // of the open object under meta, or 0
 	var latest []byte
 	for at := 0; at < len(text); at++ {
 		switch text[at] {
@@ -38,10 +39,17 @@ func (o parseOptions) checkKeysDiffer(text []byte) error {
 			keys = append(keys, member{latest, text[at+1:]})
 		case '{':
 			starts = append(starts, len(keys))
+			if metaDepth == 0 && bytes.EqualFold(latest, []byte("meta")) {
+				metaDepth = len(starts)
+			}
 		case '}':
+			if metaDepth == len(starts) {
+				metaDepth = 0
+			}
+
 			first := starts[len(starts)-1]
 			slices.SortStableFunc(keys[first:], func(a, b member) int { return bytes.Compare(a.key, b.key) })
-			for n := first + 1; n < len(keys); n++ {
+			for n := first + 1; n < len(keys) && metaDepth == 0; n++ {
 				if bytes.Equal(keys[n-1].key, keys[n].key) && isLost(keys[n-1].rest, keys[n].rest) {
 					return repeatedKey(string(keys[n].key))
 				}

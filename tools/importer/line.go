@@ -141,6 +141,8 @@ type replica struct {
 	rse, state, pfn string
 	listed          bool
 	path            string // below the prefix of the RSE
+	// isFromRow is set if the entry describes only this replica, as the row of a table does.
+	isFromRow bool
 	// pathIsSpare is set if the path only repeats the file's name, so that a deterministic RSE does not check it.
 	pathIsSpare bool
 	// hasWindowsPath is set if only backslashes separate the folders of the path.

@@ -32,6 +32,9 @@ func parseDumped(text string) (*item, error) {
 		return nil, errors.New("no state " + r.State)
 	}
 	i.replicas = []replica{{rse: r.RSE, state: state, path: r.Path}}
+	if listing.IsURL(r.Path) {
+		i.replicas[0].url, i.replicas[0].path = &replicaURL{Location: listing.ReadLocation(r.Path)}, ""
+	}
 	return i, nil
 }
 

@@ -129,7 +129,7 @@ func setIfConsistent[T ~string](to *T, value T) error {
 
 // toReplica returns the replica that the row describes.
 func (l *line) toReplica() replica {
-	one := replica{rse: l.RSE, state: l.State, pfn: l.PFN, listed: l.listed, url: l.url, hasWindowsPath: l.hasWindowsPath}
+	one := replica{rse: l.RSE, state: l.State, pfn: l.PFN, listed: l.listed, isFromRow: true, url: l.url, hasWindowsPath: l.hasWindowsPath}
 	switch {
 	case l.PFN != "", l.url != nil:
 	case l.nameIsPath:

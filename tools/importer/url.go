@@ -69,6 +69,26 @@ func otherOwnerError(owner, rse string) error {
 		"or if a column has only the sources of the files, ignore it with --column 'TITLE='", owner, rse)}
 }
 
+// checkOwnerOfPFN refuses a PFN in the folder of another RSE. The server would accept it if that folder lies inside
+// the replica's RSE.
+func (r *importRun) checkOwnerOfPFN(ctx context.Context, i *item, one *replica) error {
+	if one.pfn == "" || len(r.destinations.rses) == 1 {
+		return nil
+	}
+
+	pfn := listing.ReadPFN(one.pfn)
+	owner, _, err := r.destinations.locate(ctx, one.rse, &pfn, pfn.Path)
+	switch {
+	case err != nil, owner == "", owner == one.rse:
+		return err
+	case one.isFromRow:
+		return otherOwnerError(owner, one.rse)
+	}
+
+	// A dumped catalogue may have had the replica before it got the other RSE.
+	return r.doubt(i, fmt.Sprintf("the PFN at %s is in the folder of %s", one.rse, owner))
+}
+
 // locateURL gives a replica the path of its URL, and a file without another name the name at that path.
 func (r *importRun) locateURL(ctx context.Context, i *item, one *replica) (err error) {
 	url := one.url
@@ -92,6 +112,10 @@ func (r *importRun) locateURL(ctx context.Context, i *item, one *replica) (err e
 		i.file.Name = nameAtPath(i.file.Scope, path.Clean(one.path), one.at)
 		url.literalName = nameAtPath(i.file.Scope, path.Clean(cmp.Or(url.literalPath, one.path)), one.at)
 	}
+	if url.Written == "" && url.Doubt == nil {
+		one.url = nil // only the others are compared later, so this one need not stay in memory
+	}
+
 	if i.stored && folder != "" {
 		findLocal(i, one.path, []string{folder})
 	} else if i.stored {

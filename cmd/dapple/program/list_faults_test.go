@@ -57,10 +57,21 @@ func (s listSite) replicas(rse string) (all []string) {
 }
 
 // checkAt compares a listing with the replicas at an RSE.
-func (s listSite) checkAt(code int, rse, text string, flags ...string) (result checkResult) {
+func (s listSite) checkAt(code int, rse, text string, flags ...string) checkResult {
+	s.Helper()
+	return s.checkAgainst(code, rse, s.writeDump(rse), text, flags...)
+}
+
+// writeDump returns the name of a file with the replicas at an RSE.
+func (s listSite) writeDump(rse string) string {
 	s.Helper()
 	dumped, _ := s.do(0, "dump", "--rse", rse, "-")
-	name := writeFile(s.T, dumped)
+	return writeFile(s.T, dumped)
+}
+
+// checkAgainst compares a listing with the replica dump in a file.
+func (s listSite) checkAgainst(code int, rse, name, text string, flags ...string) (result checkResult) {
+	s.Helper()
 	stdout, _ := s.do(code, append([]string{
 		"check", "--rse", rse, "--json", "--output", filepath.Join(s.TempDir(), "out"), "--before-dump", name, "--after-dump", name,
 		"--storage-dump", writeFile(s.T, text),
@@ -235,7 +246,14 @@ func TestCheckTakesNoCRC32ForAnAdler32(t *testing.T) {
 	crc := func(_ int, content []byte) uint32 { return crc32.ChecksumIEEE(content) }
 	s.importAt(0, "STORE", manifest("adler32", adler))
 
-	assert.Contains(t, s.checkAt(0, "STORE", manifest("checksum", crc)).Warnings[0], "5 checksums of 8 digits are not compared")
+	// A set of damaged files looks the same, so the check must not pass.
+	undecided := s.checkAt(exitFailure, "STORE", manifest("checksum", crc))
+	assert.Zero(t, undecided.findings())
+	assert.EqualValues(t, 5, undecided.Refused)
+	assert.Contains(t, strings.Join(undecided.Warnings, "\n"), "5 checksums of 8 digits differ")
+	s.checkAt(0, "STORE", manifest("checksum", crc), "--no-strict")
+	s.checkAt(0, "STORE", manifest("checksum", crc), "--column", "checksum=")
+
 	assert.EqualValues(t, 5, s.checkAt(exitFindings, "STORE", manifest("adler32", crc)).Differing)
 	assert.EqualValues(t, 5, s.checkAt(exitFindings, "STORE", manifest("checksum", crc), "--column", "checksum=adler32").Differing)
 
@@ -247,5 +265,61 @@ func TestCheckTakesNoCRC32ForAnAdler32(t *testing.T) {
 			return adler(n, content)
 		})
 		assert.EqualValues(t, 1, s.checkAt(exitFindings, "STORE", text).Differing, text)
+	}
+}
+
+func TestPFNInANestedRSEIsNoCopyAtTheOuterOne(t *testing.T) {
+	t.Parallel()
+	s := newListSite(t)
+	s.do(0, "rse", "add", "INNER", "--non-deterministic", "--protocol", "https://store.example.org:443/data/inner")
+	const pfn = "https://store.example.org:443/data/inner/a"
+
+	for _, text := range []string{"name,size,pfn\na,5," + pfn + "\n", `{"name": "a", "size": 5, "pfn": "` + pfn + `"}`} {
+		assert.Contains(t, s.importAt(exitFailure, "STORE", text, "--no-strict"), "in the folder of INNER")
+		assert.Empty(t, s.replicas("STORE"))
+		s.importAt(0, "INNER", text)
+	}
+
+	// A catalogue may have had the replica before it got the inner RSE.
+	dumped := `{"name": "b", "bytes": 5, "replicas": [{"rse": "STORE", "pfn": "https://store.example.org:443/data/inner/b"}]}`
+	assert.Regexp(t, "in the folder of INNER.*--no-strict", s.importAt(exitFailure, "STORE", dumped))
+	s.importAt(0, "STORE", dumped, "--no-strict")
+	assert.Equal(t, []string{"b at inner/b: 5"}, s.replicas("STORE"))
+}
+
+func TestImportReadsAURLInAReplicaDump(t *testing.T) {
+	t.Parallel()
+	s := newListSite(t)
+	const line = "STORE\tlab\tday\t\t5\t\t%sday%%201.csv\t\tA\n"
+
+	assert.Contains(t, s.importAt(exitFailure, "STORE", fmt.Sprintf(line, atMirror)), "in the folder of MIRROR")
+	s.importAt(0, "STORE", fmt.Sprintf(line, atStore))
+	assert.Equal(t, []string{"day at day 1.csv: 5"}, s.replicas("STORE"))
+}
+
+// The dumps of 0.12.0 have a value as its client sent it.
+func TestImportKeepsAMetadataValueWithARepeatedKey(t *testing.T) {
+	t.Parallel()
+	s := newListSite(t)
+	const meta = `"meta": {"run": {"x": 1, "x": 2}, "list": [{"y": 1, "y": 2}]}`
+
+	s.importAt(0, "STORE", `{"path": "a", "bytes": 5, `+meta+`, "datasets": [{"scope": "lab", "name": "set", `+meta+`}]}`)
+	dumped, _ := s.do(0, "dump", "--meta", "-")
+	assert.Contains(t, dumped, `"run":{"x":2}`)
+
+	for _, rest := range []string{`"meta": {"k": {}, "k": 2}`, meta + `, "replicas": [{"rse": "STORE", "rse": "MIRROR"}]`} {
+		assert.Contains(t, s.importAt(exitFailure, "STORE", `{"name": "b", "bytes": 5, `+rest+`}`), "has two values")
+	}
+}
+
+func TestCheckComparesTheSizesBesideChecksumsOfObjectStores(t *testing.T) {
+	t.Parallel()
+	s := newListSite(t)
+	s.importAt(0, "STORE", "path,size\na,5\nb,5\n")
+
+	for _, title := range []string{"md5", "checksum"} {
+		result := s.checkAt(exitFindings, "STORE", "path,size,"+title+"\na,5,"+strings.Repeat("ab", 16)+"-2\nb,6,q6urq6urq6urq6urq6urqw==\n")
+		assert.Equal(t, [3]int64{0, 0, 1}, result.findings(), title)
+		assert.Zero(t, result.Refused, title)
 	}
 }

@@ -24,7 +24,7 @@ import (
 )
 
 // listedFile is a file as a list describes it. place is its path or its URL.
-type listedFile struct{ place, size, adler32, md5, sha256 string }
+type listedFile struct{ place, size, adler32, md5, sha256, name string }
 
 // listForm is a documented form of a list.
 type listForm struct {
@@ -36,12 +36,12 @@ type listForm struct {
 	write func(files []listedFile) string
 }
 
-// asLines returns the writer of a form with one line per file. %[1]s to %[5]s are the fields of a listedFile.
+// asLines returns the writer of a form with one line per file. %[1]s to %[6]s are the fields of a listedFile.
 func asLines(head, line, tail string, quote func(string) string) func([]listedFile) string {
 	return func(files []listedFile) string {
 		text := head
 		for _, f := range files {
-			text += fmt.Sprintf(line+"\n", quote(f.place), f.size, f.adler32, f.md5, f.sha256)
+			text += fmt.Sprintf(line+"\n", quote(f.place), f.size, f.adler32, f.md5, f.sha256, f.name)
 		}
 		return text + tail
 	}
@@ -96,8 +96,9 @@ func listForms(t *testing.T) []listForm {
 		{"tabs", all, "", asTable("filesize URL checksum MD5 sha256", '\t')},
 		{"bars", all, "", asTable("size path adler32 checksum sha256", '|')},
 		{"workbook", all, "import", asWorkbook},
-		{"JSON lines", all, "", asLines("", `{"path": %s, "bytes": %s, "adler32": "%s", "md5": "%s", "sha256": "%s"}`, "", asJSON)},
+		{"JSON lines", all, "", asLines("", `{"path": %[1]s, "bytes": %[2]s, "adler32": "%[3]s", "md5": "%[4]s", "sha256": "%[5]s"}`, "", asJSON)},
 		{"JSON objects", "size adler32", "", asLines("", "{\n\"url\": %[1]s,\n\"size\": %[2]s,\n\"checksum\": \"%[3]s\"\n}", "", asJSON)},
+		{"replica dump", "size adler32", "import", asLines("", "{RSE}\t{scope}\t%[6]s\t%[3]s\t%[2]s\t\t%[1]s\t\tA", "", asIs)},
 		{"bare", "", "", plain("%[1]s")},
 		{"untitled bars", "size adler32", "", plain("%[1]s|%[2]s|1767225600|%[3]s")},
 		{"untitled tabs", "size md5", "", plain("%[1]s\t%[2]s\t" + date + "\t%[4]s")},
@@ -132,7 +133,7 @@ func writeAwkwardFiles(t *testing.T, random *rand.Rand, folder string) (files []
 		require.NoError(t, os.MkdirAll(filepath.Dir(filepath.Join(folder, path)), 0o700))
 		require.NoError(t, os.WriteFile(filepath.Join(folder, path), content, 0o600))
 		files = append(files, listedFile{
-			path, fmt.Sprint(len(content)), fmt.Sprintf("%08x", adler32.Checksum(content)), fmt.Sprintf("%x", md5.Sum(content)), fmt.Sprintf("%x", sha256.Sum256(content)),
+			path, fmt.Sprint(len(content)), fmt.Sprintf("%08x", adler32.Checksum(content)), fmt.Sprintf("%x", md5.Sum(content)), fmt.Sprintf("%x", sha256.Sum256(content)), path,
 		})
 	}
 	return files
@@ -170,7 +171,7 @@ func TestEveryFormOfAListMeansTheSame(t *testing.T) {
 				listed[n].place = host + escapeAtRandom(random, "/disk/"+listed[n].place) + []string{"", "?X-Amz-Signature=0"}[random.IntN(2)]
 			}
 
-			text := form.write(listed)
+			text := strings.NewReplacer("{RSE}", rse, "{scope}", strings.ToLower(rse)).Replace(form.write(listed))
 			imported := text
 			if form.only == "check" {
 				imported = asTable("size path adler32 md5 sha256", ',')(listed)
@@ -179,19 +180,20 @@ func TestEveryFormOfAListMeansTheSame(t *testing.T) {
 			require.Equal(t, want, s.replicas(rse), "%s\n%s", form.name, text)
 
 			// The list of all fields agrees with what the form has stored.
-			stored := s.checkAt(0, rse, asTable("size path adler32 md5 sha256", ',')(files))
+			dumped := s.writeDump(rse)
+			stored := s.checkAgainst(0, rse, dumped, asTable("size path adler32 md5 sha256", ',')(files))
 			assert.EqualValues(t, len(files), stored.Listed, form.name)
 			if form.only != "import" {
-				s.checkForm(rse, form, listed, random)
+				s.checkForm(rse, dumped, form, listed, random)
 			}
 		}
 	}
 }
 
 // checkForm checks a list as it is, and with one altered value of each field.
-func (s listSite) checkForm(rse string, form listForm, listed []listedFile, random *rand.Rand) {
+func (s listSite) checkForm(rse, dumped string, form listForm, listed []listedFile, random *rand.Rand) {
 	s.Helper()
-	unchanged := s.checkAt(0, rse, form.write(listed))
+	unchanged := s.checkAgainst(0, rse, dumped, form.write(listed))
 	assert.Empty(s, unchanged.Warnings, form.name)
 	assert.EqualValues(s, len(listed), unchanged.Listed, form.name)
 
@@ -208,7 +210,7 @@ func (s listSite) checkForm(rse string, form listForm, listed []listedFile, rand
 			*value = (*value)[:len(*value)-1] + "1"
 		}
 
-		result := s.checkAt(exitFindings, rse, form.write(altered))
+		result := s.checkAgainst(exitFindings, rse, dumped, form.write(altered))
 		assert.Equal(s, want, result.findings(), "%s with the %s %s", form.name, field, *value)
 	}
 }

@@ -52,7 +52,8 @@ func importDump(t *testing.T, r release, dir, dump string) *opened {
 	require.NoError(t, o.root.tell(t.Context(), rseSteps, c.URLs))
 	steps := []string{loginStep, `POST /accounts/root/scopes/data`, `POST /accounts/root/scopes/user.ann`}
 	if r.hasFiles() {
-		steps = append(steps, `$ dapple scope add lab --path-names`, `POST /rses/STORE {}`, `POST /rses/LAB {"deterministic": false}`)
+		steps = append(steps, `$ dapple scope add lab --path-names`, `POST /rses/LAB {"deterministic": false}`,
+			`POST /rses/STORE {}`, `POST /rses/STORE/attr/lfn2pfn_algorithm {"value": "identity"}`)
 		for _, rse := range []string{"LAB", "STORE"} {
 			prefix := filepath.Join(readFacts(t, dir).Home, "work", strings.ToLower(rse))
 			steps = append(steps,

@@ -6,15 +6,23 @@ import (
 	"github.com/dapple-catalogue/dapple/tools/listing"
 )
 
-// doubtAdler32 notes a checksum that must be of another algorithm with 8 digits.
-func (i *item) doubtAdler32() {
+// doubtAdler32 notes a checksum that must be of another algorithm with 8 digits. In a dump, it only causes a warning,
+// because a catalogue has it, and every dump must be restorable.
+func (r *importRun) doubtAdler32(i *item) {
 	if i.file.Adler32 == "" || i.unsized != nil || len(i.replicas) == 0 || listing.CanBeAdler32(i.file.Adler32, i.file.Bytes) {
 		return
 	}
 
 	// The server refuses a text that is no checksum at all.
-	if adler32, _, _ := listing.ParseChecksum("", i.file.Adler32); adler32 != "" {
-		i.doubts = append(i.doubts, "the checksum cannot be the Adler-32 of a file of that size: if it is a CRC-32, leave it out, or the file will count as damaged")
+	if adler32, _, _ := listing.ParseChecksum("", i.file.Adler32); adler32 == "" {
+		return
+	}
+
+	const cause = "the checksum cannot be the Adler-32 of a file of that size: if it is a CRC-32, leave it out, or the file will count as damaged"
+	if i.dumped || i.listsReplicas {
+		r.addWarning(i, cause, i.formatDID())
+	} else {
+		i.doubts = append(i.doubts, cause)
 	}
 }
 

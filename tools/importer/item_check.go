@@ -92,7 +92,7 @@ func (r *importRun) preparePreview(ctx context.Context, i *item) error {
 
 // checkDoubts judges the doubts that an entry raises without the catalogue.
 func (r *importRun) checkDoubts(i *item) error {
-	i.doubtAdler32()
+	r.doubtAdler32(i)
 	for _, cause := range i.doubts {
 		if err := r.doubt(i, cause); err != nil {
 			return err
@@ -234,6 +234,8 @@ func (r *importRun) locateReplica(ctx context.Context, i *item, one *replica, ha
 	return err
 }
 
+var windowsDrive = regexp.MustCompile(`^[A-Za-z]:/`)
+
 // resolveFullPath makes a name that is a full path relative to the RSE's folder, and warns about paths that are
 // probably not meant as they will be registered.
 func (r *importRun) resolveFullPath(i *item, one *replica, hasFullName, deterministic bool) error {
@@ -247,6 +249,8 @@ func (r *importRun) resolveFullPath(i *item, one *replica, hasFullName, determin
 
 	const backslash = `a \ in a path is taken as part of a name: if it separates folders, write /`
 	switch {
+	case windowsDrive.MatchString(one.path):
+		return r.doubt(i, "a path begins with a drive of Windows: write it relative to the RSE's folder")
 	case one.hasWindowsPath && !isFile(cmp.Or(r.folderOfRSE(one), "."), one.path) && i.local == "":
 		return r.doubt(i, backslash)
 	case strings.Contains(one.path, `\`):

@@ -113,6 +113,10 @@ type item struct {
 	// of a storage's files. unusable is set if that listing gives only a rounded size, or only a checksum that the
 	// catalogue does not keep.
 	dumped, stored, unusable bool
+	// isKey is listing.Entry.IsKey.
+	isKey bool
+	// listsReplicas is set if the item comes from JSON with a list of replicas, as in a dump of files.
+	listsReplicas bool
 	// badSHA256 is set if the item's value for sha256 is no checksum.
 	badSHA256 bool
 	// calledSHA256 is set if the list names the algorithm of the SHA-256, and sha256IsMeta if --meta stores the value.
@@ -281,7 +285,7 @@ func (o parseOptions) buildItem(l *line) (*item, error) {
 		return nil, errors.New("scope and name are required: name the scope in the list, or with --scope")
 	}
 	i := &item{file: client.NewFile{Scope: l.Scope, Name: l.Name, Adler32: listing.FullAdler32(l.Adler32), MD5: l.MD5, SHA256: l.sha256}, meta: l.meta, dumped: l.dumped}
-	i.calledSHA256 = l.calledSHA256
+	i.calledSHA256, i.listsReplicas = l.calledSHA256, len(l.Replicas) > 0
 	if err := i.setSize(l, len(o.Meta)+len(l.meta) > 0); err != nil {
 		return nil, err
 	}

@@ -20,6 +20,8 @@ func TestParse(t *testing.T) {
 		file:     client.NewFile{Scope: "s", Name: "n"},
 		replicas: []replica{{rse: "A", state: "C", pfn: "p"}, {rse: "B", state: "A"}},
 		datasets: []client.DIDName{{Scope: "s", Name: "e"}, {Scope: "s", Name: "d"}},
+
+		listsReplicas: true,
 	}, i)
 }
 

@@ -109,7 +109,7 @@ func (o parseOptions) storedItem(e *listing.Entry) (*item, error) {
 	i := &item{
 		file:     client.NewFile{Scope: o.scope, Name: name, Bytes: e.Bytes, Adler32: e.Adler32, MD5: e.MD5, SHA256: e.SHA256},
 		replicas: []replica{{rse: o.rse, state: "A", path: name, hasWindowsPath: isWindowsPath(e.Path)}},
-		stored:   true, unusable: e.Unusable, calledSHA256: e.CalledSHA256,
+		stored:   true, isKey: e.IsKey, unusable: e.Unusable, calledSHA256: e.CalledSHA256,
 	}
 	if e.Scheme != "" {
 		i.replicas[0].url = &replicaURL{Location: e.Location, namesFile: true}
@@ -125,6 +125,10 @@ func (o parseOptions) storedItem(e *listing.Entry) (*item, error) {
 // without a cluster.
 func (r *importRun) resolveListedPath(i *item, at *rse.RSE) error {
 	listed, own := i.file.Name, localFolder(at)
+	if i.isKey && at != nil {
+		listed = belowFolderInBucket(listed, at)
+	}
+
 	folders := []string{".", filepath.Dir(r.sources[i.source].Name)}
 	switch {
 	case r.cfg.Folder != "":
@@ -151,6 +155,17 @@ func (r *importRun) resolveListedPath(i *item, at *rse.RSE) error {
 	}
 	i.replicas[0].path, i.file.Name = relative, nameAtPath(i.file.Scope, relative, at)
 	return nil
+}
+
+// belowFolderInBucket returns a key without the folder that an RSE has in its bucket, if the key begins with that.
+func belowFolderInBucket(key string, at *rse.RSE) string {
+	for _, p := range at.Protocols {
+		_, folder, hasFolder := strings.Cut(strings.Trim(p.Prefix, "/"), "/")
+		if below, isBelow := strings.CutPrefix(key, folder+"/"); p.Scheme == "s3" && hasFolder && isBelow {
+			return below
+		}
+	}
+	return key
 }
 
 // nameAtPath returns the name for which a deterministic RSE computes a path, or else the path itself. at may be nil.

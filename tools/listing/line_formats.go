@@ -24,8 +24,8 @@ var forms = []Form{
 	{Name: "eos find", pattern: regexp.MustCompile(`^(?:path|url)=(?:"(?P<path>.+?)"|(?P<path>.+?))(?P<more>(?: +[a-z_]+=\S*)*) *$`), finish: parseKeyValues},
 	{Name: "xrdfs ls -l", pattern: regexp.MustCompile(`^(?:(?P<kind>d)|-)[-rwxsStT]{3,9} +(?:` + dateTime + ` +(?P<size>[0-9]+)|` +
 		`\S+ +\S+ +(?P<size>[0-9]+) +` + dateTime + `) (?P<path>.+)$`)},
-	{Name: "aws s3 ls", pattern: regexp.MustCompile(`^(?:` + dateTime + ` +(?P<size>[0-9.]+ (?:Bytes?|[KMGTP]iB)|[0-9]+)| +PRE) (?P<path>.+)$`)},
-	{Name: rcloneLs, pattern: regexp.MustCompile(`^(?P<size>[ 0-9]{8}[0-9]+) (?:` + dateTime + `\.[0-9]{9} )?(?P<path>.+)$`)},
+	{Name: "aws s3 ls", pattern: regexp.MustCompile(`^(?:` + dateTime + ` +(?:(?P<size>[0-9.]+ [KMGTP]iB)|(?P<size>[0-9]+)(?: Bytes?)?)| +PRE) (?P<path>.+)$`), finish: markKey},
+	{Name: rcloneLs, pattern: regexp.MustCompile(`^(?P<size>[ 0-9]{8}[0-9]+) (?P<time>` + dateTime + `\.[0-9]{9} )?(?P<path>.+)$`), finish: refuseTotalOfWc},
 	{Name: "an S3 inventory", pattern: regexp.MustCompile(`^"(?P<bucket>[a-z0-9][a-z0-9._-]*)","(?P<path>[^"]+)"(?P<more>(?:,"[^"]*")*)\s*$`), finish: parseInventoryColumns, isInventory: true},
 	{Name: "an S3 inventory that a spreadsheet has saved", pattern: regexp.MustCompile(`^"?(?P<bucket>[a-z0-9][a-z0-9._-]*)"?[,;\t]"?(?P<path>[^",;\t]+)"?[,;\t]"?(?P<size>[0-9]+)"?[,;\t]"?[0-9-]{10}T`), finish: parseInventoryColumns, isInventory: true},
 	{Name: "path|size|time|checksum", pattern: regexp.MustCompile(`^(?P<path>.+?) *\| *(?P<size>[0-9]+) *(?:\|(?P<time>[^|]*)(?:\|(?P<sum>[^|]*)(?P<more>.*))?)?$`), finish: checkColumns, separator: '|'},
@@ -115,12 +115,23 @@ func checkColumns(e *Entry, group func(string) string) {
 	}
 
 	if IsUnknown(strings.TrimSpace(group("time")+group("sum"))) && IsTotalsLabel(e.Path) {
-		e.Refusal = errors.New("the line looks like a row of totals: delete it, or write ./ before the name of a file")
+		e.Refusal = errTotals
 	}
 
 	further := strings.FieldsFunc(group("more"), func(r rune) bool { return r == '|' || r == '\t' })
 	e.hasFurtherColumns = slices.ContainsFunc(further, func(cell string) bool { return !IsUnknown(strings.TrimSpace(cell)) })
 }
+
+var errTotals = errors.New("the line looks like a row of totals: delete it, or write ./ before the name of a file")
+
+// refuseTotalOfWc refuses the last line of wc -c, whose lines look like those of rclone ls.
+func refuseTotalOfWc(e *Entry, group func(string) string) {
+	if e.Path == "total" && group("time") == "" {
+		e.Refusal = errTotals
+	}
+}
+
+func markKey(e *Entry, _ func(string) string) { e.IsKey = true }
 
 const (
 	byPosition   = "the list has no header that is understood, so its columns are read as path, size, time and checksum, but "
@@ -156,7 +167,7 @@ func parseKeyValues(e *Entry, group func(string) string) {
 // inventory of all versions has three more columns before the size. The ETag is ignored, because it
 // is not always an MD5.
 func parseInventoryColumns(e *Entry, group func(string) string) {
-	e.bucket = group("bucket")
+	e.bucket, e.IsKey = group("bucket"), true
 	if key, err := url.QueryUnescape(group("path")); err == nil {
 		e.setPath(key)
 	}

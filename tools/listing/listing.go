@@ -34,6 +34,8 @@ type Entry struct {
 	Refusal error
 	// PathIsChecksum is set if the first column has only a checksum, and the third is no time, so the path may be there.
 	PathIsChecksum bool
+	// IsKey is set if the path is the key of an object, which may begin at the top of its bucket.
+	IsKey bool
 
 	bucket            string // of an inventory
 	hasFurtherColumns bool

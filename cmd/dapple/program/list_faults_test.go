@@ -323,3 +323,29 @@ func TestCheckComparesTheSizesBesideChecksumsOfObjectStores(t *testing.T) {
 		assert.Zero(t, result.Refused, title)
 	}
 }
+
+func TestKeysOfABucketBeginAboveTheFolderOfItsRSE(t *testing.T) {
+	t.Parallel()
+	s := newListSite(t)
+	s.do(0, "rse", "add", "BUCKET", "--non-deterministic", "--protocol", "s3://s3.example.org:443/bucket/rucio")
+
+	for _, list := range []string{
+		"2026-01-01 00:00:00 5 rucio/raw/a.csv\n", "2026-01-01 00:00:00 5 Bytes rucio/raw/a.csv\n", `"bucket","rucio/raw/a.csv","5","2026-01-01T00:00:00.000Z"` + "\n",
+	} {
+		s.importAt(0, "BUCKET", list)
+		require.Equal(t, []string{"raw/a.csv at raw/a.csv: 5"}, s.replicas("BUCKET"), list)
+		s.checkAt(0, "BUCKET", list)
+	}
+
+	result := s.checkAt(exitFindings, "BUCKET", "2026-01-01 00:00:00 99 Bytes rucio/raw/a.csv\n")
+	assert.Equal(t, [3]int64{0, 0, 1}, result.findings())
+}
+
+func TestImportRefusesATotalOfWcAndADrive(t *testing.T) {
+	t.Parallel()
+	s := newListSite(t)
+
+	assert.Contains(t, s.importAt(exitFailure, "STORE", "        2 small\n209715200 big\n209715202 total\n"), "row of totals")
+	assert.Contains(t, s.importAt(exitFailure, "STORE", "path,size\nC:/data/d.txt,13\n"), "drive")
+	assert.Equal(t, []string{"big at big: 209715200", "small at small: 2"}, s.replicas("STORE"))
+}

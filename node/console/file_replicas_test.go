@@ -120,6 +120,7 @@ func TestPageOfALastingFileAsksForNoKeepers(t *testing.T) {
 	const sentence = "The file outlives its rules"
 	base, root := newCatalogue(t)
 	require.NoError(t, root.AddReplicas(t.Context(), "DISK", []client.NewFile{{Scope: "s", Name: "lasting", Bytes: 3, Adler32: "0cc737eb"}}))
+	useRules(t, root)
 
 	v := newVisitor(t, base)
 	_, page, _ := v.logIn("/ui/dids/s/lasting")

@@ -60,7 +60,7 @@ func flags(ctx context.Context, program string, command ...string) ([]string, er
 	}
 	commands := false
 	for line := range strings.Lines(help) {
-		commands = commands || strings.HasSuffix(line, "ommands:\n")
+		commands = commands || strings.HasSuffix(line, "ommands:\n") || line == "The catalogue:\n"
 		if flag := helpFlag.FindStringSubmatch(line); flag != nil {
 			all = append(all, "flag "+name+" --"+flag[1])
 		}

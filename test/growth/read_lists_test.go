@@ -104,6 +104,7 @@ var notMeasured = joinReasons(map[string][]string{
 		"rse add, rse mark, rse update, rse delete, rse attribute, rse protocol, rse limit, rse distance, rse transfers, rse shares, " +
 		"rse set-protocol, rse delete-protocol, rse import, rse release, " +
 		"account add-application, account remove-application, account add-reader, account grant, account api-key add, account api-key revoke, " +
+		"account admin grant, account admin revoke, " +
 		"account add, account delete, account suspend, account resume, account add-mover, account add-identity, account delete-identity, account limit, account set-password, " +
 		"cluster join, cluster remove, cluster promote, cluster demote, cluster transfer-leader, cluster confirm-time, " +
 		"token revoke, token rotate-key, token delete-key"),

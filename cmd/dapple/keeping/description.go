@@ -55,7 +55,7 @@ func Descriptions(ctx context.Context, api *client.Client, dids []client.DIDName
 // withoutRepeatedKeys returns a JSON value in which each object has only the last value of a repeated key, as readers of
 // JSON see it. The catalogue stores values as they were sent, but an import refuses a repeated key.
 func withoutRepeatedKeys(value json.RawMessage) json.RawMessage {
-	if jsontext.Value(value).IsValid(jsontext.AllowInvalidUTF8(true)) {
+	if value.IsValid(jsontext.AllowInvalidUTF8(true)) {
 		return value
 	}
 

@@ -141,8 +141,10 @@ func (w *waiter) explainWaiting(ctx context.Context) error {
 		return err
 	}
 	if len(files) == 0 {
-		return &Unfinished{w.describeMissing() + ", and the nodes have not asked for them yet. To see more, run:",
-			shell.Command("dapple rule show %s", w.open[0].ID)}
+		return &Unfinished{
+			w.describeMissing() + ", and the nodes have not asked for them yet. To see more, run:",
+			shell.Command("dapple rule show %s", w.open[0].ID),
+		}
 	}
 	targets := slices.Sorted(maps.Keys(files))
 	involved, failure := slices.Clone(targets), ""

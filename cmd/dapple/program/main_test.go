@@ -132,10 +132,10 @@ func TestRun(t *testing.T) {
 	}{
 		"version":       {[]string{"version"}, 0, "dapple "},
 		"--version":     {[]string{"--version"}, 0, "dapple "},
-		"help as word":  {[]string{"help"}, 0, "Catalogue commands:"},
+		"help as word":  {[]string{"help"}, 0, "The catalogue:"},
 		"help of one":   {[]string{"help", "did", "list"}, 0, "Usage: dapple did list"},
 		"help":          {[]string{"--help"}, 0, "Run one node of a cluster"},
-		"no command":    {nil, exitUsage, "Catalogue commands:"},
+		"no command":    {nil, exitUsage, "The catalogue:"},
 		"only a group":  {[]string{"rule"}, exitUsage, "rule list"},
 		"no password":   {[]string{"serve", "--node-id", "a", "--data-dir", "/d", "--root-password-file", "/no/such"}, exitUsage, "dapple: cannot read root's password (--root-password-file): open /no/such: "},
 		"no such port":  {[]string{"dev", "--http-port", "60000"}, exitUsage, "--http-port"},

@@ -23,8 +23,8 @@ import (
 const (
 	// windowBatches is the size of a window (a group of input lines imported together), as a multiple of
 	// Config.Batch. A window's replicas are grouped by RSE, so a larger window gives fuller requests when the
-	// input mixes many RSEs.
-	windowBatches = 32
+	// input mixes many RSEs. But up to three windows are in memory.
+	windowBatches = 20
 	// windowBytes bounds the total size of the input lines that are imported together as one window.
 	windowBytes = 16 << 20
 	// valueBytes estimates the bytes of memory that one metadata value needs in addition to its text.

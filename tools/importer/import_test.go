@@ -123,7 +123,7 @@ func TestImportNames(t *testing.T) {
 func TestImport(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	const files = 1000 // some windows of 32 batches of 7
+	const files = 1000 // some windows with batches of 7
 	for again := range 2 {
 		summary, refused, err := s.run(t, lines(files))
 		require.NoError(t, err)

@@ -100,7 +100,7 @@ func (l *lsCmd) printCounts(ctx context.Context, s *Streams, q client.FileQuery)
 		return usageError("--count and --group-by cannot be combined with --totals, --sort, --limit or --with")
 	}
 	q.Folders = false
-	return l.Do(ctx, s, func(api *client.Client) error {
+	return l.View(ctx, s, func(api *client.Client) error {
 		if l.GroupBy == nil {
 			total, err := api.CountFiles(ctx, q)
 			if err != nil {

@@ -106,7 +106,7 @@ func TestLastSurvivorGivesOldDataOnlyOnRequest(t *testing.T) {
 	scopes := u.prints("scope list --consistency local")
 	require.Contains(t, scopes, "old")
 	require.NotContains(t, scopes, "new")
-	for _, line := range []string{"whoami", "ls old", "did show old:all", "rse show DISK", "rse attribute DISK", "rule list", "dump -", "cluster setting"} {
+	for _, line := range []string{"whoami", "ls old", "ls old --count", "did show old:all", "rse show DISK", "rse attribute DISK", "rule list", "dump -", "cluster setting"} {
 		u.prints(line + " --consistency local")
 	}
 	u.prints("cluster backup --consistency local " + backups)

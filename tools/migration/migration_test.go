@@ -269,6 +269,13 @@ func TestRemovals(t *testing.T) {
 			require.NotEmpty(t, p.copied(t))
 		})
 	}
+
+	deletions := all(t, p.target.Changes(ctx, client.ChangeQuery{Kinds: "replica.deleted", Present: true}))
+	require.NotEmpty(t, deletions)
+	for _, e := range deletions {
+		require.NotEqual(t, client.CauseRequest, e.Cause, "a restore would bring back %s at %s", e.Name, e.RSE)
+	}
+
 	files := all(t, p.target.SearchDIDs(ctx, client.DIDSearch{Scope: "data", Type: "file"}))
 	names := make([]string, len(files))
 	for i, f := range files {

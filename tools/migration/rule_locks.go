@@ -200,7 +200,7 @@ func (r *ruleCopier) setLocks(ctx context.Context, p rulePair, c *lockChanges) e
 		return err
 	}
 	for rse, files := range c.unneeded {
-		drop := func(part []client.DIDName) error { return r.target.DeleteReplicas(ctx, rse, part) }
+		drop := func(part []client.DIDName) error { return r.deleteReplicas(ctx, rse, part) }
 		for some := range slices.Chunk(files, batchSize) {
 			// Ignore refusals: the target refuses to delete a pending replica that another rule is waiting for.
 			if err := sendBisecting(some, drop, func(client.DIDName, error) {}); err != nil {

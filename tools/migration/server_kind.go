@@ -172,10 +172,24 @@ func (r *collectionCopier) wasCopied(replicas map[string]replica) bool {
 	return false
 }
 
+// deleteReplicas deletes replicas that the source lacks from the target. The source may have deleted their stored
+// files, so a Dapple must not offer to restore them.
+func (r *run) deleteReplicas(ctx context.Context, rse string, files []client.DIDName) error {
+	if r.system.rucio {
+		return r.target.DeleteReplicas(ctx, rse, files)
+	}
+
+	gone := make([]client.Versioned, len(files))
+	for i, file := range files {
+		gone[i] = client.Versioned{Scope: file.Scope, Name: file.Name}
+	}
+	return r.target.DeleteGoneReplicas(ctx, rse, gone)
+}
+
 // dropReplica deletes a replica from the catalogue. By default, no account may do that in a Rucio: the
 // replica gets a tombstone there, and Rucio's reaper deletes it.
 func (r *fileCopier) dropReplica(ctx context.Context, file client.DIDName, rse string) error {
-	err := r.target.DeleteReplicas(ctx, rse, []client.DIDName{file})
+	err := r.deleteReplicas(ctx, rse, []client.DIDName{file})
 	if !r.system.rucio || !errors.Is(err, client.ErrDenied) {
 		return err
 	}

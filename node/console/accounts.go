@@ -94,7 +94,7 @@ func (p *page) accountSpaces(name string) (spaces []accountSpace, err error) {
 func showAccount(p *page) error {
 	name := p.r.PathValue("account")
 	p.Title, p.Section, p.Command = name, "accounts", dappleCommand("account", "show", name)
-	p.Also = []string{dappleCommand("rule", "list", "--owner", name)}
+	p.offerRuleList("--owner", name)
 	found, err := p.api().GetAccount(p.ctx(), name)
 	if err != nil {
 		return err

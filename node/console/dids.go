@@ -160,7 +160,8 @@ func showDID(p *page) (err error) {
 		return p.redirectTo(Root + "dids?scope=" + url.QueryEscape(scope))
 	}
 	p.Title, p.Section, p.Command = name, "dids", dappleCommand("did", "show", scope+":"+name)
-	p.Also = []string{dappleCommand("did", "locations", scope+":"+name), dappleCommand("rule", "list", "--did", scope+":"+name)}
+	p.Also = []string{dappleCommand("did", "locations", scope+":"+name)}
+	p.offerRuleList("--did", scope+":"+name)
 	var did didPage
 	if did.DID, err = p.api().GetDID(p.ctx(), client.DIDName{Scope: scope, Name: name}); err != nil {
 		return err
@@ -192,7 +193,8 @@ func showDID(p *page) (err error) {
 // readFile reads a file's replicas and the rules that keep it.
 func (d *didPage) readFile(p *page) (err error) {
 	p.Command = dappleCommand("replica", "list", "--all-states", d.Scope+":"+d.Name)
-	p.Also = []string{dappleCommand("rule", "list", "--keeps", d.Scope+":"+d.Name)}
+	p.Also = nil
+	p.offerRuleList("--keeps", d.Scope+":"+d.Name)
 	if d.replicaList, err = p.readReplicas(d.Scope, d.Name); err != nil {
 		return err
 	}

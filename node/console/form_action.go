@@ -65,7 +65,15 @@ func actionOf(p *page) (*actionPage, error) {
 			return nil, err
 		}
 	}
+
 	page.Fields = slices.Clone(a.Fields)
+	if !p.usesStorage() {
+		// A field with a value stays, because the value takes effect.
+		page.Fields = slices.DeleteFunc(page.Fields, func(f form.Field) bool { return f.ForStorage && !page.Values.Has(f.Name) })
+	} else if a.ExplainStorage != "" {
+		a.Explain += " " + a.ExplainStorage
+	}
+
 	for i := range page.Fields {
 		page.Fields[i].Default = cmp.Or(present[page.Fields[i].Name], page.Fields[i].Default)
 		if page.Fields[i].Name == "account" {

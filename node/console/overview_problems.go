@@ -98,7 +98,7 @@ func (o *overview) pausedDeletions() []concern {
 		return nil
 	}
 	return []concern{{
-		Tone: toneSoon, Label: "Deletions paused", Where: "pause-deletions", Text: "keeps movers from freeing space and repairing files",
+		Tone: toneSoon, Label: "Deletions paused", Where: "pause-deletions", Text: "keeps Dapple from deleting and repairing stored files",
 		Why: "A restored cluster must stay paused while its original runs, because both share the storage. " +
 			"Otherwise, resume once the catalogue agrees with the storage.",
 		Path: Root + "settings", Link: "Show settings",

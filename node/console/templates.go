@@ -29,8 +29,20 @@ type variant struct {
 var storageSections = []string{"rules", "requests", "trash"}
 
 func (p *page) variant() variant {
+	return variant{confined: p.Confined, storage: p.usesStorage() || slices.Contains(storageSections, p.Section)}
+}
+
+// usesStorage reports whether the user is logged in to a cluster that uses rules, the trash or movers.
+func (p *page) usesStorage() bool {
 	isUnused := p.Account == "" || (p.console.OnlyKeepsRecords != nil && p.console.OnlyKeepsRecords())
-	return variant{confined: p.Confined, storage: !isUnused || slices.Contains(storageSections, p.Section)}
+	return !isUnused
+}
+
+// offerRuleList adds a command that lists rules to the page's further commands, if the cluster may have any.
+func (p *page) offerRuleList(flag, value string) {
+	if p.usesStorage() {
+		p.Also = append(p.Also, dappleCommand("rule", "list", flag, value))
+	}
 }
 
 func lazyTemplates(a *assets) map[variant]func() (templates, error) {

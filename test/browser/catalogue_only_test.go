@@ -19,6 +19,7 @@ func TestCatalogueWithoutRulesShowsNothingAboutThem(t *testing.T) {
 	b.logIn(testcluster.User, testcluster.Password)
 	requireNoStorage := func(path string) {
 		b.open(path)
+		ask[bool](b, "document.querySelectorAll('details').forEach(d => d.open = true), true")
 		text := ask[string](b, "document.body.innerText + document.getElementById('search').placeholder")
 		require.NotRegexp(t, `(?i)\b(rules?|trash|movers?|moved|transfers?|kept|tombstone|queued)\b`, text, path)
 	}
@@ -33,9 +34,15 @@ func TestCatalogueWithoutRulesShowsNothingAboutThem(t *testing.T) {
 	require.NoError(t, root.AddDIDs(ctx, []client.NewDID{{Scope: "lab", Name: "all", Type: "DATASET", Children: []client.DIDName{{Scope: "lab", Name: "f"}}}}))
 	for _, path := range []string{
 		"", "dids", "dids?scope=lab&type=all", "dids/lab/f", "dids/lab/all", "rses", "rses/STORE", "bad", "accounts", "accounts/root",
-		"reports", "changes", "search?q=nothing", "unread",
+		"reports", "changes", "search?q=nothing", "unread", "top", "settings",
 	} {
 		requireNoStorage("/ui/" + path)
+	}
+	for _, action := range []string{
+		"add-rse", "add-protocol", "delete-protocol", "set-writes", "set-attribute", "add-account", "set-quota", "add-did",
+		"declare-bad", "declare-several-bad", "set-state", "set-permission", "resume-deletions",
+	} {
+		requireNoStorage("/ui/actions/" + action)
 	}
 
 	_, err = root.AddRules(ctx, []client.DIDName{dataset}, client.NewRule{Account: "root", Copies: 1, RSEExpression: "STORE"})
@@ -44,4 +51,8 @@ func TestCatalogueWithoutRulesShowsNothingAboutThem(t *testing.T) {
 	for _, text := range []string{"Rules", "Transfers", "Trash", "New rule", "Kept by"} {
 		b.see(text)
 	}
+	b.open("/ui/actions/add-rse")
+	b.see("Keep last copies")
+	b.open("/ui/actions/declare-bad")
+	b.see("If a rule wants")
 }

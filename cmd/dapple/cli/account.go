@@ -24,7 +24,7 @@ type accountCmd struct {
 	Resume            accountResumeCmd     `cmd:"" help:"Let a suspended account work again."`
 	Admin             accountAdminCmd      `cmd:"" help:"Make an account an admin, or take that right away."`
 	Identity          accountIdentityCmd   `cmd:"" help:"Show or change who can log in to an account."`
-	Quota             accountQuotaCmd      `cmd:"" help:"Show or change how much space the rules of an account may use at RSEs."`
+	Quota             accountQuotaCmd      `cmd:"" help:"Show or change how much space an account may use at RSEs."`
 	AddApplication    addApplicationCmd    `cmd:"" help:"Add an account, login, scope and quota for a program that manages its own replicas and rules at the given RSEs."`
 	RemoveApplication removeApplicationCmd `cmd:"" help:"Take an application's rights and quota at the given RSEs away. Its login, replicas and rules stay."`
 	AddMover          addMoverCmd          `cmd:"" help:"Add an account and its login for a mover, with mover permissions at the given RSEs only."`
@@ -33,7 +33,7 @@ type accountCmd struct {
 	APIKey            apiKeyCmd            `cmd:"" name:"api-key" help:"Give a program its own credential, which expires."`
 	AddIdentity       addIdentityCmd       `cmd:"" help:"Let someone log in to an account: with a password, a certificate or an OpenID Connect token."`
 	DeleteIdentity    deleteIdentityCmd    `cmd:"" help:"Stop someone from logging in to an account."`
-	Limit             accountLimitCmd      `cmd:"" help:"Limit how much space the rules of an account may use at an RSE."`
+	Limit             accountLimitCmd      `cmd:"" help:"Limit how much space an account may use at an RSE."`
 	May               accountMayCmd        `cmd:"" help:"Say whether an account may do something, and why."`
 	SetPassword       setPasswordCmd       `cmd:"" help:"Change your password, or reset another user's password if you are an admin."`
 }

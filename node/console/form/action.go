@@ -17,6 +17,8 @@ type Action struct {
 	// Explain describes the effect before the change, and Said confirms it afterwards. All texts may
 	// contain field names in braces, which Fill replaces.
 	Explain, Said string
+	// ExplainStorage follows Explain if the cluster uses rules, the trash or movers.
+	ExplainStorage string
 	// Danger marks an action that loses data or stops something.
 	Danger bool
 	Fields []Field
@@ -55,6 +57,8 @@ type Field struct {
 	Kind     string
 	Required bool
 	Default  string
+	// ForStorage marks an optional field that the form has only if the cluster uses rules, the trash or movers.
+	ForStorage bool
 	// Example stands for a missing required value in the equivalent shell command that the form shows. If it is "",
 	// the field's name in capitals is used.
 	Example string

@@ -65,7 +65,7 @@ var clusterActions = map[string]Action{
 		Title: "Change a permission", Button: "Change permission", Said: "Who may {action}: {value}.",
 		Explain: "A permission says which accounts may apply an action. root may always do everything.",
 		Fields: []Field{
-			{Name: "action", Label: "Action", Help: "Such as add_rule, del_rule or add_scope", Required: true, Refusals: []string{"no permission"}},
+			{Name: "action", Label: "Action", Help: "Such as add_scope or delete_replicas", Required: true, Refusals: []string{"no permission"}},
 			{Name: "value", Label: "Who may", Help: "Such as “admin or self”, “owner” or “anyone”", Required: true, Example: "admin"},
 		},
 		Command: func(v url.Values) []string {
@@ -74,8 +74,8 @@ var clusterActions = map[string]Action{
 		Request: func(v url.Values) (Request, error) { return settingRequest("permission/"+v.Get("action"), v), nil },
 	},
 	"resume-deletions": {
-		Title: "Resume deletions", Button: "Resume", Danger: true, Said: "Movers delete and repair files again.",
-		Explain: "If this cluster was restored from another, both share the storage, and its movers would delete the original's files. " +
+		Title: "Resume deletions", Button: "Resume", Danger: true, Said: "Deletions and repairs are no longer paused.",
+		Explain: "If this cluster was restored from another, both share the storage, and this cluster could delete the original's files. " +
 			"So a test copy must stay paused.",
 		Fields: []Field{{
 			Name: "ended", Label: "The original cluster has ended for good", Kind: "checkbox", Choices: []string{"yes", "no"}, Default: "no",

@@ -35,8 +35,9 @@ var dailyActions = map[string]Action{
 	},
 	"declare-bad": {
 		Title: "Declare a replica bad", Button: "Declare bad", Danger: true,
-		Explain: "The replica of {did} at {rse} is no longer offered to readers. If a rule wants it, a new copy is made from another replica. If there is no other, the file is lost.",
-		Fields:  []Field{didField, rseField, {Name: "reason", Label: "Reason", Help: "Others see it with the replica.", Required: true}},
+		Explain:        "The replica of {did} at {rse} is no longer offered to readers. If there is no other replica, the file is lost.",
+		ExplainStorage: "If a rule wants this one, a new copy is made from another.",
+		Fields:         []Field{didField, rseField, {Name: "reason", Label: "Reason", Help: "Others see it with the replica.", Required: true}},
 		Command: func(v url.Values) []string {
 			return []string{"replica", "bad", v.Get("rse"), v.Get("did"), "--reason=" + v.Get("reason")}
 		},
@@ -48,7 +49,8 @@ var dailyActions = map[string]Action{
 	},
 	"declare-several-bad": {
 		Title: "Declare replicas bad", Button: "Declare bad", Danger: true, Done: "bad",
-		Explain: "These replicas are no longer offered to readers. If a rule wants one, a new copy is made from another replica. A file without any other replica is lost.",
+		Explain:        "These replicas are no longer offered to readers. A file without any other replica is lost.",
+		ExplainStorage: "If a rule wants one of them, a new copy is made from another replica.",
 		Fields: []Field{
 			{Name: "replicas", Label: "Replicas", Kind: "lines", Help: "A PFN on each line, or SCOPE:NAME if they are all at one RSE.", Required: true, Example: "davs://HOST/PATH"},
 			{Name: "rse", Label: "RSE", Help: "Only needed for names.", Suggest: "rses"},
@@ -68,7 +70,7 @@ var dailyActions = map[string]Action{
 	},
 	"set-state": {
 		Title: "Change the state of a replica", Button: "Change state",
-		Explain: "The catalogue records the state that you choose for the replica of {did} at {rse}. Rules and readers follow at once; nothing changes at the storage.",
+		Explain: "The catalogue records the state that you choose for the replica of {did} at {rse}. The state takes effect at once; nothing changes at the storage.",
 		Said:    "{did} at {rse} is {state}.",
 		Fields: []Field{
 			didField, rseField,

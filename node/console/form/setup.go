@@ -28,7 +28,7 @@ var setupActions = map[string]Action{
 				Help: "Computed from the names, or the own paths of files that are already there. The latter is a non-deterministic RSE.",
 			},
 			{
-				Name: "keep", Label: "Keep last copies", Choices: []string{"default", "yes", "no"}, Default: "default",
+				Name: "keep", Label: "Keep last copies", Choices: []string{"default", "yes", "no"}, Default: "default", ForStorage: true,
 				Help: "By default, a last copy stays in the trash unless a user has deleted its file. " +
 					"With Yes, it stays until you empty it. Choose No for scratch space and caches.",
 			},
@@ -60,7 +60,7 @@ var setupActions = map[string]Action{
 	},
 	"add-protocol": {
 		Title: "Add an address", Button: "Add address",
-		Explain: "Clients and movers reach {rse} at this address, for reads, writes and deletions.",
+		Explain: "Clients reach {rse} at this address, for reads, writes and deletions.",
 		Fields:  []Field{rseField, addressField},
 		Said:    "{rse} is at {address}.",
 		Command: func(v url.Values) []string { return []string{"rse", "protocol", v.Get("rse"), v.Get("address")} },
@@ -68,7 +68,7 @@ var setupActions = map[string]Action{
 	},
 	"delete-protocol": {
 		Title: "Remove an address", Button: "Remove address", Danger: true, Said: "{rse} is no longer at {address}.",
-		Explain: "Clients and movers no longer reach {rse} at {address}. Its files stay. Without any address, its replicas have no PFN.",
+		Explain: "Clients no longer reach {rse} at {address}. Its files stay. Without any address, its replicas have no PFN.",
 		Fields:  []Field{rseField, addressField},
 		Command: func(v url.Values) []string {
 			return []string{"rse", "protocol", v.Get("rse"), "--delete", v.Get("address")}
@@ -100,9 +100,10 @@ var setupActions = map[string]Action{
 	},
 	"set-writes": {
 		Title: "Turn writes {writes}", Button: "Turn writes {writes}",
-		Explain: "While writes to {rse} are off, no rule chooses it and no copy is made there. What is there stays, and can be read.",
-		Fields:  []Field{rseField, {Name: "writes", Label: "Writes", Choices: []string{"off", "on"}}},
-		Said:    "Writes to {rse} are {writes}.",
+		Explain:        "While writes to {rse} are off, it accepts no new replicas. What is there stays, and can be read.",
+		ExplainStorage: "No rule chooses it, and no copy is made there.",
+		Fields:         []Field{rseField, {Name: "writes", Label: "Writes", Choices: []string{"off", "on"}}},
+		Said:           "Writes to {rse} are {writes}.",
 		Command: func(v url.Values) []string {
 			return []string{"rse", "update", v.Get("rse"), map[bool]string{true: "--write", false: "--no-write"}[v.Get("writes") == "on"]}
 		},
@@ -112,7 +113,7 @@ var setupActions = map[string]Action{
 	},
 	"add-account": {
 		Title: "New account", Button: "Add account",
-		Explain: "Data, rules and quotas belong to accounts. To let a person log in to it, add an identity on its page.",
+		Explain: "Data and quotas belong to accounts. To let a person log in to an account, add an identity on its page.",
 		Fields: []Field{
 			{Name: "name", Label: "Name", Required: true},
 			{
@@ -163,7 +164,8 @@ var setupActions = map[string]Action{
 	},
 	"set-attribute": {
 		Title: "Set an attribute", Button: "Set attribute", Said: "{rse} has {key}={value}.",
-		Explain: "Expressions choose RSEs by their attributes. A new value for {rse} counts for all copies that rules place from now on.",
+		Explain:        "Expressions choose RSEs by their attributes. The new value for {rse} takes effect at once.",
+		ExplainStorage: "It counts for all copies that rules place from now on.",
 		Fields: []Field{
 			rseField, {Name: "key", Label: "Key", Required: true, Offered: []string{"site", "country", "tier"}}, {Name: "value", Label: "Value", Required: true},
 		},
@@ -229,7 +231,7 @@ var setupActions = map[string]Action{
 	},
 	"set-quota": {
 		Title: "Set a quota", Button: "Set quota",
-		Explain: "The rules of an account can hold so much at an RSE. If they hold more already, nothing is deleted, and they get nothing new.",
+		Explain: "A quota limits the space that an account uses at an RSE. If the account uses more already, nothing is deleted.",
 		Fields: []Field{
 			{Name: "account", Label: "Account", Required: true, Suggest: "accounts"},
 			rseField,

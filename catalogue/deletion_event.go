@@ -48,7 +48,7 @@ func (e *deletionEvents) ofReplica(v kv.View, now int64, ref kv.Ref, d *did.DID,
 
 // ofFile describes a file whose metadata is still stored.
 func (e *deletionEvents) ofFile(v kv.View, ref kv.Ref, d *did.DID, cause changes.Cause) (*changes.Deletion, error) {
-	e.last = changes.Deletion{Cause: cause, Content: contentOf(d), OwnerID: d.Account}
+	e.last = changes.Deletion{Cause: cause, Content: contentOf(d), OwnerID: d.Account, Created: d.Created}
 	if !e.reads || !d.HasMetadata {
 		return &e.last, nil
 	}

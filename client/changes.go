@@ -43,6 +43,8 @@ type Change struct {
 
 	// Cause says why a record was deleted, such as CauseRequest. It and the following fields need DeletionEventsLevel.
 	Cause string `json:"cause,omitzero"`
+	// CreatedAt is the creation time of a deleted file.
+	CreatedAt time.Time `json:"created_at,omitzero"`
 	// Meta is the metadata of a deleted file, as a JSON object.
 	Meta json.RawMessage `json:"meta,omitzero"`
 	// Doubted is set if a deleted replica was suspect, changed or not vouched for.

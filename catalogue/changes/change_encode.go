@@ -16,9 +16,10 @@ type changeNames struct {
 	keys       keyTable
 	format     byte // of the record
 
-	// deleted and deletedPath are the last values that a Deletion had.
-	deleted     Content
-	deletedPath string
+	// These are the last values that a Deletion had.
+	deleted        Content
+	deletedPath    string
+	deletedCreated int64
 }
 
 // reset begins a record of a format.

@@ -56,8 +56,9 @@ type Deletion struct {
 	// Path and Tombstone are those of a replica.
 	Path      string
 	Tombstone int64
-	// OwnerID and Meta are those of a file.
+	// OwnerID, Created and Meta are those of a file.
 	OwnerID uint32
+	Created int64
 	Meta    command.Metadata
 }
 
@@ -78,7 +79,8 @@ const (
 	deletionTombstone
 	deletionOwner
 	deletionMeta
-	deletionEmpty // the Deletion has no content
+	deletionCreated // the difference from the previous Deletion that had a creation time
+	deletionEmpty   // the Deletion has no content
 	deletionIncomplete
 	deletionDoubted
 	deletionEmptied
@@ -112,6 +114,7 @@ func (n *changeNames) appendDeletion(b []byte, start int, d *Deletion) []byte {
 		flagIf(d.Tombstone != 0, deletionTombstone) |
 		flagIf(d.OwnerID != 0, deletionOwner) |
 		flagIf(len(d.Meta) > 0, deletionMeta) |
+		flagIf(d.Created != 0, deletionCreated) |
 		flagIf(isEmpty, deletionEmpty) |
 		flagIf(d.Incomplete, deletionIncomplete) |
 		flagIf(d.Doubted, deletionDoubted) |
@@ -137,6 +140,10 @@ func (n *changeNames) appendDeletion(b []byte, start int, d *Deletion) []byte {
 	}
 	if flags&deletionMeta != 0 {
 		b = append(binary.AppendUvarint(b, uint64(len(d.Meta))), d.Meta...)
+	}
+	if flags&deletionCreated != 0 {
+		b = binary.AppendVarint(b, d.Created-n.deletedCreated)
+		n.deletedCreated = d.Created
 	}
 	return b
 }
@@ -178,6 +185,10 @@ func (c *Record) readDeletion() *Deletion {
 	}
 	if has(deletionMeta) {
 		d.Meta = slices.Clone(r.Bytes())
+	}
+	if has(deletionCreated) {
+		n.deletedCreated += r.Varint()
+		d.Created = n.deletedCreated
 	}
 	return d
 }

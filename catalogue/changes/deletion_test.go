@@ -19,6 +19,7 @@ func drawDeletion(t *rapid.T) *Deletion {
 		}).Draw(t, "content"),
 		Path:      rapid.SampledFrom([]string{"", "/a/b", "/a/c"}).Draw(t, "path"),
 		Tombstone: rapid.Int64Range(-1, 1).Draw(t, "tombstone"), OwnerID: rapid.Uint32Range(0, 1).Draw(t, "owner"),
+		Created: rapid.SampledFrom([]int64{0, 1, 1_800_000_000_000_000}).Draw(t, "created"),
 	}
 	if size := rapid.SampledFrom([]int{0, 5, recordBytes}).Draw(t, "metadata"); size > 0 {
 		d.Meta = bytes.Repeat([]byte{1}, size)

@@ -29,6 +29,9 @@ func appendDeletion(b []byte, e *changes.Event) []byte {
 	if d.Tombstone != 0 {
 		b = appendFeedTime(append(b, `,"tombstone":`...), time.UnixMicro(d.Tombstone))
 	}
+	if d.Created != 0 {
+		b = appendFeedTime(append(b, `,"created_at":`...), time.UnixMicro(d.Created))
+	}
 	if len(d.Meta) > 0 {
 		b = appendMetadata(append(b, `,"meta":`...), d.Meta)
 	}

@@ -85,6 +85,7 @@ components:
         value: {type: [string, number, boolean, object, array, 'null'], description: 'The new value, or null if the key was removed.'}
         reason: {type: string}
         cause: {type: string, description: 'Why a record was deleted, such as `request` or `mover`.'}
+        created_at: {type: string, description: The creation time of a deleted file.}
         meta: {type: object, description: The metadata of a deleted file.}
         doubted: {type: boolean, description: 'The deleted replica was suspect, changed or not vouched for.'}
         emptied: {type: boolean, description: 'The closed dataset has lost its last file, and expires.'}

@@ -83,6 +83,7 @@ type deletedFile struct {
 
 type deletedRecord struct {
 	owner        string
+	created      time.Time
 	meta         json.RawMessage
 	isIncomplete bool
 }
@@ -219,7 +220,7 @@ func (f *deletedFile) setContent(content fileContent) {
 func (h *deletionHistory) addDID(name client.DIDName, e *client.Change) {
 	if f := h.files[name]; f != nil && e.Type == "FILE" {
 		f.setContent(contentOf(e))
-		f.record = &deletedRecord{owner: e.Owner, meta: e.Meta, isIncomplete: e.Incomplete}
+		f.record = &deletedRecord{owner: e.Owner, created: e.CreatedAt, meta: e.Meta, isIncomplete: e.Incomplete}
 	}
 
 	d := h.datasets[name]

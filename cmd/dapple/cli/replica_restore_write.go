@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/timing"
@@ -17,6 +18,9 @@ import (
 
 // restoreBytes bounds the metadata and paths in one registration.
 const restoreBytes = 1 << 20
+
+// maxDatedMetadata leaves room for created_at, which a registration counts against the size of a file's metadata.
+const maxDatedMetadata = did.MaxMetadataBytes - 64
 
 // restorer carries out a restorePlan, and collects the refusals as problems. Its methods return only errors that end the run.
 type restorer struct {
@@ -26,9 +30,15 @@ type restorer struct {
 	// joined has the files that have got a replica and no metadata, because they existed. The value is their record then.
 	joined               map[*deletedFile]*deletedRecord
 	registered, attached int
+	// isAdmin is set if the user may set creation times.
+	isAdmin bool
 }
 
-func (r *restorer) run(ctx context.Context) error {
+func (r *restorer) run(ctx context.Context) (err error) {
+	if r.isAdmin, err = actsAsAdmin(ctx, r.api); err != nil {
+		return err
+	}
+
 	// Each replica of a new file brings the metadata, so that the file never exists without it.
 	ctx = client.HandlingKept(ctx, "meta")
 	r.joined = map[*deletedFile]*deletedRecord{}
@@ -51,6 +61,17 @@ func (r *restorer) run(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+func actsAsAdmin(ctx context.Context, api *client.Client) (bool, error) {
+	me, err := api.Whoami(ctx)
+	if err != nil {
+		return false, err
+	}
+	if me.Type == client.AccountConfined {
+		return false, nil
+	}
+	return api.IsAdmin(ctx, me.Account)
 }
 
 // catchUp plans again. Until their registration, the cluster may have gone on removing files, from further datasets or
@@ -83,7 +104,7 @@ func (r *restorer) setMetadata(ctx context.Context, f *deletedFile) error {
 		r.problems = append(r.problems, f.lackOfMetadata())
 	}
 
-	meta, err := f.record.metadataAt(r.plan.history.now())
+	meta, err := r.metadataOf(f.record)
 	if err != nil {
 		return err
 	}
@@ -195,7 +216,7 @@ func (r *restorer) sendReplicas(ctx context.Context, batch []*deletedReplica) ([
 func (r *restorer) newFile(replica *deletedReplica) (file client.NewFile, err error) {
 	f, now := replica.file, r.plan.history.now()
 	if r.plan.found[f.name] == nil {
-		if file.Meta, err = f.record.metadataAt(now); err != nil {
+		if file.Meta, err = r.metadataOf(f.record); err != nil {
 			return file, fmt.Errorf("the metadata of %s: %w", didName(f.name), err)
 		}
 	}
@@ -209,17 +230,21 @@ func (r *restorer) newFile(replica *deletedReplica) (file client.NewFile, err er
 	return file, nil
 }
 
-// metadataAt returns the metadata to register at a time. A lifetime keeps its end, unless that has passed.
-func (d *deletedRecord) metadataAt(now time.Time) (map[string]any, error) {
-	if len(d.meta) == 0 {
-		return nil, nil
-	}
+// metadataOf returns the metadata to register now. A lifetime keeps its end, unless that has passed.
+func (r *restorer) metadataOf(d *deletedRecord) (map[string]any, error) {
 	var values map[string]json.RawMessage
-	if err := json.Unmarshal(d.meta, &values); err != nil {
-		return nil, err
+	if len(d.meta) > 0 {
+		if err := json.Unmarshal(d.meta, &values); err != nil {
+			return nil, err
+		}
 	}
 
-	meta := make(map[string]any, len(values))
+	meta, now := make(map[string]any, len(values)), r.plan.history.now()
+	isSettable := !d.created.IsZero() && !d.created.After(now) && len(d.meta) <= maxDatedMetadata
+	if r.isAdmin && isSettable {
+		meta[did.MetaCreated] = d.created.UTC()
+	}
+
 	for key, value := range values {
 		if key != "expired_at" {
 			meta[key] = value

@@ -145,6 +145,26 @@ func TestRestoreBringsBackFilesAsTheyWere(t *testing.T) {
 	}
 }
 
+func TestRestoreByAnAdminKeepsCreationTimes(t *testing.T) {
+	s := newRestoreSite(t, "")
+	old, other, full := appFile("old", 1), appFile("other", 1), appFile("full", 1)
+	old.Meta = map[string]any{"k": 1, "created_at": "2020-02-03 04:05:06"}
+	other.Meta = map[string]any{"created_at": "2019-01-01 00:00:00"}
+	full.Meta = map[string]any{"k": strings.Repeat("v", 64<<10-len(`k""`))}
+	require.NoError(t, s.root.AddReplicas(t.Context(), "EU", []client.NewFile{old, other, full}))
+	s.register("US", appFile("old", 1))
+
+	s.prints("replica delete EU app:old app:other app:full")
+	s.prints("replica delete US app:old")
+	s.fails(0, "restored 4 replicas", restoreAll)
+
+	for name, want := range map[string]string{"old": "Mon, 03 Feb 2020 04:05:06 UTC", "other": "Tue, 01 Jan 2019 00:00:00 UTC"} {
+		meta, err := s.root.AllMetadata(t.Context(), appNames(name)[0])
+		require.NoError(t, err)
+		require.Equal(t, want, meta["created_at"])
+	}
+}
+
 func TestRestoreIsNarrowed(t *testing.T) {
 	s := newRestoreSite(t, "")
 	for _, rse := range []string{"EU", "US"} {
@@ -304,6 +324,17 @@ func TestRestoreMakesNoPhantomCopy(t *testing.T) {
 	causes := strings.Fields(l.prints("changes --kind replica.deleted -o {{.cause}}"))
 	require.Equal(t, setOf([]string{"gone", "mover", "replacement", "withdrawal"}), setOf(causes))
 	l.fails(cli.ExitNotFound, "dapple trash list", restoreAll)
+}
+
+func TestRestoreSkipsADeletedOriginalThatWasMissing(t *testing.T) {
+	testrun.Slow(t)
+	l := newLaboratory(t, map[string]string{"there": "1", "missing": "2", "edited": "3"})
+	l.prints("add data lab:all")
+	require.NoError(t, os.Remove("data/missing"))
+	l.writeAt("data/edited", "other", time.Minute)
+
+	l.prints("did delete lab:there lab:missing lab:edited")
+	require.Equal(t, "there\n", l.prints(restoreAll+" -o {{.name}}"))
 }
 
 // The commands of 0.12.0 delete the replica of a freed, missing or renamed file with a plain request.

@@ -103,20 +103,30 @@ func (p *Plan) warnOfRollBack() {
 // hasOriginal reports whether a catalogued folder has a file, and the catalogue does not know it to be faulty. It takes
 // the catalogue's word alone only for a folder that the user has not named.
 func (p *Plan) hasOriginal(f *client.Replicas, named []string) bool {
-	isThere := func(pfn string) bool {
-		info, err := os.Lstat(marker.LocalPath(pfn))
-		return err == nil && info.Mode().IsRegular() && uint64(info.Size()) == f.Bytes
-	}
 	for rse, verdict := range f.Verdicts {
 		if !p.IsInPlace(rse) || verdict != client.VerdictGood {
 			continue
 		}
 		usable := slices.Contains(p.Folders, p.places[rse].Folder)
-		if usable && slices.ContainsFunc(f.RSEs[rse], isThere) || !p.places[rse].IsWithin(named) {
+		if usable && isInFolder(f, rse) || !p.places[rse].IsWithin(named) {
 			return true
 		}
 	}
 	return false
+}
+
+// lacksOriginal reports whether this host sees that a catalogued folder does not have a file at its path.
+func (p *Plan) lacksOriginal(f *client.Replicas, rse string) bool {
+	canLook := slices.Contains(p.Folders, p.places[rse].Folder) && len(f.RSEs[rse]) > 0
+	return canLook && !isInFolder(f, rse)
+}
+
+// isInFolder reports whether a file of the right size lies at the local path of a replica.
+func isInFolder(f *client.Replicas, rse string) bool {
+	return slices.ContainsFunc(f.RSEs[rse], func(pfn string) bool {
+		info, err := os.Lstat(marker.LocalPath(pfn))
+		return err == nil && info.Mode().IsRegular() && uint64(info.Size()) == f.Bytes
+	})
 }
 
 func isWritable(folder string) bool {

@@ -37,7 +37,7 @@ func (p *Plan) remove(ctx context.Context, isDeliberate bool) (left []string, er
 	if err := p.releaseLocks(ctx); err != nil {
 		return nil, err
 	}
-	if err := dropRecords(ctx, p.API, p.originals, isDeliberate); err != nil {
+	if err := p.dropOriginals(ctx, isDeliberate); err != nil {
 		return nil, err
 	}
 	if err := p.markObsolete(ctx, p.copies, isDeliberate); err != nil {
@@ -151,21 +151,47 @@ func whenUnlocked(request func() error) error {
 // DropRecords deletes the replicas of missing or moved files from the catalogue, and touches no stored file. files maps
 // the name of each RSE to the files whose replicas there are to be deleted.
 func DropRecords(ctx context.Context, api *client.Client, files map[string][]client.DIDName) error {
-	return dropRecords(ctx, api, files, false)
-}
-
-func dropRecords(ctx context.Context, api *client.Client, files map[string][]client.DIDName, isDeliberate bool) error {
 	return inBatches(files, func(rse string, some []client.DIDName) error {
-		if isDeliberate {
-			body := stating(map[string]any{"rse": rse, "files": some}, true)
-			return whenUnlocked(func() error { return api.Call(ctx, http.MethodDelete, []string{"replicas"}, body, nil) })
-		}
-
 		gone := make([]client.Versioned, len(some))
 		for i, file := range some {
 			gone[i] = client.Versioned{Scope: file.Scope, Name: file.Name}
 		}
 		return whenUnlocked(func() error { return api.DeleteGoneReplicas(ctx, rse, gone) })
+	})
+}
+
+// dropOriginals deletes the replicas of the originals from the catalogue. Only a user's deletion finds them in their
+// folders, and it states which are gone, so that dapple replica restore does not bring those back.
+func (p *Plan) dropOriginals(ctx context.Context, isDeliberate bool) error {
+	if !isDeliberate {
+		return DropRecords(ctx, p.API, p.originals)
+	}
+
+	staying, gone := map[string][]client.DIDName{}, map[string][]client.DIDName{}
+	for i := range p.Files {
+		f := &p.Files[i]
+		for rse := range f.States {
+			switch {
+			case !p.IsInPlace(rse):
+			case p.lacksOriginal(f, rse):
+				gone[rse] = append(gone[rse], NameOf(f))
+			default:
+				staying[rse] = append(staying[rse], NameOf(f))
+			}
+		}
+	}
+	return errors.Join(p.deleteRecords(ctx, staying, false), p.deleteRecords(ctx, gone, true))
+}
+
+// deleteRecords deletes replicas from the catalogue, as a deliberate deletion of their files.
+func (p *Plan) deleteRecords(ctx context.Context, files map[string][]client.DIDName, areGone bool) error {
+	ctx = client.HandlingKept(ctx, "gone")
+	return inBatches(files, func(rse string, some []client.DIDName) error {
+		body := stating(map[string]any{"rse": rse, "files": some}, true)
+		if areGone {
+			body["gone"] = true
+		}
+		return whenUnlocked(func() error { return p.API.Call(ctx, http.MethodDelete, []string{"replicas"}, body, nil) })
 	})
 }
 

@@ -190,16 +190,20 @@ class Client:
         """Set the state of up to 10,000 replicas, such as AVAILABLE or UNAVAILABLE."""
         self._write_replicas("PUT", rse, [{**did, "state": state} for did in _dids(scope, names)])
 
-    def unregister(self, scope: str, names: Names, *, rse: str, keep_copies: int | None = None) -> None:
+    def unregister(self, scope: str, names: Names, *, rse: str, keep_copies: int | None = None,
+                   gone: bool = False) -> None:
         """Remove up to 10,000 replicas from the catalogue, but not from the storage: all or none.
 
         Raise PreconditionFailed if fewer than `keep_copies` good copies of a file would remain.
+        Pass `gone=True` if you remove the stored files too, so that `dapple replica restore` skips these replicas.
         """
-        self._write_replicas("DELETE", rse, _dids(scope, names), keep_copies=keep_copies)
+        keys = {"gone": True} if gone else None
+        self._write_replicas("DELETE", rse, _dids(scope, names), keys, keep_copies=keep_copies)
 
-    def _write_replicas(self, method: str, rse: str, files: list[dict[str, Any]], **params: Any) -> None:
+    def _write_replicas(self, method: str, rse: str, files: list[dict[str, Any]],
+                        keys: Mapping[str, Any] | None = None, **params: Any) -> None:
         if files:  # a node refuses an application's empty request
-            self._session.request(method, "/replicas", {"rse": rse, "files": files}, params)
+            self._session.request(method, "/replicas", {"rse": rse, "files": files, **(keys or {})}, params)
 
     def set_meta(self, scope: str, names: Names, meta: Mapping[str, Any], *, allow_lifetime: bool = False) -> None:
         """Set metadata keys of files, datasets or containers. Their other keys stay.

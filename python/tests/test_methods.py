@@ -78,6 +78,13 @@ def test_life_of_a_file(app, scope, name):
     assert list(app.changes(scope, since=deleted.time, follow=False, kind="replica")) == [deleted]
 
 
+def test_unregister_states_that_files_are_gone(app, scope):
+    app.register(scope, [NewFile("f", 1)], rse="DISK")
+    app.unregister(scope, "f", rse="DISK", gone=True)
+    (deleted,) = app.changes(scope, since=0, follow=False, kind="replica.deleted")
+    assert deleted.details["cause"] == "gone"
+
+
 @pytest.mark.parametrize("scope", ["", "--confined"], indirect=True)
 def test_publication_is_repeatable_and_fixed(app, scope, add_rse):
     rse, base = add_rse(f"https://{scope}.example.org:443/data"), f"https://{scope}.example.org/data/app/"

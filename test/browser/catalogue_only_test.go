@@ -19,7 +19,7 @@ func TestCatalogueWithoutRulesShowsNothingAboutThem(t *testing.T) {
 	b.logIn(testcluster.User, testcluster.Password)
 	requireNoStorage := func(path string) {
 		b.open(path)
-		ask[bool](b, "document.querySelectorAll('details').forEach(d => d.open = true), true")
+		require.NotContains(t, ask[string](b, "document.body.textContent"), "dapple rule", path)
 		text := ask[string](b, "document.body.innerText + document.getElementById('search').placeholder")
 		require.NotRegexp(t, `(?i)\b(rules?|trash|movers?|moved|transfers?|kept|tombstone|queued)\b`, text, path)
 	}

@@ -48,6 +48,9 @@ func (c *replicaRestoreCmd) Run(ctx context.Context, s *Streams) error {
 		if err != nil {
 			return err
 		}
+		if err := c.refuseAmbiguous(history); err != nil {
+			return err
+		}
 		if err := c.show(s, plan, &me); err != nil {
 			return err
 		}
@@ -103,6 +106,26 @@ func (c *replicaRestoreCmd) selects(e *client.Change) bool {
 		prefix, isPattern := strings.CutSuffix(file.Name, "*")
 		return e.Scope == file.Scope && (e.Name == file.Name || (isPattern && strings.HasPrefix(e.Name, prefix)))
 	})
+}
+
+// refuseAmbiguous returns an error if an argument is the exact name of a deleted file, and has also selected another
+// file as a pattern. Such a name can come from xargs, and the other file's stored copy may be gone.
+func (c *replicaRestoreCmd) refuseAmbiguous(h *deletionHistory) error {
+	for _, file := range c.Files {
+		prefix, isPattern := strings.CutSuffix(file.Name, "*")
+		if !isPattern || h.files[client.DIDName(file)] == nil {
+			continue
+		}
+
+		for _, other := range h.inOrder {
+			matches := other.name.Scope == file.Scope && strings.HasPrefix(other.name.Name, prefix)
+			if matches && !slices.Contains(c.Files, didName(other.name)) {
+				return &exitError{ExitUsage, fmt.Errorf("%q is the name of a file, and as a pattern it also selects %q; nothing was restored: "+
+					"give %q for the names that begin with it, or name the other files too", file, didName(other.name), file.String()+"*")}
+			}
+		}
+	}
+	return nil
 }
 
 // restoreRow is a replica that the command would restore.

@@ -200,7 +200,48 @@ func (s *selection) collectEntries(ctx context.Context, api *client.Client, all 
 		found = append(found, e)
 		return true
 	})
-	return found, err
+	if err != nil {
+		return nil, err
+	}
+
+	selected := slices.Clone(others)
+	for i := range found {
+		selected = append(selected, nameOf(&found[i]))
+	}
+	return found, s.refuseAmbiguous(ctx, api, selected)
+}
+
+// refuseAmbiguous returns an error if an argument is the exact name of a file, and has also selected another file as
+// a pattern. Such a name can come from xargs, and either reading could change the wrong files.
+func (s *selection) refuseAmbiguous(ctx context.Context, api *client.Client, selected []client.DIDName) error {
+	for _, text := range s.Files {
+		t, err := parseTarget(text)
+		if err != nil {
+			return err
+		}
+		if !t.isPrefix {
+			continue
+		}
+
+		other := slices.IndexFunc(selected, func(f client.DIDName) bool {
+			return f.Scope == t.scope && strings.HasPrefix(f.Name, t.name) && !slices.Contains(s.Files, f.Scope+":"+f.Name)
+		})
+		if other < 0 {
+			continue
+		}
+
+		// The query has none of the flags, because they may have left out the entries of that file.
+		exact := client.DIDName{Scope: t.scope, Name: t.name + "*"}
+		entries, err := client.Collect(api.ListTrash(ctx, client.TrashQuery{Scope: exact.Scope, Name: exact.Name}))
+		if err != nil {
+			return err
+		}
+		if len(entries) > 0 || slices.Contains(selected, exact) {
+			return usageError("%q is the name of a file, and as a pattern it also selects %q; nothing was changed: give the ids that dapple trash list shows",
+				text, t.scope+":"+selected[other].Name)
+		}
+	}
+	return nil
 }
 
 // namesID reports whether one of the command-line arguments is the id of the trash entry e.

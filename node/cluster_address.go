@@ -31,7 +31,7 @@ func (c Config) clusterAddress() (string, error) {
 		}
 	}
 	for _, address := range append([]string{net.JoinHostPort(host, port)}, c.Join...) {
-		if !isLoopback(address) {
+		if !IsLoopback(address) {
 			return "", fmt.Errorf("cluster-addr %s, with %s in the cluster: %w", c.ClusterAddr, address, transport.ErrOpen)
 		}
 	}
@@ -43,8 +43,8 @@ func namesNoHost(host string) bool {
 	return host == "" || (ip != nil && ip.IsUnspecified())
 }
 
-// isLoopback reports whether a host:port names the loopback interface.
-func isLoopback(address string) bool {
+// IsLoopback reports whether a host:port names the loopback interface.
+func IsLoopback(address string) bool {
 	host, _, err := net.SplitHostPort(address)
 	return err == nil && isLoopbackHost(host)
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/logfile"
 	"github.com/dapple-catalogue/dapple/internal/logqueue"
 	"github.com/dapple-catalogue/dapple/internal/openfiles"
+	"github.com/dapple-catalogue/dapple/node"
 	"github.com/dapple-catalogue/dapple/tools/shadow"
 )
 
@@ -40,8 +41,9 @@ type shadowCmd struct {
 	Upstream     string        `required:"" help:"Base URL of the Rucio server whose responses the clients get." placeholder:"URL"`
 	Target       []string      `required:"" help:"Base URLs of Dapple's nodes. If one does not respond, the proxy tries the next." placeholder:"URL"`
 	HTTPAddr     string        `name:"http-addr" default:":8090" help:"Address for clients." placeholder:"HOST:PORT"`
-	HTTPTLSCert  string        `name:"http-tls-cert" help:"Certificate for clients; without one, the proxy speaks plain HTTP." placeholder:"FILE"`
+	HTTPTLSCert  string        `name:"http-tls-cert" help:"Certificate for clients. Without one, --http-addr must be a loopback address, unless you give --http-insecure." placeholder:"FILE"`
 	HTTPTLSKey   string        `name:"http-tls-key" help:"Key of the certificate." placeholder:"FILE"`
+	HTTPInsecure bool          `name:"http-insecure" help:"Serve other hosts without a certificate. Passwords and tokens then cross the network unencrypted."`
 	ReadsOnly    bool          `help:"Replay only reads on Dapple. Use this if dapple migrate keeps the copy up to date."`
 	RecheckAfter time.Duration `default:"10s" help:"If the responses to a read differ, repeat the read after this time, and report it only if they still differ. 0 reports it at once."`
 	Differences  string        `help:"File for the pairs of responses that differ, one JSON object per line. The file is rotated." placeholder:"FILE"`
@@ -66,6 +68,12 @@ func (c *shadowCmd) Run(ctx context.Context, s *cli.Streams, v *serviceOutput) e
 	if (c.HTTPTLSCert == "") != (c.HTTPTLSKey == "") {
 		return cli.WithCode(exitUsage, errors.New("--http-tls-cert and --http-tls-key go together"))
 	}
+	if c.HTTPTLSCert == "" && !c.HTTPInsecure && !node.IsLoopback(c.HTTPAddr) {
+		return cli.WithCode(exitUsage, fmt.Errorf("--http-addr is %s, but without a certificate, the proxy serves clients on loopback only: "+
+			"set --http-tls-cert and --http-tls-key, or --http-addr 127.0.0.1:8090, "+
+			"or --http-insecure to let passwords cross the network unencrypted", c.HTTPAddr))
+	}
+
 	var err error
 	if c.User != "" {
 		if cfg.Password, err = c.ReadPassword(s, c.User); err != nil {

@@ -3,6 +3,7 @@ package program
 import (
 	"context"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -55,10 +56,29 @@ func TestShadow(t *testing.T) {
 
 func TestShadowUsage(t *testing.T) {
 	for _, args := range [][]string{
-		{"--upstream", "rucio", "--target", "http://127.0.0.1:1"},
+		{"--upstream", "rucio", "--target", "http://127.0.0.1:1", "--http-addr", "127.0.0.1:0"},
 		{"--upstream", "http://127.0.0.1:1", "--target", "http://127.0.0.1:1", "--http-tls-cert", "c"},
 	} {
 		var out testlog.Buffer
 		require.Equal(t, exitUsage, run(t.Context(), append([]string{"shadow"}, args...), &out, &out), out.String())
+	}
+}
+
+func TestShadowKeepsPasswordsOffTheNetwork(t *testing.T) {
+	// The port is taken, so the proxy never really listens on other interfaces.
+	taken := httptest.NewServer(http.NotFoundHandler())
+	defer taken.Close()
+	_, port, err := net.SplitHostPort(taken.Listener.Addr().String())
+	require.NoError(t, err)
+
+	for _, address := range []string{":" + port, "0.0.0.0:" + port} {
+		args := []string{"shadow", "--upstream", taken.URL, "--target", taken.URL, "--http-addr", address}
+		var refused, allowed testlog.Buffer
+
+		require.Equal(t, exitUsage, run(t.Context(), args, &refused, &refused), refused.String())
+		require.Contains(t, refused.String(), "--http-insecure")
+
+		require.NotZero(t, run(t.Context(), append(args, "--http-insecure"), &allowed, &allowed))
+		require.Contains(t, allowed.String(), "in use")
 	}
 }

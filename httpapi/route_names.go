@@ -112,7 +112,7 @@ func withNames(routes []edge.Route) []edge.Route {
 // namesOf returns all names of a route, given those of its description.
 func namesOf(r *edge.Route, described []string) *edge.RouteNames {
 	route := r.Method + " " + r.Path
-	names := &edge.RouteNames{}
+	names := &edge.RouteNames{IsList: func(parameter string) bool { return isList(route, parameter) }}
 
 	for _, word := range described {
 		addName(names, word, true)
@@ -129,6 +129,27 @@ func namesOf(r *edge.Route, described []string) *edge.RouteNames {
 		addName(names, word, false)
 	}
 	return names
+}
+
+// listParameters has the query parameter of each route whose handler uses all its values.
+var listParameters = map[string]string{
+	"DELETE /replicas":                           rucio.KeyKeepCopies,
+	"GET /accounts/:account/permissions/:action": "object",
+	"GET /redirect/:scope/*name":                 "schemes",
+	"GET /redirect/:scope/*name/metalink":        "schemes",
+	"GET /rses/:rse/lfns2pfns":                   "lfn",
+	"POST /replicas/tombstone":                   "tombstone",
+}
+
+// searchOptions are the parameters of the search for DIDs that are not conditions. Each value of a condition counts.
+var searchOptions = []string{"filters", "type", "limit", "offset", "long", "recursive"}
+
+// isList reports whether a route uses all values of a repeated query parameter.
+func isList(route, parameter string) bool {
+	if route == "GET /dids/:scope/dids/search" {
+		return !slices.Contains(searchOptions, parameter)
+	}
+	return listParameters[route] == parameter
 }
 
 // commonNames returns the names that a route knows from the conventions of the API.

@@ -18,6 +18,8 @@ type RouteNames struct {
 	Parameters, Keys Names
 	// ReadsBody is set if the route's handler reads a body.
 	ReadsBody bool
+	// IsList reports whether the route uses all values of a repeated query parameter.
+	IsList func(parameter string) bool
 }
 
 // Names are the known names in one part of a request.
@@ -40,7 +42,8 @@ func knowsAll[V any](names *Names, given map[string]V) bool {
 	return true
 }
 
-// RefuseUnknownNames refuses a request with an unknown query parameter. If the handler reads no body, it checks the body too.
+// RefuseUnknownNames refuses a request with an unknown or repeated query parameter. If the handler reads no body, it
+// checks the body too.
 func (req *Request) RefuseUnknownNames() error {
 	names := req.Route.Names
 	if names == nil {
@@ -55,11 +58,33 @@ func (req *Request) RefuseUnknownNames() error {
 		}
 	}
 
+	if err := req.refuseRepeated(names); err != nil {
+		return err
+	}
+
 	if names.ReadsBody || !req.hasBodyToCheck() {
 		return nil
 	}
 	defer req.Ticket().ReleaseBody()
 	return req.checkUnreadBody()
+}
+
+// refuseRepeated refuses a query parameter with several different values, if the handler would use only the first.
+func (req *Request) refuseRepeated(names *RouteNames) error {
+	var repeated []string
+	for name, values := range req.query {
+		differs := slices.ContainsFunc(values[1:], func(value string) bool { return value != values[0] })
+		if differs && !rucio.IsPrivateName(name) && !names.IsList(name) {
+			repeated = append(repeated, name)
+		}
+	}
+	if repeated == nil {
+		return nil
+	}
+
+	return req.UnlessUnknownAllowed(command.Errorf(command.CodeInvalidValue,
+		"the parameter '%.64s' occurs more than once, but %s %s uses only one value: give it once, with commas if it takes a list",
+		slices.Min(repeated), req.Route.Method, req.Route.Path))
 }
 
 // hasBodyToCheck reports whether a route that needs no body has got one that is worth reading. Clients without a token

@@ -226,12 +226,15 @@ func (r *importRun) locateReplica(ctx context.Context, i *item, one *replica, ha
 
 	switch {
 	case one.path == "", deterministic && one.pathIsSpare:
+		return nil
 	case deterministic:
 		return r.checkPath(i, one.path, one.at)
-	default:
-		one.pfn, err = pfnOf(one.at, one.path, i.pathNames)
 	}
-	return err
+
+	if one.pfn, err = pfnOf(one.at, one.path, i.pathNames); err != nil {
+		return err
+	}
+	return r.checkOwnerOfPath(ctx, i, one)
 }
 
 var windowsDrive = regexp.MustCompile(`^[A-Za-z]:/`)

@@ -72,14 +72,9 @@ func otherOwnerError(owner, rse string) error {
 // checkOwnerOfPFN refuses a PFN in the folder of another RSE. The server would accept it if that folder lies inside
 // the replica's RSE.
 func (r *importRun) checkOwnerOfPFN(ctx context.Context, i *item, one *replica) error {
-	if one.pfn == "" || len(r.destinations.rses) == 1 {
-		return nil
-	}
-
-	pfn := listing.ReadPFN(one.pfn)
-	owner, _, err := r.destinations.locate(ctx, one.rse, &pfn, pfn.Path)
+	owner, err := r.otherOwnerOfPFN(ctx, one)
 	switch {
-	case err != nil, owner == "", owner == one.rse:
+	case err != nil, owner == "":
 		return err
 	case one.isFromRow:
 		return otherOwnerError(owner, one.rse)
@@ -87,6 +82,32 @@ func (r *importRun) checkOwnerOfPFN(ctx context.Context, i *item, one *replica) 
 
 	// A dumped catalogue may have had the replica before it got the other RSE.
 	return r.doubt(i, fmt.Sprintf("the PFN at %s is in the folder of %s", one.rse, owner))
+}
+
+// checkOwnerOfPath doubts a path that leads into the folder of an RSE inside the replica's RSE.
+func (r *importRun) checkOwnerOfPath(ctx context.Context, i *item, one *replica) error {
+	owner, err := r.otherOwnerOfPFN(ctx, one)
+	if err != nil {
+		return err
+	}
+	if owner == "" {
+		return nil
+	}
+	return r.doubt(i, fmt.Sprintf("the path at %s is in the folder of %s", one.rse, owner))
+}
+
+// otherOwnerOfPFN returns the RSE in whose folder a replica's PFN lies, or "" if that is not another RSE.
+func (r *importRun) otherOwnerOfPFN(ctx context.Context, one *replica) (string, error) {
+	if one.pfn == "" || len(r.destinations.rses) == 1 {
+		return "", nil
+	}
+
+	pfn := listing.ReadPFN(one.pfn)
+	owner, _, err := r.destinations.locate(ctx, one.rse, &pfn, pfn.Path)
+	if owner == one.rse {
+		return "", err
+	}
+	return owner, err
 }
 
 // locateURL gives a replica the path of its URL, and a file without another name the name at that path.

@@ -220,13 +220,21 @@ func (h *rehearsal) checkRegistration(ctx context.Context, items []*item, accept
 			} else if !ok {
 				continue
 			}
+
+			isKept := h.keepsOtherPath(i, one)
+			if isKept {
+				kept[one.rse] = append(kept[one.rse], i.didName())
+			}
+			if isKept && !h.run.cfg.Lenient {
+				h.run.refuseItem(i, "at "+one.rse, errOtherPFN)
+				continue
+			}
+
 			accepted[i] = true
 			h.run.tally.replicas.Add(1)
 			d, _ := h.earlier.Get(i.didName())
 			d.register(&i.file)
-			if h.keepsOtherPath(i, one) {
-				kept[one.rse] = append(kept[one.rse], i.didName())
-			} else if path, ok := storedPath(one); ok {
+			if path, ok := storedPath(one); ok && !isKept {
 				h.paths.Add([2]string{one.rse, path}, i.didName())
 				d.addRSEs(one.rse)
 			}

@@ -9,7 +9,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 )
 
-// A registration never moves a replica. The functions of this file let a dry run warn of that, as the import does.
+// A registration never moves a replica. The functions of this file let a dry run report that, as the import does.
 
 // lookUpMovedFiles caches the RSEs of the known files that an item places at a path which is not theirs.
 func (h *rehearsal) lookUpMovedFiles(ctx context.Context, items []*item) error {

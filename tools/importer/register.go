@@ -93,6 +93,10 @@ func (r *importRun) registerBatch(ctx context.Context, b batch, registered *acce
 	return nil
 }
 
+// errOtherPFN refuses an item whose registration has not moved its replica. The catalogue's URL may lead to no file.
+var errOtherPFN error = itemError{errors.New("the catalogue has this replica with another PFN, and an import moves no replica. " +
+	"To keep that PFN, import the entry with --no-strict")}
+
 // recordResults records the per-file results of a registration request, and reports the refused
 // files. It returns the lines of dumps that are to be sent again without their creation times.
 func (r *importRun) recordResults(b batch, added []client.Added, registered *acceptedFiles) (undated batch) {
@@ -101,6 +105,10 @@ func (r *importRun) recordResults(b batch, added []client.Added, registered *acc
 	registered.mu.Lock()
 	defer registered.mu.Unlock()
 	for n, a := range added {
+		if a.PathKept && !r.cfg.Lenient {
+			r.refuseItem(b.items[n], "at "+b.rse, errOtherPFN)
+			continue
+		}
 		if a.Status == http.StatusCreated {
 			registered.accepted[b.items[n]] = true
 			r.tally.replicas.Add(1)

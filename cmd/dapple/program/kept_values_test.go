@@ -70,7 +70,9 @@ func TestImportNamesKeptValues(t *testing.T) {
 	}
 
 	require.NotContains(t, u.warningsOf(importOf("old")), "warning")
-	require.Contains(t, u.warningsOf(importOf("new")), "keeps another value of 'pfn' for lab:a at STORE")
+	u.fails(cli.ExitFailure, "with another PFN", importOf("new"))
+	u.fails(cli.ExitFailure, "with another PFN", importOf("new")+" --dry-run")
+	require.Contains(t, u.warningsOf(importOf("new")+" --no-strict"), "keeps another value of 'pfn' for lab:a at STORE")
 
 	u.prints("replica state STORE lab:a UNAVAILABLE")
 	require.Contains(t, u.warningsOf(importOf("old")), "keeps another value of 'state' for lab:a at STORE")
@@ -99,10 +101,12 @@ func TestDryRunNamesKeptPFNs(t *testing.T) {
 		require.NoError(t, os.WriteFile(table, []byte("scope,name,bytes,rse,path\n"+c.rows+"\n"), 0o600))
 
 		for _, command := range []string{"import --dry-run ", "import ", "import --dry-run "} {
-			warnings := u.warningsOf(command + table)
+			code, _, warnings := u.run(command + table)
 			if c.kept == "" {
+				require.Zero(t, code, warnings)
 				require.NotContains(t, warnings, "keeps another value", command+c.rows)
 			} else {
+				require.Equal(t, cli.ExitFailure, code, warnings)
 				require.Contains(t, warnings, "keeps another value of 'pfn' for "+c.kept+": keep the stored file", command+c.rows)
 			}
 		}

@@ -21,10 +21,11 @@ func TestRepeatedParameterIsRefused(t *testing.T) {
 	}
 
 	for _, target := range []string{
-		"/rses?expression=ONE&expression=ONE", "/rses?_=1&_=2", "/rses/ONE/lfns2pfns?lfn=s:a&lfn=s:b", "/dids/s/dids/search?run.ne=1&run.ne=2",
+		"/rses?expression=ONE&expression=ONE", "/rses?_=1&_=2", "/rses/ONE/lfns2pfns?lfn=s:a&lfn=s:b",
 	} {
 		ts.Do("GET", target, "").Want(t, 200, "")
 	}
+	ts.Do("GET", "/dids/s/dids/search?run=1&run=2", "").Want(t, 400, "DIDFilterSyntaxError")
 	ts.allowUnknownNames().Do("GET", "/rses?expression=ONE&expression=TWO", "").Want(t, 200, "")
 }
 

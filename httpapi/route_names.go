@@ -141,7 +141,7 @@ var listParameters = map[string]string{
 	"POST /replicas/tombstone":                   "tombstone",
 }
 
-// searchOptions are the parameters of the search for DIDs that are not conditions. Each value of a condition counts.
+// searchOptions are the parameters of the search for DIDs that are not conditions. The search itself judges repeated conditions.
 var searchOptions = []string{"filters", "type", "limit", "offset", "long", "recursive"}
 
 // isList reports whether a route uses all values of a repeated query parameter.

@@ -176,7 +176,7 @@ func restoreNotes(p *restorePlan, me *client.Account) (notes []string) {
 
 	for _, owner := range slices.Sorted(maps.Keys(p.owners)) {
 		if owner != me.Account {
-			add(p.owners[owner], "file", "%s of %s will belong to %s; to keep the owner, run the command as %[2]s", owner, me.Account)
+			add(p.owners[owner], "file", "%s of %s will belong to %s; to keep the owner, run the command as %[2]s, but only an admin's restore keeps created_at", owner, me.Account)
 		}
 	}
 	for _, d := range p.datasets {

@@ -32,21 +32,31 @@ func TestReferenceOfRoutes(t *testing.T) {
 			callers[name] = row.may
 		}
 	}
-	sections := map[string][]string{}
+
+	// Routes with the same callers and purpose share a row.
+	type description struct{ who, purpose string }
+	sections, routes := map[string][]description{}, map[description][]string{}
 	paths := loadDocument(t).Paths.Map()
 	for _, path := range slices.Sorted(maps.Keys(paths)) {
 		operations := paths[path].Operations()
 		for _, method := range slices.Sorted(maps.Keys(operations)) {
 			name, operation := method+" "+path, operations[method]
 			require.Contains(t, callers, name)
-			row := testpage.Row(testpage.Code(name), roleNames[callers[name]], testpage.Prose(operation.Summary))
-			sections[operation.Tags[0]] = append(sections[operation.Tags[0]], row)
+			row := description{roleNames[callers[name]], testpage.Prose(operation.Summary)}
+			if routes[row] == nil {
+				sections[operation.Tags[0]] = append(sections[operation.Tags[0]], row)
+			}
+			routes[row] = append(routes[row], testpage.Code(name))
 		}
 	}
+
 	var page strings.Builder
 	page.WriteString(routesIntroduction)
 	for _, tag := range slices.Sorted(maps.Keys(sections)) {
-		page.WriteString("\n## " + tag + "\n\n" + testpage.Header("route", "who", "purpose") + strings.Join(sections[tag], ""))
+		page.WriteString("\n## " + tag + "\n\n" + testpage.Header("route", "who", "purpose"))
+		for _, row := range sections[tag] {
+			page.WriteString(testpage.Row(strings.Join(routes[row], ", "), row.who, row.purpose))
+		}
 	}
 	testpage.Check(t, "../docs/reference/routes.md", page.String())
 }

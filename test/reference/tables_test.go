@@ -154,6 +154,7 @@ func TestReferenceOfRSEAttributes(t *testing.T) {
 	for _, name := range []string{"attributes", "protocolAttributes", "options"} {
 		settings := findDeclaration(t, folder, name)
 		var acting, ignored []string
+		keysByReason := map[string][]string{}
 		for _, element := range settings.value.(*ast.CompositeLit).Elts {
 			pair := element.(*ast.KeyValueExpr)
 			key, why := testpage.Code(constant.StringVal(evaluate(t, pair.Key))), pair.Value
@@ -161,10 +162,15 @@ func TestReferenceOfRSEAttributes(t *testing.T) {
 				why = findDeclaration(t, folder, shared.Name).value
 			}
 			if reason := constant.StringVal(evaluate(t, why)); reason != "" {
-				ignored = append(ignored, testpage.Row(key, "None: "+testpage.Prose(reason)))
+				keysByReason[reason] = append(keysByReason[reason], key)
 			} else {
 				acting = append(acting, testpage.Row(key, cell(t, settings.commentAbove(t, element))))
 			}
+		}
+
+		for reason, keys := range keysByReason {
+			slices.Sort(keys)
+			ignored = append(ignored, testpage.Row(strings.Join(keys, ", "), "None: "+testpage.Prose(reason)))
 		}
 		slices.Sort(acting)
 		slices.Sort(ignored)

@@ -20,7 +20,8 @@ import (
 const flagsIntroduction = `# Flags of dapple serve
 
 You can give each setting as a flag, as an environment variable, or as a key of the configuration file.
-[Configure a node](../operate/configuration.md) explains the order, and has the details of some settings.
+For example, ` + "`--node-id` has the variable `DAPPLE_NODE_ID` and the key `node-id`" + `.
+[Configure a node](../operate/configuration.md) explains which one wins, and has the details of some settings.
 If the column "shared" says yes, give all nodes the same value.
 The other commands are in [Commands](commands.md).
 
@@ -65,7 +66,7 @@ func TestReferenceOfFlags(t *testing.T) {
 	serve := commands[slices.IndexFunc(commands, func(n *kong.Node) bool { return n.Name == "serve" })]
 	page, left := flagsIntroduction, documentedFlags(serve)
 	for _, section := range flagSections {
-		page += "\n## " + section.title + "\n\n" + testpage.Header("flag", "variable", "default", "shared", "meaning")
+		page += "\n## " + section.title + "\n\n" + testpage.Header("flag", "default", "shared", "meaning")
 		names := regexp.MustCompile(section.names)
 		left = slices.DeleteFunc(left, func(flag *kong.Flag) bool {
 			if !names.MatchString(flag.Name) {
@@ -75,7 +76,15 @@ func TestReferenceOfFlags(t *testing.T) {
 			if flag.Tag.Has("shared") {
 				shared = "yes"
 			}
-			page += testpage.Row(append(flagCells(flag), shared, testpage.Prose(flag.Help))...)
+
+			if flag.Name != "check" {
+				variable := "DAPPLE_" + strings.ToUpper(strings.ReplaceAll(flag.Name, "-", "_"))
+				require.Equal(t, []string{variable}, flag.Tag.Envs, "the page promises this variable")
+			}
+
+			cells := flagCells(flag)
+			name, fallback := cells[0], cells[2]
+			page += testpage.Row(name, fallback, shared, testpage.Prose(flag.Help))
 			return true
 		})
 	}
@@ -86,7 +95,23 @@ func TestReferenceOfFlags(t *testing.T) {
 const commandsIntroduction = "# Commands\n\n" +
 	"This page has every command of `dapple`, with the text that `dapple help --all COMMAND` prints.\n" +
 	"[Command line](../use/command-line.md) is the guide, and [Exit codes](exit-codes.md) explains the results.\n" +
+	"A command's table begins with its arguments, in their order. Those in brackets are optional.\n" +
 	"The flags that many commands share are described once, under [Common flags](#common-flags).\n\n"
+
+// flagSets are the common flags that commands have together. A command's section names the set instead of its flags.
+var flagSets = []struct {
+	name  string
+	flags []string
+}{
+	{"login", []string{"--context", "--url", "--ca", "--user", "--password", "--password-file", "--account"}},
+	{"storage", []string{
+		"--storage-ca", "--storage-cert", "--storage-key", "--storage-token-file", "--storage-token-folder",
+		"--storage-password-folder", "--storage-hosts", "--storage-token-hosts", "--storage-token-over-http",
+	}},
+}
+
+// nameInRow finds the name of a flag in its row, with its qualifier.
+var nameInRow = regexp.MustCompile("--[a-z0-9-]+(` [(]result[)])?")
 
 // commonFrom is the number of commands from which on a flag is described once.
 const commonFrom = 4
@@ -95,14 +120,15 @@ func TestReferenceOfCommands(t *testing.T) {
 	tuning, err := kong.New(&struct{ node.Tuning }{}, declareServerTags())
 	require.NoError(t, err)
 	page := commandsPage{tuning: flagsIn(tuning.Model.Node), uses: map[string]int{}}
-	page.WriteString(commandsIntroduction + testpage.Header("command", "purpose"))
 	commands := slices.DeleteFunc(model(t).Children, func(n *kong.Node) bool { return n.Hidden })
+
+	var links []string
 	for _, command := range commands {
-		page.WriteString(testpage.Row(fmt.Sprintf("[%s](#dapple-%[1]s)", command.Name), testpage.Prose(command.Help)))
-	}
-	for _, command := range commands {
+		links = append(links, fmt.Sprintf("[%s](#dapple-%[1]s)", command.Name))
 		page.countFlags(command)
 	}
+
+	page.WriteString(commandsIntroduction + strings.Join(links, ", ") + "\n")
 	page.addCommonFlags()
 	for _, command := range commands {
 		page.addCommand(command, "##")
@@ -118,8 +144,22 @@ type commandsPage struct {
 	common map[string]bool       // the rows under "Common flags"
 }
 
+// qualifier tells the two frequent meanings of --json apart, so that both can be common flags.
+func qualifier(flag *kong.Flag) string {
+	if flag.Name == "json" && strings.Contains(flag.Help, "one JSON object") {
+		return " (result)"
+	}
+	return ""
+}
+
+func describeFlag(flag *kong.Flag) []string {
+	cells := flagCells(flag)
+	cells[0] += qualifier(flag)
+	return append(cells, testpage.Prose(cmp.Or(flag.Help, flag.Enum)))
+}
+
 func flagRow(flag *kong.Flag) string {
-	return testpage.Row(append(flagCells(flag), testpage.Prose(cmp.Or(flag.Help, flag.Enum)))...)
+	return testpage.Row(describeFlag(flag)...)
 }
 
 func (p *commandsPage) countFlags(command *kong.Node) {
@@ -136,7 +176,7 @@ func (p *commandsPage) countFlags(command *kong.Node) {
 func (p *commandsPage) addCommonFlags() {
 	byName := map[string]string{}
 	for _, row := range slices.Sorted(maps.Keys(p.uses)) {
-		name := strings.Trim(strings.Fields(row)[1], "`,")
+		name := nameInRow.FindString(row)
 		if p.uses[row] >= commonFrom && p.uses[row] > p.uses[byName[name]] {
 			byName[name] = row
 		}
@@ -147,6 +187,42 @@ func (p *commandsPage) addCommonFlags() {
 		p.WriteString(row)
 		p.common[row] = true
 	}
+
+	p.WriteString("\n")
+	for _, set := range flagSets {
+		fmt.Fprintf(p, "- *%s* stands for `%s`.\n", set.name, strings.Join(set.flags, "`, `"))
+	}
+}
+
+// nameSets formats a list of flags, in which each complete set appears as its name.
+func nameSets(flags []string) string {
+	var names []string
+	for _, set := range flagSets {
+		others := slices.DeleteFunc(slices.Clone(flags), func(flag string) bool { return slices.Contains(set.flags, strings.Trim(flag, "`")) })
+		if len(flags)-len(others) == len(set.flags) {
+			names, flags = append(names, "*"+set.name+"*"), others
+		}
+	}
+	return strings.Join(append(names, flags...), ", ")
+}
+
+// tableOf formats a header and its rows, without the columns that are empty in all rows.
+func tableOf(header []string, rows [][]string) string {
+	filledCells := func(cells []string) (kept []string) {
+		for column, cell := range cells {
+			if slices.ContainsFunc(rows, func(row []string) bool { return row[column] != "" }) {
+				kept = append(kept, cell)
+			}
+		}
+		return kept
+	}
+
+	var table strings.Builder
+	table.WriteString(testpage.Header(filledCells(header)...))
+	for _, row := range rows {
+		table.WriteString(testpage.Row(filledCells(row)...))
+	}
+	return table.String()
 }
 
 func (p *commandsPage) addCommand(command *kong.Node, heading string) {
@@ -160,9 +236,9 @@ func (p *commandsPage) addCommand(command *kong.Node, heading string) {
 		}
 	}
 	if len(command.Children) == 0 {
-		p.addUsage(command)
+		p.addExamples(command)
 	}
-	p.addFlags(command)
+	p.addArgumentsAndFlags(command)
 	for _, below := range command.Children {
 		if !below.Hidden {
 			p.addCommand(below, heading+"#")
@@ -170,46 +246,41 @@ func (p *commandsPage) addCommand(command *kong.Node, heading string) {
 	}
 }
 
-func (p *commandsPage) addUsage(command *kong.Node) {
-	if len(command.Positional) > 0 {
-		usage := command.FullPath()
-		for _, argument := range command.Positional {
-			usage += " " + argument.Summary()
-		}
-		fmt.Fprintf(p, "\nUsage: `%s`\n", usage)
-	}
-	if lines := examplesOf(command); len(lines) > 0 {
-		fmt.Fprintf(p, "\n```sh\n%s\n```\n", strings.Join(lines, "\n"))
-	}
-	if len(command.Positional) > 0 {
-		p.WriteString("\n" + testpage.Header("argument", "meaning"))
-	}
-	for _, argument := range command.Positional {
-		p.WriteString(testpage.Row(testpage.Code(argument.Summary()), testpage.Prose(argument.Help)))
+// addExamples shows the examples of a command, unless they only repeat its name.
+func (p *commandsPage) addExamples(command *kong.Node) {
+	examples := strings.Join(examplesOf(command), "\n")
+	if examples != "" && examples != command.FullPath() {
+		fmt.Fprintf(p, "\n```sh\n%s\n```\n", examples)
 	}
 }
 
-func (p *commandsPage) addFlags(command *kong.Node) {
+func (p *commandsPage) addArgumentsAndFlags(command *kong.Node) {
 	if command.FullPath() == "dapple serve" {
 		p.WriteString("\nSee [Flags of dapple serve](flags.md).\n")
 		return
 	}
-	var rows, common, tuning []string
+
+	var rows [][]string
+	for _, argument := range command.Positional {
+		rows = append(rows, []string{testpage.Code(argument.Summary()), "", "", testpage.Prose(argument.Help)})
+	}
+
+	var common, tuning []string
 	for _, flag := range documentedFlags(command) {
 		switch {
 		case p.common[flagRow(flag)]:
-			common = append(common, testpage.Code("--"+flag.Name))
+			common = append(common, testpage.Code("--"+flag.Name)+qualifier(flag))
 		case command.FullPath() == "dapple dev" && p.tuning[flag.Name] != nil:
 			tuning = append(tuning, testpage.Code("--"+flag.Name))
 		default:
-			rows = append(rows, flagRow(flag))
+			rows = append(rows, describeFlag(flag))
 		}
 	}
 	if len(rows) > 0 {
-		p.WriteString("\n" + testpage.Header("flag", "variable", "default", "meaning") + strings.Join(rows, ""))
+		p.WriteString("\n" + tableOf([]string{"name", "variable", "default", "meaning"}, rows))
 	}
 	if len(common) > 0 {
-		fmt.Fprintf(p, "\n[Common flags](#common-flags): %s.\n", strings.Join(common, ", "))
+		fmt.Fprintf(p, "\n[Common flags](#common-flags): %s.\n", nameSets(common))
 	}
 	if len(tuning) > 0 {
 		fmt.Fprintf(p, "\nIt also accepts these [flags of dapple serve](flags.md): %s.\n", strings.Join(tuning, ", "))

@@ -124,11 +124,11 @@ func TestReferenceOfCommands(t *testing.T) {
 
 	var links []string
 	for _, command := range commands {
-		links = append(links, fmt.Sprintf("[%s](#dapple-%[1]s)", command.Name))
+		links = append(links, fmt.Sprintf("- [%s](#dapple-%[1]s)\n", command.Name))
 		page.countFlags(command)
 	}
 
-	page.WriteString(commandsIntroduction + strings.Join(links, ", ") + "\n")
+	page.WriteString(commandsIntroduction + strings.Join(links, ""))
 	page.addCommonFlags()
 	for _, command := range commands {
 		page.addCommand(command, "##")

@@ -22,9 +22,6 @@ type changesCmd struct {
 	Limit  int        `env:"-" help:"Exit after this number of changes." placeholder:"N"`
 }
 
-// onlyRevisions is the text with which a node of 0.12.0 refuses a time.
-const onlyRevisions = "'since' must be a revision, a non-negative integer, not"
-
 // Run prints one line per change.
 func (c *changesCmd) Run(ctx context.Context, s *Streams) error {
 	query := client.ChangeQuery{Scope: c.Scope, Kinds: c.Kind, RSEs: c.RSE, Present: !c.Follow, OnlyNew: c.Follow && c.Since == nil}
@@ -54,9 +51,6 @@ func (c *changesCmd) Run(ctx context.Context, s *Streams) error {
 	})
 	if errors.Is(err, client.ErrChangesGone) {
 		return fmt.Errorf("%w. The feed was trimmed, or the cluster was restored or recovered. To start with the oldest retained change, use --since 0", err)
-	}
-	if errors.Is(err, client.ErrInvalid) && strings.Contains(err.Error(), onlyRevisions) {
-		return errors.New("a time in --since needs a node of 0.13.0 or later: upgrade the node, or give a revision")
 	}
 	if c.Follow && errors.Is(err, context.Canceled) {
 		return nil // an interrupt is the normal way to stop

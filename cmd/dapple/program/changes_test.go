@@ -29,20 +29,3 @@ func TestChangesThatAreGone(t *testing.T) {
 	u.fails(exitFailure, "dapple: the changes after revision 5 are gone. The feed was trimmed, or the cluster was restored or recovered. "+
 		"To start with the oldest retained change, use --since 0", "changes --since 5")
 }
-
-func TestChangesSinceATimeNeedAnUpgrade(t *testing.T) {
-	node, err := url.Parse(testcluster.Start(t, 1).URLs()[0])
-	require.NoError(t, err)
-	routes := http.NewServeMux()
-	routes.Handle("/", httputil.NewSingleHostReverseProxy(node))
-	routes.HandleFunc("/changes", func(w http.ResponseWriter, r *http.Request) { // as in 0.12.0
-		w.WriteHeader(http.StatusBadRequest)
-		fmt.Fprintf(w, `{"ExceptionClass":"ValueError","ExceptionMessage":"'since' must be a revision, a non-negative integer, not '%s'"}`, r.FormValue("since"))
-	})
-	proxy := httptest.NewServer(routes)
-	defer proxy.Close()
-
-	u := newUser(t)
-	u.logIn([]string{proxy.URL}, "")
-	u.fails(exitFailure, "upgrade the node, or give a revision", "changes --since 1h")
-}

@@ -184,8 +184,10 @@ func (w *waiter) adviseCommand(targets, folders, unnamed []string) error {
 	reason := w.describeMissing() + ", and no mover copies to " + strings.Join(targets, ", ")
 	move := shell.Command("dapple mover --once --no-delete --rses %s %s", strings.Join(targets, "|"), folderFlags(slices.Concat(folders, w.usable)))
 	if i := slices.IndexFunc(targets, func(rse string) bool { return w.places[rse] != nil && !w.places[rse].Writable }); i >= 0 {
-		return &Unfinished{w.describeMissing() + ", because " + targets[i] + " is closed for writing. To open it, run:",
-			shell.Command("dapple rse update %s --write", targets[i])}
+		return &Unfinished{
+			w.describeMissing() + ", because " + targets[i] + " is closed for writing. To open it, run:",
+			shell.Command("dapple rse update %s --write", targets[i]),
+		}
 	}
 	switch {
 	case len(w.denied) > 0:

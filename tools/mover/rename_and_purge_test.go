@@ -134,7 +134,7 @@ func TestOnlyThePurgeDestroysFiles(t *testing.T) {
 		"removal.isWritable: Remove", "addcmd.openStamps: Truncate",
 
 		// These requests go to the catalogue, and remove a tombstone or the records of originals.
-		"removal.cancelDeletion: MethodPut", "removal.dropRecords: MethodDelete",
+		"removal.cancelDeletion: MethodPut", "removal.deleteRecords: MethodDelete",
 	}, found)
 }
 

@@ -69,11 +69,30 @@ func (l *accountListCmd) Run(ctx context.Context, s *Streams) error {
 			return err
 		}
 
-		if !l.ForPrograms() && !isTerminal(s.Out) {
+		if l.ForPrograms() {
+			return nil
+		}
+		if !isTerminal(s.Out) {
 			fmt.Fprintln(s.Err, "admins:", strings.Join(admins, ", "))
 		}
-		return nil
+		return nameSuspended(ctx, s, api)
 	})
+}
+
+// nameSuspended names the accounts that the list lacks. They keep their logins and rights, so a review must see them.
+func nameSuspended(ctx context.Context, s *Streams, api *client.Client) error {
+	var names []string
+	for a, err := range api.ListSuspendedAccounts(ctx) {
+		if err != nil {
+			return err
+		}
+		names = append(names, a.Account)
+	}
+
+	if len(names) > 0 {
+		fmt.Fprintln(s.Err, "suspended:", strings.Join(names, ", "))
+	}
+	return nil
 }
 
 func accountColumns(withAdmin bool) []Column[listedAccount] {

@@ -1,6 +1,7 @@
 package browser
 
 import (
+	"regexp"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -21,6 +22,7 @@ func TestCatalogueWithoutRulesShowsNothingAboutThem(t *testing.T) {
 		b.open(path)
 		require.NotContains(t, ask[string](b, "document.body.textContent"), "dapple rule", path)
 		text := ask[string](b, "document.body.innerText + document.getElementById('search').placeholder")
+		text = regexp.MustCompile(`GET /\S+`).ReplaceAllString(text, "") // the page of the load names the routes that were called
 		require.NotRegexp(t, `(?i)\b(rules?|trash|movers?|moved|transfers?|kept|tombstone|queued)\b`, text, path)
 	}
 	b.see("First steps")

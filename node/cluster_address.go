@@ -3,8 +3,8 @@ package node
 import (
 	"fmt"
 	"net"
-	"strings"
 
+	"github.com/dapple-catalogue/dapple/internal/loopback"
 	"github.com/dapple-catalogue/dapple/transport"
 )
 
@@ -31,7 +31,7 @@ func (c Config) clusterAddress() (string, error) {
 		}
 	}
 	for _, address := range append([]string{net.JoinHostPort(host, port)}, c.Join...) {
-		if !IsLoopback(address) {
+		if !loopback.IsAddress(address) {
 			return "", fmt.Errorf("cluster-addr %s, with %s in the cluster: %w", c.ClusterAddr, address, transport.ErrOpen)
 		}
 	}
@@ -41,14 +41,4 @@ func (c Config) clusterAddress() (string, error) {
 func namesNoHost(host string) bool {
 	ip := net.ParseIP(host)
 	return host == "" || (ip != nil && ip.IsUnspecified())
-}
-
-// IsLoopback reports whether a host:port names the loopback interface.
-func IsLoopback(address string) bool {
-	host, _, err := net.SplitHostPort(address)
-	return err == nil && isLoopbackHost(host)
-}
-
-func isLoopbackHost(host string) bool {
-	return strings.EqualFold(host, "localhost") || net.ParseIP(host).IsLoopback()
 }

@@ -7,6 +7,7 @@ import (
 	"net/url"
 
 	"github.com/dapple-catalogue/dapple/cluster/nodefile"
+	"github.com/dapple-catalogue/dapple/internal/loopback"
 )
 
 // errPlainHTTP is in the chain of an error if other hosts would send their passwords to the node unencrypted. It
@@ -68,7 +69,7 @@ func (c Config) checkStaysLocal(setting, address string) error {
 		return fmt.Errorf("%s is %s, which the earlier release that made the data in %s opened to other hosts; if the node has only local clients, set it to 127.0.0.1:%s",
 			setting, address, c.DataDir, port)
 	}
-	if host != "" && !isLoopbackHost(host) {
+	if host != "" && !loopback.IsHost(host) {
 		return fmt.Errorf("%s is %s, which other hosts can reach", setting, address)
 	}
 	return nil
@@ -82,7 +83,7 @@ func checkAdvertisesLoopback(text string) error {
 		return nil
 	}
 
-	if host := u.Hostname(); host != "" && !isLoopbackHost(host) {
+	if host := u.Hostname(); host != "" && !loopback.IsHost(host) {
 		return fmt.Errorf("http-advertise names %s, so clients come from other hosts", host)
 	}
 	return nil

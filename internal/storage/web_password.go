@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"net/url"
 	"strings"
+
+	"github.com/dapple-catalogue/dapple/internal/loopback"
 )
 
 // serverName returns the name by which the password for a URL's server is looked up: the host in lower case, with
@@ -26,7 +28,7 @@ func (w *web) findPassword(to *url.URL) (login, withheld string) {
 	switch {
 	case err != nil:
 		return "", "no password is sent: " + err.Error()
-	case login != "" && to.Scheme != "https" && !w.access.PlainToken && !isLoopback(to.Hostname()):
+	case login != "" && to.Scheme != "https" && !w.access.PlainToken && !loopback.IsHost(to.Hostname()):
 		return "", fmt.Sprintf("the password is not sent to %s over http, where others can read it: use https, or allow it with --storage-token-over-http", server)
 	}
 	return login, ""

@@ -2,11 +2,12 @@ package storage
 
 import (
 	"fmt"
-	"net"
 	"net/http"
 	"net/url"
 	"slices"
 	"strings"
+
+	"github.com/dapple-catalogue/dapple/internal/loopback"
 )
 
 // addCredentials sets a request's Authorization header: the password for its server if there is one, or else the
@@ -53,13 +54,8 @@ func (w *web) whyTokenIsWithheld(to, asked *url.URL) string {
 	if !within(asked.Hostname()) && !slices.ContainsFunc(w.access.TokenHosts, within) {
 		return fmt.Sprintf("the token is not sent to %s, to which %s redirects: allow it with --storage-token-hosts", host, asked.Hostname())
 	}
-	if to.Scheme != "https" && !w.access.PlainToken && !isLoopback(host) {
+	if to.Scheme != "https" && !w.access.PlainToken && !loopback.IsHost(host) {
 		return fmt.Sprintf("the token is not sent to %s over http, where others can read it: use https, or allow it with --storage-token-over-http", host)
 	}
 	return ""
-}
-
-func isLoopback(host string) bool {
-	ip := net.ParseIP(host)
-	return host == "localhost" || ip != nil && ip.IsLoopback()
 }

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/dapple-catalogue/dapple/internal/loopback"
 )
 
 // Address holds the URL of a server that receives notifications, such as a mail server or a message broker, and the
@@ -36,15 +38,10 @@ func (a *Address) checkURL(schemes ...string) error {
 	if u.User != nil {
 		return fmt.Errorf("%w: the address of %s must have no user or password: give them by the flags for that", ErrConfig, u.Host)
 	}
-	if a.Password != "" && !a.Plain && !slices.Contains(encryptedSchemes, u.Scheme) && !isLoopback(u.Hostname()) {
+	if a.Password != "" && !a.Plain && !slices.Contains(encryptedSchemes, u.Scheme) && !loopback.IsHost(u.Hostname()) {
 		return fmt.Errorf("%w: others could read the password on its way to %s://%s: use TLS", ErrConfig, u.Scheme, u.Host)
 	}
 	return nil
-}
-
-func isLoopback(host string) bool {
-	ip := net.ParseIP(host)
-	return host == "localhost" || ip != nil && ip.IsLoopback()
 }
 
 // hostPort returns the address to connect to. port is the default if the URL has none.

@@ -20,8 +20,8 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/connlimit"
 	"github.com/dapple-catalogue/dapple/internal/logfile"
 	"github.com/dapple-catalogue/dapple/internal/logqueue"
+	"github.com/dapple-catalogue/dapple/internal/loopback"
 	"github.com/dapple-catalogue/dapple/internal/openfiles"
-	"github.com/dapple-catalogue/dapple/node"
 	"github.com/dapple-catalogue/dapple/tools/shadow"
 )
 
@@ -68,7 +68,7 @@ func (c *shadowCmd) Run(ctx context.Context, s *cli.Streams, v *serviceOutput) e
 	if (c.HTTPTLSCert == "") != (c.HTTPTLSKey == "") {
 		return cli.WithCode(exitUsage, errors.New("--http-tls-cert and --http-tls-key go together"))
 	}
-	if c.HTTPTLSCert == "" && !c.HTTPInsecure && !node.IsLoopback(c.HTTPAddr) {
+	if c.HTTPTLSCert == "" && !c.HTTPInsecure && !loopback.IsAddress(c.HTTPAddr) {
 		return cli.WithCode(exitUsage, fmt.Errorf("--http-addr is %s, but without a certificate, the proxy serves clients on loopback only: "+
 			"set --http-tls-cert and --http-tls-key, or --http-addr 127.0.0.1:8090, "+
 			"or --http-insecure to let passwords cross the network unencrypted", c.HTTPAddr))

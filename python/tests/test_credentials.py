@@ -13,8 +13,7 @@ from servers import PASSWORD, PATIENCE, forward, reply, serve
 import dapple
 
 TEXTS = ["{}", "{}\n", "{}\r\n", "{}\n\n", "\ufeff{}\r\n", " {} \n"]
-FILES = [(text, "utf-8") for text in TEXTS] + [
-    ("\ufeff{}\r\n", "utf-16-le"), ("\ufeff{}", "utf-16-be"), ("{}\n", "utf-16-le"), ("{}\n", "utf-16-be")]
+FILES = [(text, "utf-8") for text in TEXTS] + [("\ufeff{}\r\n", "utf-16-le"), ("\ufeff{}", "utf-16-be")]
 SPELLINGS = {
     "flag": [(text, None) for text in TEXTS], "variable": [(text, None) for text in TEXTS], "file": FILES,
     "file variable": FILES, "password=": [(text, None) for text in TEXTS], "token=": [(text, None) for text in TEXTS],
@@ -86,6 +85,14 @@ def test_every_source_gives_the_same_key(cluster, site_key, program, source, sav
             given = give(text.format(site_key), encoding, source, patch)
             assert acts_with_the_key(program, *given), (text, encoding, user)
     assert (logins.exists() and logins.read_text()) == before
+
+
+@pytest.mark.parametrize("content", [b"", "dapple_site_KEY".encode("utf-16-le")])
+def test_unusable_file_does_not_fall_back_to_the_saved_login(cluster, content):
+    assert command("login", "--user=root", f"--password-file={cluster.folder}/password").returncode == 0
+    Path("key").write_bytes(content)
+    done = command("whoami", "--password-file=key")
+    assert (done.returncode, done.stdout) == (2, "")
 
 
 @pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])

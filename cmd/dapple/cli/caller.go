@@ -161,9 +161,8 @@ func (c *Connection) useSavedLogin(s *Streams, saved *savedLogin, cfg *client.Co
 		return nil
 	}
 	password, err := c.ReadPassword(s, saved.User)
-	if err != nil {
-		s.printWarnings([]string{err.Error() + "; using the saved login of " + saved.Account})
-		return nil
+	if err != nil { // the file may be that of a key with fewer rights than the saved login
+		return &exitError{ExitUsage, err}
 	}
 	if saved.User != "" {
 		cfg.User, cfg.Password = saved.User, password

@@ -56,7 +56,7 @@ func TestKeyReplacesTheSavedLogin(t *testing.T) {
 	})
 	t.Run("an unused source causes a warning", func(t *testing.T) {
 		u := &user{t, root.home}
-		u.fails(0, "missing: no such file or directory; using the saved login", "whoami --password-file "+filepath.Join(u.home, "missing"))
+		u.fails(exitUsage, "missing: no such file or directory", "whoami --password-file "+filepath.Join(u.home, "missing"))
 		t.Setenv("DAPPLE_PASSWORD", key)
 		u.fails(0, "the API key in --password or DAPPLE_PASSWORD is not used", "whoami --password-file "+filepath.Join(u.home, "password"))
 	})

@@ -97,6 +97,17 @@ func TestImport(t *testing.T) {
 	require.Equal(t, writes, tx.Writes, "the same again changes nothing")
 }
 
+// A failed read must end the import, and must not count as a mistake in the document.
+func TestImportStopsAtAFailedRead(t *testing.T) {
+	tx := storeWithRSEs(t, "A")
+	kv.PutFeatureLevel(tx, kv.NewestFeatureLevel)
+
+	require.NoError(t, txtest.Faults(t, tx, func(failing changes.Tx) error {
+		_, err := exchange.Try(failing, "root", document())
+		return err
+	}))
+}
+
 func TestImportNamesEveryMistake(t *testing.T) {
 	tx := storeWithRSEs(t, "A")
 	kv.PutFeatureLevel(tx, kv.NewestFeatureLevel)

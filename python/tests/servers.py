@@ -71,7 +71,9 @@ class Cluster:
         return self.urls[node:] + self.urls[:node]
 
     def freeze(self, node):
+        """Return once all threads have stopped. On a busy machine, the node can serve a request after the signal."""
         self.processes[node].send_signal(signal.SIGSTOP)
+        os.waitid(os.P_PID, self.processes[node].pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
 
     def kill(self, *nodes):
         victims = [self.processes.pop(node) for node in nodes]

@@ -135,6 +135,7 @@ func TestEarlierContentExpiresOnOneServer(t *testing.T) {
 				}
 			}
 			s.write("equal", "equal/f.csv", "new")
+			store(t, s.disk, "equal/f.csv", "new", time.Now().Add(-2*time.Hour))
 			s.write("equal", "equal/"+firstPath, "old")
 			s.write("equal", "equal/"+secondPath, "new")
 			s.run()

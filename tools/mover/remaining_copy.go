@@ -192,10 +192,13 @@ func (del *deleter) checkDistinct(ctx context.Context, candidate *purgeCandidate
 		return err
 	}
 	if candidate.isReplacedByPut(other) {
-		return nil
+		return del.checkNotLinked(ctx, candidate, other, file)
 	}
 	if rse == candidate.RSE {
 		return storage.ErrShared
+	}
+	if err := del.checkNotLinked(ctx, candidate, other, file); err != nil {
+		return err
 	}
 	pair := [2]string{candidate.RSE, rse} // not the key of compareWith, which compares no markers
 	if probed, known := del.apartPairs.Load(pair); known && time.Since(probed.(time.Time)) < apartFor && !candidate.others.KeepsLastCopies {

@@ -120,6 +120,7 @@ type check struct {
 	ctx      context.Context // the context of Run
 	folders  folders
 	sites    *listing.Sites
+	hosts    listingHosts
 	others   overlaps
 	dark     darkPaths
 	summary  Summary

@@ -37,7 +37,6 @@ func (c *check) readListed(ctx context.Context, add func(record) error) error {
 
 	var head []listing.Row
 	var failed error // an error from reading the catalogue, not from a line of the listing
-	var hosts listingHosts
 	begin := func() error {
 		c.mapping = newPathMapping(c.folders, head)
 		c.measures = slices.ContainsFunc(head, func(r listing.Row) bool { return r.Unusable || measureOf(&r) != measure{} })
@@ -58,7 +57,6 @@ func (c *check) readListed(ctx context.Context, add func(record) error) error {
 		if isUsable, err := c.screenRow(&r); !isUsable {
 			return err
 		}
-		hosts.add(r.Origin)
 		if c.mapping != nil {
 			return c.addListed(&r, add)
 		}
@@ -72,7 +70,7 @@ func (c *check) readListed(ctx context.Context, add func(record) error) error {
 	if err == nil && c.mapping == nil {
 		err = begin()
 	}
-	c.warnOfListing(&hosts)
+	c.warnOfListing()
 	return cmp.Or(failed, err)
 }
 
@@ -80,8 +78,8 @@ const notUTF8 = "the listing is not in UTF-8, so such a name matches none in the
 
 var errAllRefused = errors.New("all files of the listing were refused, so nothing was compared: correct the rows, or pass --no-strict")
 
-// screenRow reports whether a row can be one of the RSE's. It returns an error for a name in another encoding, because
-// nothing shows which file would look lost.
+// screenRow reports whether a row can be one of the RSE's. It returns an error for a name in another encoding, or for a
+// second host, because nothing shows which file would get the wrong verdict.
 func (c *check) screenRow(r *listing.Row) (isUsable bool, err error) {
 	if !utf8.ValidString(r.Path) || !utf8.ValidString(r.Fallback.Path) {
 		if !c.Lenient {
@@ -95,13 +93,15 @@ func (c *check) screenRow(r *listing.Row) (isUsable bool, err error) {
 		url = &r.Fallback
 	}
 	if url.Scheme == "" {
-		return true, nil
+		err := c.screenHost(r, false)
+		return err == nil, err
 	}
 
 	// The files in the folder of an RSE inside this one are counted later.
 	owner, below := c.sites.Locate(c.RSE, url, url.Path)
 	if owner == "" || owner == c.RSE || below != "" {
-		return true, nil
+		err := c.screenHost(r, owner != "")
+		return err == nil, err
 	}
 
 	c.doubts.add(r.Line, fmt.Sprintf("URLs in the folder of %s are no copies at %s, and are left out: "+
@@ -112,13 +112,12 @@ func (c *check) screenRow(r *listing.Row) (isUsable bool, err error) {
 	return false, nil
 }
 
-func (c *check) warnOfListing(hosts *listingHosts) {
+func (c *check) warnOfListing() {
 	if c.Warning == nil {
 		return
 	}
 
 	c.doubts.report(c.ListingName, c.Warning)
-	hosts.report(c.ListingName, c.Warning)
 	if c.mapping != nil && c.mapping.usesFallback {
 		c.Warning(c.ListingName + ": the column with the paths or URLs matches nothing in the catalogue, so a second column, such as name, gives the paths")
 	}

@@ -12,11 +12,11 @@ import (
 
 // The budget of memory is the heap's room, which is half of a small node's memory. Each pool gets so many 32nds of it,
 // which are 4 MiB on a node with 256 MiB. The idle connections take the remaining 8, which --max-connections bounds.
-// The sum is 36, as much as the heap's gate lets a single read take.
+// The sum is 37, about as much as the heap's gate lets a single read take.
 const (
 	headerParts     = 1
 	arrivalParts    = 9
-	refusedParts    = 1
+	refusedParts    = 2
 	decodedParts    = 6
 	turnParts       = 6
 	archiveParts    = 1

@@ -63,7 +63,7 @@ func (l *headerListener) Accept() (net.Conn, error) {
 	if secure, ok := conn.(*tls.Conn); ok {
 		l.gate.secureConns.Add(1)
 		context.AfterFunc(counted.open, func() { l.gate.secureConns.Add(-1) })
-		return &secureConn{headerConn: counted, secure: secure, refusals: Pool{Total: ownRefusals}}, nil
+		return &secureConn{headerConn: counted, secure: secure}, nil
 	}
 	return counted, nil
 }

@@ -19,17 +19,12 @@ type secureConn struct {
 
 	// client is the client of the latest stream that has reached its handler, or nil.
 	client atomic.Pointer[string]
-	// refusals counts the streams whose refusal is being sent, up to ownRefusals.
-	refusals Pool
 
 	// unread is the part of frame that the server has not read yet, and payload the bytes that follow until the next frame.
 	frame   [9]byte
 	unread  []byte
 	payload int64
 }
-
-// ownRefusals is the number of refused streams that are part of a connection's memory.
-const ownRefusals = 4
 
 // The parts of HTTP/2 that tell where a header begins and ends. See RFC 9113, sections 3.4, 4.1, 6.2 and 6.10.
 const (

@@ -46,13 +46,7 @@ func (t *Ticket) Enter(conn net.Conn, client string, head, body int64) (err erro
 
 // HoldRefusal charges a stream of HTTP/2 that Enter has refused, until its client has taken the response. If even that
 // fails, reset the stream.
-func (t *Ticket) HoldRefusal(conn net.Conn, client string, head int64) (err error) {
-	if secure, ok := conn.(*secureConn); ok {
-		if t.arrival, err = secure.refusals.TryTake("", 1); err == nil {
-			return nil
-		}
-	}
-
+func (t *Ticket) HoldRefusal(client string, head int64) (err error) {
 	t.arrival, err = t.Gate.Refused.TryTake(client, head)
 	return err
 }

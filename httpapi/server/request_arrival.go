@@ -41,13 +41,13 @@ func (s *Server) enter(req *edge.Request, w http.ResponseWriter) error {
 	}
 
 	isProbe := req.Route != nil && req.Route.NeverQueues() && !isHuge && body == 0
-	if isProbe && req.Ticket().HoldRefusal(nil, client, head) == nil {
+	if isProbe && req.Ticket().HoldRefusal(client, head) == nil {
 		return nil // its response takes no more memory than a refusal
 	}
 
 	if r.ProtoMajor == 2 {
 		_ = r.Body.Close() // drops the bytes that still arrive
-		if req.Ticket().HoldRefusal(req.Conn(), client, head) != nil {
+		if req.Ticket().HoldRefusal(client, head) != nil {
 			panic(http.ErrAbortHandler) // resets the stream
 		}
 	}

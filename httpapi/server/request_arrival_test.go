@@ -16,7 +16,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
-	"github.com/dapple-catalogue/dapple/httpapi/limits"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
 	"github.com/dapple-catalogue/dapple/internal/heapgate"
 	"github.com/dapple-catalogue/dapple/test/kit/apitest"
@@ -227,16 +226,4 @@ func TestOnlyOneOfManyConnectionsWithStreamsEndsForItsBuffers(t *testing.T) {
 	}
 	require.NotNil(t, s.post(conn, "/read", large, 0))
 	require.Eventually(t, func() bool { return conn.Err() != nil }, time.Minute, time.Millisecond)
-}
-
-func TestFirstRefusalsOfAConnectionAreAlwaysSent(t *testing.T) {
-	s := newSmallNode(t)
-	for _, pool := range []*limits.Pool{&s.Gate.Arrivals, &s.Gate.Refused} {
-		_, err := pool.TryTake("others", pool.Total)
-		require.NoError(t, err)
-	}
-
-	response := s.post(s.connect(t, true), "/read", []byte("{}"), 0)
-	require.NotNil(t, response, "the stream was reset")
-	require.Equal(t, http.StatusServiceUnavailable, response.StatusCode)
 }

@@ -1,7 +1,9 @@
 package httpapi
 
 import (
+	"fmt"
 	"testing"
+	"time"
 )
 
 func TestTrashRoutesRefuseBadRequests(t *testing.T) {
@@ -19,4 +21,13 @@ func TestKeepLastCopiesIsTrueOrFalse(t *testing.T) {
 
 func TestReadingWithoutASizeIsRefused(t *testing.T) {
 	moverServer(t).Do("POST", "/replicas/verified", `{"rse": "ONE", "files": [{"scope": "s", "name": "f0"}]}`).Want(t, 400, "KeyError")
+}
+
+func TestAppliedLeaseOfTheTrashHasNoTimeLimit(t *testing.T) {
+	ts := newReplicaServer(t, func(c *Config) { c.Limits.Query = 1 })
+	for i := range 100 {
+		ts.Do("POST", fmt.Sprint("/rses/MANY_", i), `{}`).Want(t, 201, "")
+	}
+
+	ts.Do("POST", "/trash/lease", fmt.Sprintf(`{"mover_time": %d}`, time.Now().UnixMicro())).Want(t, 200, "")
 }

@@ -118,6 +118,8 @@ func proposeLease(req *edge.Request, t command.Type, message proto.Message, show
 		return
 	}
 	defer v.Close()
+	v.Untimed() // the jobs are leased already, and a refusal would leave them undone until the lease ends
+
 	jobs, err := show(v, leased.Jobs)
 	if err != nil {
 		req.Fail(err)

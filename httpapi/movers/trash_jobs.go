@@ -60,6 +60,8 @@ func proposeTrash(req *edge.Request, t command.Type, c proto.Message, show func(
 		return
 	}
 	defer v.Close()
+	v.Untimed() // the jobs are leased already, and a refusal would leave them undone until the lease ends
+
 	var answer any
 	if err = rse.AuthorizeMover(v, req.Issuer(), "work on the trash"); err == nil {
 		answer, err = show(v, leased)

@@ -209,6 +209,7 @@ func Run(ctx context.Context, cfg Config) (Summary, error) {
 	if c.sites, err = listing.ReadSites(ctx, cfg.Client); err != nil {
 		return Summary{}, err
 	}
+	c.hosts = newListingHosts(rse.Protocols)
 	c.others = findOverlaps(&rse, c.sites.RSEs)
 	if err = comparePaths(ctx, c.readBothSides, c.classifyPath); err == nil {
 		err = c.flushDarkBefore("")

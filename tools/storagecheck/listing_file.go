@@ -57,6 +57,9 @@ func (c *check) readListed(ctx context.Context, add func(record) error) error {
 		if isUsable, err := c.screenRow(&r); !isUsable {
 			return err
 		}
+		if err := c.screenHost(&r); err != nil {
+			return err
+		}
 		if c.mapping != nil {
 			return c.addListed(&r, add)
 		}
@@ -78,8 +81,8 @@ const notUTF8 = "the listing is not in UTF-8, so such a name matches none in the
 
 var errAllRefused = errors.New("all files of the listing were refused, so nothing was compared: correct the rows, or pass --no-strict")
 
-// screenRow reports whether a row can be one of the RSE's. It returns an error for a name in another encoding, or for a
-// second host, because nothing shows which file would get the wrong verdict.
+// screenRow reports whether a row can be one of the RSE's. It returns an error for a name in another encoding, because
+// nothing shows which file would look lost.
 func (c *check) screenRow(r *listing.Row) (isUsable bool, err error) {
 	if !utf8.ValidString(r.Path) || !utf8.ValidString(r.Fallback.Path) {
 		if !c.Lenient {
@@ -93,15 +96,13 @@ func (c *check) screenRow(r *listing.Row) (isUsable bool, err error) {
 		url = &r.Fallback
 	}
 	if url.Scheme == "" {
-		err := c.screenHost(r, false)
-		return err == nil, err
+		return true, nil
 	}
 
 	// The files in the folder of an RSE inside this one are counted later.
 	owner, below := c.sites.Locate(c.RSE, url, url.Path)
 	if owner == "" || owner == c.RSE || below != "" {
-		err := c.screenHost(r, owner != "")
-		return err == nil, err
+		return true, nil
 	}
 
 	c.doubts.add(r.Line, fmt.Sprintf("URLs in the folder of %s are no copies at %s, and are left out: "+

@@ -2,7 +2,9 @@ package storagecheck
 
 import (
 	"fmt"
+	"strings"
 
+	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/tools/listing"
 )
 
@@ -10,21 +12,32 @@ import (
 // because a listing may use another name of the storage than the RSE's protocols do.
 type listingHosts struct {
 	first string
-	// isOwn is set if the first host is in one of the RSE's protocols. All such hosts count as one.
-	isOwn bool
+	// own has the hosts of the RSE's protocols, which count as one.
+	own map[string]bool
 	// areSeveral is set once a row has had another host.
 	areSeveral bool
 }
 
+func newListingHosts(protocols []client.Protocol) listingHosts {
+	own := map[string]bool{}
+	for i := range protocols {
+		p := &protocols[i]
+		if p.Scheme != "file" {
+			address := listing.Location{Scheme: p.Scheme, Host: strings.ToLower(p.Hostname), Port: p.Port}
+			own[address.Server()] = true
+		}
+	}
+	return listingHosts{own: own}
+}
+
 // screenHost returns an error for the first row with a second host, because a file at a mirror would hide a lost file.
-// isOwn says whether the row's URL is in the RSE's folder.
-func (c *check) screenHost(r *listing.Row, isOwn bool) error {
+func (c *check) screenHost(r *listing.Row) error {
 	hosts := &c.hosts
 	switch {
-	case r.Origin == "", r.Origin == hosts.first, hosts.areSeveral, isOwn && hosts.isOwn:
+	case r.Origin == "", r.Origin == hosts.first, hosts.areSeveral, hosts.own[r.Origin] && hosts.own[hosts.first]:
 		return nil
 	case hosts.first == "":
-		hosts.first, hosts.isOwn = r.Origin, isOwn
+		hosts.first = r.Origin
 		return nil
 	}
 

@@ -176,11 +176,11 @@ func TestCheckAcceptsAllHostsOfTheRSE(t *testing.T) {
 	t.Parallel()
 	s := newComparedSite(t)
 	s.do(0, "rse", "protocol", s.rse(), "root://xrootd.example:1094//disk")
-	own := "https://h1.example/disk/a\nroot://xrootd.example//disk/b\n"
+	own := "https://h1.example/index.html\nhttps://h1.example/disk/a\nroot://xrootd.example//disk/b\n"
 
 	_, stderr := s.checkAsText(0, own)
 	assert.NotContains(t, stderr, "warning")
 
 	_, stderr = s.checkAsText(exitFailure, own+"https://mirror.example/disk/b\n")
-	assert.Contains(t, stderr, `3: the listing has several hosts, such as "h1.example" and "mirror.example"`)
+	assert.Contains(t, stderr, `4: the listing has several hosts, such as "h1.example" and "mirror.example"`)
 }

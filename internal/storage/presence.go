@@ -84,6 +84,21 @@ func LeadsTo(other, file Replica) bool {
 	return err != nil || isSamePath(filepath.Dir(resolved), filepath.Dir(to.path))
 }
 
+// MayBeLink reports whether a file may be a symbolic link. A web server does not tell, and a bucket has no links.
+func MayBeLink(file Replica) bool {
+	switch r := file.(type) {
+	case *bucketReplica:
+		return false
+	case *folderReplica:
+		info, err := os.Lstat(r.path)
+		if err != nil {
+			return true
+		}
+		return !info.Mode().IsRegular()
+	}
+	return true
+}
+
 func isSamePath(a, b string) bool {
 	// After an error the description is nil, which equals no other.
 	one, _ := os.Stat(a)

@@ -92,6 +92,9 @@ func (v *versions) write(t *testing.T, name string, contents ...string) {
 	t.Helper()
 	source := filepath.Join(t.TempDir(), name)
 	for i, content := range contents {
+		if slices.Contains(contents[:i], content) { // an equal copy from the same second could be a link to the earlier one
+			time.Sleep(time.Second)
+		}
 		require.NoError(t, os.WriteFile(source, []byte(content), 0o644))
 		v.succeed(t, fmt.Sprintf("put %s lab:%s-set --name %[2]s/f --replace --rse OUT --meta write=%d", source, name, i))
 	}

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -27,6 +28,9 @@ func TestOneVersionRemainsAfterReplacements(t *testing.T) {
 			const replacements = 30
 			var content string
 			for i := range 1 + replacements {
+				if i == replacements { // an equal copy from the same second could be a link to the earlier one
+					time.Sleep(time.Second)
+				}
 				content = fmt.Sprint("version ", i%7)
 				require.NoError(t, os.WriteFile(source, []byte(content), 0o644))
 				out, err := c.dapple(t, "put", source, "lab:outputs", "--replace", "--rse", "OUT", "--folder", c.home, "--storage-token-hosts", "127.0.0.1")

@@ -133,7 +133,11 @@ func (del *deleter) requireVerifiedCopy(ctx context.Context, c *purgeCandidate, 
 	}
 	switch {
 	case len(faults) > 0:
-		return &keptError{reason: "it may be the last intact copy: " + describeFaults(faults), fault: true, irreplaceable: len(unread) == 0 && areAllShared(faults)}
+		return &keptError{
+			reason:        "it may be the last intact copy: " + describeFaults(faults),
+			fault:         slices.ContainsFunc(faults, isCertainFault),
+			irreplaceable: len(unread) == 0 && areAllShared(faults),
+		}
 	case len(unread) > 0:
 		return &keptError{reason: "the mover cannot read the copy at " + unread[0].RSE}
 	}

@@ -2,6 +2,8 @@ package mover
 
 import (
 	"context"
+	"errors"
+	"fmt"
 
 	"github.com/dapple-catalogue/dapple/internal/storage"
 )
@@ -13,10 +15,15 @@ import (
 type possibleLinkError struct{}
 
 func (possibleLinkError) Error() string {
-	return "it has the same modification time, so it may be a symbolic link to this file"
+	return "it may be a symbolic link to this file, because the storage shows no other modification time for it"
 }
 
 func (possibleLinkError) Unwrap() error { return storage.ErrShared }
+
+var errNoLink = errors.New("the copy is not a link")
+
+// isCertainFault reports whether an error says more against a copy than that it may be a link.
+func isCertainFault(err error) bool { return !errors.Is(err, possibleLinkError{}) }
 
 // checkNotLinked returns an error if another copy may be a server's link to a candidate that still lies at its path.
 // It applies only where last copies are kept, because only there is every copy read before it counts.
@@ -25,9 +32,21 @@ func (del *deleter) checkNotLinked(ctx context.Context, c *purgeCandidate, other
 		return nil
 	}
 
-	info, err := del.describeFile(ctx, file)
-	if err != nil {
+	var info storage.Info
+	err := del.awaitWithin(ctx, del.cfg.Stall, func(ctx context.Context) (err error) {
+		if !storage.MayBeLink(file) {
+			return errNoLink
+		}
+		info, err = file.Stat(ctx)
 		return err
+	}, file)
+	if errors.Is(err, errNoLink) {
+		return nil
+	}
+	if err != nil {
+		// The cause is not wrapped, because a verification would replace the look at a copy that is out of reach.
+		del.silentLooks.noteResult(ctx, other.RSE, err)
+		return fmt.Errorf("its modification time is unknown: %s", err.Error())
 	}
 
 	// Servers give times in seconds.

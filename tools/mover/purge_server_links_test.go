@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 )
@@ -19,9 +20,26 @@ func TestServersLinkToAnOutdatedCopyIsNoOtherCopy(t *testing.T) {
 	present := filepath.Join(s.disk, "data", secondPath)
 	require.NoError(t, os.Remove(present))
 	require.NoError(t, os.Symlink("f.csv", present))
-	s.run()
+	require.Zero(t, s.run().Failed)
 
 	require.Equal(t, "first", contentOf(t, s.disk, secondPath))
 	require.Len(t, s.trash(), 1)
 	require.Contains(t, s.reasons()["f.csv"], "symbolic link")
+}
+
+func TestCopyInAFolderCountsDespiteItsTime(t *testing.T) {
+	s := newOutputSite(t, true, func(http.ResponseWriter, *http.Request) bool { return false })
+	s.write("f", "f.csv", "first")
+	s.write("f", firstPath, "second")
+	s.write("f", secondPath, "first")
+	folder := s.keepingFolder("TWO")
+	s.putWithSHA256("TWO", folder, "f", "first", "")
+
+	modified := time.Now().Add(-time.Hour)
+	store(t, s.disk, "f.csv", "first", modified)
+	store(t, s.disk, secondPath, "first", modified)
+	store(t, folder, "f", "first", modified)
+
+	require.Zero(t, s.run().Failed)
+	require.Equal(t, []string{"first"}, storedContents(t, s.disk))
 }

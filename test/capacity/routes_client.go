@@ -7,10 +7,16 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"time"
 )
 
-// routeSources is the number of loopback addresses from which the clients connect.
-const routeSources = 4
+const (
+	// routeSources is the number of loopback addresses from which the clients connect.
+	routeSources = 4
+	// routePatience is how long a client waits. The last of a crowd waits for all others, and a node with two processors
+	// serves one long read at a time, such as an export of 1,000 RSEs.
+	routePatience = 10 * time.Minute
+)
 
 // routeClient is one client with a connection of its own. It never retries, and follows no redirect.
 type routeClient struct {
@@ -21,7 +27,7 @@ type routeClient struct {
 func newRouteClient(url string, n int) *routeClient {
 	dialer := &net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, byte(2+n%routeSources))}}
 	return &routeClient{url: url, web: &http.Client{
-		Timeout:       patience,
+		Timeout:       routePatience,
 		Transport:     &http.Transport{DialContext: dialer.DialContext, DisableCompression: true},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}}

@@ -276,6 +276,7 @@ func TestCopyOfALiveMemberIsRefused(t *testing.T) {
 // A copy of a member's folder may replace the member while that one is unreachable. When the member
 // is back, it is refused, or takes its place back if the copy is gone.
 func TestCopyReplacesUnreachableMember(t *testing.T) {
+	changesAddresses(t)
 	t.Parallel()
 	for name, copyStays := range map[string]bool{"the copy stays": true, "the copy is gone": false} {
 		t.Run(name, func(t *testing.T) {

@@ -141,3 +141,17 @@ func TestMoversDeclareDamage(t *testing.T) {
 	declare(`, "reason": "short"`).Want(t, 412, "PreconditionFailed")
 	ts.Do("POST", "/replicas/damaged", `{"rse": "ONE", "scope": "s", "name": "none", "reason": "short"}`).Want(t, 404, "ReplicaNotFound")
 }
+
+func TestAppliedLeaseOfCopiesHasNoTimeLimit(t *testing.T) {
+	const files = 100
+	ts := newReplicaServer(t, func(c *Config) { c.Limits.Query = 1 })
+	ts.Command(command.TypeSetAccountLimit, &command.SetAccountLimit{Account: "root", Rse: "TWO", Bytes: -1})
+
+	for i := range files {
+		file := fmt.Sprintf(`{"scope": "s", "name": "many%d", "bytes": 1, "adler32": "0cc737eb"}`, i)
+		ts.Do("POST", "/replicas", `{"rse": "ONE", "files": [`+file+`]}`).Want(t, 201, "")
+		ts.Do("POST", "/rules/", `{"dids": [`+file+`], "account": null, "copies": 1, "rse_expression": "TWO"}`).Want(t, 201, "")
+	}
+
+	require.Len(t, leased(t, ts, "/transfers/lease", fmt.Sprintf(`{"limit": %d}`, files)), files)
+}

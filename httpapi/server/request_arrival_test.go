@@ -123,6 +123,18 @@ func TestProbePassesAFullBudget(t *testing.T) {
 	require.Equal(t, http.StatusOK, s.post(conn, "/ping", nil, 0).StatusCode)
 }
 
+func TestStreamIsResetIfEvenItsRefusalHasNoRoom(t *testing.T) {
+	s := newSmallNode(t)
+	_, err := s.Gate.Arrivals.TryTake("others", s.Gate.Arrivals.Total)
+	require.NoError(t, err)
+	_, err = s.Gate.Refused.TryTake("others", s.Gate.Refused.Total)
+	require.NoError(t, err)
+
+	conn := s.connect(t, true)
+	require.Nil(t, s.post(conn, "/read", []byte("{}"), 0))
+	require.NoError(t, conn.Err(), "the connection stays open")
+}
+
 func TestStreamWithoutAWindowEnds(t *testing.T) {
 	s := newSmallNode(t)
 	s.Limits().Stall = 100 * time.Millisecond

@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -25,6 +26,24 @@ func TestServersLinkToAnOutdatedCopyIsNoOtherCopy(t *testing.T) {
 	require.Equal(t, "first", contentOf(t, s.disk, secondPath))
 	require.Len(t, s.trash(), 1)
 	require.Contains(t, s.reasons()["f.csv"], "symbolic link")
+}
+
+func TestCopyWhoseTimeCannotBeReadIsNoOtherCopy(t *testing.T) {
+	s := newOutputSite(t, true, func(_ http.ResponseWriter, r *http.Request) bool {
+		// Only the request for a file's details asks for a checksum.
+		if r.Header.Get("Want-Digest") == "" || !strings.HasSuffix(r.URL.Path, secondPath) {
+			return false
+		}
+		panic(http.ErrAbortHandler)
+	})
+	s.write("f", "f.csv", "first")
+	s.write("f", firstPath, "second")
+	s.write("f", secondPath, "first")
+	store(t, s.disk, secondPath, "first", time.Now().Add(-time.Minute))
+	s.run()
+
+	require.Equal(t, "first", contentOf(t, s.disk, "f.csv"))
+	require.Contains(t, s.reasons()["f.csv"], "its modification time is unknown")
 }
 
 func TestCopyInAFolderCountsDespiteItsTime(t *testing.T) {

@@ -47,10 +47,13 @@ func bodyShapes(maxBody int) []bodyShape {
 	register := func(meta string) func(string) string {
 		return func(prefix string) string { return registration("root", prefix, files, meta) }
 	}
+
+	// At the top of a body, a node accepts a key that it does not know only if the key begins with "_".
 	return []bodyShape{
-		{"many keys", listRequest, 200, list(func() string { return shortKeys(230_000) })},
-		{"most keys", listRequest, 200, list(func() string { return numbered(keys, `"key-number-%06d":1`) })},
-		{"small bodies with many keys", listRequest, 200, list(func() string { return shortKeys(1800) })},
+		{"many keys", listRequest, 200, list(func() string { return numbered(230_000, `"_%x":1`) })},
+		{"unknown keys", listRequest, 400, list(func() string { return shortKeys(230_000) })},
+		{"most keys", listRequest, 200, list(func() string { return numbered(keys, `"_key-number%06d":1`) })},
+		{"small bodies with many keys", listRequest, 200, list(func() string { return numbered(1800, `"_%x":1`) })},
 		{"objects with many keys", "POST /dids", 400, fixed(func() string { return `[` + strings.Repeat(`{`+shortKeys(18)+`},`, files-1) + `{}]` })},
 		{"files with 30 keys", registerRequest, 201, register(shortKeys(30))},
 		{"files that set 20 keys", registerRequest, 201, func(prefix string) string {
@@ -58,8 +61,8 @@ func bodyShapes(maxBody int) []bodyShape {
 		}},
 		{"files with long metadata", registerRequest, 201, register(longNote(800))},
 		{"longest registration", registerRequest, 413, register(longNote(longest/files - 100))},
-		{"longest text", listRequest, 200, list(func() string { return longNote(longest) })},
-		{"longest keys", listRequest, 200, list(func() string { return numbered(keys, fmt.Sprint(`"%0`, longest/keys-5, `d":1`)) })},
+		{"longest text", listRequest, 200, list(func() string { return `"_note":"` + strings.Repeat("x", longest) + `"` })},
+		{"longest keys", listRequest, 200, list(func() string { return numbered(keys, fmt.Sprint(`"_%0`, longest/keys-6, `d":1`)) })},
 		{"longest boolean", listRequest, 400, list(func() string { return `"all_states":"` + strings.Repeat("X", longest) + `"` })},
 		{"longest names", listRequest, 404, fixed(func() string {
 			return `{"dids":[` + numbered(files, fmt.Sprint(`{"scope":"root","name":"%0`, longest/files-30, `d"}`)) + `]}`

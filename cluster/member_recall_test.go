@@ -196,23 +196,6 @@ func TestLateReminder(t *testing.T) {
 	require.Equal(t, 1, n.core.Alarms.Count(alarm.RolledBack))
 }
 
-// A node that stops because the cluster has lost what it has is an alarm at the others.
-func TestDivergedMemberIsAnAlarm(t *testing.T) {
-	testrun.Slow(t)
-	t.Parallel()
-	f := newFleet(t, "a", "b", "c")
-	keeper := f.lose(5, true) // which may lead to two histories of one term
-	f.start(keeper)
-	require.ErrorIs(t, failure(t, f.nodes[keeper]), halt.ErrDiverged)
-	f.close(f.nodes[keeper])
-	eventually(t, func() bool { return f.nodes[f.leader()].core.Alarms.Count(alarm.Diverged) == 1 }, "no alarm")
-	f.wipe(keeper)
-	f.start(keeper)
-	f.ready(keeper)
-	f.voters(3)
-	eventually(t, func() bool { return f.nodes[f.leader()].core.Alarms.Count(alarm.Diverged) == 0 }, "the alarm stays")
-}
-
 // from is the network as another node sees it than the one that it is named after.
 type from struct {
 	*transporttest.Network

@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/hashicorp/raft"
 	"github.com/stretchr/testify/require"
@@ -26,8 +27,8 @@ func (f *fleet) backup(name string) string {
 
 // lose makes a cluster of three forget acknowledged writes, which only one node, now stopped, still
 // has: another is put back to an older copy of its folder while the third had missed them. It
-// returns the one that has them. The other two continue in a later term, or with mayShareTerm also in the same.
-func (f *fleet) lose(writes int, mayShareTerm bool) (keeper string) {
+// returns the one that has them. The other two continue in a later term.
+func (f *fleet) lose(writes int) (keeper string) {
 	f.t.Helper()
 	f.startAll()
 	f.voters(3)
@@ -45,15 +46,14 @@ func (f *fleet) lose(writes int, mayShareTerm bool) (keeper string) {
 	f.stop(victim)
 	f.stop(keeper)
 	f.dirs[victim] = older
-	// If the other two continued in an earlier term, the keeper could win an election, and they would stop instead of it.
-	term := storedTerm(f.t, f.dirs[keeper])
-	if mayShareTerm {
-		term-- // their election adds one
-	}
-	term = max(term, storedTerm(f.t, f.dirs[third]))
+
+	// Unless the other two continue in a later term, the keeper can win an election, and they stop instead of it.
+	// A real node compares histories first, but memMachine reports none, so that the checks of the log are tested.
+	term := max(storedTerm(f.t, f.dirs[keeper]), storedTerm(f.t, f.dirs[third]))
 	s := openStore(f.t, f.dirs[third])
 	require.NoError(f.t, s.SetUint64([]byte("CurrentTerm"), term))
 	require.NoError(f.t, s.Close())
+
 	for _, name := range []string{victim, third} {
 		f.start(name)
 	}
@@ -79,7 +79,7 @@ func TestCommittedEntriesAreNotDropped(t *testing.T) {
 	testrun.Slow(t)
 	t.Parallel()
 	f := newFleet(t, "a", "b", "c")
-	keeper := f.lose(30, false)
+	keeper := f.lose(30)
 	before := lastIndex(t, f.dirs[keeper])
 	f.start(keeper)
 	require.ErrorIs(t, failure(t, f.nodes[keeper]), halt.ErrDiverged)
@@ -99,6 +99,55 @@ func TestCommittedEntriesAreNotDropped(t *testing.T) {
 	f.ready(keeper)
 	f.voters(3)
 	require.Zero(t, leader.core.Alarms.Count(alarm.Replication))
+}
+
+// A node that stops because the cluster has lost what it has is an alarm at the others.
+func TestDivergedMemberIsAnAlarm(t *testing.T) {
+	t.Parallel()
+	simulate(t, func(t *testing.T) {
+		f := newFleet(t, "a", "b", "c")
+		f.wide = &wideNetwork{roundTrip: time.Millisecond}
+		keeper := f.lose(5)
+		alarms := func() int { return f.nodes[f.leader()].core.Alarms.Count(alarm.Diverged) }
+
+		f.start(keeper)
+		require.ErrorIs(t, failure(t, f.nodes[keeper]), halt.ErrDiverged)
+		f.close(f.nodes[keeper])
+		eventually(t, func() bool { return alarms() == 1 }, "no alarm")
+
+		f.wipe(keeper)
+		f.start(keeper)
+		f.ready(keeper)
+		f.voters(3)
+		eventually(t, func() bool { return alarms() == 0 }, "the alarm stays")
+	})
+}
+
+// Raft cannot tell the entries of two leaders of one term apart, so a starting node compares their checksums.
+func TestOtherEntryOfTheSameTermIsRefused(t *testing.T) {
+	t.Parallel()
+	for name, tail := range map[string]uint64{"a shorter log": 1, "a longer log": 20} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			simulate(t, func(t *testing.T) {
+				f := newFleet(t, "a", "b", "c")
+				f.wide = &wideNetwork{roundTrip: time.Millisecond}
+				f.startAll()
+				f.voters(3)
+				leader, odd := f.leader(), f.followers()[0]
+
+				f.stop(odd)
+				appendTail(t, f.dirs[odd], tail)
+				for range 5 {
+					f.add(leader, "x")
+				}
+
+				err := failure(t, f.start(odd))
+				require.ErrorIs(t, err, halt.ErrDiverged)
+				require.ErrorContains(t, err, "different entries of one term")
+			})
+		})
+	}
 }
 
 func lastIndex(t *testing.T, dir string) uint64 {

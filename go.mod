@@ -10,8 +10,8 @@ require (
 	github.com/alecthomas/mango-kong v0.1.0
 	github.com/anishathalye/porcupine v1.3.1
 	github.com/cenkalti/backoff/v7 v7.1.5
-	github.com/chromedp/cdproto v0.162.10
-	github.com/chromedp/chromedp v0.25.2
+	github.com/chromedp/cdproto v0.162.11
+	github.com/chromedp/chromedp v0.25.3
 	github.com/cockroachdb/pebble/v2 v2.1.7
 	github.com/coreos/go-oidc/v3 v3.22.0
 	github.com/dustin/go-humanize v1.1.0
@@ -48,7 +48,7 @@ require (
 	github.com/valyala/fasthttp v1.81.0 // later releases need a pseudo-version of go-brrr that could not be fetched
 	github.com/wneessen/go-mail v0.8.2
 	github.com/yuin/goldmark/v2 v2.2.1
-	github.com/zitadel/oidc/v3 v3.57.2
+	github.com/zitadel/oidc/v3 v3.57.3
 	go.etcd.io/bbolt v1.5.1
 	go.opentelemetry.io/otel v1.48.0
 	go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracehttp v1.48.0

@@ -14,7 +14,6 @@ import (
 	"github.com/dapple-catalogue/dapple/cluster/raftlog"
 	"github.com/dapple-catalogue/dapple/internal/halt"
 	"github.com/dapple-catalogue/dapple/internal/pinned"
-	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
 
 // backup copies the folder of a node that is stopped.
@@ -76,29 +75,31 @@ func storedTerm(t testing.TB, dir string) uint64 {
 // If the leader asks a node to drop entries that the node knows to be committed, the node stops
 // with that reason and keeps its log.
 func TestCommittedEntriesAreNotDropped(t *testing.T) {
-	testrun.Slow(t)
 	t.Parallel()
-	f := newFleet(t, "a", "b", "c")
-	keeper := f.lose(30)
-	before := lastIndex(t, f.dirs[keeper])
-	f.start(keeper)
-	require.ErrorIs(t, failure(t, f.nodes[keeper]), halt.ErrDiverged)
-	f.stop(keeper)
-	require.Equal(t, before, lastIndex(t, f.dirs[keeper]))
-	leader := f.nodes[f.leader()]
-	f.add(f.followers()[0], "after") // the others continue
+	simulate(t, func(t *testing.T) {
+		f := newFleet(t, "a", "b", "c")
+		f.wide = &wideNetwork{roundTrip: time.Millisecond}
+		keeper := f.lose(30)
+		before := lastIndex(t, f.dirs[keeper])
+		f.start(keeper)
+		require.ErrorIs(t, failure(t, f.nodes[keeper]), halt.ErrDiverged)
+		f.stop(keeper)
+		require.Equal(t, before, lastIndex(t, f.dirs[keeper]))
+		leader := f.nodes[f.leader()]
+		f.add(f.followers()[0], "after") // the others continue
 
-	// Again, with the same result.
-	f.start(keeper)
-	require.ErrorIs(t, failure(t, f.nodes[keeper]), halt.ErrDiverged)
-	f.stop(keeper)
-	require.Equal(t, before, lastIndex(t, f.dirs[keeper]))
+		// Again, with the same result.
+		f.start(keeper)
+		require.ErrorIs(t, failure(t, f.nodes[keeper]), halt.ErrDiverged)
+		f.stop(keeper)
+		require.Equal(t, before, lastIndex(t, f.dirs[keeper]))
 
-	f.wipe(keeper)
-	f.start(keeper)
-	f.ready(keeper)
-	f.voters(3)
-	require.Zero(t, leader.core.Alarms.Count(alarm.Replication))
+		f.wipe(keeper)
+		f.start(keeper)
+		f.ready(keeper)
+		f.voters(3)
+		require.Zero(t, leader.core.Alarms.Count(alarm.Replication))
+	})
 }
 
 // A node that stops because the cluster has lost what it has is an alarm at the others.

@@ -47,9 +47,13 @@ type address struct {
 	port            int
 }
 
+// Host returns the host of a protocol in lower case, without brackets or a final dot.
+func Host(p *client.Protocol) string {
+	return strings.TrimSuffix(strings.Trim(strings.ToLower(p.Hostname), "[]"), ".")
+}
+
 func addressOf(p *client.Protocol) address {
-	host := strings.TrimSuffix(strings.Trim(strings.ToLower(p.Hostname), "[]"), ".")
-	host = cmp.Or(host, "localhost")
+	host := cmp.Or(Host(p), "localhost")
 
 	switch scheme := strings.ToLower(p.Scheme); scheme {
 	case "file":

@@ -25,6 +25,8 @@ type Row struct {
 	Maybe []string
 	// Origin is the server of the row's URL, in whichever column, or the bucket of an inventory, or "".
 	Origin string
+	// RSE is the cell of a table's column for the RSE, or "".
+	RSE string
 	// IsUnlabelled is set if only its length says that Adler32 is one. A CRC-32 has 8 digits too.
 	IsUnlabelled bool
 }
@@ -68,11 +70,8 @@ func (n *Naming) ReadRows(name string, from io.Reader, to Visitor) error {
 
 	form, header := FindForm(head), n.FindHeader(string(head))
 	isTable := header != nil && header.listsFiles(string(head), form)
-	if isTable {
-		header.MarkUsed()
-	}
-	if err := n.CheckUsed(cmp.Or(header, &Header{}).Titles); err != nil {
-		return fmt.Errorf("%s: %w. One of them must be the path", name, err)
+	if err := n.checkColumns(header, isTable); err != nil {
+		return fmt.Errorf("%s: %w", name, err)
 	}
 
 	switch {
@@ -82,6 +81,22 @@ func (n *Naming) ReadRows(name string, from io.Reader, to Visitor) error {
 		return n.readTableRows(name, text, header, to)
 	}
 	return dump.EachLine(name, text, func(number int, line []byte) error { return form.visitLine(number, string(line), to) })
+}
+
+// checkColumns returns an error if --column names a column that the listing lacks, or leaves none for the path.
+// header may be nil.
+func (n *Naming) checkColumns(header *Header, isTable bool) error {
+	header = cmp.Or(header, &Header{})
+	header.MarkUsed()
+	if err := n.CheckUsed(header.Titles); err != nil {
+		return err
+	}
+
+	if len(n.Renamings) > 0 && !isTable {
+		return fmt.Errorf("--column leaves the table without a column for the path: the titles are %s. Choose one with --column 'TITLE=path'",
+			ListTitles(header.Titles))
+	}
+	return nil
 }
 
 // visitLine visits a line of a listing without titles.

@@ -189,6 +189,7 @@ func (t *table) readCells(row *Row, given *TableRow, warn func(text string)) (Ro
 
 // completeRow sets the fields of a row that follow from its places.
 func (t *table) completeRow(row *Row, cells []string) {
+	row.RSE = CellAt(cells, t.Find(RSE))
 	row.Origin = cmp.Or(row.Server(), row.Fallback.Server())
 	if row.Origin == "" {
 		beside := ReadLocation(CellAt(cells, t.Find(URL)))

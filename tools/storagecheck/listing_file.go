@@ -91,6 +91,11 @@ func (c *check) screenRow(r *listing.Row) (isUsable bool, err error) {
 		c.doubts.add(r.Line, notUTF8)
 	}
 
+	if !listing.IsUnknown(r.RSE) && !strings.EqualFold(r.RSE, c.RSE) {
+		c.leaveOut(r, "rows of other RSEs are left out: if the column of RSEs has other names for "+c.RSE+", ignore it with --column 'TITLE='")
+		return false, nil
+	}
+
 	url := &r.Location
 	if r.Path == "" {
 		url = &r.Fallback
@@ -105,12 +110,17 @@ func (c *check) screenRow(r *listing.Row) (isUsable bool, err error) {
 		return true, nil
 	}
 
-	c.doubts.add(r.Line, fmt.Sprintf("URLs in the folder of %s are no copies at %s, and are left out: "+
+	c.leaveOut(r, fmt.Sprintf("URLs in the folder of %s are no copies at %s, and are left out: "+
 		"if their column has only the sources of the files, ignore it with --column 'TITLE='", owner, c.RSE))
+	return false, nil
+}
+
+// leaveOut counts a row that belongs to another RSE, and warns of it.
+func (c *check) leaveOut(r *listing.Row, warning string) {
+	c.doubts.add(r.Line, warning)
 	if !r.IsDir {
 		c.summary.Elsewhere++
 	}
-	return false, nil
 }
 
 func (c *check) warnOfListing() {

@@ -1,20 +1,25 @@
 package storagecheck
 
 import (
+	"cmp"
 	"fmt"
-	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/tools/endpoint"
 	"github.com/dapple-catalogue/dapple/tools/listing"
 )
 
-// listingHosts finds out whether the URLs in a listing file have several hosts. The check cannot filter by host,
-// because a listing may use another name of the storage than the RSE's protocols do.
+// listingHosts finds out whether a listing file describes several storages. The check cannot filter by host, because
+// a listing may use another name of the storage than the RSE's protocols do. So one foreign host may have all rows.
 type listingHosts struct {
-	first string
 	// own has the hosts of the RSE's protocols, which count as one.
 	own map[string]bool
-	// areSeveral is set once a row has had another host.
+	// firstOwn and foreign are the first host of each kind in the listing, and plainPath is its first path without a host.
+	firstOwn, foreign, plainPath string
+	// reliesOnForeign is set if a URL at the foreign host is in the first column for paths. Otherwise those URLs may be
+	// an optional column of sources.
+	reliesOnForeign bool
+	// areSeveral is set once the rows have shown a second storage.
 	areSeveral bool
 }
 
@@ -23,31 +28,58 @@ func newListingHosts(protocols []client.Protocol) listingHosts {
 	for i := range protocols {
 		p := &protocols[i]
 		if p.Scheme != "file" {
-			address := listing.Location{Scheme: p.Scheme, Host: strings.ToLower(p.Hostname), Port: p.Port}
+			address := listing.Location{Scheme: p.Scheme, Host: endpoint.Host(p), Port: p.Port}
 			own[address.Server()] = true
 		}
 	}
 	return listingHosts{own: own}
 }
 
-// screenHost returns an error for the first row with a second host, because a file at a mirror would hide a lost file.
+// screenHost returns an error for the first row of a second storage, because a file at a mirror would hide a lost file.
 func (c *check) screenHost(r *listing.Row) error {
-	hosts := &c.hosts
-	switch {
-	case r.Origin == "", r.Origin == hosts.first, hosts.areSeveral, hosts.own[r.Origin] && hosts.own[hosts.first]:
-		return nil
-	case hosts.first == "":
-		hosts.first = r.Origin
+	if c.hosts.areSeveral {
 		return nil
 	}
 
-	hosts.areSeveral = true
-	doubt := fmt.Sprintf("the listing has several hosts, such as %.100q and %.100q, so a file at one could hide a lost file at another: "+
-		"remove the rows of other storages, or ignore a column of sources with --column 'TITLE='", hosts.first, r.Origin)
+	cause := c.noteHost(r)
+	if cause == "" {
+		return nil
+	}
+
+	c.hosts.areSeveral = true
+	doubt := "the listing has several hosts, " + cause + ", so a file at one could hide a lost file at another: " +
+		"remove the rows of other storages. In a table with both paths and the URLs of their sources, ignore the URLs with --column 'TITLE='"
 	if !c.Lenient {
 		return fmt.Errorf("%s. If all hosts serve the same storage, check with --no-strict", doubt)
 	}
 
 	c.doubts.add(r.Line, doubt)
 	return nil
+}
+
+// noteHost records the storage of a row. It describes the conflict with earlier rows, or returns "" if there is none.
+func (c *check) noteHost(r *listing.Row) string {
+	hosts := &c.hosts
+	isNoFile := r.IsDir || (r.Refusal != nil && !c.Lenient)
+
+	switch {
+	case r.Origin == "" && isNoFile:
+	case r.Origin == "":
+		hosts.plainPath = cmp.Or(hosts.plainPath, r.Path)
+	case hosts.own[r.Origin]:
+		hosts.firstOwn = cmp.Or(hosts.firstOwn, r.Origin)
+	case hosts.foreign != "" && hosts.foreign != r.Origin:
+		return fmt.Sprintf("such as %.100q and %.100q", hosts.foreign, r.Origin)
+	default:
+		hosts.foreign = r.Origin
+		hosts.reliesOnForeign = hosts.reliesOnForeign || r.Server() != ""
+	}
+
+	switch {
+	case hosts.foreign != "" && hosts.firstOwn != "":
+		return fmt.Sprintf("such as the RSE's own %.100q and the foreign %.100q", hosts.firstOwn, hosts.foreign)
+	case hosts.reliesOnForeign && hosts.plainPath != "":
+		return fmt.Sprintf("such as the foreign %.100q beside the plain path %.100q", hosts.foreign, hosts.plainPath)
+	}
+	return ""
 }

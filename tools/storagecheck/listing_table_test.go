@@ -43,7 +43,7 @@ func TestNamesOfDarkFiles(t *testing.T) {
 	s := newSite(t)
 	known := s.register(t, "a")[0]
 
-	for listed, want := range map[string]string{`x\y`: `x\y`, `x"y`: `x"y`, "x%20y": "x%20y", "https://h" + s.folder + "/x%20y": "x y"} {
+	for listed, want := range map[string]string{`x\y`: `x\y`, `x"y`: `x"y`, "x%20y": "x%20y", "file://localhost" + s.folder + "/x%20y": "x y"} {
 		for header, rest := range map[string]string{"": "", "path\tsize\n": "", "file\tbytes\ttime\tchecksum\n": "\t0\t"} {
 			for _, separator := range []string{"\t", "|"} {
 				text := strings.ReplaceAll(header+known+"\t1"+rest+"\n"+listed+"\t2"+rest, "\t", separator)

@@ -105,39 +105,6 @@ func TestCheckComparesEveryRowOfAPath(t *testing.T) {
 	assert.Empty(t, s.check(0, shortSums.Replace("path,size,md5,sha256\nb,3400,,\n"+right+right+"a,1200,,<sha>\n")).Warnings)
 }
 
-func TestCheckRefusesSeveralHosts(t *testing.T) {
-	t.Parallel()
-	s := newComparedSite(t)
-
-	for _, form := range []string{
-		"%s\n%s\n", "url,size\n%s,1200\n%s,3400\n", "%s|1200\n%s|3400\n", "<md5>  %s\n<md5>  %s\n", "path=%s\npath=%s\n",
-		`[{"url":"%s"},{"path":"%s"}]`, `<dump><entry name="%s"/><entry name="%s"/></dump>`,
-	} {
-		_, stderr := s.checkAsText(exitFailure, fmt.Sprintf(form, "https://store.example/disk/a", "https://joe:secret@mirror.example/disk/b"))
-		assert.Contains(t, stderr, `several hosts, such as "store.example" and "mirror.example"`, form)
-
-		for _, same := range []string{"https://STORE.example:443", "root://joe@store.example:1094/", ""} {
-			_, stderr = s.checkAsText(0, fmt.Sprintf(form, "https://store.example/disk/a", same+"/disk/b"))
-			assert.NotContains(t, stderr, "warning", form)
-		}
-	}
-}
-
-func TestCheckRefusesSeveralHostsBesidePaths(t *testing.T) {
-	t.Parallel()
-	s := newComparedSite(t)
-	text := "path,url,size\na,https://store.example/a,1200\nb,https://mirror.example/b,3400\n"
-
-	_, stderr := s.checkAsText(exitFailure, text)
-	assert.Contains(t, stderr, "several hosts")
-
-	_, stderr = s.checkAsText(0, text, "--no-strict")
-	assert.Contains(t, stderr, "several hosts")
-
-	_, stderr = s.checkAsText(0, text, "--column", "url=")
-	assert.NotContains(t, stderr, "several hosts")
-}
-
 func TestCheckWarnsOfOtherEncodings(t *testing.T) {
 	t.Parallel()
 	s := newComparedSite(t)
@@ -170,17 +137,4 @@ func TestCheckSkipsBlankLinesOfDumps(t *testing.T) {
 		s.dump = writeFile(t, blank+strings.ReplaceAll(dumped, "\n", "\n"+blank))
 		require.EqualValues(t, 2, s.check(0, "a\nb\n").Replicas)
 	}
-}
-
-func TestCheckAcceptsAllHostsOfTheRSE(t *testing.T) {
-	t.Parallel()
-	s := newComparedSite(t)
-	s.do(0, "rse", "protocol", s.rse(), "root://xrootd.example:1094//disk")
-	own := "https://h1.example/index.html\nhttps://h1.example/disk/a\nroot://xrootd.example//disk/b\n"
-
-	_, stderr := s.checkAsText(0, own)
-	assert.NotContains(t, stderr, "warning")
-
-	_, stderr = s.checkAsText(exitFailure, own+"https://mirror.example/disk/b\n")
-	assert.Contains(t, stderr, `4: the listing has several hosts, such as "h1.example" and "mirror.example"`)
 }

@@ -74,7 +74,7 @@ func TestCheckChoosesAmongReadingsOfPaths(t *testing.T) {
 	s := &tableSite{T: t, do: asRoot(t)}
 	s.importTable("path,size\n\" a\",1\n\"\"\"b\"\"\",1\n./total,1\nc%20d,1\ne,1\n")
 
-	rows := " a\t1\n\"b\"\t1\ntotal\t1\nhttps://h/disk/c%20d\t1\ne\t1\n"
+	rows := " a\t1\n\"b\"\t1\ntotal\t1\nhttps://h1.example/disk/c%20d\t1\ne\t1\n"
 	require.EqualValues(t, 5, s.check(0, "path\tsize\n"+rows).Listed)
 	require.EqualValues(t, 5, s.check(0, "name\tsize\turl\n"+strings.ReplaceAll(rows, "\n", "\thttps://mirror/1\n")).Listed)
 	s.check(0, "name,size,url\n\" a\",1,\n\"\"\"b\"\"\",1,\n./total,1,https://h/\nc%20d,1,https://h/1\ne,1,https://h/disk/e\n")

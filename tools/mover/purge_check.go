@@ -134,7 +134,7 @@ func (del *deleter) requireVerifiedCopy(ctx context.Context, c *purgeCandidate, 
 	switch {
 	case len(faults) > 0:
 		return &keptError{
-			reason:        "it may be the last intact copy: " + describeFaults(faults),
+			reason:        describeFaults(faults),
 			fault:         slices.ContainsFunc(faults, isCertainFault),
 			irreplaceable: len(unread) == 0 && areAllShared(faults),
 		}
@@ -144,12 +144,19 @@ func (del *deleter) requireVerifiedCopy(ctx context.Context, c *purgeCandidate, 
 	return &keptError{reason: "it may be the last copy, because no good copy of it counts"}
 }
 
+// describeFaults returns the reason to keep a file whose other copies have faults. The catalogue cuts off a long reason,
+// so the details come last.
 func describeFaults(faults []error) string {
+	summary := "it may be the last intact copy"
+	if areAllShared(faults) {
+		summary += ", and emptying it may destroy the other copy too"
+	}
+
 	texts := make([]string, len(faults))
 	for i, fault := range faults {
 		texts[i] = fault.Error()
 	}
-	return strings.Join(texts, "; ")
+	return summary + ": " + strings.Join(texts, "; ")
 }
 
 // areAllShared reports whether each of the other copies has turned out to be the candidate itself.

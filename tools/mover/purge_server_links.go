@@ -15,7 +15,7 @@ import (
 type possibleLinkError struct{}
 
 func (possibleLinkError) Error() string {
-	return "it may be a symbolic link to this file, because the storage shows no other modification time for it"
+	return "it may be a symbolic link to this file, and shows no other modification time"
 }
 
 func (possibleLinkError) Unwrap() error { return storage.ErrShared }

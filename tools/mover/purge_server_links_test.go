@@ -26,6 +26,7 @@ func TestServersLinkToAnOutdatedCopyIsNoOtherCopy(t *testing.T) {
 	require.Equal(t, "first", contentOf(t, s.disk, secondPath))
 	require.Len(t, s.trash(), 1)
 	require.Contains(t, s.reasons()["f.csv"], "symbolic link")
+	require.Contains(t, s.reasons()["f.csv"], "emptying it may destroy the other copy too")
 }
 
 func TestCopyWhoseTimeCannotBeReadIsNoOtherCopy(t *testing.T) {

@@ -15,7 +15,7 @@ demo: build ## build bin/dapple, and run a cluster of three nodes with example d
 
 # Many tests wait, so several packages per processor run at a time. Rarer garbage collections save processor time.
 PER_PROCESSOR = 2
-GO_TEST = . scripts/go-env && GOGC=$${GOGC:-400} go test -p $$(($(PER_PROCESSOR) * $$(nproc 2>/dev/null || echo 2))) -timeout 30m
+GO_TEST = . scripts/go-env && GOGC=$${GOGC:-400} go test -p $$(($(PER_PROCESSOR) * $$(nproc 2>/dev/null || echo 2))) -timeout 40m
 SHORT = $(if $(DAPPLE_LONG),,-short)
 UNIT_PACKAGES = $$(go list ./... | grep -v /dapple/test/) ./test/kit/... ./test/conformance ./test/house
 # The other packages below test are slow or need other programs. Linking each takes seconds, so a short run leaves them out.

@@ -5,8 +5,11 @@ import (
 	"testing"
 )
 
+// wantsLong is read before TestMain runs, which may clear the variables that dapple would warn about.
+var wantsLong = os.Getenv("DAPPLE_LONG") != ""
+
 // Long reports whether the tests run at full size, as they do in make test-all and in CI.
-func Long() bool { return os.Getenv("DAPPLE_LONG") != "" && !testing.Short() }
+func Long() bool { return wantsLong && !testing.Short() }
 
 // OnlyLong skips a costly test, unless the tests run at full size.
 func OnlyLong(t testing.TB) {

@@ -72,6 +72,7 @@ type process struct {
 	host    string // network namespace that it runs in; "" is the test's own
 	umask   string // of the process; "" is the test's own
 	hosts   string // file that the process sees as /etc/hosts; "" is the real one
+	nice    string // adjustment of its niceness; "" is none. Only root can lower it, and others get the default.
 	cmd     *testnode.Process
 	exited  chan struct{}
 }
@@ -139,6 +140,8 @@ func (p *process) start() {
 		m.Wrapper = []string{"unshare", "-m", "sh", "-c", `mount --bind "$0" /etc/hosts && exec "$@"`, p.hosts}
 	case p.umask != "":
 		m.Wrapper = []string{"sh", "-c", `umask "$0"; exec "$@"`, p.umask}
+	case p.nice != "":
+		m.Wrapper = []string{"nice", "-n", p.nice}
 	}
 	require.NoError(p.t, m.Start())
 	p.cmd, p.exited = m.Running, m.Running.Exited

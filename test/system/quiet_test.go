@@ -53,7 +53,7 @@ func (c *cluster) joined() *process {
 	c.t.Helper()
 	p := &process{
 		t: c.t, name: "n" + strconv.Itoa(len(c.nodes)+1), http: testcluster.FreeAddress(c.t), cluster: testcluster.FreeAddress(c.t),
-		join: c.nodes[0].join, extra: c.nodes[0].extra,
+		join: c.nodes[0].join, extra: c.nodes[0].extra, nice: c.nodes[0].nice,
 	}
 	p.dir = filepath.Join(filepath.Dir(c.nodes[0].dir), p.name)
 	c.t.Cleanup(p.kill)
@@ -65,9 +65,10 @@ func (c *cluster) joined() *process {
 
 // A healthy cluster logs nothing above INFO on any node, with or without TLS between the nodes,
 // while it forms, admits a fourth node, restarts each node in turn, and stops and starts as a
-// whole. Clients write throughout. The leader may be silent for longer than by default: on a busy
-// machine, a node may get no processor for half a second, and its warning would be right. So would
-// a warning about a slow request.
+// whole. Clients write throughout.
+//
+// On a busy machine, a node may get no processor for half a second. Its warning about a silent leader, a slow request
+// or slow certificate files would be right. So the nodes get longer timeouts, and a higher priority than other tests.
 func TestHealthyClusterIsQuiet(t *testing.T) {
 	patient := []string{"--heartbeat-timeout", "2s", "--election-timeout", "2s", "--slow-request", "1m"}
 	t.Run("plain", func(t *testing.T) {
@@ -86,6 +87,9 @@ func TestHealthyClusterIsQuiet(t *testing.T) {
 
 func requireQuietLife(t *testing.T, c *cluster) {
 	t.Helper()
+	for _, p := range c.nodes {
+		p.nice = "-5"
+	}
 	c.start()
 	root := login(t, c.nodes[0])
 	root.prepare(t, "quiet", "QUIET")
@@ -125,18 +129,36 @@ func requireQuietLife(t *testing.T, c *cluster) {
 	c.waitReady(leader)
 	c.requireQuiet("after the restart of the leader")
 
+	c.stopLeaderLast(root)
+	c.requireQuiet("after the stop of all, with the leader last")
+	for _, p := range c.nodes {
+		p.start()
+	}
+	c.waitReady(c.nodes...)
+	c.requireQuiet("after the start of all")
+
 	for i, p := range c.nodes {
 		if hasMajority := i < len(c.nodes)/2; hasMajority {
 			c.awaitNoCandidate()
 		}
 		p.terminate()
 	}
-	c.requireQuiet("after the stop of all")
+	c.requireQuiet("after the stop of all, in the order of their names")
+}
+
+// stopLeaderLast stops all nodes in the same term. Another order can cut off a handover, and leave the successor a term
+// ahead of the majority. At the next start, that node may depose the first leader, which rightly warns of it.
+func (c *cluster) stopLeaderLast(root *client) {
+	c.t.Helper()
+	c.awaitNoCandidate()
+	leader := c.leader(root, c.nodes...)
+
 	for _, p := range c.nodes {
-		p.start()
+		if p != leader {
+			p.terminate()
+		}
 	}
-	c.waitReady(c.nodes...)
-	c.requireQuiet("after the start of all")
+	leader.terminate()
 }
 
 // A node that dies without a word is warned of: what is quiet in a healthy cluster is not when something fails.

@@ -9,7 +9,8 @@ import (
 var wantsLong = os.Getenv("DAPPLE_LONG") != ""
 
 // Long reports whether the tests run at full size, as they do in make test-all and in CI.
-func Long() bool { return wantsLong && !testing.Short() }
+// It reads the variable again, because Go's test cache notices only what is read while the tests run.
+func Long() bool { return (os.Getenv("DAPPLE_LONG") != "" || wantsLong) && !testing.Short() }
 
 // OnlyLong skips a costly test, unless the tests run at full size.
 func OnlyLong(t testing.TB) {

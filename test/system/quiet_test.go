@@ -65,7 +65,7 @@ func (c *cluster) joined() *process {
 
 // A healthy cluster logs nothing above INFO on any node, with or without TLS between the nodes,
 // while it forms, admits a fourth node, restarts each node in turn, and stops and starts as a
-// whole. Clients write throughout.
+// whole. A client writes during the first round of restarts.
 //
 // On a busy machine, a node may get no processor for half a second. Its warning about a silent leader, a slow request
 // or slow certificate files would be right. So the nodes get longer timeouts, and a higher priority than other tests.

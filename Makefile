@@ -22,8 +22,8 @@ UNIT_PACKAGES = $$(go list ./... | grep -v /dapple/test/) ./test/kit/... ./test/
 SHORT_PACKAGES = $(UNIT_PACKAGES) ./test/goclient ./test/reference ./test/system
 ALL_PACKAGES = ./...
 # go test starts the packages in the order given. If a slow one came last, a processor would idle until it ends.
-SLOW_PACKAGES = ./test/system ./cmd/dapple/program ./tools/mover
-SLOW_LONG_PACKAGES = ./test/readme ./catalogue/rule ./test/custody ./test/browser ./test/monitoring ./test/compat ./test/mutation ./test/world
+SLOW_PACKAGES = ./test/system ./cmd/dapple/program ./tools/storage/mover
+SLOW_LONG_PACKAGES = ./test/readme ./catalogue/storage/rule ./test/custody ./test/browser ./test/monitoring ./test/compat ./test/mutation ./test/world
 PACKAGES = $(SLOW_PACKAGES) $(if $(SHORT),$(SHORT_PACKAGES),$(SLOW_LONG_PACKAGES) $(ALL_PACKAGES))
 OTHER_PACKAGES = $$(go list ./test/... | grep -vE '/test/(kit/.*|conformance|house)$$')
 

@@ -7,10 +7,10 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
-	"github.com/dapple-catalogue/dapple/catalogue/custody"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/catalogue/storage/custody"
 	"github.com/dapple-catalogue/dapple/command"
 )
 

@@ -12,7 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/catalogue/share"
-	"github.com/dapple-catalogue/dapple/catalogue/transfer"
+	"github.com/dapple-catalogue/dapple/catalogue/storage/transfer"
 	"github.com/dapple-catalogue/dapple/command"
 )
 

@@ -3,10 +3,10 @@ package catalogue
 import (
 	"slices"
 
-	"github.com/dapple-catalogue/dapple/catalogue/custody"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
-	"github.com/dapple-catalogue/dapple/catalogue/trash"
+	"github.com/dapple-catalogue/dapple/catalogue/storage/custody"
+	"github.com/dapple-catalogue/dapple/catalogue/storage/trash"
 )
 
 // releaseTrashed is releaseChildren for the files that have left an expired dataset for the trash, since feature level 20.

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
-	"github.com/dapple-catalogue/dapple/catalogue/custody"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/storage/custody"
 	"github.com/dapple-catalogue/dapple/command"
 )
 

@@ -4,14 +4,14 @@ import (
 	"cmp"
 
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
-	"github.com/dapple-catalogue/dapple/catalogue/custody"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/catalogue/rseattr"
-	"github.com/dapple-catalogue/dapple/catalogue/transfer"
-	"github.com/dapple-catalogue/dapple/catalogue/trash"
+	"github.com/dapple-catalogue/dapple/catalogue/storage/custody"
+	"github.com/dapple-catalogue/dapple/catalogue/storage/transfer"
+	"github.com/dapple-catalogue/dapple/catalogue/storage/trash"
 	"github.com/dapple-catalogue/dapple/command"
 )
 

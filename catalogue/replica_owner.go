@@ -4,10 +4,10 @@ import (
 	"fmt"
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
-	"github.com/dapple-catalogue/dapple/catalogue/custody"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/catalogue/storage/custody"
 )
 
 // namedReplicas are the replicas that a command names at one RSE, for the permission check. It implements

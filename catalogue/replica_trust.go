@@ -2,11 +2,11 @@ package catalogue
 
 import (
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
-	"github.com/dapple-catalogue/dapple/catalogue/custody"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
+	"github.com/dapple-catalogue/dapple/catalogue/storage/custody"
 	"github.com/dapple-catalogue/dapple/command"
 )
 

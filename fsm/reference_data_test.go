@@ -16,7 +16,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/query"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
-	"github.com/dapple-catalogue/dapple/catalogue/transfer"
+	"github.com/dapple-catalogue/dapple/catalogue/storage/transfer"
 	"github.com/dapple-catalogue/dapple/catalogue/txtest"
 	"github.com/dapple-catalogue/dapple/command"
 )

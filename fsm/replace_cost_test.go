@@ -11,8 +11,8 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
-	"github.com/dapple-catalogue/dapple/catalogue/rule"
 	"github.com/dapple-catalogue/dapple/catalogue/share"
+	"github.com/dapple-catalogue/dapple/catalogue/storage/rule"
 	"github.com/dapple-catalogue/dapple/command"
 )
 

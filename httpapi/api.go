@@ -12,15 +12,15 @@ import (
 	"github.com/dapple-catalogue/dapple/httpapi/dumps"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/geo"
-	"github.com/dapple-catalogue/dapple/httpapi/movers"
 	"github.com/dapple-catalogue/dapple/httpapi/openapi"
 	"github.com/dapple-catalogue/dapple/httpapi/operate"
 	"github.com/dapple-catalogue/dapple/httpapi/replicas"
 	"github.com/dapple-catalogue/dapple/httpapi/reports"
 	"github.com/dapple-catalogue/dapple/httpapi/rses"
-	"github.com/dapple-catalogue/dapple/httpapi/rules"
 	"github.com/dapple-catalogue/dapple/httpapi/server"
 	"github.com/dapple-catalogue/dapple/httpapi/signing"
+	"github.com/dapple-catalogue/dapple/httpapi/storage/movers"
+	"github.com/dapple-catalogue/dapple/httpapi/storage/rules"
 	"github.com/dapple-catalogue/dapple/httpapi/traces"
 )
 

@@ -7,9 +7,9 @@ import (
 )
 
 // descriptions holds the YAML fragments of the OpenAPI document. Each lies beside the handlers that it describes, so
-// a package with routes must be exactly one folder deep.
+// a package with routes must lie directly in this folder, or in storage.
 //
-//go:embed *.yaml */*.yaml
+//go:embed *.yaml */*.yaml storage/*/*.yaml
 var descriptions embed.FS
 
 // OpenAPI returns the description of the whole API in JSON. An error indicates a bug in the embedded files.

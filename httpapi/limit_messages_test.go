@@ -10,7 +10,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
-	"github.com/dapple-catalogue/dapple/httpapi/rules"
+	"github.com/dapple-catalogue/dapple/httpapi/storage/rules"
 	"github.com/dapple-catalogue/dapple/test/kit/apitest"
 )
 

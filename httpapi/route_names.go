@@ -8,7 +8,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
-	"github.com/dapple-catalogue/dapple/httpapi/rules"
+	"github.com/dapple-catalogue/dapple/httpapi/storage/rules"
 )
 
 // describedNames has a line "METHOD PATH NAME..." per route, with the names of its OpenAPI description. It is generated,

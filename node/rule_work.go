@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
-	"github.com/dapple-catalogue/dapple/catalogue/subscription"
+	"github.com/dapple-catalogue/dapple/catalogue/storage/subscription"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/timing"
 )

@@ -2,8 +2,8 @@ package node
 
 import (
 	"github.com/dapple-catalogue/dapple/catalogue/account"
-	"github.com/dapple-catalogue/dapple/catalogue/damage"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
+	"github.com/dapple-catalogue/dapple/catalogue/storage/damage"
 	"github.com/dapple-catalogue/dapple/command"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
-	"github.com/dapple-catalogue/dapple/catalogue/rule"
+	"github.com/dapple-catalogue/dapple/catalogue/storage/rule"
 	"github.com/dapple-catalogue/dapple/command"
 )
 

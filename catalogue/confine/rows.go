@@ -11,9 +11,9 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/metaindex"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/catalogue/rseattr"
-	"github.com/dapple-catalogue/dapple/catalogue/rule"
-	"github.com/dapple-catalogue/dapple/catalogue/transfer"
-	"github.com/dapple-catalogue/dapple/catalogue/trash"
+	"github.com/dapple-catalogue/dapple/catalogue/storage/rule"
+	"github.com/dapple-catalogue/dapple/catalogue/storage/transfer"
+	"github.com/dapple-catalogue/dapple/catalogue/storage/trash"
 	"github.com/dapple-catalogue/dapple/command"
 )
 

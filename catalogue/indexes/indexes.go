@@ -12,8 +12,8 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/catalogue/rseindex"
-	"github.com/dapple-catalogue/dapple/catalogue/rule"
-	"github.com/dapple-catalogue/dapple/catalogue/trash"
+	"github.com/dapple-catalogue/dapple/catalogue/storage/rule"
+	"github.com/dapple-catalogue/dapple/catalogue/storage/trash"
 	"github.com/dapple-catalogue/dapple/command"
 )
 

@@ -18,7 +18,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/query"
 	"github.com/dapple-catalogue/dapple/catalogue/registry"
-	"github.com/dapple-catalogue/dapple/catalogue/rule"
+	"github.com/dapple-catalogue/dapple/catalogue/storage/rule"
 	"github.com/dapple-catalogue/dapple/catalogue/txtest"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/test/kit/testrun"

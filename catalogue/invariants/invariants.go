@@ -11,7 +11,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/metaindex"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
-	"github.com/dapple-catalogue/dapple/catalogue/transfer"
+	"github.com/dapple-catalogue/dapple/catalogue/storage/transfer"
 )
 
 // maxViolations is the maximum number of violations that one check reports.

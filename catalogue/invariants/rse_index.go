@@ -6,7 +6,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rseindex"
-	"github.com/dapple-catalogue/dapple/catalogue/rule"
+	"github.com/dapple-catalogue/dapple/catalogue/storage/rule"
 )
 
 // rseIndexCheck returns a check for one table of the index that lists files by RSE: each entry must name an

@@ -3,7 +3,7 @@ package invariants
 import (
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
-	"github.com/dapple-catalogue/dapple/catalogue/subscription"
+	"github.com/dapple-catalogue/dapple/catalogue/storage/subscription"
 )
 
 // checkSubscription checks that a subscription belongs to an account and has a filter that can be read.

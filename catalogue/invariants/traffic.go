@@ -3,7 +3,7 @@ package invariants
 import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
-	"github.com/dapple-catalogue/dapple/catalogue/transfer"
+	"github.com/dapple-catalogue/dapple/catalogue/storage/transfer"
 )
 
 func (c *invariants) checkTraffic(key, value []byte) {

@@ -6,7 +6,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
-	"github.com/dapple-catalogue/dapple/catalogue/trash"
+	"github.com/dapple-catalogue/dapple/catalogue/storage/trash"
 )
 
 // checkTrashEntry checks that a trash entry is at an existing RSE, and is indexed and counted. If the trashed file was

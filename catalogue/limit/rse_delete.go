@@ -5,7 +5,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
-	"github.com/dapple-catalogue/dapple/catalogue/trash"
+	"github.com/dapple-catalogue/dapple/catalogue/storage/trash"
 	"github.com/dapple-catalogue/dapple/command"
 )
 

@@ -4,11 +4,11 @@ import (
 	"slices"
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
-	"github.com/dapple-catalogue/dapple/catalogue/custody"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
-	"github.com/dapple-catalogue/dapple/catalogue/trash"
+	"github.com/dapple-catalogue/dapple/catalogue/storage/custody"
+	"github.com/dapple-catalogue/dapple/catalogue/storage/trash"
 	"github.com/dapple-catalogue/dapple/command"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
-	"github.com/dapple-catalogue/dapple/catalogue/rule"
+	"github.com/dapple-catalogue/dapple/catalogue/storage/rule"
 )
 
 // This file finds the time until which each rule covers a file. Its work grows with the collections above the

@@ -16,8 +16,8 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
-	"github.com/dapple-catalogue/dapple/catalogue/rule"
-	"github.com/dapple-catalogue/dapple/catalogue/transfer"
+	"github.com/dapple-catalogue/dapple/catalogue/storage/rule"
+	"github.com/dapple-catalogue/dapple/catalogue/storage/transfer"
 	"github.com/dapple-catalogue/dapple/command"
 )
 

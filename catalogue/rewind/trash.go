@@ -2,7 +2,7 @@ package rewind
 
 import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
-	"github.com/dapple-catalogue/dapple/catalogue/trash"
+	"github.com/dapple-catalogue/dapple/catalogue/storage/trash"
 )
 
 // rewindTrashEntry caps the time at which a file went to the trash, after the log time was set back. The file is

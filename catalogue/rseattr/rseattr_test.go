@@ -33,7 +33,7 @@ func sources(t *testing.T, folder, extension string) string {
 // An attribute has an effect if and only if the server or the mover names it.
 func TestTheCodeReadsWhatHasAnEffect(t *testing.T) {
 	var code string
-	for _, folder := range []string{"catalogue", "httpapi", "tools/mover"} {
+	for _, folder := range []string{"catalogue", "httpapi", "tools/storage/mover"} {
 		code += sources(t, testrun.InRepository(folder), ".go")
 	}
 	code = strings.Replace(code, sources(t, ".", ".go"), "", 1) // this package lists all attributes

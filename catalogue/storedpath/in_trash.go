@@ -2,7 +2,7 @@ package storedpath
 
 import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
-	"github.com/dapple-catalogue/dapple/catalogue/trash"
+	"github.com/dapple-catalogue/dapple/catalogue/storage/trash"
 )
 
 // InTrash returns the first PFN of each question whose stored file belongs to a trash entry of any RSE, although it lies

@@ -9,8 +9,8 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
-	"github.com/dapple-catalogue/dapple/catalogue/rule"
-	"github.com/dapple-catalogue/dapple/catalogue/subscription"
+	"github.com/dapple-catalogue/dapple/catalogue/storage/rule"
+	"github.com/dapple-catalogue/dapple/catalogue/storage/subscription"
 	"github.com/dapple-catalogue/dapple/command"
 )
 

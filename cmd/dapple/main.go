@@ -1,10 +1,10 @@
 // Command dapple is the one binary of Dapple. Its commands are in the packages below, and package program lists them.
-// The other files of this package tune the C allocator, which only the binary may do.
 package main
 
 import (
 	"os"
 
+	_ "github.com/dapple-catalogue/dapple/cmd/dapple/allocator" // tunes the C allocator
 	"github.com/dapple-catalogue/dapple/cmd/dapple/program"
 )
 

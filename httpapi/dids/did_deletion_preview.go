@@ -1,8 +1,8 @@
 package dids
 
 import (
-	"github.com/dapple-catalogue/dapple/catalogue/custody"
 	"github.com/dapple-catalogue/dapple/catalogue/query"
+	"github.com/dapple-catalogue/dapple/catalogue/storage/custody"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/state"
 )

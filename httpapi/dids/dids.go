@@ -10,8 +10,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
-	"github.com/dapple-catalogue/dapple/httpapi/rules"
 	"github.com/dapple-catalogue/dapple/httpapi/state"
+	"github.com/dapple-catalogue/dapple/httpapi/storage/rules"
 )
 
 func didRoutes() []edge.Route {

@@ -8,8 +8,8 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
-	"github.com/dapple-catalogue/dapple/httpapi/rules"
 	"github.com/dapple-catalogue/dapple/httpapi/state"
+	"github.com/dapple-catalogue/dapple/httpapi/storage/rules"
 )
 
 func usageRoutes() []edge.Route {

@@ -14,7 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/node/console/form"
+	"github.com/dapple-catalogue/dapple/console/form"
 	"github.com/dapple-catalogue/dapple/test/internal/requests"
 )
 
@@ -144,8 +144,8 @@ func findInSource(t *testing.T, files, expression string) (found []string) {
 
 // consoleRequests returns each page with several queries, and each form both opened and sent.
 func consoleRequests(t *testing.T, subjects []subject) (all []request) {
-	pages := findInSource(t, "../../node/console/console.go", `(?m)^\s+"([^"]+)":\s`)
-	actions := findInSource(t, "../../node/console/form/*.go", `"([a-z-]+)":`)
+	pages := findInSource(t, "../../console/console.go", `(?m)^\s+"([^"]+)":\s`)
+	actions := findInSource(t, "../../console/form/*.go", `"([a-z-]+)":`)
 	require.Greater(t, len(pages), 25)
 	variable := regexp.MustCompile(`\{[^}]*\}`)
 	for _, s := range subjects {

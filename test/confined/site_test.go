@@ -20,11 +20,11 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/txtest"
 	"github.com/dapple-catalogue/dapple/cluster"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/console"
 	"github.com/dapple-catalogue/dapple/httpapi"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/operate"
 	"github.com/dapple-catalogue/dapple/httpapi/signing"
-	"github.com/dapple-catalogue/dapple/node/console"
 	"github.com/dapple-catalogue/dapple/test/kit/apitest"
 )
 

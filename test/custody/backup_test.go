@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/node"
-	"github.com/dapple-catalogue/dapple/tools/mover"
+	"github.com/dapple-catalogue/dapple/tools/storage/mover"
 )
 
 // backup is a backup of the catalogue, with the wishes that the ledger had at that time.

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/tools/mover"
+	"github.com/dapple-catalogue/dapple/tools/storage/mover"
 )
 
 // commandActions run the real program as root. The oracle takes from its output what root has been shown.

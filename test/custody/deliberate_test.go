@@ -4,7 +4,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/dapple-catalogue/dapple/tools/mover"
+	"github.com/dapple-catalogue/dapple/tools/storage/mover"
 )
 
 // These steps of TestUpkeep delete files deliberately. No copy of such a file may outlast the trash's time.

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
-	"github.com/dapple-catalogue/dapple/tools/mover"
+	"github.com/dapple-catalogue/dapple/tools/storage/locations"
+	"github.com/dapple-catalogue/dapple/tools/storage/mover"
 )
 
 // diskActions change which disk is at which path.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/tools/mover"
+	"github.com/dapple-catalogue/dapple/tools/storage/mover"
 )
 
 // finish ends all faults, and checks that the movers make progress.

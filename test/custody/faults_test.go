@@ -9,9 +9,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
 	"github.com/dapple-catalogue/dapple/internal/storage"
-	"github.com/dapple-catalogue/dapple/tools/storagecheck"
+	"github.com/dapple-catalogue/dapple/tools/storage/locations"
+	"github.com/dapple-catalogue/dapple/tools/storage/storagecheck"
 )
 
 // operatorActions are the everyday work of root, with the mistakes that must do no harm even without a trash.

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/internal/storage"
-	"github.com/dapple-catalogue/dapple/tools/mover"
+	"github.com/dapple-catalogue/dapple/tools/storage/mover"
 )
 
 // lease is how long movers hold a job.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/tools/mover"
+	"github.com/dapple-catalogue/dapple/tools/storage/mover"
 )
 
 // undoMistake has root delete everything by mistake. Days later, with eve and dying movers at work, the trash must restore it.

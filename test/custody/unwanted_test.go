@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/tools/mover"
+	"github.com/dapple-catalogue/dapple/tools/storage/mover"
 )
 
 // These steps of TestUpkeep leave files without rules, and let copies rot. Nobody deletes the files, so the steps demand

@@ -14,7 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/node/console/form"
+	"github.com/dapple-catalogue/dapple/console/form"
 )
 
 // TestForms has its own worlds, because the forms delete data that the other routes need.
@@ -22,7 +22,7 @@ func TestForms(t *testing.T) { runSweep(t, consoleForms(t)) }
 
 // matches returns the distinct texts that the first group of a pattern matches in files of the console.
 func matches(t *testing.T, files, pattern string) (all []string) {
-	names, err := filepath.Glob("../../node/console/" + files)
+	names, err := filepath.Glob("../../console/" + files)
 	require.NoError(t, err)
 	for _, name := range names {
 		source, err := os.ReadFile(name)

@@ -14,7 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/node/console/form"
+	"github.com/dapple-catalogue/dapple/console/form"
 	"github.com/dapple-catalogue/dapple/test/internal/requests"
 )
 
@@ -69,7 +69,7 @@ var (
 // consolePages returns the pages in the console's table. A page gets the parameters that the file of its handler reads,
 // or with -long all that the console reads.
 func consolePages(t *testing.T) (all []*route) {
-	names, err := filepath.Glob("../../node/console/*.go")
+	names, err := filepath.Glob("../../console/*.go")
 	require.NoError(t, err)
 	sources := map[string]string{}
 	for _, name := range names {

@@ -51,7 +51,7 @@ func TestPagesBuildCommandsByTheFunction(t *testing.T) {
 	handmade := regexp.MustCompile(`dapple [^<"{]*(\{\{[.$]|%)`)
 
 	for _, name := range tree(t) {
-		if within(name, "node/console") && path.Ext(name) == ".html" {
+		if within(name, "console") && path.Ext(name) == ".html" {
 			assert.Empty(t, handmade.FindString(readText(t, name)), "%s: use the template function command", name)
 		}
 	}

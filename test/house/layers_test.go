@@ -14,6 +14,7 @@ import (
 var floors = [][]string{
 	{"cmd"},
 	{"node", "tools"},
+	{"console"},
 	{"httpapi", "fsm"},
 	{"cluster", "catalogue"},
 	{"transport"},
@@ -27,9 +28,9 @@ var apart = map[string][]string{
 	"catalogue":      {"transport", "client"},
 	"fsm":            {"cluster", "transport", "client"},
 	"cluster":        {"client"},
-	"tools":          {"httpapi", "fsm", "cluster", "transport"},
-	"node/console":   {"httpapi", "fsm", "cluster", "transport"},
-	"cmd/dapple/cli": {"node", "httpapi", "fsm", "cluster", "transport"},
+	"tools":          {"console", "httpapi", "fsm", "cluster", "transport"},
+	"console":        {"httpapi", "fsm", "cluster", "transport"},
+	"cmd/dapple/cli": {"node", "console", "httpapi", "fsm", "cluster", "transport"},
 }
 
 func TestImportsGoDownward(t *testing.T) {
@@ -49,8 +50,8 @@ func TestForbiddenImportsAreFound(t *testing.T) {
 		"cluster/core": "catalogue/kv",
 		"httpapi":      "fsm",
 		"fsm/disk":     "transport",
-		"node":         "tools/mover",
-		"node/console": "httpapi/edge",
+		"node":         "tools/storage/mover",
+		"console":      "httpapi/edge",
 		"cmd/dapple":   "test/kit/ports",
 	} {
 		assert.False(t, mayImport(pkg, imported), "%s may import %s", pkg, imported)
@@ -76,7 +77,7 @@ func mayImport(pkg, imported string) bool {
 		return false
 	}
 
-	if pkg == "node/console" && imported == "httpapi/limits" { // its pages wait as the API's requests do
+	if pkg == "console" && imported == "httpapi/limits" { // its pages wait as the API's requests do
 		return true
 	}
 

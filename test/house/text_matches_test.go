@@ -18,22 +18,22 @@ var textMatches = map[string]struct {
 	test    string
 }{
 	// Stored records: declarations, rules, trash entries and the results of apply have no field that says the same.
-	"command.IsAutomaticReason":                {4, "catalogue/damage.TestSuspiciousReplicasAreDeclared"},
-	"command.IsFindingReason":                  {4, "cmd/dapple/program.TestFindingsOfVerifyMakeADatasetIncomplete"},
-	"catalogue/damage.isOnlyReported":          {2, "catalogue/damage.TestReportsDoNotGetAChangedFileReplaced"},
-	"command.IsOnlyCopy":                       {1, "tools/notify.TestMailsOfRules"},
-	"command.IsUnreadable":                     {1, "cmd/dapple/program.TestScrubReportsEachIOErrorOnce"},
-	"tools/mover.isFromVerify":                 {1, "cmd/dapple/program.TestFindingsOfVerifyAreRepaired"},
-	"cmd/dapple/localcopies.lacksQuota":        {1, "cmd/dapple/program.TestHintsFollowRealErrors"},
-	"cmd/dapple/localcopies.foundEqualContent": {1, "cmd/dapple/program.TestRestoreOntoEqualContentHoldsTheEntry"},
-	"cmd/dapple/trashcmd.mayBeDue":             {1, "cmd/dapple/program.TestAdviceForExpiredContentWorks"},
-	"httpapi/movers.factsOfKept":               {2, "tools/mover.TestOwnerGetsNoAdviceFromAnOlderMover"},
-	"httpapi/edge.adviceFor":                   {5, "httpapi.TestAdviceFollowsTheRefusalsOfApply"},
-	"catalogue/confine.showRuleError":          {1, "httpapi.TestTeamSeesEachCauseThatApplyStores"},
-	"catalogue/confine.hasBareName":            {3, "httpapi.TestRefusalWithABareNameIsWithheld"},
-	"catalogue/confine.namesHiddenRule":        {1, "httpapi.TestRefusalHelpsUnlessItNamesAnotherScope"},
-	"catalogue/confine.namesOnlyVisible":       {1, "httpapi.TestTeamIsToldItsOwnMistakes"},
-	"catalogue/job.hasBadFile":                 {2, "cmd/dapple/program.TestPauseWithholdsOnlyTheCopiesThatReplaceAFile"},
+	"command.IsAutomaticReason":                   {4, "catalogue/storage/damage.TestSuspiciousReplicasAreDeclared"},
+	"command.IsFindingReason":                     {4, "cmd/dapple/program.TestFindingsOfVerifyMakeADatasetIncomplete"},
+	"catalogue/storage/damage.isOnlyReported":     {2, "catalogue/storage/damage.TestReportsDoNotGetAChangedFileReplaced"},
+	"command.IsOnlyCopy":                          {1, "tools/notify.TestMailsOfRules"},
+	"command.IsUnreadable":                        {1, "cmd/dapple/program.TestScrubReportsEachIOErrorOnce"},
+	"tools/storage/mover.isFromVerify":            {1, "cmd/dapple/program.TestFindingsOfVerifyAreRepaired"},
+	"tools/storage/localcopies.lacksQuota":        {1, "cmd/dapple/program.TestHintsFollowRealErrors"},
+	"tools/storage/localcopies.foundEqualContent": {1, "cmd/dapple/program.TestRestoreOntoEqualContentHoldsTheEntry"},
+	"cmd/dapple/storage/trashcmd.mayBeDue":        {1, "cmd/dapple/program.TestAdviceForExpiredContentWorks"},
+	"httpapi/storage/movers.factsOfKept":          {2, "tools/storage/mover.TestOwnerGetsNoAdviceFromAnOlderMover"},
+	"httpapi/edge.adviceFor":                      {5, "httpapi.TestAdviceFollowsTheRefusalsOfApply"},
+	"catalogue/confine.showRuleError":             {1, "httpapi.TestTeamSeesEachCauseThatApplyStores"},
+	"catalogue/confine.hasBareName":               {3, "httpapi.TestRefusalWithABareNameIsWithheld"},
+	"catalogue/confine.namesHiddenRule":           {1, "httpapi.TestRefusalHelpsUnlessItNamesAnotherScope"},
+	"catalogue/confine.namesOnlyVisible":          {1, "httpapi.TestTeamIsToldItsOwnMistakes"},
+	"catalogue/storage/job.hasBadFile":            {2, "cmd/dapple/program.TestPauseWithholdsOnlyTheCopiesThatReplaceAFile"},
 
 	// Old movers send only the text.
 	"httpapi/edge.refusalDuringPause": {1, "cmd/dapple/program.TestPauseHoldsForAMoverOfThePreviousRelease"},
@@ -45,14 +45,14 @@ var textMatches = map[string]struct {
 	"cluster/watch.isRefusedBy":     {1, "cluster.TestRaftLevels"},
 
 	// Rucio's API gives several causes one class, and names the value at fault only in the message.
-	"client.matchesNoRSE":            {1, "cmd/dapple/program.TestErrorsNameTheWayOut"},
-	"cmd/dapple/cli.missingName":     {2, "cmd/dapple/program.TestErrorsNameTheWayOut"},
-	"command.ParseMismatch":          {1, "cmd/dapple/program.TestErrorsNameTheWayOut"},
-	"command.TextQuotes":             {1, "node/console.TestProblemsStandBesideTheirFields"},
-	"node/console/form.quotaDetails": {1, "node/console.TestProblemsStandBesideTheirFields"},
-	"node/console/form.isRefusedIn":  {1, "node/console.TestSettingUp"},
-	"tools/importer.isInvalidName":   {1, "cmd/dapple/program.TestHintsFollowRealErrors"},
-	"tools/importer.needsPFN":        {1, "cmd/dapple/program.TestHintsFollowRealErrors"},
+	"client.matchesNoRSE":          {1, "cmd/dapple/program.TestErrorsNameTheWayOut"},
+	"cmd/dapple/cli.missingName":   {2, "cmd/dapple/program.TestErrorsNameTheWayOut"},
+	"command.ParseMismatch":        {1, "cmd/dapple/program.TestErrorsNameTheWayOut"},
+	"command.TextQuotes":           {1, "console.TestProblemsStandBesideTheirFields"},
+	"console/form.quotaDetails":    {1, "console.TestProblemsStandBesideTheirFields"},
+	"console/form.isRefusedIn":     {1, "console.TestSettingUp"},
+	"tools/importer.isInvalidName": {1, "cmd/dapple/program.TestHintsFollowRealErrors"},
+	"tools/importer.needsPFN":      {1, "cmd/dapple/program.TestHintsFollowRealErrors"},
 
 	// Libraries and other servers have no type or code for the case.
 	"cmd/dapple/program.isExtraArgument":  {1, "cmd/dapple/program.TestHintsFollowRealErrors"},
@@ -76,7 +76,7 @@ var noMatches = map[string]string{
 	"tools/listing.Parse":             "it parses a listing",
 	"tools/listing.listsFiles":        "it parses a listing",
 	"tools/listing.parseRow":          "it parses a listing",
-	"tools/mover.proveDamage":         "it compares the results of two reads with each other",
+	"tools/storage/mover.proveDamage": "it compares the results of two reads with each other",
 }
 
 func TestNoNewDecisionRestsOnAText(t *testing.T) {

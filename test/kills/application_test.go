@@ -12,7 +12,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/test/kit/testcluster"
-	"github.com/dapple-catalogue/dapple/tools/marker"
+	"github.com/dapple-catalogue/dapple/tools/storage/marker"
 )
 
 // In these scenes, an application owns the scope. Its replicas at MAIN are originals, which outlive all rules.

@@ -16,7 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/test/kit/testrun"
-	"github.com/dapple-catalogue/dapple/tools/mover"
+	"github.com/dapple-catalogue/dapple/tools/storage/mover"
 )
 
 func TestKills(t *testing.T) {

@@ -19,7 +19,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/apicheck"
 	"github.com/dapple-catalogue/dapple/test/kit/testcluster"
 	"github.com/dapple-catalogue/dapple/test/kit/testrun"
-	"github.com/dapple-catalogue/dapple/tools/mover"
+	"github.com/dapple-catalogue/dapple/tools/storage/mover"
 )
 
 // levelWithRace is the last feature level at which a rule's copy does not wait for a restore. At later levels, the same

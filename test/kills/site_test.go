@@ -25,7 +25,7 @@ import (
 	"github.com/dapple-catalogue/dapple/test/kit/testcluster"
 	"github.com/dapple-catalogue/dapple/test/kit/testproxy"
 	"github.com/dapple-catalogue/dapple/test/kit/teststorage"
-	"github.com/dapple-catalogue/dapple/tools/mover"
+	"github.com/dapple-catalogue/dapple/tools/storage/mover"
 )
 
 const (

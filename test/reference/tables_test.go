@@ -115,7 +115,7 @@ var fixedLimits = []string{
 	"command/MaxEntry", "fsm/maxWork", "fsm/maxWritten", "catalogue/did/MaxExtraWork", "catalogue/maxForeignParents", "catalogue/maxRecursive",
 	"catalogue/maxResurrected", "catalogue/rse/MaxMatchSteps", "catalogue/did/MaxMetadataBytes", "catalogue/names/MaxMetadataKey",
 	"catalogue/names/MaxMetadataDepth", "catalogue/names/MaxPFN", "catalogue/rse/maxRSEParts", "catalogue/rse/maxUsageSources", "catalogue/limit/maxGlobals",
-	"catalogue/transfer/maxLimits", "catalogue/MaxOptions", "httpapi/dids/maxGroups", "httpapi/dids/maxConditions", "httpapi/limits/PageLines",
+	"catalogue/storage/transfer/maxLimits", "catalogue/MaxOptions", "httpapi/dids/maxGroups", "httpapi/dids/maxConditions", "httpapi/limits/PageLines",
 }
 
 // A limit's row is the first sentence of its comment. Users know a command as a request, and need no feature levels.

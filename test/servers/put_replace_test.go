@@ -24,7 +24,7 @@ import (
 	"github.com/dapple-catalogue/dapple/test/kit/environ"
 	"github.com/dapple-catalogue/dapple/test/kit/testnode"
 	"github.com/dapple-catalogue/dapple/test/kit/testservers"
-	"github.com/dapple-catalogue/dapple/tools/mover"
+	"github.com/dapple-catalogue/dapple/tools/storage/mover"
 )
 
 // pipeline has the non-deterministic RSE OUT, at which the accounts app and team write with their API keys.

@@ -13,7 +13,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/storage"
-	"github.com/dapple-catalogue/dapple/tools/storagecheck"
+	"github.com/dapple-catalogue/dapple/tools/storage/storagecheck"
 )
 
 // keeper uploads datasets, has rules keep two copies of their files, and ends some of the rules.

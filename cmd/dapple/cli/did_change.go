@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/removal"
+	"github.com/dapple-catalogue/dapple/tools/storage/removal"
 )
 
 type didAddCmd struct {

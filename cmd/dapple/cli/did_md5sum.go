@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
+	"github.com/dapple-catalogue/dapple/tools/storage/locations"
 )
 
 // md5sumEscapes escapes file names as md5sum does. md5sum marks a line with escapes by a leading

@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/renaming"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/storageflags"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/storage/storageflags"
+	"github.com/dapple-catalogue/dapple/tools/storage/locations"
+	"github.com/dapple-catalogue/dapple/tools/storage/renaming"
 )
 
 type didRenameCmd struct {

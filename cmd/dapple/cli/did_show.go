@@ -6,7 +6,7 @@ import (
 	"strconv"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/keeping"
+	"github.com/dapple-catalogue/dapple/tools/storage/keeping"
 )
 
 // didCmd groups the commands for data identifiers: files, datasets and containers.

@@ -10,8 +10,8 @@ import (
 
 	"github.com/dustin/go-humanize"
 
-	"github.com/dapple-catalogue/dapple/cmd/dapple/progress"
 	"github.com/dapple-catalogue/dapple/internal/filetree"
+	"github.com/dapple-catalogue/dapple/tools/storage/progress"
 )
 
 // UnreadableAdvice says how to repair a copy with an I/O error, which movers never replace by themselves.

@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
 	"github.com/dapple-catalogue/dapple/internal/shell"
+	"github.com/dapple-catalogue/dapple/tools/storage/locations"
 )
 
 // adviseDetaching rewrites the refusal to delete a locked replica, if the lock is that of a collection's rule. The node

@@ -17,10 +17,10 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/rseattr"
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/shell"
 	"github.com/dapple-catalogue/dapple/internal/textfile"
+	"github.com/dapple-catalogue/dapple/tools/storage/locations"
 )
 
 type rseAddCmd struct {

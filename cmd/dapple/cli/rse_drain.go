@@ -15,11 +15,11 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/keeping"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/storageflags"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/storage/storageflags"
 	"github.com/dapple-catalogue/dapple/internal/shell"
 	"github.com/dapple-catalogue/dapple/internal/timing"
+	"github.com/dapple-catalogue/dapple/tools/storage/keeping"
+	"github.com/dapple-catalogue/dapple/tools/storage/locations"
 )
 
 // rseDrainCmd moves the rules off an RSE. It keeps no state of its own: the catalogue records the successor of

@@ -12,9 +12,9 @@ import (
 	"sync"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/keeping"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/removal"
+	"github.com/dapple-catalogue/dapple/tools/storage/keeping"
+	"github.com/dapple-catalogue/dapple/tools/storage/locations"
+	"github.com/dapple-catalogue/dapple/tools/storage/removal"
 )
 
 // leftovers counts the files for which a drained RSE is still needed, and names one of each kind.

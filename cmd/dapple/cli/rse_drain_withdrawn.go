@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/removal"
 	"github.com/dapple-catalogue/dapple/internal/shell"
+	"github.com/dapple-catalogue/dapple/tools/storage/locations"
+	"github.com/dapple-catalogue/dapple/tools/storage/removal"
 )
 
 // withdrawnCheck looks for entries in the RSE's trash that have the content of a withdrawn file, of which no other RSE

@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/storageflags"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/storage/storageflags"
+	"github.com/dapple-catalogue/dapple/tools/storage/locations"
 )
 
 type rseMarkCmd struct {

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
+	"github.com/dapple-catalogue/dapple/tools/storage/locations"
 )
 
 type rseProtocolsCmd struct {

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/localcopies"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/storageflags"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/storage/storageflags"
 	"github.com/dapple-catalogue/dapple/internal/shell"
+	"github.com/dapple-catalogue/dapple/tools/storage/localcopies"
 )
 
 type ruleAddCmd struct {

@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
 	"github.com/dapple-catalogue/dapple/command"
+	"github.com/dapple-catalogue/dapple/tools/storage/locations"
 )
 
 // ruleCmd groups the commands for replication rules.

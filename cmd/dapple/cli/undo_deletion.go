@@ -9,9 +9,9 @@ import (
 	"slices"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/localcopies"
 	"github.com/dapple-catalogue/dapple/internal/filetree"
 	"github.com/dapple-catalogue/dapple/internal/timing"
+	"github.com/dapple-catalogue/dapple/tools/storage/localcopies"
 )
 
 // deletionUndo undoes the deletion of datasets and containers: it restores the collections, cancels the deletion of

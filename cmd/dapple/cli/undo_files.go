@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/localcopies"
 	"github.com/dapple-catalogue/dapple/internal/timing"
+	"github.com/dapple-catalogue/dapple/tools/storage/localcopies"
 )
 
 const (

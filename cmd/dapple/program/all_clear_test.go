@@ -19,10 +19,10 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/localcopies"
 	"github.com/dapple-catalogue/dapple/test/kit/ports"
 	"github.com/dapple-catalogue/dapple/test/kit/testcluster"
 	"github.com/dapple-catalogue/dapple/test/kit/testrun"
+	"github.com/dapple-catalogue/dapple/tools/storage/localcopies"
 )
 
 const moverOnce = "mover --once --named-folders"

@@ -21,12 +21,12 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rseattr"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/dump"
 	"github.com/dapple-catalogue/dapple/internal/storage"
 	"github.com/dapple-catalogue/dapple/internal/units"
-	"github.com/dapple-catalogue/dapple/tools/storagecheck"
+	"github.com/dapple-catalogue/dapple/tools/storage/locations"
+	"github.com/dapple-catalogue/dapple/tools/storage/storagecheck"
 )
 
 // checkCmd compares the storage of an RSE with the catalogue.

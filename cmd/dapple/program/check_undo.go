@@ -7,7 +7,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
-	"github.com/dapple-catalogue/dapple/tools/storagecheck"
+	"github.com/dapple-catalogue/dapple/tools/storage/storagecheck"
 )
 
 // undoLost makes replicas available again that an earlier check wrongly declared lost.

@@ -11,8 +11,8 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/keeping"
 	"github.com/dapple-catalogue/dapple/internal/dump"
+	"github.com/dapple-catalogue/dapple/tools/storage/keeping"
 )
 
 // metadataBatch is the number of files whose metadata one request reads.

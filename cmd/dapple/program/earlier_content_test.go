@@ -14,8 +14,8 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
 	"github.com/dapple-catalogue/dapple/test/kit/testrun"
+	"github.com/dapple-catalogue/dapple/tools/storage/locations"
 )
 
 const moveVersions = "mover --once --greedy --named-folders --parallel 1"

@@ -14,12 +14,12 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/storageflags"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/storage/storageflags"
 	"github.com/dapple-catalogue/dapple/internal/openfiles"
 	"github.com/dapple-catalogue/dapple/internal/storage"
-	"github.com/dapple-catalogue/dapple/tools/mover"
-	"github.com/dapple-catalogue/dapple/tools/storagecheck"
+	"github.com/dapple-catalogue/dapple/tools/storage/locations"
+	"github.com/dapple-catalogue/dapple/tools/storage/mover"
+	"github.com/dapple-catalogue/dapple/tools/storage/storagecheck"
 )
 
 // filesPerSlot is the number of file descriptors that a mover needs per unit of --parallel. Each unit may run a

@@ -21,7 +21,7 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/dump"
 	"github.com/dapple-catalogue/dapple/internal/storage"
 	"github.com/dapple-catalogue/dapple/internal/timing"
-	"github.com/dapple-catalogue/dapple/tools/mover"
+	"github.com/dapple-catalogue/dapple/tools/storage/mover"
 )
 
 const (

@@ -8,8 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
 	"github.com/dapple-catalogue/dapple/node"
+	"github.com/dapple-catalogue/dapple/tools/storage/locations"
 )
 
 // trash restore --wait, did restore --wait and rse drain read their files through this function.

@@ -12,10 +12,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
 	"github.com/dapple-catalogue/dapple/node"
 	"github.com/dapple-catalogue/dapple/test/kit/testcluster"
 	"github.com/dapple-catalogue/dapple/test/kit/testrun"
+	"github.com/dapple-catalogue/dapple/tools/storage/locations"
 )
 
 // The test follows the steps after a restore, and saves the content of a rollback only if their page says so.

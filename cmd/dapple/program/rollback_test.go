@@ -24,11 +24,11 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/locations"
 	"github.com/dapple-catalogue/dapple/node"
 	"github.com/dapple-catalogue/dapple/test/kit/testproxy"
 	"github.com/dapple-catalogue/dapple/test/kit/testrun"
-	"github.com/dapple-catalogue/dapple/tools/marker"
+	"github.com/dapple-catalogue/dapple/tools/storage/locations"
+	"github.com/dapple-catalogue/dapple/tools/storage/marker"
 )
 
 // rollbackScene is a catalogue with the RSE MAIN, whose trash expires within a second, behind a proxy.

@@ -15,10 +15,10 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
-	"github.com/dapple-catalogue/dapple/cmd/dapple/localcopies"
 	"github.com/dapple-catalogue/dapple/test/kit/testcluster"
 	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 	"github.com/dapple-catalogue/dapple/test/kit/teststorage"
+	"github.com/dapple-catalogue/dapple/tools/storage/localcopies"
 )
 
 // follow runs a command that must fail, and then the command that its last line names.

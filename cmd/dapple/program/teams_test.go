@@ -15,7 +15,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
 	"github.com/dapple-catalogue/dapple/test/kit/testcluster"
 	"github.com/dapple-catalogue/dapple/test/kit/testrun"
-	"github.com/dapple-catalogue/dapple/tools/mover"
+	"github.com/dapple-catalogue/dapple/tools/storage/mover"
 )
 
 // addLocalRSEs adds RSEs with the paths SCOPE/NAME, each in the folder of its name in lower case.

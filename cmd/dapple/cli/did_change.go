@@ -100,7 +100,6 @@ func (d *didDeleteCmd) Run(ctx context.Context, s *Streams) error {
 			return err
 		}
 
-		host.WarnIfNotDeliberate(ctx)
 		if err := d.confirmLastCopies(ctx, s, host, clientNames(ending)); err != nil {
 			return err
 		}

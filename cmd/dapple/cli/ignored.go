@@ -23,21 +23,13 @@ var keptRemedies = map[string]string{
 // list is never modified.
 var describingKeys = []string{"id", "rse", "vo", "created_at", "updated_at", "credentials"}
 
-// ownKeys are added by commands and movers themselves, and nodes of 0.12.0 ignore them. The user has given no such
-// value, and did delete has its own note for that case. The list is never modified.
-var ownKeys = []string{"confirmed", "deliberate", "irreplaceable"}
-
 // WarnOfIgnored returns a function for client.Config.OnIgnored that passes each different warning to warn.
 func WarnOfIgnored(warn func(text string)) func(context.Context, client.Ignored) {
 	var mu sync.Mutex
 	shown := map[string][]string{}
 
 	return func(_ context.Context, ignored client.Ignored) {
-		isExpected := slices.Contains(ownKeys, ignored.Key)
-		if ignored.Path == "/import" { // its keys come from the user's document
-			isExpected = slices.Contains(describingKeys, ignored.Key)
-		}
-		if isExpected {
+		if ignored.Path == "/import" && slices.Contains(describingKeys, ignored.Key) {
 			return
 		}
 

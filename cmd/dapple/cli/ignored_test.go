@@ -22,10 +22,3 @@ func TestWarningsOfIgnoredValuesAreBounded(t *testing.T) {
 	require.Contains(t, shown[warningsPerKey], "further values of 'colour'")
 	require.Contains(t, shown[warningsPerKey+1], "dapple replica state")
 }
-
-func TestKeysThatCommandsAddCauseNoWarning(t *testing.T) {
-	warn := WarnOfIgnored(func(text string) { t.Error(text) })
-	for path, key := range map[string]string{"/transfers/report": "confirmed", "/trash/report": "irreplaceable", "/dids/bulkdidsmeta": "deliberate"} {
-		warn(t.Context(), client.Ignored{Method: "POST", Path: path, Key: key})
-	}
-}

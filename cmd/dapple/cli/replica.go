@@ -93,7 +93,6 @@ func (a *replicaAddCmd) Run(ctx context.Context, s *Streams) error {
 	return a.Do(ctx, s, func(api *client.Client) error {
 		err := api.AddReplicas(ctx, a.RSE, []client.NewFile{{
 			Scope: a.DID.Scope, Name: a.DID.Name, Bytes: uint64(a.Size), Adler32: a.Adler32, MD5: a.MD5, SHA256: a.SHA256, PFN: a.PFN,
-			State: "AVAILABLE", // below feature level 20, a node reports a kept state only if the request states one
 		}})
 		if answered, ok := errors.AsType[*client.Error](err); a.PFN == "" && ok && answered.Class == "UnsupportedOperation" {
 			return explainError(&rewordedError{a.RSE + " is not deterministic: say where the file is with --pfn URL", err})

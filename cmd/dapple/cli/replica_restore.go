@@ -32,9 +32,6 @@ type replicaRestoreCmd struct {
 // Run lists the replicas that it would restore, and restores them after a confirmation.
 func (c *replicaRestoreCmd) Run(ctx context.Context, s *Streams) error {
 	return c.Do(ctx, s, func(api *client.Client) error {
-		if err := api.RequireFeatureLevel(ctx, client.DeletionEventsLevel, "restoring replicas"); err != nil {
-			return err
-		}
 		me, err := api.Whoami(ctx)
 		if err != nil {
 			return err

@@ -96,9 +96,6 @@ func checkKeys(name string, values map[string]yaml.Node, command *kong.Node) err
 		}
 	}
 	for _, key := range slices.Sorted(maps.Keys(values)) {
-		if right, isRefused := refusedSpellings[key]; isRefused {
-			return fmt.Errorf("%s: %w", name, spellingError(key, right))
-		}
 		if !slices.Contains(known, key) {
 			return fmt.Errorf("%s: unknown setting %q; did you mean %q?", name, key, nearestSetting(key, known))
 		}

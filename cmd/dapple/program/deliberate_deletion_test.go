@@ -11,7 +11,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
 	"github.com/dapple-catalogue/dapple/node"
 )
@@ -138,17 +137,4 @@ func TestAdviceOfAFullDiskWorksAsPrinted(t *testing.T) {
 
 	l.prints(advised[1])
 	require.Contains(t, l.prints("trash list"), "joe:a")
-}
-
-// The nodes omit the statement, which an older leader would refuse.
-func TestDeletionAtThePreviousLevel(t *testing.T) {
-	hold := func(cfg *node.Config) { cfg.FeatureLevel, cfg.HoldFeatureLevel = new(uint64(kv.Level19)), true }
-	l, asJoe := newWithShortTrash(t, map[string]string{"a": "1", "b": "2"}, hold)
-
-	l.fails(0, "this deletion is not deliberate", "did delete joe:a")
-	require.NotContains(t, l.prints("trash list joe:a"), "deliberately")
-	l.fails(0, "no original of joe:b "+lastCopiesWarning, "did delete joe:out"+asJoe)
-
-	require.Empty(t, l.contentsAfterMovers())
-	l.checkInvariants()
 }

@@ -7,20 +7,18 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
-	"github.com/dapple-catalogue/dapple/node"
 	"github.com/dapple-catalogue/dapple/test/kit/testcluster"
 	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
 
 const keptFolder = "https://store.example.org:443/data/"
 
-// userWithKeptFile has registered lab:a at the non-deterministic RSE STORE, in a cluster at a feature level.
-func userWithKeptFile(t *testing.T, level uint64) *user {
+// userWithKeptFile has registered lab:a at the non-deterministic RSE STORE.
+func userWithKeptFile(t *testing.T) *user {
 	t.Helper()
 	u := newUser(t)
-	u.logIn(testcluster.Start(t, 1, func(cfg *node.Config) { cfg.FeatureLevel = &level }).URLs(), "")
+	u.logIn(testcluster.Start(t, 1).URLs(), "")
 	u.prints("scope add lab")
 	u.prints("rse add STORE --non-deterministic --protocol " + keptFolder)
 	u.prints("replica add STORE lab:a 5 --pfn " + keptFolder + "old")
@@ -37,7 +35,7 @@ func (u *user) warningsOf(words string) string {
 
 func TestReplicaAddFailsUnlessItTakesEffect(t *testing.T) {
 	testrun.Slow(t)
-	u := userWithKeptFile(t, kv.NewestFeatureLevel)
+	u := userWithKeptFile(t)
 	const add = "replica add STORE lab:a 5 --pfn " + keptFolder
 
 	require.Empty(t, u.warningsOf(add+"old"))
@@ -48,21 +46,9 @@ func TestReplicaAddFailsUnlessItTakesEffect(t *testing.T) {
 	u.fails(cli.ExitConflict, "stays in the state UNAVAILABLE", add+"old")
 }
 
-func TestReplicaAddWarnsAtThePreviousLevel(t *testing.T) {
-	testrun.Slow(t)
-	u := userWithKeptFile(t, kv.Level19)
-	const add = "replica add STORE lab:a 5 --pfn " + keptFolder
-
-	require.Empty(t, u.warningsOf(add+"old"))
-	require.Contains(t, u.warningsOf(add+"new"), "warning: the value of 'pfn' had no effect")
-
-	u.prints("replica state STORE lab:a UNAVAILABLE")
-	require.Contains(t, u.warningsOf(add+"old"), "warning: the value of 'state' had no effect")
-}
-
 func TestImportNamesKeptValues(t *testing.T) {
 	testrun.Slow(t)
-	u := userWithKeptFile(t, kv.NewestFeatureLevel)
+	u := userWithKeptFile(t)
 	importOf := func(path string) string {
 		table := filepath.Join(t.TempDir(), "files.csv")
 		require.NoError(t, os.WriteFile(table, []byte("scope,name,bytes,rse,pfn\nlab,a,5,STORE,"+keptFolder+path+"\n"), 0o600))
@@ -86,7 +72,7 @@ func TestImportNamesKeptValues(t *testing.T) {
 
 func TestDryRunNamesKeptPFNs(t *testing.T) {
 	testrun.Slow(t)
-	u := userWithKeptFile(t, kv.NewestFeatureLevel)
+	u := userWithKeptFile(t)
 	u.prints("rse add OTHER --non-deterministic --protocol https://other.example.org:443/data/")
 	u.prints("scope add paths --path-names")
 
@@ -130,6 +116,6 @@ func TestAConfinedAccountLearnsWhyItsRegistrationIsRefused(t *testing.T) {
 
 func TestImportOfAnExportWarnsOfNothing(t *testing.T) {
 	testrun.Slow(t)
-	u := userWithKeptFile(t, kv.NewestFeatureLevel)
+	u := userWithKeptFile(t)
 	require.Empty(t, u.warningsOf("rse import "+writeFile(t, u.prints("rse export"))))
 }

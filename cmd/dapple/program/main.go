@@ -108,7 +108,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) (code int
 	if wrong, ok := errors.AsType[*kong.ParseError](err); ok {
 		report = newMessages(stderr, wrong.Context)
 	}
-	if misspelt := checkSpellings(args); misspelt != nil {
+	if misspelt := checkTLSVariables(args); misspelt != nil {
 		report.fail(misspelt.Error())
 		return exitUsage
 	}

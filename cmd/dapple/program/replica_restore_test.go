@@ -20,7 +20,6 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
-	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
 	"github.com/dapple-catalogue/dapple/node"
@@ -447,15 +446,6 @@ func TestRestoreAfterTheFeedWasTrimmed(t *testing.T) {
 	s.fails(exitFailure, "are gone; ask for that time or a later one", restoreAll)
 	s.prints("replica restore --yes --since " + since)
 	s.prints("did show app:f")
-}
-
-func TestRestoreNeedsItsFeatureLevel(t *testing.T) {
-	s := newRestoreSite(t, "", func(cfg *node.Config) { cfg.FeatureLevel, cfg.HoldFeatureLevel = new(uint64(kv.Level19)), true })
-	s.register("EU", appFile("f", 1))
-	require.NoError(t, s.app.DeleteGoneReplicas(t.Context(), "EU", []client.Versioned{{Scope: "app", Name: "f"}}))
-
-	require.NotRegexp(t, "cause|bytes", s.prints("changes --since 1h --kind replica.deleted,did.deleted --json"))
-	s.fails(exitFailure, "needs feature level 20", restoreAll)
 }
 
 func TestConfinedFeedHasNoDeletionOfAnotherScope(t *testing.T) {

@@ -101,7 +101,7 @@ func TestDocumentedFlagsExist(t *testing.T) {
 		for name, flag := range flagsIn(node) {
 			flags[name] = true
 			if len(flag.Tag.Envs) > 0 { // what one command is about comes only from its flags
-				require.Equal(t, []string{variableOf(name)}, flag.Tag.Envs)
+				require.Equal(t, []string{variablePrefix + strings.ToUpper(strings.ReplaceAll(name, "-", "_"))}, flag.Tag.Envs)
 			}
 		}
 	}
@@ -147,9 +147,9 @@ func TestRefusedSpellingsStopTheStart(t *testing.T) {
 	} {
 		t.Run(tt.flag, func(t *testing.T) {
 			for _, command := range [][]string{serve, check} {
-				stops(t, "rename it to --"+tt.rightFlag, command, "--"+tt.flag, "file")
-				stops(t, "rename it to --"+tt.rightFlag, command, "--"+tt.flag+"=file")
-				stops(t, "rename it to "+tt.rightFlag, command, "--config", writeFile(t, tt.flag+": file\n"))
+				stops(t, "unknown flag --"+tt.flag, command, "--"+tt.flag, "file")
+				stops(t, "unknown flag --"+tt.flag, command, "--"+tt.flag+"=file")
+				stops(t, `did you mean "`+tt.rightFlag, command, "--config", writeFile(t, tt.flag+": file\n"))
 			}
 			t.Setenv(tt.variable, "file")
 			for _, command := range [][]string{serve, check, {"dev"}, {"shadow"}} {

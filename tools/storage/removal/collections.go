@@ -27,29 +27,8 @@ func (h Host) ExplainDeletion(ctx context.Context, collections []client.DIDName)
 	return hasWarned || marksFiles
 }
 
-// WarnIfNotDeliberate says so if the cluster cannot record a deliberate deletion yet.
-func (h Host) WarnIfNotDeliberate(ctx context.Context) {
-	level, _, err := h.API.FeatureLevel(ctx)
-	if err != nil { // the requests of the deletion report that
-		return
-	}
-
-	if level < client.LevelDeliberateDeletion {
-		fmt.Fprintf(h.Err, "note: below feature level %d, this deletion is not deliberate: "+
-			"if the level rises before the trash has expired, its files can stay there until an administrator empties it\n", client.LevelDeliberateDeletion)
-	}
-}
-
 // explainMarks says which files the deletion marks, and which stay. It reports whether it marks any.
 func (h Host) explainMarks(ctx context.Context, collections []client.DIDName, hasWarned bool) (bool, error) {
-	level, _, err := h.API.FeatureLevel(ctx)
-	if err != nil {
-		return false, err
-	}
-	if level < client.LevelDeliberateDeletion {
-		return false, nil
-	}
-
 	preview, err := h.API.PreviewDeletion(ctx, collections)
 	if err != nil {
 		return false, err

@@ -8,8 +8,7 @@ import (
 	"net"
 	"net/http"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 )
 
 // sendWithRetries sends a request, and retries at the next node until it succeeds, fails permanently, runs out of
@@ -21,7 +20,7 @@ func (c *Client) sendWithRetries(ctx context.Context, r request) (*http.Response
 	}
 	// Every attempt has the same key, so that Dapple applies a write only once.
 	if r.write = c.write; r.write == nil && !r.isReadOnly() {
-		r.write = &pendingWrite{key: uuid.NewString()}
+		r.write = &pendingWrite{key: uuid.NewV4().String()}
 	}
 	first, renewed := c.next.Load(), false
 	var last, refusal error

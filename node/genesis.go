@@ -5,8 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"unicode/utf8"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/names"
@@ -53,7 +52,7 @@ func genesisBuilder(cfg Config) func(clusterID [16]byte) (*command.Genesis, erro
 		}
 		return &command.Genesis{
 			ClusterId: clusterID[:], RootIdentity: cfg.RootUser, RootPassword: hash,
-			KeyId: uuid.NewString(), KeySeed: seed, Schema: kv.SchemaVersion, Features: uint32(*cfg.FeatureLevel),
+			KeyId: uuid.NewV4().String(), KeySeed: seed, Schema: kv.SchemaVersion, Features: uint32(*cfg.FeatureLevel),
 			Settings: firstSettings(cfg),
 		}, nil
 	}

@@ -5,8 +5,7 @@ import (
 	"crypto/rand"
 	"fmt"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/command"
@@ -51,7 +50,7 @@ func (n *Node) rotateKeys(ctx context.Context, rotation keyRotation) error {
 	}
 	add, remove := rotation.planChanges(keys, n.cluster.Now())
 	if add {
-		id, seed := uuid.NewString(), make([]byte, 32)
+		id, seed := uuid.NewV4().String(), make([]byte, 32)
 		if _, err := rand.Read(seed); err != nil {
 			return err
 		}

@@ -4,9 +4,9 @@ import (
 	"encoding/hex"
 	"errors"
 	"time"
+	"uuid"
 
 	"github.com/golang-jwt/jwt/v5"
-	"github.com/google/uuid"
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
@@ -47,7 +47,7 @@ func SignRootToken(v kv.View, committed uint64, now time.Time) (RootToken, error
 	token := RootToken{Expires: now.Add(rootTokenLifetime).Truncate(time.Second), Users: users}
 	token.Text, err = signClaims(&claims{
 		Issuer: tokenIssuer, Subject: account.Root, Audience: jwt.ClaimStrings{hex.EncodeToString(cluster[:])},
-		ID: uuid.NewString(), ExpiresAt: jwt.NewNumericDate(token.Expires),
+		ID: uuid.NewV4().String(), ExpiresAt: jwt.NewNumericDate(token.Expires),
 		Identity: identity.Name, IdentityType: identity.Type.String(),
 		Index: committed, LogTime: max(logTime(v).UnixMicro(), now.UnixMicro()),
 	}, &keys[len(keys)-1])

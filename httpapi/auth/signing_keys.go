@@ -2,8 +2,7 @@ package auth
 
 import (
 	"crypto/rand"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/command"
@@ -54,7 +53,7 @@ func addSigningKey(req *edge.Request) {
 		req.Fail(err)
 		return
 	}
-	id := uuid.NewString()
+	id := uuid.NewV4().String()
 	if _, ok := req.Propose(command.TypeRotateSigningKey, &command.RotateSigningKey{Id: id, Seed: seed}); ok {
 		req.WriteJSON(201, map[string]string{"id": id})
 	}

@@ -4,8 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
@@ -81,7 +80,7 @@ func (r *importReader) readRSE(name string, object rucio.Object) (err error) {
 
 	item := r.req.Keys().Open(object)
 	dropNulls(object)
-	id := uuid.New()
+	id := uuid.NewV4()
 	imported := &command.ImportedRSE{Name: name, Uuid: id[:]}
 	r.command.Rses = append(r.command.Rses, imported)
 	if string(item.Raw("rse_type")) == `"UNKNOWN"` { // Rucio's exports may give this RSE type; treat it as not set

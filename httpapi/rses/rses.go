@@ -2,8 +2,7 @@ package rses
 
 import (
 	"slices"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/limit"
@@ -157,7 +156,7 @@ func addRSE(req *edge.Request) {
 	if body.Err == nil && body.Has(rse.AttributePathAlgorithm) {
 		settings.Lfn2PfnAlgorithm = new(body.RequiredString(rse.AttributePathAlgorithm))
 	}
-	id := uuid.New()
+	id := uuid.NewV4()
 	req.ProposeCreated(command.TypeAddRSE, &command.AddRSE{Name: name, Uuid: id[:], Settings: settings})
 }
 

@@ -7,8 +7,7 @@ import (
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
@@ -95,7 +94,7 @@ func addServerFields(items []rucio.Object, address string, now time.Time) {
 	for _, item := range items {
 		for key, value := range map[string]any{
 			"traceIp": address, "traceTimeentry": now.Format("2006-01-02T15:04:05.000000+00:00"),
-			"traceTimeentryUnix": float64(now.UnixMicro()) / 1e6, "traceId": strings.ReplaceAll(uuid.NewString(), "-", ""),
+			"traceTimeentryUnix": float64(now.UnixMicro()) / 1e6, "traceId": strings.ReplaceAll(uuid.NewV4().String(), "-", ""),
 		} {
 			item[key], _ = json.Marshal(value) // texts and numbers never fail
 		}

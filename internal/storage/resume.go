@@ -2,6 +2,7 @@ package storage
 
 import (
 	"context"
+	"crypto/sha1"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -10,8 +11,7 @@ import (
 	"path"
 	"strings"
 	"sync"
-
-	"github.com/google/uuid"
+	"uuid"
 )
 
 // OpenAt opens a file for reading from an offset, which must be below the file's size. It also returns the offset at
@@ -63,10 +63,21 @@ func (c *Content) webPartName(file string) string {
 	if !c.Resumable || c.Writer == "" {
 		return c.partName(file)
 	}
-	return withTag(uuid.NewSHA1(uuid.Nil, []byte(c.Writer+"\n"+file)), file)
+	return withTag(uuidOfName(c.Writer+"\n"+file), file)
 }
 
-func taggedPartName(file string) string { return withTag(uuid.New(), file) }
+// uuidOfName returns the UUID of version 5 (RFC 9562) for a name in the nil namespace. Package uuid lacks that version.
+func uuidOfName(name string) uuid.UUID {
+	namespace := uuid.Nil()
+	sum := sha1.Sum(append(namespace[:], name...))
+
+	id := uuid.UUID(sum[:])
+	id[6] = id[6]&0x0f | 0x50 // the version
+	id[8] = id[8]&0x3f | 0x80 // the variant
+	return id
+}
+
+func taggedPartName(file string) string { return withTag(uuid.NewV4(), file) }
 
 func withTag(id uuid.UUID, file string) string {
 	tag := sha256.Sum256([]byte(path.Base(file)))

@@ -10,8 +10,7 @@ import (
 	"path"
 	"sync/atomic"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/dapple-catalogue/dapple/internal/timing"
 )
@@ -97,7 +96,7 @@ func (r *webReplica) uploadPart(ctx context.Context, c *Content) error {
 }
 
 // partName returns a new, random name for a temporary file.
-func partName() string { return ".dapple-" + uuid.NewString() + ".part" }
+func partName() string { return ".dapple-" + uuid.NewV4().String() + ".part" }
 
 // errNotRenamed means that the server refuses an upload under a temporary name, or the rename that follows.
 var errNotRenamed = errors.New("the storage does not rename the file")

@@ -6,8 +6,6 @@ import (
 	"math/rand/v2"
 	"sync"
 	"testing"
-
-	"github.com/google/uuid"
 )
 
 // idSource makes ids depend on the seed, because the id of a rule decides which RSEs it chooses. Unlike with
@@ -23,11 +21,7 @@ func (s *idSource) install(t *testing.T) {
 	s.seed(0)
 	system := cryptorand.Reader
 	cryptorand.Reader = s
-	uuid.SetRand(s)
-	t.Cleanup(func() {
-		cryptorand.Reader = system
-		uuid.SetRand(system)
-	})
+	t.Cleanup(func() { cryptorand.Reader = system })
 }
 
 func (s *idSource) seed(n uint64) {

@@ -85,7 +85,7 @@ func TestEveryCommandIsBelowCmd(t *testing.T) {
 // belongs in test/goclient.
 func TestClientAndItsTestsImportNoServer(t *testing.T) {
 	allowed := []string{
-		goList(t, "-m")[0] + "/client", "github.com/google/uuid", "google.golang.org/protobuf", "github.com/stretchr/testify", "go.uber.org/goleak",
+		goList(t, "-m")[0] + "/client", "google.golang.org/protobuf", "github.com/stretchr/testify", "go.uber.org/goleak",
 	}
 	const withTests = `{{join .Imports " "}} {{join .TestImports " "}} {{join .XTestImports " "}}`
 	for _, imported := range goList(t, "-f", withTests, "./client/...") {

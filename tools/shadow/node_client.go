@@ -9,8 +9,7 @@ import (
 	"strconv"
 	"sync/atomic"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/dapple-catalogue/dapple/internal/timing"
 )
@@ -55,7 +54,7 @@ func (s *server) sendRequest(ctx context.Context, r *request) (*reply, error) {
 	ctx, cancel := context.WithTimeout(ctx, replayTimeout)
 	defer cancel()
 	if r.method != http.MethodGet {
-		r.header.Set("Idempotency-Key", uuid.NewString())
+		r.header.Set("Idempotency-Key", uuid.NewV4().String())
 	}
 	if index := s.index.Load(); index > 0 {
 		r.header.Set(headerMinIndex, strconv.FormatUint(index, 10))

@@ -6,8 +6,7 @@ import (
 	"net/http"
 	"slices"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/dapple-catalogue/dapple/client"
 )
@@ -49,7 +48,7 @@ func (del *deleter) adjustLease(size uint64, end time.Time, err error) error {
 func (w *worker) askForJobs(ctx context.Context, kind string, lease client.Lease, into any) error {
 	repeating, cancel := context.WithTimeout(ctx, w.cfg.Lease/3)
 	defer cancel()
-	same, path := w.cfg.Client.WithKey(uuid.NewString()), []string{kind, "lease"}
+	same, path := w.cfg.Client.WithKey(uuid.NewV4().String()), []string{kind, "lease"}
 	err := same.Call(ctx, http.MethodPost, path, lease, into)
 	for err != nil && !isFinalRefusal(err) && !w.cfg.Once && repeating.Err() == nil {
 		w.cfg.Logger.Warn(noJobs, "error", err)

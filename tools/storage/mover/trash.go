@@ -7,8 +7,7 @@ import (
 	"net/http"
 	"strings"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/storage"
@@ -88,7 +87,7 @@ type trashReport struct {
 // unknown file. The entry has no ID only if the trash is off.
 func (del *deleter) addTrash(ctx context.Context, r trashRequest, info storage.Info) (entry trashEntry, err error) {
 	r.Bytes, r.MoverTime, r.Seconds, r.Mover = info.Size, time.Now().UnixMicro(), int(del.fixedLease().Seconds()), del.describeAbilities(ctx)
-	err = del.cfg.Client.WithKey(uuid.NewString()).Call(ctx, http.MethodPost, []string{"trash", "add"}, r, &entry)
+	err = del.cfg.Client.WithKey(uuid.NewV4().String()).Call(ctx, http.MethodPost, []string{"trash", "add"}, r, &entry)
 	if err == nil {
 		err = entry.checkFields()
 	}

@@ -9,8 +9,7 @@ import (
 	"slices"
 	"sync"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/storage"
@@ -78,7 +77,7 @@ func (w *trashWork) leaseJobs(ctx context.Context, limit int, except []string) (
 		MoverTime int64 `json:"mover_time"`
 	}{w.newLeaseRequest(ctx, limit, except), !w.cfg.KeepTrash && (w.cfg.Delete || w.cfg.Quarantined > 0), now.UnixMicro()}
 	body.Greedy, body.Seconds, body.KeepsLastCopies = false, int(length.Seconds()), true
-	err := w.cfg.Client.WithKey(uuid.NewString()).Call(ctx, http.MethodPost, []string{"trash", "lease"}, body, &leased)
+	err := w.cfg.Client.WithKey(uuid.NewV4().String()).Call(ctx, http.MethodPost, []string{"trash", "lease"}, body, &leased)
 	// If the catalogue refuses to lease trash jobs, keep the mover running. If the cause also affects copies or
 	// deletions, the queues for those jobs stop the mover. A server that lacks the route is an error.
 	if isFinalRefusal(err) && !errors.Is(err, client.ErrNotFound) {

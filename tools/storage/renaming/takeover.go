@@ -8,8 +8,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/shell"
@@ -55,7 +54,7 @@ const keyGUID = "guid"
 func (f *File) shareGUID(before, after json.RawMessage) {
 	switch {
 	case before == nil && after == nil:
-		f.guid = uuid.NewString()
+		f.guid = uuid.NewV4().String()
 		f.meta[keyGUID] = f.guid
 	case after != nil && !bytes.Equal(before, after):
 		f.guid = after

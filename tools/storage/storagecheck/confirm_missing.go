@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/dapple-catalogue/dapple/internal/storage"
@@ -125,7 +125,7 @@ func (w Witnesses) checkAnyExists(ctx context.Context, exists storage.Exists) (e
 // checkMissing returns an error unless the storage says that a file with a random name is missing. It detects a
 // storage that claims to have every file.
 func checkMissing(ctx context.Context, exists storage.Exists) error {
-	there, err := exists(ctx, "dapple-check-"+uuid.NewString())
+	there, err := exists(ctx, "dapple-check-"+uuid.NewV4().String())
 	if there && err == nil {
 		err = errors.New("it says of every name that there is such a file")
 	}

@@ -11,7 +11,7 @@ import (
 // trimChanges drops the oldest events of the change feed that exceed its limits. The command names the last
 // event to drop, so all nodes drop the same ones.
 func (n *Node) trimChanges(ctx context.Context, keep *LeaderWork) error {
-	through, err := readState(n, func(v kv.View) (uint64, error) {
+	through, err := n.readState(func(v kv.View) (uint64, error) {
 		return changes.FindTrim(v, n.cluster.Now().Add(-keep.ChangesMaxAge).UnixMicro(), uint64(keep.ChangesMaxBytes))
 	})
 	if err != nil || through == 0 {

@@ -126,7 +126,7 @@ func (n *Node) metricsText(secrets *redact.Secrets) ([]byte, error) {
 
 // clusterSettingsJSON returns the replicated settings that differ from their defaults.
 func (n *Node) clusterSettingsJSON(secrets *redact.Secrets) ([]byte, error) {
-	settings, err := readState(n, kv.ListSettings)
+	settings, err := n.readState(kv.ListSettings)
 	if err != nil {
 		return nil, err
 	}

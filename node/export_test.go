@@ -9,7 +9,7 @@ import (
 // RaiseFeaturesNow raises the feature level if the node leads and may raise it. It returns the level of the node's state.
 func (n *Node) RaiseFeaturesNow(ctx context.Context) uint64 {
 	n.raiseIfLeading(ctx)
-	level, _ := readState(n, kv.FeatureLevel) // 0 fails the test
+	level, _ := n.readState(kv.FeatureLevel) // 0 fails the test
 	return level
 }
 

@@ -24,7 +24,7 @@ func (n *Node) raiseIfLeading(ctx context.Context) {
 // raiseFeatures raises the cluster's feature level to the highest one that every member supports. That
 // happens at the end of a rolling upgrade.
 func (n *Node) raiseFeatures(ctx context.Context) error {
-	level, err := readState(n, kv.FeatureLevel)
+	level, err := n.readState(kv.FeatureLevel)
 	if err != nil || level >= n.newest {
 		return err
 	}
@@ -53,7 +53,7 @@ func (n *Node) raiseFeatures(ctx context.Context) error {
 // only if all members report a higher one.
 func (n *Node) heldLevel() (uint64, error) {
 	n.logger.Warn("this node holds the feature level: features of a new version stay off until you restart it without --hold-feature-level")
-	return readState(n, kv.FeatureLevel)
+	return n.readState(kv.FeatureLevel)
 }
 
 // newHoldGauge returns the metric that reveals a forgotten --hold-feature-level.
@@ -82,7 +82,7 @@ type announcement struct {
 // announceWhenReady logs which stored settings will take effect at this version's feature level, as soon as the
 // node has caught up with the cluster. In a rolling upgrade, that is long before the cluster reaches that level.
 func (n *Node) announceWhenReady(ctx context.Context) {
-	reached, err := readState(n, func(v kv.View) (bool, error) { return kv.Reached(v, n.newest) })
+	reached, err := n.readState(func(v kv.View) (bool, error) { return kv.Reached(v, n.newest) })
 	if err != nil || reached || !n.awaitCatchUp(ctx) {
 		return
 	}
@@ -98,7 +98,7 @@ func (n *Node) announceUpgrade(level uint64) error {
 	if n.announced.level == level && time.Since(n.announced.at) < announcementAge {
 		return nil
 	}
-	plan, err := readState(n, func(v kv.View) (upgrade.Plan, error) {
+	plan, err := n.readState(func(v kv.View) (upgrade.Plan, error) {
 		return upgrade.List(v, level, n.cluster.Now().UnixMicro(), upgrade.Looks)
 	})
 	if err != nil || plan.From == plan.To {

@@ -98,7 +98,7 @@ const slowMember = 300 * time.Millisecond
 func (n *Node) proposeAllDue(ctx context.Context, size *stepSize, find finder) error {
 	before := uint64(0) // log index of the command that the members must apply before the next proposal
 	for ctx.Err() == nil && n.cluster.IsLeader() && !n.cluster.ExpiryPaused() {
-		next, err := readState(n, func(v kv.View) (due, error) { return find(v, n.cluster.Now().UnixMicro(), size) })
+		next, err := n.readState(func(v kv.View) (due, error) { return find(v, n.cluster.Now().UnixMicro(), size) })
 		if err != nil || next.message == nil {
 			return err
 		}
@@ -141,7 +141,7 @@ func (n *Node) proposeAs(ctx context.Context, issuer string, t command.Type, mes
 }
 
 // readState calls read with a view of this node's state, and returns its result.
-func readState[T any](n *Node, read func(kv.View) (T, error)) (T, error) {
+func (n *Node) readState[T any](read func(kv.View) (T, error)) (T, error) {
 	v, err := n.machine.View()
 	if err != nil {
 		var none T

@@ -26,7 +26,7 @@ func checkPreferredLeaders(names []string) error {
 // them, it returns the defaults without the removal of dead members, which the settings may forbid.
 func (n *Node) memberRules() voters.Rules {
 	rules := voters.Defaults
-	_, err := readState(n, func(v kv.View) (none struct{}, err error) {
+	_, err := n.readState(func(v kv.View) (none struct{}, err error) {
 		settings, err := kv.ListSettings(v)
 		if err != nil {
 			return none, err

@@ -13,7 +13,7 @@ func (n *Node) compareNameSchema(ctx context.Context, want string) {
 	if want == "" || !n.awaitCatchUp(ctx) {
 		return
 	}
-	have, err := readState(n, nameSchema)
+	have, err := n.readState(nameSchema)
 	switch {
 	case ctx.Err() != nil:
 	case err != nil:

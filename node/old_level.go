@@ -35,7 +35,7 @@ func (n *Node) hasServedLevel() bool {
 	if n.levelWait.isOver.Load() {
 		return true
 	}
-	reached, err := readState(n, func(v kv.View) (bool, error) { return kv.Reached(v, kv.PreviousFeatureLevel) })
+	reached, err := n.readState(func(v kv.View) (bool, error) { return kv.Reached(v, kv.PreviousFeatureLevel) })
 	if err != nil || !reached {
 		return false
 	}
@@ -83,7 +83,7 @@ func (n *Node) explainLevel(ctx context.Context, version string) (refusal *comma
 	var level uint64
 	err := n.cluster.Ready(ctx)
 	if err == nil {
-		level, err = readState(n, kv.FeatureLevel)
+		level, err = n.readState(kv.FeatureLevel)
 	}
 	if err != nil {
 		return command.Errorf(command.CodeNotReady, "this node cannot serve the catalogue yet: %v", err), false

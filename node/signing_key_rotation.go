@@ -44,7 +44,7 @@ func (n *Node) rotateKeys(ctx context.Context, rotation keyRotation) error {
 		return nil
 	}
 	rotation.age = max(rotation.age, rotation.lifetime) // faster rotation would keep many keys valid at once
-	keys, err := readState(n, account.SigningKeys)
+	keys, err := n.readState(account.SigningKeys)
 	if err != nil {
 		return err
 	}

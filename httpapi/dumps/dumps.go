@@ -56,7 +56,7 @@ func mayDumpFiles(req *edge.Request) (onlyScopes []string, err error) {
 	if command.CodeOf(refused) != command.CodeAccessDenied {
 		return nil, refused
 	}
-	return edge.ReadLocal(req, func(v kv.View) ([]string, error) {
+	return req.ReadLocal(func(v kv.View) ([]string, error) {
 		for element, err := range rse.AllShared(v) {
 			if err != nil {
 				return nil, err

@@ -52,7 +52,7 @@ func (req *Request) admitDecoding(body []byte) (err error) {
 
 	write := limits.Write{Received: int64(len(body)), Decoded: rucio.DecodedSize(body)}
 	if write.IsLarge() && req.Ticket().IsPending() {
-		write.HasRate, err = readView(req, brief|unconfined, func(v kv.View) (bool, error) { return share.Applies(v, req.Issuer()) })
+		write.HasRate, err = req.readView(brief|unconfined, func(v kv.View) (bool, error) { return share.Applies(v, req.Issuer()) })
 		if err != nil {
 			return err
 		}

@@ -17,7 +17,7 @@ func (req *Request) refuseDuringPause(message proto.Message) error {
 		return nil
 	}
 
-	paused, err := readView(req, brief|unconfined, kv.DeletionsPaused)
+	paused, err := req.readView(brief|unconfined, kv.DeletionsPaused)
 	if err != nil {
 		return err
 	}

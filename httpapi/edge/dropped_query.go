@@ -45,7 +45,7 @@ func (req *Request) DroppedQueries(message proto.Message) (map[int]error, error)
 		return nil, nil
 	}
 
-	return ReadFresh(req, func(v kv.View) (map[int]error, error) {
+	return req.ReadFresh(func(v kv.View) (map[int]error, error) {
 		refused := map[int]error{}
 		for _, q := range queried {
 			dropped, err := q.isDropped(v)
@@ -61,11 +61,11 @@ func (req *Request) DroppedQueries(message proto.Message) (map[int]error, error)
 }
 
 // ReadFresh is ReadLocal after this node has caught up with the leader. It is for the check of a write.
-func ReadFresh[T any](req *Request, read func(kv.View) (T, error)) (value T, err error) {
+func (req *Request) ReadFresh[T any](read func(kv.View) (T, error)) (value T, err error) {
 	if err := req.WaitFor(req.Shared.freshness.ReadIndex); err != nil {
 		return value, err
 	}
-	return ReadLocal(req, read)
+	return req.ReadLocal(read)
 }
 
 // refusal does not repeat the query, which may have a secret.

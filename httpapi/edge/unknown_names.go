@@ -132,7 +132,7 @@ func (req *Request) UnlessUnknownAllowed(refusal error) error {
 		return nil
 	}
 
-	allowed, err := readView(req, brief, kv.AllowsUnknownParameters)
+	allowed, err := req.readView(brief, kv.AllowsUnknownParameters)
 	if err != nil {
 		return err
 	}

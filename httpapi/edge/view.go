@@ -50,7 +50,7 @@ func (req *Request) openView(use viewUse) (state.View, error) {
 }
 
 // readView calls read with a view. Unless the work is brief, it waits for the request's turn first.
-func readView[T any](req *Request, use viewUse, read func(kv.View) (T, error)) (value T, err error) {
+func (req *Request) readView[T any](use viewUse, read func(kv.View) (T, error)) (value T, err error) {
 	if use&brief == 0 {
 		if err := req.beginViewWork(limits.Read{Turn: limits.AnyTurn}); err != nil {
 			return value, err

@@ -96,7 +96,7 @@ func newPermitServer(t *testing.T) *routeServer {
 func TestEveryViewTakesAPermit(t *testing.T) {
 	ways := map[string]func(req *Request, work func()){
 		"ReadLocal": func(req *Request, work func()) {
-			_, _ = ReadLocal(req, func(kv.View) (any, error) { work(); return nil, nil })
+			_, _ = req.ReadLocal(func(kv.View) (any, error) { work(); return nil, nil })
 			req.WriteEmpty()
 		},
 		"ReadJSON": func(req *Request, work func()) {
@@ -118,7 +118,7 @@ func TestEveryViewTakesAPermit(t *testing.T) {
 					ways[name](req, func() {
 						started.Add(1)
 						<-end
-						_, err := ReadLocal(req, func(kv.View) (any, error) { return nil, nil }) // a second view, while others queue
+						_, err := req.ReadLocal(func(kv.View) (any, error) { return nil, nil }) // a second view, while others queue
 						assert.NoError(t, err)
 					})
 				}
@@ -126,7 +126,7 @@ func TestEveryViewTakesAPermit(t *testing.T) {
 					ctx, cancel := context.WithTimeout(req.Context(), time.Second)
 					defer cancel()
 					req.Request = req.Request.WithContext(ctx)
-					_, err := ReadLocal(req, func(kv.View) (any, error) { return nil, nil })
+					_, err := req.ReadLocal(func(kv.View) (any, error) { return nil, nil })
 					assert.ErrorIs(t, err, context.DeadlineExceeded)
 				}
 				quick := func(req *Request) { ways[name](req, func() {}) }
@@ -210,7 +210,7 @@ func TestARequestThatMissedACheckProposesNothing(t *testing.T) {
 			defer cancel()
 			connected := req.Request
 			req.Request = connected.WithContext(ctx)
-			_, _ = ReadLocal(req, func(kv.View) (any, error) { return nil, nil })
+			_, _ = req.ReadLocal(func(kv.View) (any, error) { return nil, nil })
 			assert.Error(t, ctx.Err(), "the check did not wait")
 
 			release()

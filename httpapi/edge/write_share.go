@@ -15,7 +15,7 @@ func (req *Request) checkBytes(size int) error {
 		return nil
 	}
 
-	most, err := readView(req, brief|unconfined, func(v kv.View) (int, error) { return share.MostWork(v, req.Issuer()) })
+	most, err := req.readView(brief|unconfined, func(v kv.View) (int, error) { return share.MostWork(v, req.Issuer()) })
 	if err != nil {
 		return err
 	}
@@ -28,7 +28,7 @@ func (req *Request) explainThrottle(err error) error {
 		return err
 	}
 
-	rate, err := readView(req, brief|unconfined, share.Work.In)
+	rate, err := req.readView(brief|unconfined, share.Work.In)
 	if err != nil {
 		return err
 	}

@@ -115,7 +115,7 @@ func changeSetting(req *edge.Request, value string, originalEnded bool) {
 
 // refuseUnconfirmedResumption returns an error if the cluster's original may still use the storage.
 func refuseUnconfirmedResumption(req *edge.Request) error {
-	restored, err := edge.ReadLocal(req, kv.IsPausedSinceRestore)
+	restored, err := req.ReadLocal(kv.IsPausedSinceRestore)
 	if err != nil {
 		return err
 	}

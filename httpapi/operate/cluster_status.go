@@ -87,8 +87,8 @@ func (o *Operator) showStatus(req *edge.Request) {
 		if level < kv.NewestFeatureLevel && status.ClusterID != "" {
 			status.NextLevel = kv.NewestFeatureLevel
 		}
-		status.IndexedPercent, _ = edge.ReadLocal(req, indexes.Percent)
-		status.EndingAPIKeys, _ = edge.ReadLocal(req, endingKeys)
+		status.IndexedPercent, _ = req.ReadLocal(indexes.Percent)
+		status.EndingAPIKeys, _ = req.ReadLocal(endingKeys)
 	}
 
 	if err := req.Shared.CheckLevel(); err != nil && status.Writes.Accepted {

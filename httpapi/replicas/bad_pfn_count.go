@@ -32,7 +32,7 @@ func reportUnmatched(req *edge.Request, c *command.DeclareBadPFNs, index uint64,
 
 func countUnmatched(req *edge.Request, c *command.DeclareBadPFNs, index uint64) (unmatched int, err error) {
 	if req.Shared.Reader().AppliedIndex() >= index { // waiting for the index would take longer than the lookups
-		mayBeStored, err := edge.ReadLocal(req, func(v kv.View) (bool, error) { return mayHaveStoredPFNs(v, c) })
+		mayBeStored, err := req.ReadLocal(func(v kv.View) (bool, error) { return mayHaveStoredPFNs(v, c) })
 		if err != nil {
 			return 0, err
 		}

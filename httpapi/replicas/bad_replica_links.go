@@ -25,7 +25,7 @@ type declaredURLs struct {
 
 // readDeclaredURLs calls read with this node's current state, for a number of texts.
 func readDeclaredURLs(req *edge.Request, texts int, read func(d *declaredURLs) error) error {
-	_, err := edge.ReadLocal(req, func(v kv.View) (none struct{}, err error) {
+	_, err := req.ReadLocal(func(v kv.View) (none struct{}, err error) {
 		d, err := newDeclaredURLs(req.Context(), v, texts)
 		if err != nil {
 			return none, err

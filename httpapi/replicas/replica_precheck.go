@@ -47,7 +47,7 @@ func (w *replicaWrite) checkPaths(req *edge.Request, add *command.AddReplicas) (
 		return nil, nil
 	}
 
-	return edge.ReadFresh(req, func(v kv.View) (itemRefusals, error) {
+	return req.ReadFresh(func(v kv.View) (itemRefusals, error) {
 		element, err := rse.GetShared(v, add.Rse)
 		if err != nil {
 			return nil, err

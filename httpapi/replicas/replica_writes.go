@@ -118,7 +118,7 @@ func (w *replicaWrite) readOutcome(req *edge.Request, result command.Result) (*c
 
 // isCataloguedFolder reports whether an RSE has the attribute in_place. It is false if the node cannot tell.
 func isCataloguedFolder(req *edge.Request, name string) bool {
-	element, err := edge.ReadLocal(req, func(v kv.View) (*rse.RSE, error) { return rse.GetShared(v, name) })
+	element, err := req.ReadLocal(func(v kv.View) (*rse.RSE, error) { return rse.GetShared(v, name) })
 	if err != nil {
 		return false
 	}

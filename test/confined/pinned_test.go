@@ -83,5 +83,5 @@ func TestUnfilteredViewsArePinned(t *testing.T) {
 		}
 		return nil
 	}))
-	requirePinned(t, "testdata/unfiltered_views.txt", lines, "Use req.View or edge.ReadLocal, unless nothing from that view can reach a confined account.")
+	requirePinned(t, "testdata/unfiltered_views.txt", lines, "Use req.View or req.ReadLocal, unless nothing from that view can reach a confined account.")
 }

@@ -133,7 +133,7 @@ func addTrash(req *edge.Request) {
 		body.Use("scope", "name", "lease") // movers send an empty job to say that the file is no replica
 	}
 	if c.Path != "" && body.Err == nil {
-		if _, err := edge.ReadLocal(req, func(v kv.View) (any, error) { return nil, checkStillDark(v, req.Issuer(), c.Job.Rse, c.Path) }); err != nil {
+		if _, err := req.ReadLocal(func(v kv.View) (any, error) { return nil, checkStillDark(v, req.Issuer(), c.Job.Rse, c.Path) }); err != nil {
 			req.Fail(err)
 			return
 		}

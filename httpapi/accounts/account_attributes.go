@@ -56,7 +56,7 @@ func getAccountAttribute(req *edge.Request) {
 }
 
 func addAccountAttribute(req *edge.Request) {
-	body := req.Fields()
+	body := req.BodyFields()
 	set := &command.SetAccountAttribute{Account: req.Param("account"), Key: req.Param("key"), Value: body.RequiredString("value")}
 	if key, _ := body.Object.OptionalString("key"); key == set.Key {
 		body.Use("key") // Rucio's client repeats the key of the path

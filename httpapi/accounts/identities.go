@@ -61,7 +61,7 @@ func listIdentities(req *edge.Request) {
 }
 
 func (i *identityHandlers) addIdentity(req *edge.Request) {
-	body := req.Fields()
+	body := req.BodyFields()
 	add := &command.AddIdentity{
 		Account: req.Param("account"), Identity: body.RequiredString("identity"), Type: body.RequiredString("authtype"),
 		Email: body.RequiredString("email"), Default: body.FlexibleBool("default", false),
@@ -132,7 +132,7 @@ func (i *identityHandlers) checkIdentity(req *edge.Request, add *command.AddIden
 }
 
 func deleteIdentity(req *edge.Request) {
-	body := req.Fields()
+	body := req.BodyFields()
 	drop := &command.DeleteIdentity{
 		Account: req.Param("account"), Identity: body.RequiredString("identity"), Type: body.RequiredString("authtype"),
 	}

@@ -10,7 +10,7 @@ import (
 // setPassword changes a password: that of the token's own user name, {"current": ..., "password":
 // ...}, or as an admin that of another, {"identity": ..., "password": ...}.
 func (s *Service) setPassword(req *edge.Request) {
-	body := req.Fields()
+	body := req.BodyFields()
 	secret := body.RequiredString("password")
 	if body.Has("identity") == body.Has("current") {
 		body.Check(command.Errorf(command.CodeInvalidValue,

@@ -64,7 +64,7 @@ func attachMany(req *edge.Request) {
 
 // detachChildren serves DELETE /dids/<scope>/<name>/dids.
 func detachChildren(req *edge.Request) {
-	body := req.Fields()
+	body := req.BodyFields()
 	dids, err := body.DIDs(req.Limits().Items, true)
 	body.Check(err)
 	detach := &command.DetachDIDs{}

@@ -30,7 +30,7 @@ func newFileGroup(group *query.FileGroup) fileGroup {
 
 // previewDeletion serves POST /dids/deletion_preview.
 func previewDeletion(req *edge.Request) {
-	body := req.Fields()
+	body := req.BodyFields()
 	dids, err := body.DIDs(req.Limits().Items, true)
 	body.Check(err)
 	if body.Err != nil {

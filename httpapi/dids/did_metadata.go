@@ -32,7 +32,7 @@ func timeOf(meta []did.MetadataEntry, key string) any {
 
 // setMetadata serves POST and PUT /dids/<scope>/<name>/meta.
 func setMetadata(req *edge.Request) {
-	body := req.Fields()
+	body := req.BodyFields()
 	body.Require("meta")
 	if raw := body.Object["meta"]; len(raw) > 0 && raw[0] != '{' {
 		body.Check(command.Errorf(command.CodeInvalidObject, "'meta' must be an object, not %s", rucio.Abridge(raw)))
@@ -44,7 +44,7 @@ func setMetadata(req *edge.Request) {
 
 // setMetadataKey serves POST /dids/<scope>/<name>/meta/<key>.
 func setMetadataKey(req *edge.Request) {
-	body, key := req.Fields(), req.Param("key")
+	body, key := req.BodyFields(), req.Param("key")
 	body.Require("value")
 	value, err := rucio.CompactJSON(body.Raw("value"))
 	body.Check(err)
@@ -84,7 +84,7 @@ func deleteMetadata(req *edge.Request) {
 
 // setMetadataOfMany serves POST /dids/bulkdidsmeta.
 func setMetadataOfMany(req *edge.Request) {
-	body := req.Fields()
+	body := req.BodyFields()
 	change, err := newSetMetadata(body, req.Limits().Items)
 	body.Check(err)
 	if body.Err == nil && len(change.Dids) == 0 {

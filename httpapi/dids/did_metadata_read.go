@@ -137,7 +137,7 @@ func getMetadata(req *edge.Request) {
 // getMetadataOfMany serves POST /dids/bulkmeta. DIDs that do not exist are omitted or, if the body sets the option
 // inherit, listed without metadata.
 func getMetadataOfMany(req *edge.Request) {
-	body := req.Fields()
+	body := req.BodyFields()
 	dids, err := body.DIDs(req.Limits().Items, true)
 	body.Check(err)
 	inherit := body.FlexibleBool("inherit", false)

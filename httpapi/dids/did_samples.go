@@ -16,7 +16,7 @@ func sampleRoutes() []edge.Route {
 
 // addSample serves POST /dids/sample. It creates a dataset from randomly chosen files of a DID.
 func addSample(req *edge.Request) {
-	body := req.Fields()
+	body := req.BodyFields()
 	scope, name := body.RequiredString("input_scope"), body.RequiredString("input_name")
 	datasetScope, datasetName := body.RequiredString("output_scope"), body.RequiredString("output_name")
 	body.RequireValue("nbfiles")

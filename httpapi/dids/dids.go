@@ -104,7 +104,7 @@ func dynamicDepth(req *edge.Request) (string, error) {
 
 // addDID serves POST /dids/<scope>/<name>.
 func addDID(req *edge.Request) {
-	body := req.Fields()
+	body := req.BodyFields()
 	scope, name := req.DID()
 	n, err := body.Collection(scope, name, req.Limits().Items)
 	body.Check(err)
@@ -158,7 +158,7 @@ func proposeDIDs(req *edge.Request, add *command.AddDIDs, wanted []*command.AddR
 
 // setDIDStatus serves PUT /dids/<scope>/<name>/status.
 func setDIDStatus(req *edge.Request) {
-	body := req.Fields()
+	body := req.BodyFields()
 	scope, name := req.DID()
 	for key := range body.Object {
 		if key != "open" {

@@ -38,7 +38,7 @@ func bodyServer(t *testing.T, limits Limits) (*routeServer, *atomic.Int64) {
 
 // bodyIsGood reads a body that may be missing, and answers what is wrong with it.
 func bodyIsGood(req *Request) bool {
-	body := req.OptionalFields()
+	body := req.OptionalBodyFields()
 	if body.Err != nil {
 		req.Fail(body.Err)
 	}

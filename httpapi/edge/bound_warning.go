@@ -20,12 +20,12 @@ func (req *Request) WarnOfBounds(conditions []query.Condition) {
 			continue
 		}
 		if rangetime.IsUnreadable(c.Value) {
-			req.Tell(headerWarning, fmt.Sprintf("%+.64q is compared with the text %+.64q, letter by letter: write a time such as %s",
+			req.SetResponseHeader(headerWarning, fmt.Sprintf("%+.64q is compared with the text %+.64q, letter by letter: write a time such as %s",
 				key, c.Value, rangetime.Example))
 			return
 		}
 		if date := rangetime.MeantDate(key, c.Value); date != "" {
-			req.Tell(headerWarning, fmt.Sprintf("%+.64q is compared with %s, which is not read as a date: to compare times, write %s", key, c.Value, date))
+			req.SetResponseHeader(headerWarning, fmt.Sprintf("%+.64q is compared with %s, which is not read as a date: to compare times, write %s", key, c.Value, date))
 			return
 		}
 	}

@@ -13,7 +13,7 @@ import (
 //
 // Nodes of every later release must find the release in the same place: a User-Agent such as dapple-go/0.13.0.
 func (req *Request) isFromNewerRelease() bool {
-	for product := range strings.FieldsSeq(req.Field("User-Agent")) {
+	for product := range strings.FieldsSeq(req.RequestHeader("User-Agent")) {
 		name, release, _ := strings.Cut(product, "/")
 		if strings.HasPrefix(name, "dapple-") {
 			return slices.Compare(releaseNumbers(release), releaseNumbers(version.Number)) > 0
@@ -25,7 +25,7 @@ func (req *Request) isFromNewerRelease() bool {
 // IsFromOldGoClient reports whether a write may come from a command or Go client before 0.13.0. These name no release,
 // and give each write an idempotency key.
 func (req *Request) IsFromOldGoClient() bool {
-	return strings.HasPrefix(req.Field("User-Agent"), "Go-http-client/") && req.Field(headerKey) != ""
+	return strings.HasPrefix(req.RequestHeader("User-Agent"), "Go-http-client/") && req.RequestHeader(headerKey) != ""
 }
 
 // releaseNumbers returns the numbers of a version such as 0.13.0 or 0.14.0-dev.1, or nil if it is malformed.

@@ -22,7 +22,7 @@ func (req *Request) IgnoreQuery(key string) { delete(req.usedValues, key) }
 // IgnoreKeys reports keys of the body, or of its items, as ignored.
 func (req *Request) IgnoreKeys(keys ...string) { req.keys.Ignore(keys...) }
 
-// Keys returns the record of the body's keys. A handler that does not use Fields must open the body's objects there.
+// Keys returns the record of the body's keys. A handler that does not use BodyFields must open the body's objects there.
 func (req *Request) Keys() *rucio.KeyRecord { return &req.keys }
 
 // useQuery records that the first value of each of the query parameters takes effect.
@@ -56,7 +56,7 @@ func (req *Request) reportIgnored(status int) {
 		}
 	}
 	if names != nil {
-		req.Tell(HeaderIgnored, listNames(names))
+		req.SetResponseHeader(HeaderIgnored, listNames(names))
 	}
 }
 

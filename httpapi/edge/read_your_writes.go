@@ -28,7 +28,7 @@ func (req *Request) setSession(index uint64) {
 
 	// Build the cookie by hand for speed: http.SetCookie would validate and quote each part on every write request.
 	cookie := SessionCookie + "=" + hex.EncodeToString(id[:]) + ":" + strconv.FormatUint(index, 10) + attributes
-	req.Tell("Set-Cookie", cookie) // replaces the cookie of an earlier command of this request
+	req.SetResponseHeader("Set-Cookie", cookie) // replaces the cookie of an earlier command of this request
 }
 
 // SessionIndex returns the Raft log index of the client's last write: the highest index in the request's session

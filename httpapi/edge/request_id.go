@@ -29,7 +29,7 @@ func (ids *requestIDs) nextID() string {
 // otherwise a generated id.
 func (req *Request) ID() string {
 	if req.id == "" {
-		if req.id = req.Field(HeaderRequestID); !isValidClientID(req.id) {
+		if req.id = req.RequestHeader(HeaderRequestID); !isValidClientID(req.id) {
 			req.id = req.Shared.requestIDs.nextID()
 		}
 	}

@@ -64,7 +64,7 @@ func getSetting(req *edge.Request) {
 
 // setSetting sets a cluster setting to the field "value" of the request body.
 func setSetting(req *edge.Request) {
-	body := req.Fields()
+	body := req.BodyFields()
 	value := body.RequiredString("value")
 	if value == "" {
 		body.Check(command.Errorf(command.CodeInvalidValue,
@@ -87,7 +87,7 @@ func resetSetting(req *edge.Request) {
 		return
 	}
 
-	body := req.OptionalFields()
+	body := req.OptionalBodyFields()
 	originalEnded := body.OptionalBool("original_ended", false)
 	if body.Err != nil {
 		req.Fail(body.Err)

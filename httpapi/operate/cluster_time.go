@@ -16,7 +16,7 @@ func (o *Operator) timeRoutes() []edge.Route {
 // confirmTime handles an operator's confirmation that the clock of a one-voter cluster is right after a jump, so
 // that writes resume.
 func (o *Operator) confirmTime(req *edge.Request) {
-	body := req.Fields()
+	body := req.BodyFields()
 	text := body.RequiredString("time")
 	now, err := time.Parse(time.RFC3339, text)
 	if err != nil {

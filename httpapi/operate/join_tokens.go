@@ -21,7 +21,7 @@ const joinTokenLifetime = 3600
 // addJoinToken registers a token that lets one new member join. If the client sends the digest of a token that it
 // generated, the request is safe to repeat. Otherwise the node generates the token and returns it.
 func (o *Operator) addJoinToken(req *edge.Request) {
-	body := req.Fields()
+	body := req.BodyFields()
 	lifetime := body.OptionalUint("lifetime", uint64(account.MaxJoinTokenLifetime.Seconds()), joinTokenLifetime)
 	digest, err := givenDigest(req, body.OptionalString("digest"))
 	body.Check(err)

@@ -23,12 +23,12 @@ func (o *Operator) memberRoutes() []edge.Route {
 
 // removeMember takes a member out of the cluster.
 func (o *Operator) removeMember(req *edge.Request) {
-	o.changeMember(req, req.OptionalFields(), cluster.MemberChange{Action: voters.Remove, Member: req.Param("member")})
+	o.changeMember(req, req.OptionalBodyFields(), cluster.MemberChange{Action: voters.Remove, Member: req.Param("member")})
 }
 
 // setMemberRole promotes or demotes a member.
 func (o *Operator) setMemberRole(req *edge.Request) {
-	body := req.Fields()
+	body := req.BodyFields()
 	c := cluster.MemberChange{Member: req.Param("member")}
 	switch role := body.RequiredString("role"); role {
 	case "voter":
@@ -43,7 +43,7 @@ func (o *Operator) setMemberRole(req *edge.Request) {
 
 // transferLeader transfers leadership to another member.
 func (o *Operator) transferLeader(req *edge.Request) {
-	body := req.OptionalFields()
+	body := req.OptionalBodyFields()
 	o.changeMember(req, body, cluster.MemberChange{Action: members.Lead, Member: body.OptionalString("member")})
 }
 

@@ -19,7 +19,7 @@ func declareBad(req *edge.Request) {
 	if _, ok := req.Negotiate(edge.TypeJSON); !ok {
 		return
 	}
-	body := req.Fields()
+	body := req.BodyFields()
 	pfns, replicas, err := decodeTargets(body, req.Limits().Items, "replicas", "pfns")
 	body.Check(err)
 	body.CheckGuess(len(pfns)+len(replicas), "pfns")
@@ -57,7 +57,7 @@ const maxRepeatedRSE = 255
 
 // declareBadDIDs declares the replicas of DIDs at one RSE bad.
 func declareBadDIDs(req *edge.Request) {
-	body := req.Fields()
+	body := req.BodyFields()
 	rse := body.RequiredString("rse")
 	if len(rse) > maxRepeatedRSE {
 		body.Check(command.Errorf(command.CodeRSENotFound, "'rse' has %d bytes, and the limit is %d", len(rse), maxRepeatedRSE))
@@ -86,7 +86,7 @@ func declareSuspicious(req *edge.Request) {
 	if _, ok := req.Negotiate(edge.TypeJSON); !ok {
 		return
 	}
-	body := req.Fields()
+	body := req.BodyFields()
 	pfns, replicas, err := decodeTargets(body, req.Limits().Items, "pfns", "replicas")
 	body.Check(err)
 	body.CheckGuess(len(pfns)+len(replicas), "pfns")
@@ -193,7 +193,7 @@ func writeNotDeclared(req *edge.Request, payload []byte, targets *declaration) {
 
 // declareBadPFNs declares the replicas at PFNs bad, suspicious or temporarily unavailable.
 func declareBadPFNs(req *edge.Request) {
-	body := req.Fields()
+	body := req.BodyFields()
 	message := &command.DeclareBadPFNs{Pfns: body.Strings("pfns", req.Limits().Items)}
 	body.CheckGuess(len(message.Pfns), "pfns")
 	state, err := declaredState(body)

@@ -68,7 +68,7 @@ func showCompleteness(req *edge.Request) {
 // listReplicasOfDatasets lists, for each dataset in the request body, how much of it is available at each RSE. A
 // dataset that is named twice is listed once.
 func listReplicasOfDatasets(req *edge.Request) {
-	body := req.Fields()
+	body := req.BodyFields()
 	body.Require("dids")
 	names, err := body.LooseDIDs(req.HasPathNames, req.Limits().Items)
 	body.Check(err)

@@ -14,7 +14,7 @@ func didsOfPFNs(req *edge.Request) {
 	if _, ok := req.Negotiate(edge.TypeLines); !ok {
 		return
 	}
-	body := req.Fields()
+	body := req.BodyFields()
 	body.Require("rse")
 	rse, pfns := body.OptionalString("rse"), body.Strings("pfns", req.Limits().Items)
 	if body.Err != nil {

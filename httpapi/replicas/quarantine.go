@@ -16,7 +16,7 @@ import (
 
 // quarantineFiles records files that are stored at an RSE but are not replicas.
 func quarantineFiles(req *edge.Request) {
-	body := req.Fields()
+	body := req.BodyFields()
 	message, err := readQuarantine(body, req.Limits().Items)
 	body.Check(err)
 	body.CheckGuess(len(message.GetFiles()), "replicas")
@@ -145,7 +145,7 @@ func deletionProtocols(v state.View, at *rse.RSE, isEarlierMover bool) ([]*rse.P
 
 // releaseQuarantined serves DELETE /replicas/quarantine.
 func releaseQuarantined(req *edge.Request) {
-	body := req.Fields()
+	body := req.BodyFields()
 	release := &command.ReleaseQuarantined{Rse: body.RequiredString("rse")}
 	items, err := rucio.RequiredItems[rucio.Object](body.Use("replicas"), "replicas", req.Limits().Items)
 	body.Check(err)

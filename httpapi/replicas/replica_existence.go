@@ -18,7 +18,7 @@ import (
 // checkExistence reports for many DIDs whether they exist, and for files at which RSEs, in the order of
 // the request. Each DID costs one read of the store.
 func checkExistence(req *edge.Request) {
-	body := req.Fields()
+	body := req.BodyFields()
 	dids, err := body.DIDs(req.Limits().Items, true)
 	body.Check(err)
 	expression := body.OptionalString("rse_expression")

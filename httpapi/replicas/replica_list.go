@@ -93,7 +93,7 @@ func (r *replicaLists) listReplicas(req *edge.Request) {
 		return
 	}
 	l := replicaListing{contentType: contentType, glfn: "generic"}
-	body := req.Fields()
+	body := req.BodyFields()
 	l.readBody(body, req.Limits().Items, req.HasPathNames)
 	if body.FlexibleBool("keepers", false) {
 		l.query.KeepersFor = req.Issuer()

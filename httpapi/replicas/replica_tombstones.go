@@ -28,7 +28,7 @@ func replaceTombstones(req *edge.Request) {
 }
 
 func readTombstones(req *edge.Request, timed bool) *command.SetTombstones {
-	body := req.Fields()
+	body := req.BodyFields()
 	items, err := body.OptionalItems("replicas", req.Limits().Items)
 	body.Check(err)
 	body.CheckGuess(len(items), "replicas")

@@ -58,7 +58,7 @@ func getRSEAttribute(req *edge.Request) {
 }
 
 func setRSEAttribute(req *edge.Request) {
-	body := req.Fields()
+	body := req.BodyFields()
 	raw, err := body.Required("value")
 	body.Check(err)
 	value, err := attributeText(raw)

@@ -59,7 +59,7 @@ func addDistance(req *edge.Request) { setDistance(req, false) }
 func updateDistance(req *edge.Request) { setDistance(req, true) }
 
 func setDistance(req *edge.Request, update bool) {
-	body := req.Fields()
+	body := req.BodyFields()
 	distance, err := distanceOf(body)
 	body.Check(err)
 	set := &command.SetDistance{

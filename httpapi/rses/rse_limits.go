@@ -25,7 +25,7 @@ func getRSELimits(req *edge.Request) {
 }
 
 func setRSELimit(req *edge.Request) {
-	body := req.Fields()
+	body := req.BodyFields()
 	set := &command.SetRSELimit{Rse: req.Param("rse"), Name: body.RequiredString("name")}
 	body.RequireValue("value")
 	if number := json.Number(""); json.Unmarshal(body.Object["value"], &number) == nil && number != "" { // like Rucio, also accept a number in a JSON string
@@ -36,7 +36,7 @@ func setRSELimit(req *edge.Request) {
 }
 
 func deleteRSELimit(req *edge.Request) {
-	body := req.Fields()
+	body := req.BodyFields()
 	drop := &command.DeleteRSELimit{Rse: req.Param("rse"), Name: body.RequiredString("name")}
 	req.ProposeEmpty(command.TypeDeleteRSELimit, drop)
 }

@@ -123,7 +123,7 @@ func getProtocols(req *edge.Request) {
 }
 
 func addProtocol(req *edge.Request) {
-	body := req.Fields()
+	body := req.BodyFields()
 	settings, err := protocolSettings(body)
 	body.Check(err)
 	body.Check(refusePassword(settings.GetHostname()))
@@ -135,7 +135,7 @@ func addProtocol(req *edge.Request) {
 }
 
 func updateProtocol(req *edge.Request) {
-	body := req.Fields()
+	body := req.BodyFields()
 	update := &command.UpdateProtocols{Rse: req.Param("rse"), Scheme: req.Param("scheme")}
 	var err error
 	update.Hostname, update.Port, err = protocolAddress(req)

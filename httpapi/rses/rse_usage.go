@@ -139,7 +139,7 @@ func listRSEUsageHistory(req *edge.Request) {
 }
 
 func setRSEUsage(req *edge.Request) {
-	body := req.Fields()
+	body := req.BodyFields()
 	report := &command.SetRSEUsage{Rse: req.Param("rse"), Source: body.RequiredString("source")}
 	for _, f := range [...]struct {
 		key   string

@@ -145,7 +145,7 @@ func newRSEItem(r *rse.RSE) map[string]any {
 }
 
 func addRSE(req *edge.Request) {
-	body, name := req.OptionalFields(), req.Param("rse")
+	body, name := req.OptionalBodyFields(), req.Param("rse")
 	body.Check(names.Validate("rse", name))
 	if body.Has("availability") && slices.ContainsFunc(availabilities[:], body.Has) {
 		body.Check(command.Errorf(command.CodeInputValidation,
@@ -161,7 +161,7 @@ func addRSE(req *edge.Request) {
 }
 
 func updateRSE(req *edge.Request) {
-	body := req.OptionalFields()
+	body := req.OptionalBodyFields()
 	update := &command.UpdateRSE{Name: req.Param("rse")}
 	body.Check(rseUpdate(body, update))
 	req.ProposeCreated(command.TypeUpdateRSE, update)

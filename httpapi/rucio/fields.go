@@ -12,7 +12,7 @@ import (
 // after the last field. Its methods are those of Object. They also note in a KeyRecord which keys were read, which a
 // direct access to the Object does not.
 //
-//	body := req.Fields()
+//	body := req.BodyFields()
 //	add := &command.AddScope{Name: body.RequiredString("name"), Account: body.OptionalString("account")}
 //	req.ProposeCreated(command.TypeAddScope, add) // or responds with the error
 type Fields struct {

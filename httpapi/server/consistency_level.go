@@ -88,7 +88,7 @@ func (s *Server) awaitFreshness(req *edge.Request) error {
 		d.level = d.fallbackLevel()
 	}
 	s.servedReads[d.level].Inc()
-	req.Tell(headerLevel, string(d.level))
+	req.SetResponseHeader(headerLevel, string(d.level))
 	return nil
 }
 
@@ -184,7 +184,7 @@ func (s *Server) defaultDemand(route *edge.Route, index uint64) freshnessDemand 
 // in the request's session cookie and its header X-Dapple-Min-Index, or 0 if it has neither.
 func (s *Server) minIndex(req *edge.Request) (uint64, error) {
 	index := req.SessionIndex()
-	text := req.Field(headerMinIndex)
+	text := req.RequestHeader(headerMinIndex)
 	if text == "" {
 		return index, nil
 	}
@@ -198,7 +198,7 @@ func (s *Server) minIndex(req *edge.Request) (uint64, error) {
 // headerOrQuery returns a value that a client may send as a header or as a query parameter. If it sends both,
 // they must be equal.
 func headerOrQuery(req *edge.Request, header, key string) (text string, given bool, err error) {
-	text = req.Field(header)
+	text = req.RequestHeader(header)
 	if req.Request.URL.RawQuery == "" {
 		return text, text != "", nil
 	}

@@ -126,7 +126,7 @@ func (f *freshReads) await(req *edge.Request, rule fallbackRule) (err error) {
 	}
 
 	req.FellBack = true
-	req.Tell(headerFallback, "true")
+	req.SetResponseHeader(headerFallback, "true")
 	return nil
 }
 

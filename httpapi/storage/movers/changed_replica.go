@@ -13,7 +13,7 @@ import (
 // reportChanged handles POST /replicas/changed. The response says whether the replica was marked as changed, which
 // happens if its file was modified after it was registered or copied.
 func reportChanged(req *edge.Request) {
-	body := req.Fields()
+	body := req.BodyFields()
 	c := &command.DeclareDamaged{
 		Rse: body.RequiredString("rse"), Scope: body.RequiredString("scope"), Name: body.RequiredString("name"),
 		Reason: body.RequiredString("reason"), Version: body.OptionalUint("if_version", math.MaxInt64, 0),

@@ -72,7 +72,7 @@ func leaseCopies(req *edge.Request) {
 // renewCopies handles POST /transfers/renew. It responds with the jobs that the mover still holds, and the
 // new end of their lease.
 func renewCopies(req *edge.Request) {
-	body := req.Fields()
+	body := req.BodyFields()
 	renew := &command.RenewLeases{Seconds: leaseSeconds(body)}
 	names, err := rucio.RequiredStructs[jobName](body, "jobs", req.Limits().Items)
 	body.Check(err)

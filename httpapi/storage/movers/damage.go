@@ -21,7 +21,7 @@ func damageRoutes() []edge.Route {
 // declareDamaged handles POST /replicas/damaged. It responds with the state that the replica was declared
 // to have.
 func declareDamaged(req *edge.Request) {
-	body := req.Fields()
+	body := req.BodyFields()
 	result, ok := req.Propose(command.TypeDeclareDamaged, &command.DeclareDamaged{
 		Rse: body.RequiredString("rse"), Scope: body.RequiredString("scope"), Name: body.RequiredString("name"),
 		Reason: body.RequiredString("reason"), Version: body.OptionalUint("if_version", math.MaxInt64, 0),

@@ -165,7 +165,7 @@ type pathResponse struct {
 // findPaths handles POST /deletions/paths. It responds with the replicas at any RSE whose files have the
 // PFNs. It looks for trash entries only on request, because each purge asks, and a path can have many entries.
 func findPaths(req *edge.Request) {
-	body := req.Fields()
+	body := req.BodyFields()
 	body.Require("pfns")
 	pfns, name, withTrash := body.Strings("pfns", maxPaths), body.OptionalString("rse"), body.OptionalBool("in_trash", false)
 	if body.Err != nil {

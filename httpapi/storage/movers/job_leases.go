@@ -66,7 +66,7 @@ type leaseBody struct {
 // readLease parses the body of a lease request. Parse errors are kept in the request, and req.Propose
 // reports them.
 func readLease(req *edge.Request) leaseBody {
-	body := req.OptionalFields()
+	body := req.OptionalBodyFields()
 	return leaseBody{
 		limit: uint32(body.OptionalUint("limit", uint64(req.Limits().Items), defaultJobs)), seconds: leaseSeconds(body),
 		expression: body.OptionalString("rse_expression"), greedy: body.OptionalBool("greedy", false), mover: readMover(body),
@@ -166,7 +166,7 @@ type reportItem struct {
 // readReports parses the reports in the request body. Parse errors are kept in the request, and
 // req.Propose reports them.
 func readReports(req *edge.Request) []*command.JobReport {
-	body := req.Fields()
+	body := req.BodyFields()
 	items, err := rucio.RequiredStructs[reportItem](body, "reports", req.Limits().Items)
 	body.Check(err)
 	reports := make([]*command.JobReport, len(items))

@@ -29,7 +29,7 @@ func trashRoutes() []edge.Route {
 // readTrashIDs parses the trash entry ids in the request body. Parse errors are kept in the request, and
 // req.Propose reports them.
 func readTrashIDs(req *edge.Request) []uint64 {
-	body := req.Fields()
+	body := req.BodyFields()
 	raw, err := body.Required("ids")
 	body.Check(err)
 	ids, err := rucio.DecodeItems[uint64](raw, "ids", job.MaxTrashIDs)

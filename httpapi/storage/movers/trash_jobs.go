@@ -119,7 +119,7 @@ func checkStillDark(v kv.View, issuer, name, path string) error {
 
 // addTrash handles POST /trash/add.
 func addTrash(req *edge.Request) {
-	body := req.Fields()
+	body := req.BodyFields()
 	body.Require("bytes", "mover_time")
 	c := &command.AddTrash{
 		Job: &command.Job{Rse: body.RequiredString("rse")}, Path: body.OptionalString("path"),
@@ -203,7 +203,7 @@ type trashJobAnswer struct {
 
 // leaseTrash handles POST /trash/lease.
 func leaseTrash(req *edge.Request) {
-	body := req.Fields()
+	body := req.BodyFields()
 	body.Require("mover_time")
 	c := &command.LeaseTrash{
 		RseExpression: body.OptionalString("rse_expression"), Limit: uint32(body.OptionalUint("limit", uint64(req.Limits().Items), defaultJobs)),
@@ -285,7 +285,7 @@ type markerItem struct {
 
 // reportTrash handles POST /trash/report.
 func reportTrash(req *edge.Request) {
-	body := req.Fields()
+	body := req.BodyFields()
 	items, err := rucio.RequiredStructs[trashReportItem](body, "reports", job.MaxTrashIDs)
 	body.Check(rucio.FixedLimit(err))
 	c := &command.ReportTrash{}

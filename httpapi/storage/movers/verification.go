@@ -41,7 +41,7 @@ type readItem struct {
 // reportVerified handles POST /replicas/verified. It responds with the files whose verification was not
 // accepted.
 func reportVerified(req *edge.Request) {
-	body := req.Fields()
+	body := req.BodyFields()
 	c := &command.VerifyReplicas{Rse: body.RequiredString("rse")}
 	items, err := rucio.RequiredStructs[readItem](body, "files", req.Limits().Items)
 	body.Check(err)

@@ -38,7 +38,7 @@ func limitRoutes() []edge.Route {
 // setLimit sets an account's quota at one RSE (a local limit) or across an RSE expression (a global limit), as the
 // path selects.
 func setLimit(req *edge.Request) {
-	body := req.Fields()
+	body := req.BodyFields()
 	body.Require("bytes")
 	bytes, err := rucio.DecodeField[int64](unquoteNumber(body.Raw("bytes")), "bytes", "a number of bytes, or -1 for no bound")
 	body.Check(err)

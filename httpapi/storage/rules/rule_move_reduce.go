@@ -45,7 +45,7 @@ func moveRule(req *edge.Request) {
 
 // proposeReplacement proposes a command that replaces a rule, and responds with the new rule's id.
 func proposeReplacement(req *edge.Request, read func(id []byte, body *rucio.Fields) (command.Type, proto.Message, error)) {
-	body := req.Fields()
+	body := req.BodyFields()
 	id, err := ruleID(req)
 	body.Check(err)
 	t, message, err := read(id, body)

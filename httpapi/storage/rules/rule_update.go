@@ -14,7 +14,7 @@ import (
 
 // updateRule serves PUT /rules/<id>: it changes options of a rule, or approves or denies it.
 func updateRule(req *edge.Request) {
-	body := req.Fields()
+	body := req.BodyFields()
 	options, err := optionsOf(body)
 	body.Check(err)
 	id, err := ruleID(req)

@@ -86,7 +86,7 @@ func getRule(req *edge.Request) {
 	if _, ok := req.Negotiate(edge.TypeJSON); !ok {
 		return
 	}
-	body := req.OptionalFields()
+	body := req.OptionalBodyFields()
 	if body.Err != nil {
 		req.Fail(body.Err)
 		return
@@ -114,7 +114,7 @@ func getRule(req *edge.Request) {
 }
 
 func deleteRule(req *edge.Request) {
-	body := req.Fields()
+	body := req.BodyFields()
 	id, err := ruleID(req)
 	body.Check(err)
 	remove := &command.DeleteRule{Id: id}

@@ -55,7 +55,7 @@ const absentNumber = math.MinInt64
 
 // setTransferLimit serves PUT /requests/transfer_limits.
 func setTransferLimit(req *edge.Request) {
-	body := req.Fields()
+	body := req.BodyFields()
 	set := &command.SetTransferLimit{
 		RseExpression: body.RequiredString("rse_expression"), Activity: readActivity(body), Direction: readDirection(body),
 		SourceExpression: body.OptionalString("source_rse_expression"),
@@ -76,7 +76,7 @@ func setTransferLimit(req *edge.Request) {
 
 // deleteTransferLimit serves DELETE /requests/transfer_limits.
 func deleteTransferLimit(req *edge.Request) {
-	body := req.Fields()
+	body := req.BodyFields()
 	unset := &command.DeleteTransferLimit{
 		RseExpression: body.RequiredString("rse_expression"), Activity: readActivity(body), Direction: readDirection(body),
 		SourceExpression: body.OptionalString("source_rse_expression"),

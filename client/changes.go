@@ -129,8 +129,8 @@ func (c *Client) Changes(ctx context.Context, q ChangeQuery) iter.Seq2[Change, e
 
 // answeredForGood reports whether a node has responded with an error that a retry would not fix.
 func answeredForGood(err error) bool {
-	var answered *Error
-	return errors.As(err, &answered) && answered.Status < http.StatusInternalServerError
+	answered, ok := errors.AsType[*Error](err)
+	return ok && answered.Status < http.StatusInternalServerError
 }
 
 // changeFeed holds the state that a reader of the change feed (Client.Changes) keeps when it reconnects.

@@ -33,7 +33,7 @@ func statusOf(err error) int {
 	if answered, ok := errors.AsType[*client.Error](err); ok {
 		return answered.Status
 	}
-	if tooLarge := (*http.MaxBytesError)(nil); errors.As(err, &tooLarge) {
+	if _, isTooLarge := errors.AsType[*http.MaxBytesError](err); isTooLarge {
 		return http.StatusRequestEntityTooLarge
 	}
 	return http.StatusInternalServerError

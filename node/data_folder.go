@@ -62,8 +62,7 @@ func (n *Node) openMachine(cfg Config, state fsm.Config) (err error) {
 // waits for a cluster would notice that only at its next write.
 func (n *Node) watchFolder(ctx context.Context) {
 	timing.Repeat(ctx, folderInterval, func() {
-		var swap *halt.SwapError
-		if errors.As(n.folder.Check(), &swap) {
+		if swap, ok := errors.AsType[*halt.SwapError](n.folder.Check()); ok {
 			n.fail(swap)
 		}
 	})

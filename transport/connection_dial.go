@@ -16,7 +16,7 @@ func (t *Transport) dial(ctx context.Context, kind byte, address, to string) (ne
 	c, took, err := t.establishConn(ctx, kind, address, to)
 	// Report the outcome of the dial, unless the peer refused for a reason such as "not ready yet". Such a refusal
 	// does not show which server is at the address.
-	if refused := (*Refusal)(nil); !errors.As(err, &refused) || refused.fromOtherServer() {
+	if refused, ok := errors.AsType[*Refusal](err); !ok || refused.fromOtherServer() {
 		t.cfg.Observe(Contact{ServerID: to, Address: address, RoundTrip: took, Err: err})
 	}
 	return c, err

@@ -87,8 +87,8 @@ func (n name) lookUpHost(ctx context.Context, resolver *net.Resolver) ([]string,
 // shortenDNSError reduces a lookup error to its cause. The full text contains a random local port, so the log
 // would not recognise repeats.
 func shortenDNSError(err error) error {
-	var failed *net.DNSError
-	if !errors.As(err, &failed) {
+	failed, ok := errors.AsType[*net.DNSError](err)
+	if !ok {
 		return err
 	}
 	return errors.New(strings.TrimSpace(failed.Err[strings.LastIndex(failed.Err, ": ")+1:]))

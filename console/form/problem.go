@@ -32,7 +32,7 @@ func Problems(err error) (found []*Problem) {
 		for _, one := range joined.Unwrap() {
 			found = append(found, Problems(one)...)
 		}
-	} else if problem := (*Problem)(nil); errors.As(err, &problem) {
+	} else if problem, ok := errors.AsType[*Problem](err); ok {
 		found = append(found, problem)
 	}
 	return found

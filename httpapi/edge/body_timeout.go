@@ -60,6 +60,6 @@ func (p *bodyProgress) tooSlowError() error {
 }
 
 func isSlow(err error) bool {
-	var over *limits.Error
-	return errors.As(err, &over) && over.Limit == limits.SlowBody
+	over, ok := errors.AsType[*limits.Error](err)
+	return ok && over.Limit == limits.SlowBody
 }

@@ -63,7 +63,7 @@ func (e *LongListError) Unwrap() error { return e.refusal }
 // FixedLimit unwraps a LongListError, so that the response does not mention --max-items. Use it for a list whose
 // limit is a constant. It returns other errors unchanged.
 func FixedLimit(err error) error {
-	if long := (*LongListError)(nil); errors.As(err, &long) {
+	if long, ok := errors.AsType[*LongListError](err); ok {
 		return long.refusal
 	}
 	return err
@@ -113,8 +113,8 @@ func DecodeStrings(raw json.RawMessage, what string, limit int) ([]string, error
 }
 
 func itemError(err error, what string, index int) error {
-	var mismatch *json.UnmarshalTypeError
-	if !errors.As(err, &mismatch) {
+	mismatch, ok := errors.AsType[*json.UnmarshalTypeError](err)
+	if !ok {
 		return command.Errorf(command.CodeInvalidObject, "%s[%d]: %v", what, index, err)
 	}
 	at := fmt.Sprintf("%s[%d]", what, index)

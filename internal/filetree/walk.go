@@ -151,7 +151,7 @@ func kindOf(mode fs.FileMode) string {
 
 // Cause returns an error of the file system without the operation and the path.
 func Cause(err error) error {
-	if failed := (*fs.PathError)(nil); errors.As(err, &failed) {
+	if failed, ok := errors.AsType[*fs.PathError](err); ok {
 		return failed.Err
 	}
 	return err

@@ -95,8 +95,7 @@ func Damaged(damage, err error) error {
 	if known := Classify(err); known == nil || errors.Is(known, ErrDiskFull) || errors.Is(known, ErrPermission) {
 		return known
 	}
-	var number syscall.Errno
-	if errors.As(err, &number) && number != syscall.ENOENT && number != syscall.EIO {
+	if number, ok := errors.AsType[syscall.Errno](err); ok && number != syscall.ENOENT && number != syscall.EIO {
 		return err
 	}
 	return addCause(damage, err)

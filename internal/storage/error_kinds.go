@@ -40,8 +40,8 @@ func IsImmovable(err error) bool {
 
 // IsArchived reports whether an object cannot be read because its store has moved it to an archive storage class.
 func IsArchived(err error) bool {
-	var object minio.ErrorResponse
-	return errors.As(err, &object) && object.Code == "InvalidObjectState"
+	object, ok := errors.AsType[minio.ErrorResponse](err)
+	return ok && object.Code == "InvalidObjectState"
 }
 
 // IsUnanswered reports whether a failed request may have taken effect, or still may: the storage itself has not

@@ -67,8 +67,8 @@ func formatURL(u *url.URL) string {
 
 // withoutQueries removes the query strings, which may contain tokens, from the URLs in an error of net/http.
 func withoutQueries(err error) error {
-	var failed *url.Error
-	if !errors.As(err, &failed) {
+	failed, ok := errors.AsType[*url.Error](err)
+	if !ok {
 		return err
 	}
 	if end := strings.IndexAny(failed.URL, "?#"); end >= 0 {

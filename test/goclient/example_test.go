@@ -40,8 +40,7 @@ func ExampleError() {
 	_, err := c.GetDID(context.Background(), client.DIDName{Scope: "lab", Name: "missing"})
 	fmt.Println(errors.Is(err, client.ErrNotFound))
 
-	var refusal *client.Error
-	if errors.As(err, &refusal) {
+	if refusal, ok := errors.AsType[*client.Error](err); ok {
 		fmt.Println(refusal.Status, refusal.Class)
 	}
 	// Output:

@@ -253,8 +253,8 @@ func (l *line) retryDecode(text []byte, err error) error {
 		return fmt.Errorf("%w: store a key with --meta KEY, explain it with --column 'KEY=MEANING', or ignore it with --column 'KEY='", err)
 	}
 	// Replace the message of a type error, because it names Go types that the user does not know.
-	var wrong *json.UnmarshalTypeError
-	if !errors.As(err, &wrong) {
+	wrong, ok := errors.AsType[*json.UnmarshalTypeError](err)
+	if !ok {
 		return err
 	}
 	if strings.EqualFold(wrong.Field, "dataset") && wrong.Value == "string" {

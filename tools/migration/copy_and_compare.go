@@ -262,8 +262,8 @@ func isUnknown(err error) bool {
 
 // hasClass reports whether an error is an API error with an exception class, such as "DuplicateRule".
 func hasClass(err error, class string) bool {
-	var answer *client.Error
-	return errors.As(err, &answer) && answer.Class == class
+	answer, ok := errors.AsType[*client.Error](err)
+	return ok && answer.Class == class
 }
 
 // sendBisecting calls change with all items. A server refuses a request as a whole, so after a refusal it

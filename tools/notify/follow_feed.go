@@ -92,8 +92,8 @@ func (f *follower) enqueueItem(ctx context.Context, i item) error {
 
 // isPermanent reports whether the catalogue has refused a request, so that a retry would not help.
 func isPermanent(err error) bool {
-	var answered *client.Error
-	return errors.As(err, &answered) && answered.Status < http.StatusInternalServerError && !errors.Is(err, client.ErrBusy)
+	answered, ok := errors.AsType[*client.Error](err)
+	return ok && answered.Status < http.StatusInternalServerError && !errors.Is(err, client.ErrBusy)
 }
 
 // newBackoff returns the pauses between retries, which grow from half a second to a minute.

@@ -34,8 +34,8 @@ type acceptedDomains struct{ at map[string]time.Time }
 // at fault. It returns a failure of the server unchanged. Servers often report a fault of the sender only in
 // the reply to the recipient.
 func (m *Mailer) classifyError(err error, domain string) error {
-	var failed *gomail.SendError
-	if !errors.As(err, &failed) {
+	failed, ok := errors.AsType[*gomail.SendError](err)
+	if !ok {
 		return err
 	}
 	code, atRecipient := failed.ErrorCode(), failed.Reason == gomail.ErrSMTPRcptTo

@@ -183,8 +183,8 @@ func (s *sender) sendPending(ctx context.Context) (moved bool, err error) {
 			size = min(2*size, batchMessages)
 			continue
 		}
-		var refusal *Refusal
-		if !errors.As(err, &refusal) {
+		refusal, ok := errors.AsType[*Refusal](err)
+		if !ok {
 			break
 		}
 		// The target has refused a message. Send the rest one by one, because it may refuse them too.

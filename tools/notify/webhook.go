@@ -50,8 +50,8 @@ func (w *Webhook) Send(ctx context.Context, messages []Message) (taken int, err 
 	if err == nil {
 		return len(messages), nil
 	}
-	var refusal *Refusal
-	if !errors.As(err, &refusal) || len(messages) == 1 {
+	_, refused := errors.AsType[*Refusal](err)
+	if !refused || len(messages) == 1 {
 		return 0, err
 	}
 	half := len(messages) / 2

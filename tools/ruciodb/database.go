@@ -122,8 +122,8 @@ const otherVOsQuery = `SELECT coalesce(array_agg(vo::text), '{}') FROM vos WHERE
 
 // addAdvice wraps the PostgreSQL error of an SQL statement with advice on how to fix it.
 func addAdvice(ctx context.Context, conn *pgx.Conn, err error) error {
-	var failure *pgconn.PgError
-	if !errors.As(err, &failure) {
+	failure, ok := errors.AsType[*pgconn.PgError](err)
+	if !ok {
 		return err
 	}
 	switch failure.Code {

@@ -136,7 +136,7 @@ func (d *Database) countTable(ctx context.Context, c *tableCount, scopes []strin
 	}
 	sql := `SELECT CASE` + hidden + ` ELSE '' END, count(*) FROM ` + pgx.Identifier{c.Table}.Sanitize() + ` t GROUP BY 1`
 	groups, err := queryRows(ctx, d, pgx.RowToStructByPos[group], sql, args...)
-	if failure := (*pgconn.PgError)(nil); errors.As(err, &failure) { // record PostgreSQL's error, such as a timeout, and continue
+	if failure, ok := errors.AsType[*pgconn.PgError](err); ok { // record PostgreSQL's error, such as a timeout, and continue
 		c.Error = failure.Message
 		return nil
 	}

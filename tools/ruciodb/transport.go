@@ -109,8 +109,8 @@ func (a *pipeResponse) sendError(err error) {
 		return
 	default:
 	}
-	var known *apiError
-	if !errors.As(err, &known) {
+	known, ok := errors.AsType[*apiError](err)
+	if !ok {
 		known = &apiError{http.StatusInternalServerError, "DatabaseException", err.Error()}
 	}
 	a.WriteHeader(known.status)

@@ -61,7 +61,7 @@ func (r *Restore) ReportFailure(e *client.TrashEntry, err error) {
 // ReportFileFailure prints why the file that a text names is not restored, and counts it.
 func (r *Restore) ReportFileFailure(file string, err error) {
 	message := err.Error()
-	if answered := (*client.Error)(nil); errors.As(err, &answered) && answered.Message != "" {
+	if answered, ok := errors.AsType[*client.Error](err); ok && answered.Message != "" {
 		message = answered.Message
 	}
 	fmt.Fprintf(r.Err, "dapple: %s: %q\n", file, message)

@@ -222,8 +222,8 @@ func byName(files iter.Seq2[client.Replicas, error]) (map[client.DIDName]*client
 }
 
 func hasClass(err error, class string) bool {
-	var answered *client.Error
-	return errors.As(err, &answered) && answered.Class == class
+	answered, ok := errors.AsType[*client.Error](err)
+	return ok && answered.Class == class
 }
 
 func (d *download) fetchQueued(ctx context.Context, queue <-chan *client.Replicas) error {

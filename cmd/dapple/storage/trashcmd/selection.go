@@ -97,7 +97,7 @@ func (s *selection) listCandidates(ctx context.Context, api *client.Client, targ
 			continue
 		}
 		for e, err := range api.ListTrash(ctx, s.buildQuery(t)) {
-			if answer := (*client.Error)(nil); errors.As(err, &answer) && answer.Class == "ScopeNotFound" && !inOneScope {
+			if answer, ok := errors.AsType[*client.Error](err); ok && answer.Class == "ScopeNotFound" && !inOneScope {
 				break
 			} else if err != nil {
 				return nil, err

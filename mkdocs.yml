@@ -156,6 +156,7 @@ nav:
           - Last copies by default: adr/0013-last-copies-by-default.md
   - Releases:
       - Changelog: changelog.md
+      - 0.13.0: releases/0.13.0.md
       - 0.12.0: releases/0.12.0.md
       - Before 0.12.0: releases/earlier.md
   - Reporting a vulnerability: reporting.md

@@ -70,6 +70,9 @@ func TestReplayOfReleases(t *testing.T) {
 			if level >= kv.Level16 {
 				checkLogUsesLevel16(t, logs[level])
 			}
+			if level >= kv.Level20 {
+				checkLogUsesFields(t, logs[level], fieldsOfLevel20)
+			}
 			newApplyProbe(t).replay(t, logs[level])
 		})
 	}
@@ -223,4 +226,33 @@ func checkLogUsesLevel16(t *testing.T, log []loggedEntry) {
 	}
 	assert.True(t, setsMetadata, "no registration with set_meta succeeds")
 	assert.True(t, listsMany, "no RSE gets a long list of applications")
+}
+
+// fieldsOfLevel20 are the fields that commands got at level 20.
+var fieldsOfLevel20 = strings.Fields(`
+	DIDMetadata.set_record NewCollection.meta_record NewFile.meta_record NewFile.set_meta_record DeleteReplicas.deliberate
+	DeleteReplicas.gone JobReport.confirmed SetMetadata.deliberate SetTombstones.deliberate TrashReport.awaits`)
+
+// checkLogUsesFields checks that each field is set in a command that succeeds at the log's last level.
+func checkLogUsesFields(t *testing.T, log []loggedEntry, fields []string) {
+	t.Helper()
+	handlers, level := newApplyProbe(t).m.handlers, log[len(log)-1].Outcome.Level
+
+	for _, name := range fields {
+		shapes := newShapes(func(field protoreflect.FullName) uint64 {
+			if string(field) == "dapple.command."+name {
+				return level
+			}
+			return 0
+		})
+		isUsed := slices.ContainsFunc(log, func(e loggedEntry) bool {
+			if e.Outcome.Code != command.CodeOK || e.Outcome.Level != level {
+				return false
+			}
+			c := onlyCommand(t, e.Data)
+			message := handlers[c.Type].newMessage()
+			return shapes.shapeOf(message.ProtoReflect().Descriptor()).neededLevel(c.Payload, 0) == level
+		})
+		assert.True(t, isUsed, "no command with %s succeeds: add a story to testdata/workload.txt", name)
+	}
 }

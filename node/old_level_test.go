@@ -71,7 +71,7 @@ func (c *client) documentedRoutes() (routes [][2]string) {
 
 func TestOldLevelServesOnlyOperators(t *testing.T) {
 	t.Parallel()
-	const hold = "the cluster has feature level 12, and this version serves the catalogue from level 19 on: member node1 holds the level"
+	const hold = "the cluster has feature level 12, and this version serves the catalogue from level 20 on: member node1 holds the level"
 	one := testcluster.Start(t, 1, asOldRelease)
 	c := withScope(t, one.URLs()[0])
 
@@ -167,13 +167,13 @@ func TestOldLevelNamesTheMembers(t *testing.T) {
 	})
 	c.awaitObstacle("member node2 runs version 0.5.0")
 	old := &client{t: t, base: three.URLs()[1], token: c.token}
-	old.requireRefusal("serves the catalogue from level 19 on")
+	old.requireRefusal("serves the catalogue from level 20 on")
 
 	restartWith(three, 1, asThisRelease, withHold)
 	c.awaitObstacle("member node2 holds the level", "member node3 runs version 0.5.0")
 	restartWith(three, 1, asThisRelease)
 	three.StopNode(2)
-	c.awaitObstacle("level 19 on: member node3 is unreachable")
+	c.awaitObstacle("level 20 on: member node3 is unreachable")
 
 	soon(t, "node3 is not removed", func() bool {
 		return c.status(http.MethodDelete, "/cluster/members/node3", map[string]any{"force": true}) == http.StatusOK

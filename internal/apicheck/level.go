@@ -14,9 +14,9 @@ import (
 // The oldest cluster that commands and tools work with is one of the previous release, at that release's level.
 const (
 	// MinLevel is the feature level of the previous release.
-	MinLevel = 19
+	MinLevel = 20
 	// minRelease is the first release that has MinLevel.
-	minRelease = "0.12.0"
+	minRelease = "0.13.0"
 )
 
 // RequireLevel returns nil only if the cluster says that it has MinLevel or a higher level. An older node ignores the

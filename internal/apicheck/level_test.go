@@ -31,7 +31,7 @@ func TestRequireLevelFailsClosed(t *testing.T) {
 		body   string
 		want   error
 	}{
-		"lower level":   {200, `{"feature_level":18}`, client.ErrNeedsUpgrade},
+		"lower level":   {200, `{"feature_level":19}`, client.ErrNeedsUpgrade},
 		"missing field": {200, `{}`, client.ErrNeedsUpgrade},
 		"null":          {200, `{"feature_level":null}`, client.ErrNeedsUpgrade},
 		"no route":      {404, ``, client.ErrNeedsUpgrade},
@@ -52,7 +52,7 @@ func TestRequireLevelFailsClosed(t *testing.T) {
 }
 
 func TestRequireLevelNeedsOneLocalRead(t *testing.T) {
-	for _, body := range []string{`{"feature_level":19}`, `{"feature_level":20}`} {
+	for _, body := range []string{`{"feature_level":20}`, `{"feature_level":21}`} {
 		var requests atomic.Int32
 		require.NoError(t, requireLevelAt(t, func(w http.ResponseWriter, r *http.Request) {
 			requests.Add(1)
@@ -74,7 +74,7 @@ func TestRequireLevelAcceptsANodeThatLags(t *testing.T) {
 				respondStale(w)
 				return
 			}
-			_, _ = io.WriteString(w, `{"feature_level":19}`)
+			_, _ = io.WriteString(w, `{"feature_level":20}`)
 		}), name)
 	}
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // Number is the version of the source. Each release has a number of its own.
-const Number = "0.13.0"
+const Number = "0.14.0"
 
 // stamped is the hash of the Git commit that was built, followed by .dirty if there were uncommitted changes.
 // scripts/build sets it.

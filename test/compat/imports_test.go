@@ -123,8 +123,8 @@ func randomImports(count int) (cases []importCase) {
 var dumpedTime = regexp.MustCompile(`"created_at": ?"[^"]*"`)
 
 // importAll imports the cases with one program as node and command. It returns for each case its exit code, and
-// the lines of a dump that have its files. lenient is the flag with which that program imports doubtful rows, or "".
-func importAll(t *testing.T, program string, cases []importCase, lenient string) (results []string) {
+// the lines of a dump that have its files.
+func importAll(t *testing.T, program string, cases []importCase) (results []string) {
 	t.Helper()
 	p, stop, err := startPlayer(t.Context(), program, t.TempDir())
 	require.NoError(t, err)
@@ -154,7 +154,7 @@ func importAll(t *testing.T, program string, cases []importCase, lenient string)
 			run(command + filepath.Join(dir, "before"))
 		}
 		if c.flags != "--strict" {
-			command += lenient + " "
+			command += "--no-strict "
 		}
 		code, _ := run(command + c.flags + " " + filepath.Join(dir, name))
 		results = append(results, fmt.Sprintln("exit code", code))
@@ -182,7 +182,7 @@ func TestImportsAsThePreviousRelease(t *testing.T) {
 	program, err := today()
 	require.NoError(t, err)
 	cases := slices.Concat(importCases, randomImports(40))
-	before, now := importAll(t, release, cases, ""), importAll(t, program, cases, "--no-strict")
+	before, now := importAll(t, release, cases), importAll(t, program, cases)
 	for n, c := range cases {
 		switch {
 		case c.differs == "" && before[n] != now[n]:

@@ -11,7 +11,7 @@ import (
 )
 
 // withdrawn lists the offers of the previous release that are gone on purpose. The changelog has an upgrade step for each.
-var withdrawn = []string{"metric dapple_catalogue_lost_files {scope}"}
+var withdrawn = []string{}
 
 // A program that was written for the previous release keeps working: nothing of what the release offered has
 // gone, and nothing more is needed.

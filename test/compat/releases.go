@@ -7,7 +7,7 @@ import (
 
 // Previous is the commit of the previous release. It is the only release whose program the tests build, and the only
 // one from which a cluster upgrades node by node.
-const Previous = "a02e988d"
+const Previous = "c81cbcb5"
 
 // release is a commit that counts as released. Its records are in testdata, in the folder with the name of the commit.
 type release struct {
@@ -30,6 +30,7 @@ var releases = []release{
 	{"caf9cbd2", 17},
 	{"7697adcb", 18},
 	{"a02e988d", 19},
+	{"c81cbcb5", 20},
 }
 
 func findRelease(commit string) (release, error) {

@@ -40,27 +40,10 @@ func TestBehavesAsThePreviousRelease(t *testing.T) {
 }
 
 // upgradeSteps has, by recorded step, what the changelog asks of a program that takes this step.
-var upgradeSteps = map[string][]string{
-	// A deleter that uses no trash gets jobs only at scratch space.
-	`lease = POST /deletions/lease {"rse_expression": "DOOMED", "limit": 5}`: {
-		`POST /rses/DOOMED/attr/keep_last_copies {"value": false}`,
-	},
-	`vary POST /deletions/lease {"rse_expression": "VARIED", "limit": 1, "seconds": 60, "greedy": false}`: {
-		`POST /rses/ONE/attr/keep_last_copies {"value": false}`,
-		`POST /rses/TWO/attr/keep_last_copies {"value": false}`,
-	},
-	// An RSE whose trash has a last copy cannot be deleted.
-	`DELETE /rses/OLD`: {`$ dapple trash empty --rse OLD --yes`},
-}
+var upgradeSteps = map[string][]string{}
 
 // upgradedTexts changes the recorded steps as the changelog asks of a program that needs its former outcomes.
-var upgradedTexts = strings.NewReplacer(
-	"$ dapple check ", "$ dapple check --no-fail-on-findings ",
-	// A PFN cannot have a query.
-	`/q%20x?y=1"`, `/q%20x"`,
-	// A registration cannot call a bad replica available.
-	`{"scope": "s", "name": "last", "bytes": 10, "adler32": "0cc737eb"}, {"scope": "s", "name": "beside-bad"`, `{"scope": "s", "name": "beside-bad"`,
-)
+var upgradedTexts = strings.NewReplacer()
 
 // takeUpgradeSteps plays the upgrade steps for a recorded step. Each must succeed.
 func (p *player) takeUpgradeSteps(t *testing.T, recorded string) {

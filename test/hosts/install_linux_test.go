@@ -50,9 +50,7 @@ func TestUpgrade(t *testing.T) {
 		h.installPackage(s.current)
 		require.Equal(t, process, h.property("MainPID"), "the package must not restart the node")
 
-		h.run("! " + checkSettings)
-		h.addDropIn("upgrading.md", "http.conf")
-		h.run(manualCommand(t, "upgrading.md", "sudo -u dapple env"))
+		h.run(checkSettings)
 
 		program := h.run("/proc/" + process + "/exe version")
 		h.run("systemctl restart dapple")

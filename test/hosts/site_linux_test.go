@@ -72,9 +72,7 @@ func (s *site) install(file string) {
 	s.each(func(h *host) {
 		h.configure("node-id: " + h.name)
 		h.configure("http-advertise: http://" + h.name + ".example.org:8080")
-		if file == s.current { // the previous release refuses the key
-			h.configure(manualCommand(s.t, "install.md", "http-insecure: "))
-		}
+		h.configure(manualCommand(s.t, "install.md", "http-insecure: "))
 		h.configure("cluster-advertise: " + h.name + ".example.org:7080")
 		h.addSecret("/etc/dapple/cluster-key", "dapple", key)
 		h.addSecret("/etc/dapple/root-password", "dapple", testnode.Password)

@@ -43,7 +43,7 @@ type inherited struct {
 
 var inheritedFiles = []inherited{
 	{name: "abandoned", at: []string{mainRSE}, isTrashed: true},
-	{name: "deleted", at: []string{mainRSE}, isTrashed: true}, // the previous release does not state that
+	{name: "deleted", at: []string{mainRSE}, isTrashed: true, isFreed: true},
 	{name: "cached", at: []string{mainRSE, cacheRSE}, isTrashed: true},
 	{name: "rotten", at: []string{mainRSE, backupRSE}, isTrashed: true},
 	{name: "nearby", at: []string{mainRSE, bufferRSE}, isTrashed: true, isFreed: true},

@@ -127,7 +127,6 @@ var wide = regexp.MustCompile(`  +`)
 // checkPrinted compares what a command printed with the page.
 func checkPrinted(t *testing.T, l line, printed string) {
 	t.Helper()
-	l, printed = asPlainDeletion(l, printed)
 	printed, refused := atHeldLevel(t, l, printed)
 	if refused {
 		return

@@ -56,7 +56,7 @@ func TestCommandsNeedTheLevelThatNodesNeed(t *testing.T) {
 
 func TestCommandsSendNothingToAnOldCluster(t *testing.T) {
 	l := newLaboratory(t, map[string]string{"f": "1"})
-	for _, respond := range []http.HandlerFunc{http.NotFound, respondWith(`{}`), respondWith(`{"feature_level": 18}`)} {
+	for _, respond := range []http.HandlerFunc{http.NotFound, respondWith(`{}`), respondWith(`{"feature_level": 19}`)} {
 		others := l.tellLevel(respond)
 		for _, words := range []string{
 			"add data lab:all --accept --yes", "put data lab:all --replace", "get lab:all copy --overwrite", "free data --yes", "verify lab:all",

@@ -28,6 +28,7 @@ var recorded = []uint16{
 	34059, 34107, 39307, 39545, 40163, 42509, 44679, 46427,
 	33353, 34859, 35299, 40449, 45441, 45669, 46153, 46199,
 	32913, 34185, 35263, 35711, 36609, 42759, 43293, 43339,
+	35701, 35907, 40389, 40549, 41599, 43487, 45379, 45881,
 }
 
 // IsRecorded reports whether Reserve avoids the port of an address, because a recorded data folder names it.

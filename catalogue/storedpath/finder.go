@@ -112,19 +112,6 @@ func Questions(v kv.View, name string, pfns []string) ([]Question, error) {
 	return all, nil
 }
 
-// WithSpellings returns pfns together with the PFNs of other replicas that lead to the same stored file, because
-// their names differ only in repeated slashes, such as a//b and a/b.
-func WithSpellings(v kv.View, pfns []string) ([]string, error) {
-	q := []Question{{PFNs: pfns}}
-	err := Find(v, q)
-	for _, r := range q[0].Found {
-		if path := r.RSE.Path(r.Scope, r.Name); r.RSE.Deterministic && cleanPath(path) != "/"+path {
-			pfns = append(pfns, PFNs(r.RSE, path)...)
-		}
-	}
-	return pfns, err
-}
-
 // Folders returns the local folders of all RSEs (the prefixes of their file:// protocols) in ascending order.
 func Folders(v kv.View) ([]string, error) {
 	roots, err := loadRoots(v)

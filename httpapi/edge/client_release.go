@@ -1,10 +1,12 @@
 package edge
 
 import (
+	"net/http"
 	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/version"
 )
 
@@ -22,10 +24,17 @@ func (req *Request) isFromNewerRelease() bool {
 	return false
 }
 
-// IsFromOldGoClient reports whether a write may come from a command or Go client before 0.13.0. These name no release,
-// and give each write an idempotency key.
+// ErrOldProgram refuses a request for which IsFromOldGoClient is true, and with which an old program could do harm.
+var ErrOldProgram error = command.Errorf(command.CodeInvalidValue,
+	"this request is not safe from a command, mover or Go client before 0.13.0: upgrade it; another program must set a User-Agent of its own")
+
+// IsFromOldGoClient reports whether a request may come from a command, mover or Go client before 0.13.0. These name no
+// release, and give each write an idempotency key.
 func (req *Request) IsFromOldGoClient() bool {
-	return strings.HasPrefix(req.RequestHeader("User-Agent"), "Go-http-client/") && req.RequestHeader(headerKey) != ""
+	if req.Request.Method != http.MethodGet && req.RequestHeader(headerKey) == "" {
+		return false
+	}
+	return strings.HasPrefix(req.RequestHeader("User-Agent"), "Go-http-client/")
 }
 
 // releaseNumbers returns the numbers of a version such as 0.13.0 or 0.14.0-dev.1, or nil if it is malformed.

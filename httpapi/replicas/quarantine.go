@@ -7,7 +7,6 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/catalogue/storage/trash"
-	"github.com/dapple-catalogue/dapple/catalogue/storedpath"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
@@ -81,6 +80,13 @@ func listQuarantined(req *edge.Request) {
 		req.Fail(err)
 		return
 	}
+
+	// Every mover sends older_than. An old one may take the file of a replica or of a trash entry for a dark one.
+	if before != 0 && req.IsFromOldGoClient() {
+		req.Fail(edge.ErrOldProgram)
+		return
+	}
+
 	req.ReadLines(func(v state.View, line func(value any) error) error {
 		at, err := rse.Get(v, req.Query("rse"))
 		if err != nil {
@@ -97,22 +103,13 @@ func listQuarantined(req *edge.Request) {
 			if err != nil {
 				return err
 			}
-			// If the request has older_than, also skip paths inside the trash, because a mover of release 0.2.0
-			// would delete those files. Below feature level 11, such paths could be quarantined.
+			// A file inside the trash is never due. Below feature level 11, its path could be quarantined.
 			if before != 0 && (file.Created > before || trash.Holds(file.Path)) {
 				continue
 			}
 			pfns := make([]string, len(protocols))
 			for i, p := range protocols {
 				pfns[i] = p.PFN(file.Path)
-			}
-			// Add the other URL spellings that name the same stored file. Before a mover of release 0.2.0 deletes a
-			// quarantined file, it looks these PFNs up, and spares the file only if one of them belongs to a
-			// replica.
-			if before != 0 {
-				if pfns, err = storedpath.WithSpellings(v, pfns); err != nil {
-					return err
-				}
 			}
 			err := line(quarantinedResponse{
 				at.Name, file.Path, rucio.TextOrNil(file.Scope), rucio.TextOrNil(file.Name), file.Bytes, rucio.FormatTime(file.Created), pfns,
@@ -126,9 +123,9 @@ func listQuarantined(req *edge.Request) {
 	})
 }
 
-// deletionProtocols returns the protocols by which the caller may delete quarantined files at an RSE now. A mover of an
-// earlier release gets none where last copies are kept, because that of 0.2.0 would destroy the files.
-func deletionProtocols(v state.View, at *rse.RSE, isEarlierMover bool) ([]*rse.Protocol, error) {
+// deletionProtocols returns the protocols by which the caller may delete quarantined files at an RSE now. A caller that
+// would destroy the files, and not move them to the trash, gets none where last copies are kept.
+func deletionProtocols(v state.View, at *rse.RSE, destroysFiles bool) ([]*rse.Protocol, error) {
 	paused, err := kv.DeletionsPaused(v)
 	if err != nil {
 		return nil, err
@@ -137,7 +134,7 @@ func deletionProtocols(v state.View, at *rse.RSE, isEarlierMover bool) ([]*rse.P
 	if err != nil {
 		return nil, err
 	}
-	if paused || !at.AvailableDelete || keeps && isEarlierMover {
+	if paused || !at.AvailableDelete || (keeps && destroysFiles) {
 		return nil, nil
 	}
 	return at.ProtocolsFor(rse.OperationDelete, rse.DomainAll), nil

@@ -108,9 +108,9 @@ func (w *replicaWrite) decodeDeletion(req *edge.Request) (deletion *command.Dele
 	}
 	deletion.Report, deletion.KeepCopies = w.wantsReport, keep
 
-	// Before 0.13.0, the commands that remove or move a catalogued folder's files send a plain deletion.
-	if req.IsFromOldGoClient() && isCataloguedFolder(req, deletion.Rse) {
-		deletion.Gone = true
+	// An old command does not say that it has removed the stored file, so dapple replica restore would register it again.
+	if req.IsFromOldGoClient() && !deletion.Gone && isCataloguedFolder(req, deletion.Rse) {
+		return nil, edge.ErrOldProgram
 	}
 	return deletion, nil
 }

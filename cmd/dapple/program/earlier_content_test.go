@@ -102,7 +102,7 @@ func (l *laboratory) quarantine(rse, path string) {
 	require.NoError(l.t, l.rootClient().Quarantine(l.t.Context(), rse, []string{path}))
 }
 
-// The node refuses what a mover of 0.9.0 asks, and a 404 from a proxy does not pass for an empty trash.
+// A 404 from a proxy does not pass for an empty trash.
 func TestFailedLookupOfTheTrashDeletesNothing(t *testing.T) {
 	l := newWithVersions(t)
 	l.putVersion("lab:all", "old", "1")

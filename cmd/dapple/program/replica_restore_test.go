@@ -337,7 +337,7 @@ func TestRestoreSkipsADeletedOriginalThatWasMissing(t *testing.T) {
 }
 
 // The commands of 0.12.0 delete the replica of a freed, missing or renamed file with a plain request.
-func TestRestoreDistrustsOldCommandsInACataloguedFolder(t *testing.T) {
+func TestOldCommandsDeleteNothingInACataloguedFolder(t *testing.T) {
 	testrun.Slow(t)
 	l := newLaboratory(t, map[string]string{"freed": "1", "plain": "2"})
 	l.prints("add data lab:all")
@@ -353,10 +353,11 @@ func TestRestoreDistrustsOldCommandsInACataloguedFolder(t *testing.T) {
 	t.Cleanup(old.Close)
 
 	l.logIn([]string{old.URL}, "")
-	l.prints("replica delete DATA lab:freed")
+	l.fails(exitFailure, "before 0.13.0: upgrade it", "replica delete DATA lab:freed")
 	l.prints("replica delete EU lab:remote")
 
 	l.logIn(l.urls, "")
+	require.Contains(t, l.prints("replica list lab:freed"), "DATA")
 	l.prints("replica delete DATA lab:plain")
 	require.ElementsMatch(t, []string{"plain", "remote"}, strings.Fields(l.prints(restoreAll+" -o {{.name}}")))
 }

@@ -14,7 +14,6 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/catalogue/storage/job"
 	"github.com/dapple-catalogue/dapple/catalogue/storage/trash"
-	"github.com/dapple-catalogue/dapple/catalogue/storedpath"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/httpapi/edge"
 	"github.com/dapple-catalogue/dapple/httpapi/rucio"
@@ -93,30 +92,6 @@ type addedAnswer struct {
 
 var errTrashChanged error = command.Errorf(command.CodeStateForbidden, "the trash has changed during the request: send it again")
 
-// checkStillDark refuses a second entry for a quarantined file that already belongs to the trash. Movers up to 0.9.0 do
-// not look for the first one. An unknown RSE is left to apply, because this node may lag.
-func checkStillDark(v kv.View, issuer, name, path string) error {
-	element, err := rse.GetShared(v, name)
-	if command.CodeOf(err) == command.CodeRSENotFound {
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	named, err := storedpath.InTrash(v, []storedpath.Question{{PFNs: storedpath.PFNs(element, path)}})
-	if err != nil {
-		return err
-	}
-	if len(named) == 0 {
-		return nil
-	}
-	if err := rse.AuthorizeMover(v, issuer, "move files to the trash", name); err != nil {
-		return err
-	}
-	return command.Errorf(command.CodeStateForbidden,
-		"'%.256s' is not dark, because a trash entry has this file: take it out of quarantine with dapple rse release, or upgrade the mover", path)
-}
-
 // addTrash handles POST /trash/add.
 func addTrash(req *edge.Request) {
 	body := req.BodyFields()
@@ -131,12 +106,6 @@ func addTrash(req *edge.Request) {
 		c.Job.Lease, c.Repair = body.OptionalUint("lease", math.MaxInt64, 0), body.OptionalBool("repair", false)
 	} else if string(body.Object["lease"]) == "0" {
 		body.Use("scope", "name", "lease") // movers send an empty job to say that the file is no replica
-	}
-	if c.Path != "" && body.Err == nil {
-		if _, err := req.ReadLocal(func(v kv.View) (any, error) { return nil, checkStillDark(v, req.Issuer(), c.Job.Rse, c.Path) }); err != nil {
-			req.Fail(err)
-			return
-		}
 	}
 	proposeTrash(req, command.TypeAddTrash, c, func(v state.View, leased *command.TrashJobs) (any, error) {
 		if len(leased.Ids) == 0 {

@@ -264,13 +264,6 @@ func TestQuarantineKnowsEverySpelling(t *testing.T) {
 			require.NoError(t, s.AddReplicas(t.Context(), rse, []client.NewFile{{Scope: "data", Name: name, Bytes: 7}}))
 		}
 	}
-	listed, err := client.Collect(s.ListQuarantined(t.Context(), "HASH", time.Now().Add(time.Hour)))
-	require.NoError(t, err)
-	for _, file := range listed { // as a mover of 0.2.0 asks
-		found, err := client.Collect(s.DIDsOfPFNs(t.Context(), file.PFNs))
-		require.NoError(t, err)
-		require.Equal(t, strings.HasSuffix(file.Path, "/dark"), len(found) == 0, file.Path)
-	}
 	require.Equal(t, Progress{Deleted: int64(len(dark))}, s.run())
 	for _, path := range kept {
 		require.FileExists(t, path)

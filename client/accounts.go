@@ -109,7 +109,7 @@ func (c *Client) AddScope(ctx context.Context, account, scope string) error {
 }
 
 // AddPathScope adds a scope in which any relative path in UTF-8 is a valid name, whatever the
-// cluster's name schema is. It returns ErrNeedsUpgrade if the cluster is too old for such scopes.
+// cluster's name schema is.
 func (c *Client) AddPathScope(ctx context.Context, account, scope string) error {
 	return needsUpgrade(c.sendWrite(ctx, http.MethodPost, escapePath("accounts", account, "path_scopes", scope), nil), "scopes with paths as names")
 }

@@ -70,7 +70,7 @@ type ChangeQuery struct {
 	// events.
 	Since uint64
 	// SinceTime, unless it is zero, starts with the events at or after that time if Since is 0. If such events may have
-	// been trimmed, the list ends with ErrChangesGone. Nodes before 0.13.0 refuse it.
+	// been trimmed, the list ends with ErrChangesGone.
 	SinceTime time.Time
 	// OnlyNew skips all existing events if Since and SinceTime are zero.
 	OnlyNew bool

@@ -204,14 +204,11 @@ func TestRepeatsTheFirstWrite(t *testing.T) {
 	require.EqualValues(t, 3, writes.Load())
 }
 
-// Nodes answer with the flags of a new node; earlier versions with a text.
 func TestFlagsOfANewNode(t *testing.T) {
-	for answer, want := range map[string][]string{`{"flags": ["--http2"]}`: {"--http2"}, `"Created"`: nil} {
-		url, _ := newNode(t, func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, answer) })
-		flags, err := newClient(t, Config{URLs: []string{url}, Token: "t"}).LetNodeIn(t.Context(), "secret", time.Minute)
-		require.NoError(t, err)
-		require.Equal(t, want, flags)
-	}
+	url, _ := newNode(t, func(w http.ResponseWriter, _ *http.Request) { _, _ = io.WriteString(w, `{"flags": ["--http2"]}`) })
+	flags, err := newClient(t, Config{URLs: []string{url}, Token: "t"}).LetNodeIn(t.Context(), "secret", time.Minute)
+	require.NoError(t, err)
+	require.Equal(t, []string{"--http2"}, flags)
 }
 
 func TestItGivesUp(t *testing.T) {

@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"errors"
 	"io"
 	"net/http"
 )
@@ -33,8 +32,7 @@ type Load struct {
 	// Busiest is the route on which an account has spent the most time. For a route or a member, it is the account
 	// with the most time.
 	Busiest string `json:"busiest"`
-	// Bytes is the size of the bodies of the finished requests and their responses, as they were transferred. Members of
-	// release 0.11.0 count none.
+	// Bytes is the size of the bodies of the finished requests and their responses, as they were transferred.
 	Bytes int64 `json:"bytes"`
 }
 
@@ -55,38 +53,20 @@ type MissedMember struct {
 	Reason string `json:"reason"`
 }
 
-// ClusterTop returns the busiest accounts and routes. It requires root or an admin, and needs no leader. It returns
-// ErrNeedsUpgrade if all of the client's nodes are too old.
+// ClusterTop returns the busiest accounts and routes. It requires root or an admin, and needs no leader.
 func (c *Client) ClusterTop(ctx context.Context) (top ClusterTop, err error) {
-	err = c.atUpgradedNode("'dapple cluster top'", func() error {
-		return c.callJSON(ctx, request{method: http.MethodGet, path: "/cluster/top"}, &top)
-	})
+	err = c.callJSON(ctx, request{method: http.MethodGet, path: "/cluster/top"}, &top)
 	return top, err
 }
 
 // DebugArchive returns a gzipped tar archive for a bug report, with the state of every member that responds. It takes
-// several seconds. It requires the login of root or an admin, and needs no leader. It returns ErrNeedsUpgrade if all of
-// the client's nodes are too old.
-func (c *Client) DebugArchive(ctx context.Context) (archive []byte, err error) {
-	err = c.atUpgradedNode("'dapple cluster debug'", func() error {
-		response, err := c.sendWithRetries(ctx, request{method: http.MethodGet, path: "/cluster/debug", whole: true})
-		if err != nil {
-			return err
-		}
-		defer response.Body.Close()
-		archive, err = io.ReadAll(response.Body)
-		return err
-	})
-	return archive, err
-}
-
-// atUpgradedNode repeats a read at the next node while nodes lack its route, as some do during a rolling upgrade.
-func (c *Client) atUpgradedNode(feature string, read func() error) (err error) {
-	for range c.nodes {
-		if err = needsUpgrade(read(), feature); !errors.Is(err, ErrNeedsUpgrade) {
-			return err
-		}
-		c.next.Add(1)
+// several seconds. It requires the login of root or an admin, and needs no leader.
+func (c *Client) DebugArchive(ctx context.Context) ([]byte, error) {
+	response, err := c.sendWithRetries(ctx, request{method: http.MethodGet, path: "/cluster/debug", whole: true})
+	if err != nil {
+		return nil, err
 	}
-	return err
+	defer response.Body.Close()
+
+	return io.ReadAll(response.Body)
 }

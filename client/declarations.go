@@ -28,15 +28,14 @@ type DeclarationQuery struct {
 	State string
 	// RSE is the name of an RSE, or empty for all RSEs.
 	RSE string
-	// File selects the declarations about one file, unless File.Name is empty. Nodes of 0.1.0 ignore it.
+	// File selects the declarations about one file, unless File.Name is empty.
 	File DIDName
 	// Since omits declarations from before this time.
 	Since time.Time
 	// Details requests the account and reason of each declaration. Rucio does not support it.
 	Details bool
 	// Open selects the declarations about replicas that are still suspected of damage, or whose stored file was
-	// edited after its registration. It omits reports from accounts that are not trusted with the file. Nodes of
-	// 0.3.0 and earlier ignore Open, and set no Verdict.
+	// edited after its registration. It omits reports from accounts that are not trusted with the file.
 	Open bool
 }
 

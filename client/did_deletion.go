@@ -14,7 +14,7 @@ const LevelDeliberateDeletion = 20
 //
 // Unlike a plain lifetime, it gives up the files that your account owns or administers, and that no other dataset, rule
 // or permanent replica holds. Even their last copies expire from the trash, unless an RSE has AttributeKeepLastCopies
-// with the value true. Below LevelDeliberateDeletion, it only sets the lifetime.
+// with the value true.
 func (c *Client) DeleteCollections(ctx context.Context, dids []DIDName, after time.Duration) error {
 	items := make([]DIDMetadata, len(dids))
 	for i, did := range dids {

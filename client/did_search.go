@@ -3,10 +3,7 @@ package client
 import (
 	"context"
 	"encoding/json"
-	"errors"
-	"fmt"
 	"iter"
-	"maps"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -29,7 +26,7 @@ type DIDSearch struct {
 	// fills in FoundDID.AccessedAt and CreatedAt. Rucio does not support it.
 	Current bool
 	// MixedKeys allows conditions on built-in keys, such as project, together with keys that clients
-	// have added. Rucio refuses such a search, and a node before 0.3.0 causes ErrNeedsUpgrade.
+	// have added. Rucio does not support it.
 	MixedKeys bool
 	// Limit is the maximum number of DIDs, or 0 for no limit.
 	Limit int
@@ -74,26 +71,8 @@ func (c *Client) SearchDIDs(ctx context.Context, s DIDSearch) iter.Seq2[FoundDID
 		}
 		query.Set("filters", string(filters))
 	}
-	return c.sendSearch(ctx, s, query)
-}
-
-// sendSearch sends a search request. It adds the parameter for DIDSearch.MixedKeys only after the node has refused the
-// search without it, because older nodes refuse any search with that parameter.
-func (c *Client) sendSearch(ctx context.Context, s DIDSearch, query url.Values) iter.Seq2[FoundDID, error] {
-	return func(yield func(FoundDID, error) bool) {
-		for found, err := range streamLines[FoundDID](ctx, c, request{method: http.MethodGet, path: escapePath("dids", s.Scope, "dids", "search"), query: query}) {
-			if refusal, ok := errors.AsType[*Error](err); s.MixedKeys && ok && refusal.Class == "InvalidMetadata" {
-				if !query.Has("keys.mixed") {
-					mixed := maps.Clone(query)
-					mixed.Set("keys.mixed", "true")
-					c.sendSearch(ctx, s, mixed)(yield)
-					return
-				}
-				err = fmt.Errorf("%w: a search by built-in and own keys together: %w", ErrNeedsUpgrade, err)
-			}
-			if !yield(found, err) {
-				return
-			}
-		}
+	if s.MixedKeys {
+		query.Set("keys.mixed", "true")
 	}
+	return streamLines[FoundDID](ctx, c, request{method: http.MethodGet, path: escapePath("dids", s.Scope, "dids", "search"), query: query})
 }

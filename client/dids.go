@@ -120,8 +120,7 @@ type Completeness struct {
 	// SuspectReplicas is the number of available replicas that are suspicious or changed, or whose RSE is closed for
 	// reading or appears unmounted (see RSE.Away).
 	SuspectReplicas uint64 `json:"suspect_replicas"`
-	// CompleteAt is the number of RSEs that have a good copy of every file. It is 0 if the node runs release 0.3.0,
-	// which does not count them.
+	// CompleteAt is the number of RSEs that have a good copy of every file.
 	CompleteAt uint64 `json:"complete_at"`
 	// Lost names one file, as SCOPE:NAME, that was removed from the DID's datasets because it was lost. It is "" if
 	// there is none. Such files count as Missing.
@@ -162,7 +161,6 @@ func (c Completeness) String() string {
 }
 
 // Completeness counts the files of a DID that have no available replica. The node examines at most 100,000 files.
-// An older node causes ErrNeedsUpgrade.
 func (c *Client) Completeness(ctx context.Context, did DIDName) (Completeness, error) {
 	var answer Completeness
 	query := url.Values{"scope": {did.Scope}, "name": {did.Name}}

@@ -64,7 +64,7 @@ func (c *Client) DumpReplicaPage(ctx context.Context, expression, after string, 
 }
 
 // DumpReplicasAtPath is like DumpReplicas, but returns only the replicas that have a path at a non-deterministic RSE,
-// or lie in that folder. Nodes of 0.6.0 and earlier return all replicas of the RSE.
+// or lie in that folder.
 func (c *Client) DumpReplicasAtPath(ctx context.Context, rse, path string) (*Dump, error) {
 	return c.openDump(ctx, request{path: "/dumps/replicas", query: url.Values{"rse_expression": {rse}, "path": {path}}}, false)
 }

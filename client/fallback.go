@@ -9,22 +9,17 @@ import (
 )
 
 // isFallback reports whether a response may miss acknowledged writes, because its node could not catch up. Logins can
-// fall back at every node, and other reads at a node with --default-consistency fresh or of an earlier release.
+// fall back at every node, and other reads at a node with --default-consistency fresh.
 func isFallback(header http.Header) bool { return header.Get("X-Dapple-Fallback") != "" }
 
 // screenFallback turns the result of an attempt into the 503 of a node with default settings, if that result is a
-// fallback. It lets logins pass unless they were refused, and a fallback that the caller accepts with Config.OnFallback.
+// fallback. It lets logins pass, and a fallback that the caller accepts with Config.OnFallback.
 func (c *Client) screenFallback(ctx context.Context, r *request, node, attempt int, response *http.Response, err error) (*http.Response, error) {
 	nodeName, fellBack := fallbackIn(response, err)
 	if !fellBack {
 		return response, err
 	}
 
-	// Only nodes of an earlier release refuse credentials from old data.
-	if errors.Is(err, ErrUnauthenticated) {
-		return nil, refusalOfFallback(nodeName,
-			"this node cannot catch up, so it cannot tell whether the credentials are valid; check them, retry, or ask another node")
-	}
 	if isLogin := strings.HasPrefix(r.path, "/auth/") || neverSent(err); isLogin {
 		return response, err
 	}
@@ -39,13 +34,11 @@ func (c *Client) screenFallback(ctx context.Context, r *request, node, attempt i
 	if err == nil {
 		response.Body.Close()
 	}
-	return nil, refusalOfFallback(nodeName, "this node knows no leader, and could miss recent writes; retry, or ask another node; "+
-		"to read this node's data although it may be old, ask with consistency=local")
-}
-
-// refusalOfFallback returns a node's 503 with a message.
-func refusalOfFallback(nodeName, message string) *Error {
-	return &Error{Status: http.StatusServiceUnavailable, Class: "ResourceTemporaryUnavailable", Node: nodeName, RetryAfter: time.Second, Message: message}
+	return nil, &Error{
+		Status: http.StatusServiceUnavailable, Class: "ResourceTemporaryUnavailable", Node: nodeName, RetryAfter: time.Second,
+		Message: "this node knows no leader, and could miss recent writes; retry, or ask another node; " +
+			"to read this node's data although it may be old, ask with consistency=local",
+	}
 }
 
 // fallbackIn reports whether the result of an attempt is a fallback, and the name of its node.

@@ -100,8 +100,8 @@ func TestFallbackCountsAsARefusal(t *testing.T) {
 
 func TestLoginMayFallBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		api, cluster := newScriptedClient(t, [3]scriptedNode{{status: 401, fallsBack: true}, {fallsBack: true}}, false)
+		api, cluster := newScriptedClient(t, [3]scriptedNode{{fallsBack: true}}, false)
 		require.NoError(t, api.Call(t.Context(), http.MethodGet, []string{"auth", "validate"}, nil, nil))
-		require.Equal(t, "ab", cluster.asked)
+		require.Equal(t, "a", cluster.asked)
 	})
 }

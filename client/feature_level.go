@@ -20,22 +20,18 @@ const (
 // SetMetaLevel is the feature level from which a registration can have NewFile.SetMeta.
 const SetMetaLevel = 16
 
-// conditionsLevel is the feature level from which a deletion can keep copies, and a write can return versions.
+// conditionsLevel is the feature level from which a deletion can keep copies.
 const conditionsLevel = 14
 
 // FeatureLevel returns the cluster's feature level. The level decides what the cluster can do: during an upgrade, a
-// node's version is ahead of it. known is false if the node is older than 0.5.0 and the account is no admin, or if
-// the server is not Dapple. The level is then below 12.
+// node's version is ahead of it. known is false if the server tells no level, as Rucio does.
 func (c *Client) FeatureLevel(ctx context.Context) (level uint64, known bool, err error) {
 	var answer struct {
 		Level uint64 `json:"feature_level"`
 	}
 	err = c.callJSON(ctx, request{method: http.MethodGet, path: "/cluster/feature-level"}, &answer)
 	if errors.Is(err, ErrNotFound) {
-		err = c.callJSON(ctx, request{method: http.MethodGet, path: "/cluster/status"}, &answer)
-		if errors.Is(err, ErrDenied) || errors.Is(err, ErrNotFound) {
-			return 0, false, nil
-		}
+		return 0, false, nil
 	}
 	return answer.Level, err == nil, err
 }

@@ -13,18 +13,14 @@ func TestRequireFeatureLevel(t *testing.T) {
 		path, level string // the route that tells the account the level
 		highest     uint64
 	}{
-		"upgraded":                 {"/cluster/feature-level", "12", 12},
-		"held":                     {"/cluster/feature-level", "10", 10},
-		"old node, admin":          {"/cluster/status", "10", 10},
-		"old node, other accounts": {"", "", 0},
+		"upgraded": {"/cluster/feature-level", "12", 12},
+		"held":     {"/cluster/feature-level", "10", 10},
+		"no level": {"", "", 0},
 	} {
 		node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			switch r.URL.Path {
 			case c.path:
 				w.Write([]byte(`{"feature_level": ` + c.level + `}`))
-			case "/cluster/status":
-				w.Header().Set("ExceptionClass", classDenied)
-				w.WriteHeader(http.StatusUnauthorized)
 			default:
 				http.NotFound(w, r)
 			}

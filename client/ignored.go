@@ -69,15 +69,12 @@ func (c *Client) reportIgnored(ctx context.Context, r *request, response *http.R
 // reportsPerItem reports whether the response's body says for each file whether the catalogue keeps another value of a
 // key. That is more exact than the header, which also names metadata that is equal.
 func (r *request) reportsPerItem(key string) bool {
-	registration, ok := r.body.(newFiles)
+	_, ok := r.body.(newFiles)
 	if !ok || r.query.Get("on_error") != "report" {
 		return false
 	}
 
-	if key == "pfn" { // only the header tells that a node of 0.12.0 has dropped a query
-		return !slices.ContainsFunc(registration.Files, func(f NewFile) bool { return strings.Contains(f.PFN, "?") })
-	}
-	return key == "state" || key == "meta" || key == "tombstone"
+	return key == "pfn" || key == "state" || key == "meta" || key == "tombstone"
 }
 
 // reportKept reports the values that the catalogue has kept in a registration. A tombstone counts only if the item has

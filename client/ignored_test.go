@@ -59,8 +59,7 @@ func TestKeptValuesAreReportedOnce(t *testing.T) {
 	}, register(t.Context(), NewFile{}, NewFile{}))
 
 	require.Equal(t, []string{
-		"the value of 'pfn' had no effect in POST /replicas",
 		"the catalogue keeps another value of 'pfn' for s:b at DISK",
 		"the catalogue keeps another value of 'tombstone' for s:a at DISK",
-	}, register(HandlingKept(t.Context(), "md5", "state"), NewFile{Tombstone: "2030-01-01T00:00:00"}, NewFile{PFN: "https://h/b?v=1"}))
+	}, register(HandlingKept(t.Context(), "md5", "state"), NewFile{Tombstone: "2030-01-01T00:00:00"}, NewFile{}))
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
 	"net/http"
 	"strings"
 	"time"
@@ -19,17 +18,15 @@ func (c *Client) AddJoinToken(ctx context.Context, token string, lifetime time.D
 }
 
 // LetNodeIn is like AddJoinToken, and also returns the flags of 'dapple serve' that the new node
-// needs, with the values of the responding node. Older servers return no flags.
+// needs, with the values of the responding node.
 func (c *Client) LetNodeIn(ctx context.Context, token string, lifetime time.Duration) (flags []string, err error) {
 	digest := sha256.Sum256([]byte(token))
-	var raw json.RawMessage
-	err = c.callJSON(ctx, request{method: http.MethodPost, path: "/cluster/join-tokens", body: map[string]any{
-		"digest": hex.EncodeToString(digest[:]), "lifetime": int64(lifetime / time.Second),
-	}}, &raw)
+	body := map[string]any{"digest": hex.EncodeToString(digest[:]), "lifetime": int64(lifetime / time.Second)}
+
 	var answer struct {
 		Flags []string `json:"flags"`
 	}
-	_ = json.Unmarshal(raw, &answer) // earlier versions respond with plain text
+	err = c.callJSON(ctx, request{method: http.MethodPost, path: "/cluster/join-tokens", body: body}, &answer)
 	return answer.Flags, err
 }
 

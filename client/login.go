@@ -107,8 +107,7 @@ type Login struct {
 	Identity string
 	// Expires is the token's expiry time, or zero if the server does not report it.
 	Expires time.Time
-	// APIKey describes the key behind the token. It is nil for other logins, in the result of Renew, and before
-	// release 0.10.0.
+	// APIKey describes the key behind the token. It is nil for other logins, and in the result of Renew.
 	APIKey *APIKey
 }
 

@@ -232,30 +232,6 @@ func TestFeedStaysWithASlowLinkAndASlowReader(t *testing.T) {
 	})
 }
 
-func TestWriteLogsInElsewhereAfterARefusalFromOldData(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var refusals atomic.Int32
-		fresh := func(w http.ResponseWriter, r *http.Request) {
-			refusals.Add(1)
-			refuse(401, "CannotAuthenticate")(w, r)
-		}
-		stale, cfg := withHeader("X-Dapple-Fallback", "true", fresh), Config{User: "u", Password: "p"}
-		require.NoError(t, post(t, connectByPipes(t, cfg, stale, stale, acceptAll), 1))
-
-		refusals.Store(0)
-		require.ErrorIs(t, post(t, connectByPipes(t, cfg, stale, fresh, acceptAll), 1), ErrUnauthenticated)
-		require.EqualValues(t, 2, refusals.Load())
-
-		cfg.OnFallback = func(context.Context, string) { t.Error("old data cannot refuse a login") }
-		for _, nodes := range [][]http.HandlerFunc{{stale}, {stale, stale, stale}} {
-			err := post(t, connectByPipes(t, cfg, nodes...), 1)
-			require.ErrorIs(t, err, ErrBusy)
-			require.NotErrorIs(t, err, ErrUnauthenticated)
-			require.NotErrorIs(t, err, ErrUnknownOutcome)
-		}
-	})
-}
-
 // A balancer sends the first connection to a node that refuses everything, and that keeps young connections open.
 func TestRefusedRequestReconnectsToItsOnlyURL(t *testing.T) {
 	var first atomic.Value

@@ -21,8 +21,7 @@ type QuarantinedFile struct {
 	// Bytes is 0 if the size is not known.
 	Bytes     uint64 `json:"bytes"`
 	CreatedAt string `json:"created_at"` // the time of the quarantine, in the API's time format
-	// CreatedMicros is CreatedAt in microseconds since 1970. It is 0 if ListQuarantined was called with the zero time,
-	// or if the node runs an earlier release.
+	// CreatedMicros is CreatedAt in microseconds since 1970. It is 0 if ListQuarantined was called with the zero time.
 	CreatedMicros int64 `json:"created_us,omitempty"`
 	// PFNs are the URLs at which to delete the file, the preferred one first.
 	PFNs []string `json:"pfns"`
@@ -34,7 +33,7 @@ func (c *Client) ListQuarantined(ctx context.Context, rse string, until time.Tim
 	query := url.Values{"rse": {rse}}
 	if !until.IsZero() {
 		query.Set("older_than", until.UTC().Format(time.RFC3339Nano))
-		query.Set("keeps_last_copies", "true") // tells this release's mover from earlier ones
+		query.Set("keeps_last_copies", "true") // otherwise an RSE that keeps last copies gives no PFNs
 	}
 	return streamLines[QuarantinedFile](ctx, c, request{method: http.MethodGet, path: "/replicas/quarantine", query: query})
 }

@@ -36,7 +36,7 @@ type RSEAccount struct {
 	Files   int64     `json:"used_files"`
 	Bytes   int64     `json:"used_bytes"`
 	Limit   ByteLimit `json:"quota_bytes"`
-	// Unlocked is as in AccountUsage. Nodes before 0.6.0 do not send it.
+	// Unlocked is as in AccountUsage.
 	Unlocked int64 `json:"bytes_unlocked,omitempty"`
 }
 

@@ -10,12 +10,11 @@ import (
 
 // DeleteReplicasKeeping atomically deletes replicas at an RSE from the catalogue, if each file then still has the given
 // number of good copies. Otherwise it deletes nothing and returns ErrVersion, as it does if an IfVersion other than 0
-// does not match. Unless copies is 0, it returns ErrNeedsUpgrade below feature level 14.
+// does not match. Unless copies is 0, it returns ErrNeedsUpgrade at a server that cannot check the copies.
 func (c *Client) DeleteReplicasKeeping(ctx context.Context, rse string, files []Versioned, copies uint) error {
 	r := request{method: http.MethodDelete, path: "/replicas", body: map[string]any{"rse": rse, "files": deletionItems(files)}}
 	if copies > 0 {
-		// An earlier release would ignore the parameter and delete. Ask each time, because the cluster behind the URLs
-		// may have been rolled back.
+		// Rucio would ignore the parameter, and delete.
 		if err := c.RequireFeatureLevel(ctx, conditionsLevel, "keeping copies in a deletion"); err != nil {
 			return err
 		}
@@ -25,11 +24,10 @@ func (c *Client) DeleteReplicasKeeping(ctx context.Context, rse string, files []
 }
 
 // DeleteGoneReplicas atomically deletes replicas whose stored files no longer exist, so that dapple replica restore does
-// not bring them back. It returns ErrVersion if an IfVersion other than 0 does not match. Below DeletionEventsLevel, it
-// is an ordinary deletion.
+// not bring them back. It returns ErrVersion if an IfVersion other than 0 does not match.
 func (c *Client) DeleteGoneReplicas(ctx context.Context, rse string, files []Versioned) error {
 	body := map[string]any{"rse": rse, "files": deletionItems(files), "gone": true}
-	return c.sendWrite(HandlingKept(ctx, "gone"), http.MethodDelete, "/replicas", body)
+	return c.sendWrite(ctx, http.MethodDelete, "/replicas", body)
 }
 
 // deletionItem is a Versioned whose version may be missing.
@@ -48,24 +46,18 @@ func deletionItems(files []Versioned) []deletionItem {
 }
 
 // AddReplicasVersioned is like AddReplicas, and returns the version that each replica has after the write, in the given
-// order. Below feature level 14, it returns ErrNeedsUpgrade.
+// order.
 func (c *Client) AddReplicasVersioned(ctx context.Context, rse string, files []NewFile) ([]uint64, error) {
 	return c.writeForVersions(ctx, http.MethodPost, newFiles{RSE: rse, Files: files}, len(files))
 }
 
 // UpdateStatesVersioned is like UpdateStates, and returns the version that each replica has after the write, in the
-// given order. Below feature level 14, it returns ErrNeedsUpgrade.
+// given order.
 func (c *Client) UpdateStatesVersioned(ctx context.Context, rse string, states []NewState) ([]uint64, error) {
 	return c.writeForVersions(ctx, http.MethodPut, map[string]any{"rse": rse, "files": states}, len(states))
 }
 
 func (c *Client) writeForVersions(ctx context.Context, method string, body any, items int) ([]uint64, error) {
-	if !c.tellsVersions.Load() {
-		if err := c.RequireFeatureLevel(ctx, conditionsLevel, "returning versions from a write"); err != nil {
-			return nil, err
-		}
-		c.tellsVersions.Store(true)
-	}
 	var results []struct {
 		Version uint64 `json:"version"`
 	}

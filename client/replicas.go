@@ -118,7 +118,7 @@ var stateLetters = map[string]string{
 }
 
 // withLetters returns the items with the names of replica states replaced by their one-letter codes, such as A for
-// AVAILABLE, because nodes of earlier releases refuse the names. It does not modify the caller's slice.
+// AVAILABLE, because Rucio refuses the names. It does not modify the caller's slice.
 func withLetters[T any](items []T, state func(*T) *string) []T {
 	copied := false
 	for i := range items {
@@ -218,10 +218,9 @@ type Replicas struct {
 	States  map[string]string   `json:"states"`
 	// Versions holds the version of each replica by RSE, for conditional writes. It is set only if the query requested it.
 	Versions map[string]uint64 `json:"versions"`
-	// Verdicts says for each RSE whether its replica is a good copy. It is set only with ReplicaQuery.Verdicts. Nodes of
-	// 0.3.0 and earlier send none.
+	// Verdicts says for each RSE whether its replica is a good copy. It is set only with ReplicaQuery.Verdicts.
 	Verdicts map[string]Verdict `json:"verdicts,omitempty"`
-	// Keepers is set only with ReplicaQuery.Keepers. It is nil at nodes of 0.6.0 and earlier, which do not send it.
+	// Keepers is set only with ReplicaQuery.Keepers.
 	Keepers *Keepers `json:"keepers,omitempty"`
 	// Parents are the collections above the file as SCOPE:NAME, if the query requested them.
 	Parents []string `json:"parents"`

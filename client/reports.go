@@ -35,7 +35,7 @@ type ReportedUsage struct {
 	Bytes   uint64 `json:"bytes"`
 	// Limit is the account's quota: nil if it has none, and -1 if it is unlimited.
 	Limit *int64 `json:"bytes_limit"`
-	// Unlocked is as in AccountUsage. Nodes before 0.6.0 do not send it.
+	// Unlocked is as in AccountUsage.
 	Unlocked uint64 `json:"bytes_unlocked"`
 }
 

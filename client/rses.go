@@ -37,7 +37,7 @@ func (c *Client) AddRSE(ctx context.Context, rse string, settings RSESettings) e
 		return err
 	}
 	attributes, err := c.RSEAttributes(ctx, rse)
-	if err == nil && attributes["lfn2pfn_algorithm"] == nil { // release 0.1.0 silently ignores PathAlgorithm
+	if err == nil && attributes["lfn2pfn_algorithm"] == nil { // Rucio silently ignores PathAlgorithm
 		err = fmt.Errorf("the RSE %s was added without its path algorithm: %w", rse, ErrNeedsUpgrade)
 	}
 	return err

@@ -49,21 +49,21 @@ type TrashEntry struct {
 	State string `json:"state"`
 	Error string `json:"error"`
 	// LastCopy is set if the file may be the last copy of its content: the catalogue knows no good and lasting replica
-	// that replaces it, or a mover has kept it. Nodes before 0.7.0 never set it.
+	// that replaces it, or a mover has kept it.
 	LastCopy bool `json:"last_copy,omitempty"`
 	// NeedsOtherCopy is set if the file expires only after a mover has read another copy. GivenUp is set if an account has
-	// emptied the entry, or if its deliberate deletion has expired. Nodes before 0.13.0 set neither.
+	// emptied the entry, or if its deliberate deletion has expired.
 	NeedsOtherCopy bool `json:"needs_other_copy,omitempty"`
 	GivenUp        bool `json:"given_up,omitempty"`
 	// EarlierContent is set if the DID has got new content since, by a replacement or an accepted edit. The trashed
-	// content then expires, even if it has no other copy. Nodes before 0.8.0 never set it.
+	// content then expires, even if it has no other copy.
 	EarlierContent bool `json:"earlier_content,omitempty"`
 	// SupersededBy is "content" if the file has had other content since, or "file" if a later file with this name is in
 	// the trash too. Unlike EarlierContent, it also covers a copy that was deleted before the change. It considers the next 1,000
-	// entries of the name. Nodes before 0.10.0 never set it.
+	// entries of the name.
 	SupersededBy string `json:"superseded_by,omitempty"`
 	// Held is set if a restore has found equal content at Path, or if Withdrawn is set. The file then does not expire,
-	// but EmptyTrash can name it. Nodes before 0.9.0 never set it.
+	// but EmptyTrash can name it.
 	Held bool `json:"held,omitempty"`
 	// Withdrawn is set if the copy went to the trash while its file was withdrawn, and that file has not got content
 	// since. It is never set below feature level 18.
@@ -88,12 +88,11 @@ const (
 // TrashQuery selects entries of the trash. Empty fields select everything, and Name needs Scope.
 type TrashQuery struct {
 	RSEExpression, Scope, Name string
-	// Prefix selects the names in Scope that begin with it, and DeletedBy the entries that one account deleted. Nodes
-	// before 0.4.0 ignore both.
+	// Prefix selects the names in Scope that begin with it, and DeletedBy the entries that one account deleted.
 	Prefix, DeletedBy string
-	// Since selects the files that were deleted at or after that time. Nodes before 0.4.0 ignore it.
+	// Since selects the files that were deleted at or after that time.
 	Since time.Time
-	// RuleID selects the entries whose RuleID begins with it. Nodes before 0.4.0 ignore it.
+	// RuleID selects the entries whose RuleID begins with it.
 	RuleID string
 }
 

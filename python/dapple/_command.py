@@ -14,7 +14,7 @@ from pathlib import Path
 from ._login import ACCOUNT, PASSWORD, USER, Login
 from .errors import DappleError, LoginFailed
 
-INSTALL = "an upload needs dapple 0.9.0 or later: to install it, run `make build` in a clone, and add its bin to PATH"
+INSTALL = "an upload needs that program: to install it, run `make build` in a clone, and add its bin to PATH"
 
 # The other variables of the program could override the client's arguments, as DAPPLE_PASSWORD_FILE does.
 _INHERITED = re.compile(r"(?!DAPPLE_).*|DAPPLE_(STORAGE_.+|PARALLEL|STALL)")

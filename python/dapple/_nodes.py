@@ -136,10 +136,10 @@ class Nodes:
         with self._sessions_lock.get():
             for name, index in _SESSION_COOKIE.findall(raw.headers.get("Set-Cookie", "")):
                 self._sessions[name] = max(int(index), self._sessions.get(name, 0))
-        may_fall_back = call.target.startswith("/auth/") and raw.status != 401  # the node may lack a new password
+        may_fall_back = call.target.startswith("/auth/")
         if "X-Dapple-Fallback" in raw.headers and not may_fall_back:
             raw.close()
-            return refusal_of_fallback(raw.status, raw.headers)
+            return refusal_of_fallback(raw.headers)
         if call.streams and raw.status == 200:
             call.streams.callback(raw.close)
             return Response(raw.status, raw.headers, raw)

@@ -41,17 +41,14 @@ def read_body(raw: Any, of_write: bool) -> Any:
         return body
 
 
-def refusal_of_fallback(status: int, headers: Any) -> Response:
-    """Return the 503 that a node with default settings sends instead of a fallback with this status and headers."""
+def refusal_of_fallback(headers: Any) -> Response:
+    """Return the 503 that a node with default settings sends instead of a fallback with these headers."""
     refusal = {
         "X-Dapple-Node": headers.get("X-Dapple-Node", ""), "Retry-After": "1",
         "ExceptionClass": "ResourceTemporaryUnavailable",
     }
     message = ("this node knows no leader, and could miss recent writes; retry, or ask another node; "
                "to read this node's data although it may be old, ask with consistency=local")
-    if status == 401:
-        message = ("this node cannot catch up, so it cannot tell whether the credentials are valid; "
-                   "check them, retry, or ask another node")
     return Response(503, refusal, {"ExceptionMessage": message})
 
 

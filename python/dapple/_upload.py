@@ -12,7 +12,7 @@ from subprocess import CompletedProcess
 from typing import Any, Union
 
 from . import errors
-from ._command import INSTALL, Command, as_utf8
+from ._command import Command, as_utf8
 from ._encoding import to_json
 
 # Content, or the path of a local file or folder.
@@ -55,8 +55,6 @@ def upload(command: Command, scope: str, name: str, source: Source, *, dataset: 
         if replace:
             flags.append("--replace")
         done = command.run("put", *flags, "--", path, as_utf8(f"{scope}:{dataset}"))
-    if done.returncode == _EXIT_USAGE and command.run("put", "--replace", "--help").returncode == _EXIT_USAGE:
-        raise errors.DappleError(f"the program {done.args[0]} is too old, and {INSTALL}")
     messages = done.stderr.replace(str(spool), f"{scope}:{name}").strip()
     for flags_advice, advice in _ADVICE.items():
         messages = messages.replace(flags_advice, advice)

@@ -213,10 +213,7 @@ def test_storage_with_the_clients_authority(cluster, put, add_rse):
         put(rse=add_rse(url + "/data"))
 
 
-def test_missing_or_old_program(put, wrap, monkeypatch):
-    wrap('exec "$real" put --flag-of-a-later-version --help')
-    with pytest.raises(dapple.DappleError, match="too old.*make build"):
-        put()
+def test_missing_program(put, monkeypatch):
     with monkeypatch.context() as patch, pytest.raises(dapple.DappleError, match="no program dapple.*make build"):
         patch.setenv("PATH", "config")
         put()

@@ -98,14 +98,9 @@ def test_fallback_counts_as_a_refusal(status):
 
 
 def test_login_may_fall_back():
-    def node(login):
-        return serve(lambda request: login if request.path.startswith("/auth/") else reply(200, body=b"data"))
-
-    refused = reply(401, {**FALLBACK, "ExceptionClass": "CannotAuthenticate"}, b"{}")
-    with node(refused) as one, node(reply(200, {**FALLBACK, "X-Rucio-Auth-Token": "token"})) as two:
-        assert dapple.Client([one, two], user="joe", password="new").request("GET", "/scopes").data == "data"
-        with pytest.raises(dapple.Unavailable, match="credentials"):
-            dapple.Client(one, user="joe", password="new", retry_for=0).request("GET", "/scopes")
+    login = reply(200, {**FALLBACK, "X-Rucio-Auth-Token": "token"})
+    with serve(lambda request: login if request.path.startswith("/auth/") else reply(200, body=b"data")) as url:
+        assert dapple.Client(url, user="joe", password="new").request("GET", "/scopes").data == "data"
 
 
 def test_slow_request_gets_the_full_timeout(monkeypatch):

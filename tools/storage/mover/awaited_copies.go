@@ -36,7 +36,7 @@ func (scr *scrubber) readAwaited(ctx context.Context) bool {
 	for logged := ""; ctx.Err() == nil; {
 		began := time.Now()
 		err := r.readPage(ctx)
-		// The queues of jobs report a refusal of the account or its RSEs. A node of an earlier release lacks the route.
+		// The queues of jobs report a refusal of the account or its RSEs.
 		if err != nil && ctx.Err() == nil && !isFinalRefusal(err) && err.Error() != logged {
 			logged = err.Error()
 			scr.cfg.Logger.Warn("copies that purges wait for are not read; the mover tries again later", "error", err)

@@ -15,7 +15,7 @@ func (w *worker) learnFences(ctx context.Context) error {
 	if len(w.cfg.Folders) == 0 {
 		return nil
 	}
-	all, err := w.listMarkedStorages(ctx)
+	all, err := w.cfg.Client.MarkedStorages(ctx)
 	if err != nil {
 		return fmt.Errorf("list the folders of confined accounts: %w", err)
 	}

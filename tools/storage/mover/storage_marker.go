@@ -103,23 +103,10 @@ func (sv *surveyor) watchMarkers(ctx context.Context) {
 	}
 }
 
-// listMarkedStorages returns the storages of all RSEs. It fails if the server lacks that route, because the mover would
-// otherwise work without markers and fences.
-func (w *worker) listMarkedStorages(ctx context.Context) ([]client.MarkedStorage, error) {
-	all, err := w.cfg.Client.MarkedStorages(ctx)
-	if err != nil {
-		return nil, err
-	}
-	if all == nil { // a catalogue without RSEs sends an empty list
-		return nil, fmt.Errorf("the server does not list the storages: %w", client.ErrNeedsUpgrade)
-	}
-	return all, nil
-}
-
 // loadStorages asks the catalogue for the RSEs' storage roots and marker file ids. It caches and returns, by RSE,
 // those that the mover can reach.
 func (sv *surveyor) loadStorages(ctx context.Context) (map[string]*knownStorage, error) {
-	all, err := sv.listMarkedStorages(ctx)
+	all, err := sv.cfg.Client.MarkedStorages(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -185,7 +185,6 @@ func (p *Plan) dropOriginals(ctx context.Context, isDeliberate bool) error {
 
 // deleteRecords deletes replicas from the catalogue, as a deliberate deletion of their files.
 func (p *Plan) deleteRecords(ctx context.Context, files map[string][]client.DIDName, areGone bool) error {
-	ctx = client.HandlingKept(ctx, "gone")
 	return inBatches(files, func(rse string, some []client.DIDName) error {
 		body := stating(map[string]any{"rse": rse, "files": some}, true)
 		if areGone {

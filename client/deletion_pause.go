@@ -9,11 +9,6 @@ import (
 const PauseAdvice = "deletions are paused, and so are repairs; a restored cluster must stay paused while its original runs, because both share the storage; " +
 	"otherwise, once the catalogue agrees with the storage, run: dapple cluster setting --reset pause-deletions"
 
-// DeletionsPausedHelp tells a person that deletions are paused, and how to resume them.
-//
-// Deprecated: Use [PauseAdvice], which does not lead a test copy of a cluster to delete the original's files.
-const DeletionsPausedHelp = "deletions are paused; once the catalogue agrees with the storage, resume them with: dapple cluster setting --reset pause-deletions"
-
 // DeletionsPaused reports whether the cluster gives movers nothing to delete, replace or purge, as after a
 // restore or a recovery. It returns false with an error if the settings cannot be read.
 func (c *Client) DeletionsPaused(ctx context.Context) (bool, error) {

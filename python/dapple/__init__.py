@@ -11,14 +11,14 @@ from ._version import __version__
 from .client import Client
 from .errors import (
     AccessDenied, ChangesGone, Conflict, DappleError, IgnoredParameters, InvalidRequest, LikelyMistake, LoginFailed,
-    NotFound, OutcomeUnknown, PreconditionFailed, StaleRead, Unavailable, Unreadable, UnreadableFile, UploadFailed,
+    NotFound, OutcomeUnknown, PreconditionFailed, Unavailable, Unreadable, UnreadableFile, UploadFailed,
 )
 from .model import Change, Count, File, FileStatus, Folder, Group, NewFile, Page, Response
 
 __all__ = [
     "AccessDenied", "Change", "ChangesGone", "Client", "Conflict", "Count", "DappleError", "File", "FileStatus",
     "Folder", "Group", "IgnoredParameters", "InvalidRequest", "LikelyMistake", "LoginFailed", "NewFile", "NotFound",
-    "OutcomeUnknown", "Page", "PreconditionFailed", "Response", "StaleRead", "Unavailable", "Unreadable",
+    "OutcomeUnknown", "Page", "PreconditionFailed", "Response", "Unavailable", "Unreadable",
     "UnreadableFile", "UploadFailed", "__version__",
 ]
 

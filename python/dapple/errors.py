@@ -64,7 +64,3 @@ class LikelyMistake(UserWarning):
 
 class IgnoredParameters(UserWarning):
     """The request has succeeded, but some of its parameters or values had no effect."""
-
-
-class StaleRead(UserWarning):
-    """The client never issues this warning: a read that could lack recent writes raises Unavailable."""

@@ -11,7 +11,11 @@ import (
 )
 
 // withdrawn lists the offers of the previous release that are gone on purpose. The changelog has an upgrade step for each.
-var withdrawn = []string{}
+var withdrawn = []string{
+	`client const DeletionsPausedHelp untyped string = "deletions are paused; ` +
+		`once the catalogue agrees with the storage, resume them with: dapple cluster setting --reset pause-deletions"`,
+	"flag dapple get --md5",
+}
 
 // A program that was written for the previous release keeps working: nothing of what the release offered has
 // gone, and nothing more is needed.

@@ -27,7 +27,6 @@ type Get struct {
 	Where      []string `env:"-" sep:"none" help:"Only files that meet this condition, as in dapple ls -r. Each DID is then a dataset, a container, a pattern, or else SCOPE[:PREFIX]." placeholder:"KEY=VALUE"`
 	RSEs       string   `name:"rses" env:"-" help:"Download only from the RSEs of this expression; by default from any RSE." placeholder:"EXPRESSION"`
 	Overwrite  bool     `env:"-" help:"Replace files in the folder that have other content."`
-	MD5        bool     `name:"md5" env:"-" help:"Has no effect: get compares all checksums of every file."`
 	IgnoreLost bool     `env:"-" help:"Do not fail if lost files have left the dataset, or if files were deleted from a closed dataset."`
 	Options    options  `embed:""`
 }

@@ -294,7 +294,6 @@ func TestGetChecksTheMD5OfALargeFile(t *testing.T) {
 	tree{"lab/large": edited, "lab/sha256": edited}.write(t, server.disk)
 	refused("its MD5 is", "lab:large", target)
 	refused("its SHA-256 is", "lab:sha256", target)
-	refused("its MD5 is", "lab:large", target, "--md5")
 
 	// The download is resumed, fails, and is repeated from its start.
 	server.answer(func(w http.ResponseWriter, _ *http.Request) bool {

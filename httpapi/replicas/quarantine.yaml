@@ -6,7 +6,7 @@ paths:
       description: Allowed for accounts that may release quarantined files.
       parameters:
         - {name: rse, in: query, required: true, schema: {type: string}}
-        - {name: older_than, in: query, schema: {type: string}, description: Omits the files that were quarantined after this time.}
+        - {name: older_than, in: query, schema: {type: string}, description: "Omits the files that were quarantined after this time. With Go's default `User-Agent`, the response is 400."}
         - {name: keeps_last_copies, in: query, schema: {type: boolean}, description: 'The caller moves the files to the trash. Without it, a request with `older_than` gets no PFNs at an RSE that keeps last copies.'}
         - {$ref: '#/components/parameters/PageSize'}
         - {$ref: '#/components/parameters/After'}

@@ -98,6 +98,7 @@ paths:
       tags: [replicas]
       summary: Delete replicas from the catalogue.
       description: |-
+        In a catalogued folder, a request with an `Idempotency-Key` gets 400 if it has Go's default `User-Agent` and lacks `gone`.
         An item gets 409 if its size, checksum or PFN contradicts the catalogue.
         The header `X-Dapple-Ignored-Parameters` names each key that had no effect in at least one item.
       parameters:

@@ -33,7 +33,7 @@ func filterFindings(analyzer *analysis.Analyzer, linter string, pkg *sources) {
 		report := pass.Report
 		pass.Report = func(d analysis.Diagnostic) {
 			if !pkg.unit.VetxOnly && !isAccepted(pkg, pass, linter, d) {
-				report(analysis.Diagnostic{Pos: d.Pos, Message: fmt.Sprintf("%s (%s)", d.Message, label)})
+				report(analysis.Diagnostic{Pos: d.Pos, End: d.End, Category: d.Category, Message: fmt.Sprintf("%s (%s)", d.Message, label)})
 			}
 		}
 

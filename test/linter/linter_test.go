@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -49,6 +50,10 @@ func wantedFindings(t *testing.T) (wanted []string) {
 
 func TestExamplesGetExactlyTheirFindings(t *testing.T) {
 	wanted := wantedFindings(t)
+	if _, err := git(".", nil, "cat-file", "-e", conditionsSince); err != nil {
+		t.Log("SKIP the examples of conditions: they need the git history")
+		wanted = slices.DeleteFunc(wanted, func(finding string) bool { return strings.HasSuffix(finding, " "+conditions) })
+	}
 
 	// The second run gets its results from Go's cache.
 	for range 2 {
@@ -78,12 +83,11 @@ func TestEveryLinterHasAnExample(t *testing.T) {
 	}
 }
 
-// cloneExamples copies the examples into a new repository, and appends a text to the file that imports C.
+// cloneExamples copies the examples into a folder without git, and appends a text to the file that imports C.
 func cloneExamples(t *testing.T, appended string) string {
 	t.Helper()
 	clone := t.TempDir()
 	require.NoError(t, os.CopyFS(clone, os.DirFS(examples)))
-	require.NoError(t, exec.Command("git", "init", clone).Run())
 
 	source := filepath.Join(clone, "withc", "withc.go")
 	content, err := os.ReadFile(source)
@@ -105,4 +109,13 @@ func TestCloneIsLintedAfterAnotherWasRemoved(t *testing.T) {
 	output, err = exec.Command("../../scripts/lint", cloneExamples(t, neverCached)).CombinedOutput()
 	require.Error(t, err)
 	require.Contains(t, string(output), "(govet cgocall)")
+}
+
+func TestOnlyConditionsAreSkippedInSourceArchive(t *testing.T) {
+	output, err := exec.Command("../../scripts/lint", cloneExamples(t, "")).CombinedOutput()
+	require.Error(t, err)
+
+	assert.Contains(t, string(output), "SKIP the linter conditions")
+	assert.NotContains(t, string(output), "(conditions)")
+	assert.Contains(t, string(output), "(errcheck)")
 }

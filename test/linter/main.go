@@ -1,5 +1,6 @@
 // Command linter is the tool that scripts/lint gives to go vet. It runs the linters of settings.go on one package.
 // The go command orders the packages, and keeps the results in its build cache.
+// As "linter report FOLDER", it reads the output of go vet -json for the module in that folder, and prints the findings that count.
 //
 // This is a module of its own, so that the linters are not among the product's dependencies.
 package main
@@ -16,6 +17,18 @@ import (
 )
 
 func main() {
+	if len(os.Args) == 3 && os.Args[1] == "report" {
+		passed, err := report(os.Stderr, os.Stdin, os.Args[2], conditionsSince)
+		if err != nil {
+			log.Fatal(err)
+		}
+		if !passed {
+			os.Exit(1)
+		}
+
+		return
+	}
+
 	unit, err := readUnit(os.Args[len(os.Args)-1])
 	if err != nil {
 		log.Fatal(err)

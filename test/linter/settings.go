@@ -28,6 +28,7 @@ func linters(pkg *sources) map[string][]*analysis.Analyzer {
 	const helperChecks = "t_name,t_first,tb_first,b_name,b_begin,b_first,f_name,f_begin,f_first"
 
 	return map[string][]*analysis.Analyzer{
+		conditions:    {conditionsAnalyzer(pkg)},
 		"cyclop":      {withFlag(cyclop.NewAnalyzer(), "maxComplexity", "20")},
 		"errcheck":    {errcheckAnalyzer(pkg, uncheckedCalls)},
 		"errorlint":   {withFlag(errorlint.NewAnalyzer(), "errorf", "true")},

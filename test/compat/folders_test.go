@@ -29,7 +29,10 @@ func TestEveryReleaseIsRecorded(t *testing.T) {
 		}
 	}
 	require.ElementsMatch(t, listed, folders)
-	require.Equal(t, release{Previous, kv.PreviousFeatureLevel}, releases[len(releases)-1])
+
+	newest := releases[len(releases)-1]
+	require.Equal(t, Previous, newest.commit)
+	require.Equal(t, kv.PreviousFeatureLevel, newest.level)
 }
 
 // What a release has stored opens whole: today's program gives the same answers from the folders of one node and of

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"go/version"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -47,13 +48,18 @@ func PreviousProgram(t *testing.T) string {
 }
 
 // Release returns the folder with the source of a commit, and in it the program dapple-release. It
-// builds them if they are not in the user's cache.
+// builds them with the release's Go if they are not in the user's cache.
 func Release(ctx context.Context, commit string) (source, program string, err error) {
 	cache, err := os.UserCacheDir()
 	if err != nil {
 		return "", "", err
 	}
-	source = filepath.Join(cache, "dapple", "releases", commit)
+	tools, err := FindToolchain(ctx, commit)
+	if err != nil {
+		return "", "", err
+	}
+
+	source = filepath.Join(cache, "dapple", "releases", commit+"-"+version.Lang(tools.version))
 	program = filepath.Join(source, releaseProgram)
 	if _, err = os.Stat(program); err == nil {
 		return source, program, nil
@@ -71,7 +77,7 @@ func Release(ctx context.Context, commit string) (source, program string, err er
 		return "", "", err
 	}
 	defer func() { _ = os.RemoveAll(work) }()
-	if err = build(ctx, commit, work); err != nil {
+	if err = build(ctx, tools, commit, work); err != nil {
 		return "", "", err
 	}
 	if os.Rename(work, source) != nil { // the source is there already
@@ -99,7 +105,7 @@ func lockFolder(dir string) (*os.File, error) {
 const releaseProgram = "dapple-release"
 
 // build unpacks a commit into a folder, and builds its program there.
-func build(ctx context.Context, commit, dir string) error {
+func build(ctx context.Context, tools Toolchain, commit, dir string) error {
 	if err := checkCommit(ctx, commit); err != nil {
 		return err
 	}
@@ -109,7 +115,7 @@ func build(ctx context.Context, commit, dir string) error {
 		return err
 	}
 
-	cmd := exec.CommandContext(ctx, "go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", releaseProgram, "./cmd/dapple")
+	cmd := tools.Command(ctx, "go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", releaseProgram, "./cmd/dapple")
 	cmd.Dir = dir
 	_, err := output(cmd)
 	return err

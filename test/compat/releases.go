@@ -13,24 +13,32 @@ const Previous = "c81cbcb5"
 type release struct {
 	commit string
 	level  int
+	// goVersion is the Go with which the release was made. Any patch release of it counts.
+	goVersion string
 }
+
+// These patch releases are those that GOTOOLCHAIN downloads.
+const (
+	go126 = "go1.26.8"
+	go127 = "go1.27.5"
+)
 
 // releases lists all releases, the oldest first.
 var releases = []release{
-	{"2344e2c", 0},
-	{"f97131b", 8},
-	{"cda8fd51", 9},
-	{"d985b5e1", 10},
-	{"4fd6846e", 11},
-	{"8e82ae73", 12},
-	{"d5a42ebd", 13},
-	{"3c958973", 14},
-	{"e597a4f4", 15},
-	{"79abfedb", 16},
-	{"caf9cbd2", 17},
-	{"7697adcb", 18},
-	{"a02e988d", 19},
-	{"c81cbcb5", 20},
+	{"2344e2c", 0, go126},
+	{"f97131b", 8, go126},
+	{"cda8fd51", 9, go126},
+	{"d985b5e1", 10, go126},
+	{"4fd6846e", 11, go126},
+	{"8e82ae73", 12, go126},
+	{"d5a42ebd", 13, go126},
+	{"3c958973", 14, go126},
+	{"e597a4f4", 15, go126},
+	{"79abfedb", 16, go126},
+	{"caf9cbd2", 17, go126},
+	{"7697adcb", 18, go126},
+	{"a02e988d", 19, go126},
+	{"c81cbcb5", 20, go127},
 }
 
 func findRelease(commit string) (release, error) {

@@ -103,7 +103,7 @@ func currentPackage(t *testing.T) string {
 	}
 
 	dist := filepath.Join(scratch, "dist")
-	buildRelease(t, "../..", dist)
+	command(t, "env", releaseArguments("../..", dist)...)
 	return packageIn(t, dist)
 }
 
@@ -113,14 +113,17 @@ func earlierPackage(t *testing.T, cache string) string {
 		source := filepath.Join(scratch, "source")
 		command(t, "git", "clone", "--quiet", "--shared", "--no-checkout", "../..", source)
 		command(t, "git", "-C", source, "checkout", "--quiet", earlierRelease)
-		buildRelease(t, source, dist)
+
+		tools, err := compat.FindToolchain(t.Context(), earlierRelease)
+		require.NoError(t, err)
+		_, err = output(tools.Command(t.Context(), releaseArguments(source, dist)...))
+		require.NoError(t, err)
 	}))
 }
 
-// buildRelease builds the files of a release for this machine's architecture only.
-func buildRelease(t *testing.T, source, dist string) {
-	t.Helper()
-	command(t, "env", "DIST="+dist, filepath.Join(source, "scripts", "release"), runtime.GOARCH)
+// releaseArguments returns the arguments with which env builds the files of a release, for this machine's architecture only.
+func releaseArguments(source, dist string) []string {
+	return []string{"DIST=" + dist, filepath.Join(source, "scripts", "release"), runtime.GOARCH}
 }
 
 func packageIn(t *testing.T, dist string) string {

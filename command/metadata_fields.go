@@ -8,11 +8,7 @@ import (
 )
 
 // Handlers and apply know metadata only as a record (Metadata). Below feature level 20, the log has a map in place of each
-// record. This file converts between the two: WithMetadataFor before a command enters the log, and PackMetadata before it
-// runs.
-
-// metadataRecordLevel is the feature level from which every member knows the fields in recordFields.
-const metadataRecordLevel = 20
+// record. Such a log is stored data, so PackMetadata converts a command before it runs.
 
 // recordFields are the fields that hold a Metadata.
 var recordFields = []protoreflect.FullName{
@@ -42,22 +38,6 @@ func PackMetadata(c proto.Message) error {
 		return Errorf(CodeInvalidValue, "the metadata is malformed, or not UTF-8")
 	}
 	return nil
-}
-
-// WithMetadataFor returns a command whose metadata has the form that a cluster at a feature level applies. That is c
-// itself, or a copy with maps in place of records.
-func WithMetadataFor(level uint64, c proto.Message) proto.Message {
-	if level >= metadataRecordLevel || countMetadataKeys(c) == 0 {
-		return c
-	}
-
-	c = proto.Clone(c)
-	metadataVisitor(func(record *[]byte, values *map[string]string) {
-		if len(*record) > 0 {
-			*record, *values = nil, Metadata(*record).Map()
-		}
-	}).visit(c)
-	return c
 }
 
 // countMetadataKeys returns the number of keys that a command sets, in all its items.

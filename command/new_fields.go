@@ -9,23 +9,11 @@ type fieldLevels map[protoreflect.FullName]uint64
 
 // newFields has the fields that were added to a released command. An older member would stop at a payload with such a
 // field, or ignore the field, so the leader refuses the command below the field's level.
-var newFields = fieldLevels{
-	"dapple.command.DIDMetadata.set_record":    metadataRecordLevel,
-	"dapple.command.NewCollection.meta_record": metadataRecordLevel,
-	"dapple.command.NewFile.meta_record":       metadataRecordLevel,
-	"dapple.command.NewFile.set_meta_record":   metadataRecordLevel,
-}
+var newFields = fieldLevels{}
 
 // omittedFields has the optional new fields. An older member ignores such a field when it applies a command, but refuses
 // the command if it is the leader. So nodes omit the field below its level.
-var omittedFields = fieldLevels{
-	"dapple.command.DeleteReplicas.deliberate": 20,
-	"dapple.command.DeleteReplicas.gone":       20,
-	"dapple.command.JobReport.confirmed":       20,
-	"dapple.command.SetMetadata.deliberate":    20,
-	"dapple.command.SetTombstones.deliberate":  20,
-	"dapple.command.TrashReport.awaits":        20,
-}
+var omittedFields = fieldLevels{}
 
 // FieldFeatures returns the feature level from which every member knows a field of a command, or 0 if every member that
 // serves the catalogue knows it.

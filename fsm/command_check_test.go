@@ -177,3 +177,25 @@ func BenchmarkCheckRegister(b *testing.B) {
 	}
 	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N)/1000, "ns/file")
 }
+
+func TestLeaderRefusesAFieldBelowItsLevel(t *testing.T) {
+	plain, withRecord := feedFile("plain"), feedFile("record")
+	withRecord.MetaRecord = command.MetadataOf(map[string]string{"a": "1"})
+
+	check := func(level uint32, file *command.NewFile) error {
+		m := machineAt(t, level)
+		row := m.handlers[command.TypeAddReplicas]
+		row.shape = newShapes(func(field protoreflect.FullName) uint64 {
+			if field == "dapple.command.NewFile.meta_record" {
+				return kv.NewestFeatureLevel
+			}
+			return 0
+		}).shapeOf(row.newMessage().ProtoReflect().Descriptor())
+
+		return m.Check(new(as(t, command.TypeAddReplicas, &command.AddReplicas{Rse: "ONE", Files: []*command.NewFile{file}})))
+	}
+
+	require.NoError(t, check(kv.NewestFeatureLevel-1, plain))
+	require.Equal(t, command.CodeNotReady, command.CodeOf(check(kv.NewestFeatureLevel-1, withRecord)))
+	require.NoError(t, check(kv.NewestFeatureLevel, withRecord))
+}

@@ -125,7 +125,8 @@ var addedLater = strings.Fields(`
 	ReplicaChange.sha256 ReplicaChange.tombstone ReplicaName.adler32 ReplicaName.bytes ReplicaName.md5 ReplicaName.pfn
 	ReplicaName.sha256 ReportTrash.markers ReportTrash.unmoved SetRSEUsage.stored SetSetting.options SetTombstones.times
 	UpdateReplicaStates.report_versions UpdateRule.created_at UpdateRule.locks
-	DeleteReplicas.deliberate DeleteReplicas.gone JobReport.confirmed SetMetadata.deliberate SetTombstones.deliberate TrashReport.awaits`)
+	DeleteReplicas.deliberate DeleteReplicas.gone JobReport.confirmed SetMetadata.deliberate SetTombstones.deliberate TrashReport.awaits
+	DIDMetadata.set_record NewCollection.meta_record NewFile.meta_record NewFile.set_meta_record`)
 
 func fill(m protoreflect.Message, depth int) {
 	fields := m.Descriptor().Fields()

@@ -34,6 +34,43 @@ func fillRecords(m protoreflect.Message, record command.Metadata) (filled int) {
 	return filled
 }
 
+// withMaps returns a copy of a command with maps in place of its records, as a log below level 20 has it.
+func withMaps(c proto.Message) proto.Message {
+	c = proto.Clone(c)
+	unpackRecords(c.ProtoReflect())
+	return c
+}
+
+func unpackRecords(m protoreflect.Message) {
+	fields := m.Descriptor().Fields()
+	for i := range fields.Len() {
+		switch f := fields.Get(i); {
+		case !m.Has(f):
+		case command.HoldsMetadata(f.FullName()):
+			values := m.Mutable(fields.ByTextName(strings.TrimSuffix(f.TextName(), "_record"))).Map()
+			for key, value := range command.Metadata(m.Get(f).Bytes()).Map() {
+				values.Set(protoreflect.ValueOfString(key).MapKey(), protoreflect.ValueOfString(value))
+			}
+			m.Clear(f)
+		case f.Message() == nil, f.IsMap():
+		case f.IsList():
+			for item := range m.Get(f).List().Len() {
+				unpackRecords(m.Get(f).List().Get(item).Message())
+			}
+		default:
+			unpackRecords(m.Get(f).Message())
+		}
+	}
+}
+
+// atLevel returns a command in the form that the log has at a feature level.
+func atLevel(level uint32, c proto.Message) proto.Message {
+	if level < kv.Level20 {
+		return withMaps(c)
+	}
+	return c
+}
+
 // The conversion lists the commands with metadata by hand. This test finds them by reflection.
 func TestEveryRecordHasItsMap(t *testing.T) {
 	record, withMetadata := command.MetadataOf(map[string]string{"a": "1", "b": "2"}), 0
@@ -43,11 +80,9 @@ func TestEveryRecordHasItsMap(t *testing.T) {
 			continue
 		}
 		withMetadata++
-		assert.EqualValues(t, kv.Level20, row.shape.neededLevel(payload(t, packed), 0), row.number)
-		assert.Same(t, packed, command.WithMetadataFor(kv.Level20, packed), row.number)
 
-		old := command.WithMetadataFor(kv.Level19, packed)
-		assert.Zero(t, row.shape.neededLevel(payload(t, old), 0), "%s keeps a record", row.number)
+		old := withMaps(packed)
+		assert.False(t, proto.Equal(packed, old), row.number)
 		assert.Equal(t, row.shape.countMessages(payload(t, old), 0), row.shape.countMessages(payload(t, packed), 0), "%s costs the same", row.number)
 
 		require.NoError(t, command.PackMetadata(old))
@@ -87,11 +122,11 @@ func TestFeedAcrossTheUpgradeReadsAsOne(t *testing.T) {
 		m := machineAt(t, kv.Level19)
 		raise := command.Command{Type: command.TypeRaiseFeatures, Payload: payload(t, &command.RaiseFeatures{Level: level})}
 		results := apply(t, m,
-			entry(t, 3, as(t, command.TypeAddReplicas, command.WithMetadataFor(kv.Level19, filesWithKeys("before")))),
-			entry(t, 4, raise, as(t, command.TypeAddReplicas, command.WithMetadataFor(kv.Level19, filesWithKeys("beside")))),
-			entry(t, 5, as(t, command.TypeAddReplicas, command.WithMetadataFor(kv.Level19, filesWithKeys("delayed")))),
-			entry(t, 6, as(t, command.TypeAddReplicas, command.WithMetadataFor(uint64(level), filesWithKeys("after")))),
-			entry(t, 7, as(t, command.TypeSetMetadata, command.WithMetadataFor(uint64(level), change))),
+			entry(t, 3, as(t, command.TypeAddReplicas, withMaps(filesWithKeys("before")))),
+			entry(t, 4, raise, as(t, command.TypeAddReplicas, withMaps(filesWithKeys("beside")))),
+			entry(t, 5, as(t, command.TypeAddReplicas, withMaps(filesWithKeys("delayed")))),
+			entry(t, 6, as(t, command.TypeAddReplicas, atLevel(level, filesWithKeys("after")))),
+			entry(t, 7, as(t, command.TypeSetMetadata, atLevel(level, change))),
 		)
 		for _, result := range results {
 			require.Equal(t, command.CodeOK, result.Code, result.Message)
@@ -125,10 +160,10 @@ func TestFeedAcrossTheUpgradeReadsAsOne(t *testing.T) {
 
 func TestRetryMayHaveTheOtherForm(t *testing.T) {
 	m := machineAt(t, kv.Level19)
-	once := func(level uint64) command.Command {
+	once := func(level uint32) command.Command {
 		return as(t, command.TypeOnce, &command.Once{
 			Key: []byte("the request's key"), Fingerprint: []byte("of its body"), Window: 1 << 40,
-			Type: uint32(command.TypeAddReplicas), Payload: payload(t, command.WithMetadataFor(level, filesWithKeys("f"))),
+			Type: uint32(command.TypeAddReplicas), Payload: payload(t, atLevel(level, filesWithKeys("f"))),
 		})
 	}
 	raise := command.Command{Type: command.TypeRaiseFeatures, Payload: payload(t, &command.RaiseFeatures{Level: kv.Level20})}
@@ -137,12 +172,6 @@ func TestRetryMayHaveTheOtherForm(t *testing.T) {
 	require.Equal(t, make([]command.Code, 3), codesOf(results))
 	assert.True(t, results[2].Repeated)
 	assert.Equal(t, results[0].Revision, results[2].Revision)
-}
-
-func TestLeaderRefusesRecordsBelowTheirLevel(t *testing.T) {
-	c := as(t, command.TypeAddReplicas, filesWithKeys("f"))
-	assert.Equal(t, command.CodeNotReady, command.CodeOf(machineAt(t, kv.Level19).Check(&c)))
-	assert.NoError(t, machineAt(t, kv.Level20).Check(&c))
 }
 
 func TestApplyRefusesOnlyMalformedRecords(t *testing.T) {

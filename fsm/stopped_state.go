@@ -24,18 +24,14 @@ type Stopped struct {
 	Index, Term uint64
 	// Keys is the number of keys in the tables. A key with several versions is counted more than once.
 	Keys uint64
+	// Members is the Raft membership as of the entry at Index.
+	Members []raft.Server
 
 	folder *folder
 	cache  *pebble.Cache
 	store  *store    // the node's Pebble database; nil if it cannot be opened
 	reader *dbReader // reads the store; nil until the store has passed verification
-	// members is the Raft membership. It is a pointer, because a slice field would make the exported type Stopped
-	// incomparable with ==, which would break its API.
-	members *[]raft.Server
 }
-
-// Members returns the Raft membership as of the last log entry that the stopped node applied.
-func (s *Stopped) Members() []raft.Server { return *s.members }
 
 // OpenStopped verifies every block of every table of a stopped node's state, and opens it. It changes
 // nothing in the folder. If files are damaged, it returns an error per file in damage, and no state.
@@ -102,7 +98,7 @@ func (s *Stopped) openAndVerify(check tableCheck) (damage []error, err error) {
 	if err != nil {
 		return []error{damagedFile(s.folder.path(s.folder.current), err)}, nil
 	}
-	s.Index, s.Term, s.members = st.applied.index, st.applied.term, &st.members.servers
+	s.Index, s.Term, s.Members = st.applied.index, st.applied.term, st.members.servers
 	return nil, nil
 }
 

@@ -44,24 +44,22 @@ func metadataWrites() []metadataWrite {
 func nestedLists(depth int) string { return strings.Repeat("[", depth) + strings.Repeat("]", depth) }
 
 func TestEveryWriteOfMetadataLimitsItsNesting(t *testing.T) {
-	for _, level := range []uint32{kv.Level19, kv.Level20} {
-		ts := newContradictedServer(t, level, "A")
-		ts.Command(command.TypeSetRSEAttribute, &command.SetRSEAttribute{Rse: "STORE", Key: "ANY", Value: "true"}) // for DIRAC's rules
-		ts.Command(command.TypeSetAccountLimit, &command.SetAccountLimit{Account: "root", Rse: "STORE", Bytes: -1})
-		for _, w := range metadataWrites() {
-			body := func(depth int) string { return strings.Replace(w.body, "#", nestedLists(depth), 1) }
+	ts := newContradictedServer(t, kv.NewestFeatureLevel, "A")
+	ts.Command(command.TypeSetRSEAttribute, &command.SetRSEAttribute{Rse: "STORE", Key: "ANY", Value: "true"}) // for DIRAC's rules
+	ts.Command(command.TypeSetAccountLimit, &command.SetAccountLimit{Account: "root", Rse: "STORE", Bytes: -1})
+	for _, w := range metadataWrites() {
+		body := func(depth int) string { return strings.Replace(w.body, "#", nestedLists(depth), 1) }
 
-			refusal := ts.Do(w.method, w.target, body(names.MaxMetadataDepth+1)).Want(t, 400, "InvalidMetadata")
-			assert.Contains(t, refusal.Body.String(), "key 'k' has more than 100 lists or objects", w.body)
+		refusal := ts.Do(w.method, w.target, body(names.MaxMetadataDepth+1)).Want(t, 400, "InvalidMetadata")
+		assert.Contains(t, refusal.Body.String(), "key 'k' has more than 100 lists or objects", w.body)
 
-			refusal = ts.Do(w.method, w.target, body(10_001))
-			assert.Equal(t, 400, refusal.Code, w.body)
-			assert.Contains(t, refusal.Body.String(), "a metadata value may have 100", w.body)
+		refusal = ts.Do(w.method, w.target, body(10_001))
+		assert.Equal(t, 400, refusal.Code, w.body)
+		assert.Contains(t, refusal.Body.String(), "a metadata value may have 100", w.body)
 
-			ts.Do(w.method, w.target, body(names.MaxMetadataDepth)).Want(t, 201, "")
-			stored := ts.Do("GET", "/dids/s/"+w.did+"/meta?plugin=JSON", "").Want(t, 200, "")
-			assert.Contains(t, stored.Body.String(), nestedLists(names.MaxMetadataDepth), w.body)
-		}
+		ts.Do(w.method, w.target, body(names.MaxMetadataDepth)).Want(t, 201, "")
+		stored := ts.Do("GET", "/dids/s/"+w.did+"/meta?plugin=JSON", "").Want(t, 200, "")
+		assert.Contains(t, stored.Body.String(), nestedLists(names.MaxMetadataDepth), w.body)
 	}
 }
 
@@ -84,14 +82,12 @@ func TestDeeperStoredMetadataStaysReadable(t *testing.T) {
 	require.Contains(t, ts.Do("GET", "/dids/s/set/meta?plugin=JSON", "").Want(t, 200, "").Body.String(), deep)
 }
 
-// The handlers read the lifetime from their command after they have proposed it, at level 19 in another form.
-func TestEndedLifetimeTakesEffectAtOnceAtBothLevels(t *testing.T) {
-	for _, level := range []uint32{kv.Level19, kv.Level20} {
-		ts := newContradictedServer(t, level, "A")
-		ts.Do("POST", "/dids/s/set/meta/lifetime", `{"value": -1}`).Want(t, 201, "")
-		ts.Do("POST", "/dids/s/new", `{"type": "DATASET", "lifetime": -1}`).Want(t, 201, "")
+// The handlers read the lifetime from their command after they have proposed it.
+func TestEndedLifetimeTakesEffectAtOnce(t *testing.T) {
+	ts := newContradictedServer(t, kv.NewestFeatureLevel, "A")
+	ts.Do("POST", "/dids/s/set/meta/lifetime", `{"value": -1}`).Want(t, 201, "")
+	ts.Do("POST", "/dids/s/new", `{"type": "DATASET", "lifetime": -1}`).Want(t, 201, "")
 
-		ts.Do("GET", "/dids/s/set/status", "").Want(t, 404, "DataIdentifierNotFound")
-		ts.Do("GET", "/dids/s/new/status", "").Want(t, 404, "DataIdentifierNotFound")
-	}
+	ts.Do("GET", "/dids/s/set/status", "").Want(t, 404, "DataIdentifierNotFound")
+	ts.Do("GET", "/dids/s/new/status", "").Want(t, 404, "DataIdentifierNotFound")
 }

@@ -115,11 +115,7 @@ func TestDeterministicRSERefusesAnotherPath(t *testing.T) {
 	}
 	computed := hashedPath("s", "f")
 
-	ts := newQueryServer(t, true, kv.Level19)
-	assert.Equal(t, "path", ts.Do("POST", "/replicas", withPath("elsewhere")).Want(t, 201, "").Raw(edge.HeaderIgnored))
-	assert.Equal(t, "path", ts.Do("PUT", "/replicas", withPath("elsewhere")).Want(t, 200, "").Raw(edge.HeaderIgnored))
-
-	ts.CommandAs("", command.TypeRaiseFeatures, &command.RaiseFeatures{Level: kv.Level20})
+	ts := newQueryServer(t, true, kv.NewestFeatureLevel)
 	for _, method := range []string{"POST", "PUT"} {
 		refusal := ts.Do(method, "/replicas", withPath("elsewhere")).Want(t, 409, classDiffers).Body.String()
 		assert.Contains(t, refusal, computed)

@@ -220,12 +220,12 @@ func TestSettingAppliesToConfinedAccounts(t *testing.T) {
 	ts.allowUnknownNames().Do("GET", "/scopes?colour=red", "", apitest.As("guest")).Want(t, 200, "")
 }
 
-// During an upgrade, a request must not depend on the node that gets it, and the setting cannot be changed yet.
-func TestUnknownNamesAreIgnoredAtThePreviousLevel(t *testing.T) {
+// The routes of the cluster run below the served level too, where the setting cannot be changed yet.
+func TestUnknownNamesAreIgnoredBelowLevel20(t *testing.T) {
 	ts := newRoleServer(t)
 	kv.PutFeatureLevel(ts.Store.Tx, kv.Level19)
 
-	got := ts.Do("POST", "/rses/NEW?a=1", `{"b": 1}`).Want(t, 201, "")
+	got := ts.Do("PUT", "/cluster/settings/"+kv.SettingPauseDeletions+"?a=1", `{"value": "true", "b": 1}`).Want(t, 200, "")
 	assert.Equal(t, "a, b", got.Header().Get(edge.HeaderIgnored))
 	ts.Do("PUT", "/cluster/settings/"+kv.SettingAllowUnknownParameters, `{"value": "true"}`).Want(t, 400, "ValueError")
 }

@@ -4,7 +4,7 @@ package kv
 const SettingAllowUnknownParameters = "allow-unknown-parameters"
 
 // AllowsUnknownParameters reports whether nodes ignore unknown query parameters and keys. They do below feature level 20,
-// where the members of the previous release ignore them too, and where the setting cannot be changed yet.
+// where the setting cannot be changed yet. Logins and the routes of the cluster also run at such a level.
 func AllowsUnknownParameters(v View) (bool, error) {
 	hasSetting, err := Reached(v, Level20)
 	if err != nil {

@@ -53,11 +53,7 @@ func (w *replicaWrite) checkPaths(req *edge.Request, add *command.AddReplicas) (
 			return nil, err
 		}
 
-		compares, err := kv.Reached(v, kv.Level20)
-		if err != nil {
-			return nil, err
-		}
-		if compares && element.Deterministic {
+		if element.Deterministic {
 			w.body.UsePaths()
 		}
 

@@ -61,8 +61,8 @@ type changedDID struct {
 	planned []did.MetadataEntry // the initial metadata, if the command registers the DID as a new file
 	events  did.WideInt         // change to the total number of physics events in a dataset's files
 
-	corrected   custody.Checksums // replacements for the file's checksums
-	dropsSHA256 bool              // set if the file loses its SHA-256, even if no other checksum is corrected
+	corrected   did.Checksums // replacements for the file's checksums
+	dropsSHA256 bool          // set if the file loses its SHA-256, even if no other checksum is corrected
 	// rejoins is set if the command begins or ends a replacement of the file's content (DID.Withdrawn). The sizes
 	// of the file's datasets must then be updated.
 	rejoins bool
@@ -353,8 +353,8 @@ func (c *didChanges) writeAuthorized(tx changes.Tx) error {
 			}
 			d.changed = true
 		}
-		if d.corrected != (custody.Checksums{}) || d.dropsSHA256 {
-			if err := d.corrected.Correct(tx, c.at, d.ref, d.did); err != nil {
+		if d.corrected != (did.Checksums{}) || d.dropsSHA256 {
+			if err := custody.CorrectChecksums(tx, c.at, d.ref, d.did, d.corrected); err != nil {
 				return err
 			}
 			d.changed = true

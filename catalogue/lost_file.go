@@ -7,7 +7,6 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
-	"github.com/dapple-catalogue/dapple/catalogue/storage/custody"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
@@ -137,8 +136,8 @@ func (c *planCheck) checkBadCopy(p *plannedFile, r *did.Replica, lost bool) erro
 // catalogue can compare with its own. The new replica would make the file count as recovered, and movers would
 // then delete the old copies, which may have been declared bad by mistake.
 func checkComparableChecksum(f *command.NewFile, d *did.DID) error {
-	if !d.HasChecksum() || custody.ChecksumsIn(f).SharesKindWith(d) { // an earlier check has refused any mismatch
+	if !d.HasChecksum() || did.ChecksumsIn(f).SharesKindWith(d) { // an earlier check has refused any mismatch
 		return nil
 	}
-	return command.Errorf(command.CodeFileMismatch, "%s:%s has no good replica: to register a new one, give its %s", f.Scope, f.Name, custody.ChecksumsOf(d).Kinds())
+	return command.Errorf(command.CodeFileMismatch, "%s:%s has no good replica: to register a new one, give its %s", f.Scope, f.Name, did.ChecksumsOf(d).Kinds())
 }

@@ -9,7 +9,6 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
 	"github.com/dapple-catalogue/dapple/catalogue/rseattr"
-	"github.com/dapple-catalogue/dapple/catalogue/storage/custody"
 	"github.com/dapple-catalogue/dapple/catalogue/storage/transfer"
 	"github.com/dapple-catalogue/dapple/catalogue/storage/trash"
 	"github.com/dapple-catalogue/dapple/command"
@@ -145,7 +144,8 @@ func (c *planCheck) planOverwritten(p *plannedFile, f *command.NewFile, path str
 		if len(f.SetMetaRecord) > 0 {
 			return nil // the item may only be meant to change metadata
 		}
-		if !p.vouches || p.pathKept || c.attached != nil || p.d.HasChecksum() && !custody.ChecksumsIn(f).HasStrongKindOf(p.d) {
+		lacksChecksum := p.d.HasChecksum() && !did.ChecksumsIn(f).HasStrongKindOf(p.d)
+		if !p.vouches || p.pathKept || c.attached != nil || lacksChecksum {
 			return nil // the request says nothing about the stored file
 		}
 		i, _ := p.d.Replica(c.plan.rse.ID)
@@ -174,7 +174,7 @@ func (p *replicaPlan) countOutdated(tx kv.Writer) error {
 // checkNotOutdated refuses a statement about a file that was replaced, unless one of its checksums shows that it means
 // the present content. If adds is not set, the statement adds no replica, and may also have no checksum at all.
 func checkNotOutdated(f *command.NewFile, d *did.DID, adds bool) error {
-	if d.Replaced == 0 || !adds && custody.ChecksumsIn(f) == (custody.Checksums{}) {
+	if d.Replaced == 0 || (!adds && did.ChecksumsIn(f) == did.Checksums{}) {
 		return nil
 	}
 	return checkIdentifies(f, d)
@@ -182,11 +182,11 @@ func checkNotOutdated(f *command.NewFile, d *did.DID, adds bool) error {
 
 // checkIdentifies refuses f unless it has one of the strongest checksums of the file, or the file has none.
 func checkIdentifies(f *command.NewFile, d *did.DID) error {
-	if !d.HasChecksum() || custody.ChecksumsIn(f).HasStrongKindOf(d) {
+	if !d.HasChecksum() || did.ChecksumsIn(f).HasStrongKindOf(d) {
 		return nil
 	}
 	return command.Errorf(command.CodeFileMismatch, "%s:%s has had other content, and the item lacks its %s",
-		f.Scope, f.Name, custody.ChecksumsOf(d).Strongest().Kinds())
+		f.Scope, f.Name, did.ChecksumsOf(d).Strongest().Kinds())
 }
 
 // takePath checks a change f that makes a replica present, or moves it to another path. was is the replica before the

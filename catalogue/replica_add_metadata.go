@@ -5,7 +5,6 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
-	"github.com/dapple-catalogue/dapple/catalogue/storage/custody"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
@@ -48,7 +47,7 @@ func (c *planCheck) checkSetMeta(p *plannedFile, f *command.NewFile) error {
 // checkNamesContent refuses to set the metadata of a file that keeps its content, unless f has a checksum that tells
 // this content from others.
 func checkNamesContent(p *plannedFile, f *command.NewFile) error {
-	if len(f.SetMetaRecord) == 0 || p.former != nil || custody.ChecksumsIn(f).HasStrongKindOf(p.d) {
+	if len(f.SetMetaRecord) == 0 || p.former != nil || did.ChecksumsIn(f).HasStrongKindOf(p.d) {
 		return nil
 	}
 	return command.Errorf(command.CodeFileMismatch, "set_meta needs a checksum that %s:%s has: its md5 or sha256, or its adler32 if it has no other", f.Scope, f.Name)

@@ -11,7 +11,6 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/names"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
-	"github.com/dapple-catalogue/dapple/catalogue/storage/custody"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
@@ -30,7 +29,7 @@ func (k *ignoredKeys) add(key string, ignored bool) {
 
 // addUncompared adds the checksums in f of the kinds that the file d lacks.
 func (k *ignoredKeys) addUncompared(f *command.NewFile, d *did.DID) {
-	missing := custody.ChecksumsIn(f).Missing(d)
+	missing := did.ChecksumsIn(f).Missing(d)
 	k.add("adler32", missing.Adler32 != "")
 	k.add("md5", missing.MD5 != "")
 	k.add("sha256", missing.SHA256 != "")

@@ -20,7 +20,7 @@ func (e *ReplicaEdits) Verify(r EditedReplica, reading *custody.Reading) {
 		e.SetState(r, command.StateAvailable)
 	}
 	filled := reading.Apply(r.file.d, r.Replica, e.at.Time)
-	r.file.filled = custody.Checksums{Adler32: r.file.filled.Adler32 + filled.Adler32, MD5: r.file.filled.MD5 + filled.MD5}
+	r.file.filled = did.Checksums{Adler32: r.file.filled.Adler32 + filled.Adler32, MD5: r.file.filled.MD5 + filled.MD5}
 	e.markForWrite(r)
 }
 
@@ -63,8 +63,8 @@ func (c *planCheck) planTrustedReplica(p *plannedFile, f *command.NewFile) error
 // fillChecksums handles a file that is registered again: it takes from the request f the checksums that the
 // catalogue lacks for the file, if the registering account may add them.
 func (c *planCheck) fillChecksums(p *plannedFile, f *command.NewFile) error {
-	missing := custody.ChecksumsIn(f).Missing(p.d)
-	if missing == (custody.Checksums{}) {
+	missing := did.ChecksumsIn(f).Missing(p.d)
+	if missing == (did.Checksums{}) {
 		return nil
 	}
 	if fills, err := c.plan.witness.MayAddChecksum(p.ref, p.d); err != nil || !fills {
@@ -96,7 +96,7 @@ func (p *plannedFile) writeKept(tx changes.Tx, element, issuer uint32) {
 	if p.supplies {
 		custody.MakeOriginal(r, issuer)
 	}
-	if p.adopts || p.lends || p.supplies || p.filled != (custody.Checksums{}) {
+	if p.adopts || p.lends || p.supplies || p.filled != (did.Checksums{}) {
 		did.Put(tx, p.ref, p.d)
 	}
 }

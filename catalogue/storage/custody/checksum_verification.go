@@ -2,123 +2,22 @@ package custody
 
 import (
 	"cmp"
-	"strconv"
-	"strings"
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
-	"github.com/dapple-catalogue/dapple/catalogue/unicode15"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
 const available = command.StateAvailable
 
-// Checksums holds the checksums of a file. An unknown one is "".
-type Checksums struct{ Adler32, MD5, SHA256 string }
-
-// ChecksumsOf returns the checksums in the record of a file.
-func ChecksumsOf(d *did.DID) Checksums { return Checksums{d.Adler32, d.MD5, d.SHA256} }
-
-// ChecksumsIn returns the checksums that a request gives for a file.
-func ChecksumsIn(f *command.NewFile) Checksums { return Checksums{f.Adler32, f.Md5, f.Sha256} }
-
-// keyedChecksum is a checksum with the key of its events in the change feed.
-type keyedChecksum struct{ key, value string }
-
-func (c Checksums) keyed() [3]keyedChecksum {
-	return [...]keyedChecksum{{"adler32", c.Adler32}, {"md5", c.MD5}, {changes.KeySHA256, c.SHA256}}
-}
-
-// Contradict reports whether one of the checksums differs from the one that the catalogue has for the file.
-func (c Checksums) Contradict(d *did.DID) bool {
-	differs := func(known, given string) bool {
-		return known != "" && given != "" && !unicode15.EqualFold(known, given)
-	}
-	return differs(d.Adler32, c.Adler32) || differs(d.MD5, c.MD5) || differs(d.SHA256, c.SHA256)
-}
-
-// SharesKindWith reports whether c has a checksum of a kind that the catalogue has for the file.
-func (c Checksums) SharesKindWith(d *did.DID) bool { return c.Missing(d) != c }
-
-// Strongest returns c without its Adler-32, unless that is its only checksum. Small files of one size often have
-// the same Adler-32, so it cannot tell two contents of a file apart.
-func (c Checksums) Strongest() Checksums {
-	if c.MD5 != "" || c.SHA256 != "" {
-		c.Adler32 = ""
-	}
-	return c
-}
-
-// HasStrongKindOf reports whether c has a checksum of one of the strongest kinds that the catalogue has for the
-// file. It compares no values.
-func (c Checksums) HasStrongKindOf(d *did.DID) bool {
-	known := ChecksumsOf(d).Strongest()
-	return c.Adler32 != "" && known.Adler32 != "" || c.MD5 != "" && known.MD5 != "" || c.SHA256 != "" && known.SHA256 != ""
-}
-
-// Kinds names the kinds of the checksums in c as requests name them, as in "adler32 or md5".
-func (c Checksums) Kinds() string {
-	var kinds []string
-	for _, sum := range [...]keyedChecksum{{"adler32", c.Adler32}, {"md5", c.MD5}, {"sha256", c.SHA256}} {
-		if sum.value != "" {
-			kinds = append(kinds, sum.key)
-		}
-	}
-	return strings.Join(kinds, " or ")
-}
-
-// Missing returns the checksums in c that the catalogue's record d of the file lacks. The others are "".
-func (c Checksums) Missing(d *did.DID) Checksums {
-	if d.Adler32 != "" {
-		c.Adler32 = ""
-	}
-	if d.MD5 != "" {
-		c.MD5 = ""
-	}
-	if d.SHA256 != "" {
-		c.SHA256 = ""
-	}
-	return c
-}
-
-// Fill gives a file the checksums that it lacks.
-func (c Checksums) Fill(d *did.DID) {
-	d.Adler32, d.MD5, d.SHA256 = cmp.Or(d.Adler32, c.Adler32), cmp.Or(d.MD5, c.MD5), cmp.Or(d.SHA256, c.SHA256)
-}
-
-// Note emits a change feed event for each checksum in c, which has been added to the file record d. It updates d's
-// revision and modification time, so the caller must store d.
-func (c Checksums) Note(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *did.DID) {
-	for _, sum := range c.keyed() {
-		if sum.value != "" {
-			d.Revision = tx.Note(at, changes.Change{Kind: changes.DIDChanged, Ref: ref, Key: sum.key, Value: strconv.Quote(sum.value)})
-			d.Updated = at.Time
-		}
-	}
-}
-
-// NoteDropped emits a change feed event for each checksum in c that the file record d no longer has, since feature
-// level 13. The caller must store d.
-func (c Checksums) NoteDropped(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *did.DID) error {
-	if notes, err := kv.Reached(tx, kv.Level13); err != nil || !notes {
-		return err
-	}
-	for _, sum := range c.Missing(d).keyed() {
-		if sum.value != "" {
-			d.Revision = tx.Note(at, changes.Change{Kind: changes.DIDChanged, Ref: ref, Key: sum.key})
-		}
-	}
-	return nil
-}
-
-// Correct replaces the checksums in the file record d with those in c that are not "". It drops a SHA-256 that c does
-// not give, because that may belong to other content. The replicas stop being verified, because movers have compared
-// them with the old checksums. The caller stores d.
-func (c Checksums) Correct(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *did.DID) error {
-	former := ChecksumsOf(d)
+// CorrectChecksums replaces the checksums in the file record d with those in c that are not "". It drops a SHA-256 that
+// c does not give, because that may belong to other content. The replicas stop being verified, because movers have
+// compared them with the old checksums. The caller stores d.
+func CorrectChecksums(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *did.DID, c did.Checksums) error {
+	former := did.ChecksumsOf(d)
 	d.Adler32, d.MD5, d.SHA256 = cmp.Or(c.Adler32, d.Adler32), cmp.Or(c.MD5, d.MD5), c.SHA256
 	c.Note(tx, at, ref, d)
 	if err := former.NoteDropped(tx, at, ref, d); err != nil {
@@ -135,7 +34,7 @@ func (c Checksums) Correct(tx changes.Tx, at kv.Stamp, ref kv.Ref, d *did.DID) e
 // Reading is the evidence about a replica that a mover gained by reading or writing the whole file. Its checksums do
 // not contradict the catalogue.
 type Reading struct {
-	Checksums
+	did.Checksums
 	// Compared is set if the content is known to equal that of a fully trusted replica, by a comparison or by copying it.
 	Compared bool
 	// Secondhand is set if the content was copied from a replica that may be wrong: it came from an untrusted account,
@@ -148,11 +47,11 @@ type Reading struct {
 
 // additions returns the checksums that the reading could add to the file record d. A mover never adds a SHA-256. If the
 // file has one, a mover that has not compared it adds nothing.
-func (r *Reading) additions(d *did.DID) Checksums {
+func (r *Reading) additions(d *did.DID) did.Checksums {
 	if d.SHA256 != "" && r.SHA256 == "" {
-		return Checksums{}
+		return did.Checksums{}
 	}
-	return Checksums{Adler32: r.Adler32, MD5: r.MD5}.Missing(d)
+	return did.Checksums{Adler32: r.Adler32, MD5: r.MD5}.Missing(d)
 }
 
 // NoteOrigin decides whether the checksums of this reading may be added to the file, and sets Foreign if not.
@@ -163,7 +62,7 @@ func (r *Reading) additions(d *did.DID) Checksums {
 // oldest replica's RSE. readAt is the number of the RSE at which the file was read, or 0. Since feature level 11,
 // that must be the oldest replica's RSE.
 func (r *Reading) NoteOrigin(v kv.View, mover string, readAt uint32, d *did.DID) error {
-	if r.additions(d) == (Checksums{}) {
+	if r.additions(d) == (did.Checksums{}) {
 		return nil
 	}
 	var oldest *did.Replica
@@ -217,13 +116,13 @@ func (r *Reading) matchesStrongly(d *did.DID) bool {
 // and returns them. An adler32 is easy to forge, so content from an untrusted account needs confirmation by an md5,
 // a SHA-256 or a trusted replica. Without that, Apply adds no checksums and sets Replica.Adopted, which means partly
 // trusted.
-func (r *Reading) Apply(d *did.DID, replica *did.Replica, now int64) (filled Checksums) {
+func (r *Reading) Apply(d *did.DID, replica *did.Replica, now int64) (filled did.Checksums) {
 	proven := r.Compared || r.matchesStrongly(d)
 	adopted := !proven && (replica.Claimant != 0 || replica.Adopted || r.Secondhand)
 	replica.Vouch()
 	replica.Adopted, replica.Changed, replica.Verified = adopted, false, now
 	if adopted || r.Foreign {
-		return Checksums{}
+		return did.Checksums{}
 	}
 	filled = r.additions(d)
 	filled.Fill(d)

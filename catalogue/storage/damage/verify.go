@@ -40,7 +40,7 @@ func Verify(tx changes.Tx, at kv.Stamp, c *command.VerifyReplicas) ([]byte, erro
 			if err := r.Replica.KeepArrivalCheck(tx, element); err != nil {
 				return nil, err
 			}
-			reading := &custody.Reading{Checksums: custody.ChecksumsIn(read), Compared: f.GetCompared()}
+			reading := &custody.Reading{Checksums: did.ChecksumsIn(read), Compared: f.GetCompared()}
 			if err := reading.NoteOrigin(tx, at.Issuer, element.ID, r.File()); err != nil {
 				return nil, err
 			}

@@ -23,8 +23,8 @@ type arrivalsAt struct {
 	reports []*command.JobReport
 }
 
-func checksumsOf(report *command.JobReport) custody.Checksums {
-	return custody.Checksums{Adler32: report.GetAdler32(), MD5: report.GetMd5(), SHA256: report.GetSha256()}
+func checksumsOf(report *command.JobReport) did.Checksums {
+	return did.Checksums{Adler32: report.GetAdler32(), MD5: report.GetMd5(), SHA256: report.GetSha256()}
 }
 
 // checkChecksums refuses reports with malformed checksums.
@@ -46,9 +46,14 @@ func failIfContradicted(v kv.View, file kv.Ref, report *command.JobReport) (*com
 		return report, nil
 	}
 	sums := checksumsOf(report)
-	if level13, err := kv.Reached(v, kv.Level13); err != nil || !level13 && sums == (custody.Checksums{}) {
+	level13, err := kv.Reached(v, kv.Level13)
+	if err != nil {
 		return report, err
 	}
+	if !level13 && sums == (did.Checksums{}) {
+		return report, nil
+	}
+
 	d, err := did.MustLoad(v, file)
 	if err != nil {
 		return nil, err
@@ -151,7 +156,7 @@ func readingOf(v kv.View, at kv.Stamp, report *command.JobReport, r catalogue.Ed
 		return reading, nil
 	}
 	from := &r.File().Replicas[i]
-	checked := reading.Checksums != custody.Checksums{} && reading.Shows(r.File(), from)
+	checked := reading.Checksums != did.Checksums{} && reading.Shows(r.File(), from)
 	reading.Secondhand = from.Adopted || from.Changed || from.Claimant != 0
 	reading.Compared = !reading.Secondhand
 	// The copy verifies its source replica only if a checksum was compared, and the source is usable and cannot

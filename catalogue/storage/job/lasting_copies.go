@@ -6,7 +6,6 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
-	"github.com/dapple-catalogue/dapple/catalogue/storage/custody"
 	"github.com/dapple-catalogue/dapple/catalogue/storage/trash"
 	"github.com/dapple-catalogue/dapple/command"
 )
@@ -58,7 +57,7 @@ func (c *trashedCopy) isSuperseded() bool {
 	case c.IsBadCopy() && c.Bytes != f.Bytes: // another file may have taken the replica's path
 		return false
 	case f.former != nil:
-		sums := custody.ChecksumsOf(f.former)
+		sums := did.ChecksumsOf(f.former)
 		return f.former.Bytes == f.Bytes && sums.SharesKindWith(f.DID) && !sums.Contradict(f.DID)
 	default:
 		return f.Created == c.fileCreated()
@@ -78,7 +77,7 @@ func (c *trashedCopy) trustsChecksums() bool {
 // mayEqualFile reports whether the records allow that the trashed copy has the content of c.file. A mover does not read
 // a copy on a tape, so there the records must show it.
 func (c *trashedCopy) mayEqualFile(onTape bool) bool {
-	sums := custody.Checksums{Adler32: c.Adler32, MD5: c.MD5, SHA256: c.SHA256}
+	sums := did.Checksums{Adler32: c.Adler32, MD5: c.MD5, SHA256: c.SHA256}
 	if c.Bytes != c.file.Bytes || sums.Contradict(c.file.DID) {
 		return false
 	}

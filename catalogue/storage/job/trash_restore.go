@@ -121,7 +121,7 @@ func (p *restore) hasOtherContent(v kv.View) (bool, error) {
 	// One log entry can create a file, replace it, delete it, and create another with its name and its time of
 	// creation. So since feature level 14, a checksum must show that an outdated copy has the file's content.
 	level14, err := kv.Reached(v, kv.Level14)
-	return level14 && !custody.ChecksumsOf(p.file).HasStrongKindOf(was), err
+	return level14 && !did.ChecksumsOf(p.file).HasStrongKindOf(was), err
 }
 
 // checkVacant refuses the restore if the file has a replica at the RSE. Since feature level 12, it accepts a replica
@@ -158,7 +158,7 @@ func isBeingRestored(v kv.View, element uint32, file kv.Ref) (bool, error) {
 // isSameFile reports whether two records are those of one file at different times, and not of two files with one name,
 // or of two contents of one file.
 func isSameFile(a, b *did.DID) bool {
-	return a.Type == b.Type && a.Created == b.Created && a.Replaced == b.Replaced && a.Bytes == b.Bytes && !custody.ChecksumsOf(a).Contradict(b)
+	return a.Type == b.Type && a.Created == b.Created && a.Replaced == b.Replaced && a.Bytes == b.Bytes && !did.ChecksumsOf(a).Contradict(b)
 }
 
 // failRestore cancels the restore of a trash entry if err is a *command.Error, such as a name conflict. It then

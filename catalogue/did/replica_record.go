@@ -7,92 +7,111 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// Replica is one copy of a file.
+// Replica is one copy of a file. The first eight fields describe the copy itself. The four groups after them serve
+// storage management, and are usually zero for a replica that no rule or mover has touched.
+//
+// Each group begins with its legal combinations. Package invariants checks those that say "requires" or "excludes".
+// The encoding drops a field that is "stored only" in another case. All times are log times in microseconds.
 type Replica struct {
 	// RSE is the number of the storage element.
 	RSE   uint32
 	State command.ReplicaState
+	// Path is the file's path without the protocol's prefix. It is "" exactly if the RSE is deterministic.
+	Path string
 	// Revision is the catalogue's revision (its counter of changes) at the replica's last change. Clients see it as
 	// the replica's version, and can make a write conditional on it.
-	Revision uint64
-	// Created and Updated are log times in microseconds.
+	Revision         uint64
 	Created, Updated int64
-	// Tombstone is the log time from which the replica may be deleted, or 0 for none.
-	Tombstone int64
-	// Accessed is the log time at which the replica was last read, or 0 if clients have reported
-	// none. Only replicas that were read have it in their record.
+	// Accessed is the time at which the replica was last read, or 0 if clients have reported no read.
 	Accessed int64
-	// Locks are the numbers of the rules that protect the replica from deletion, in ascending order. The slice is
-	// never modified in place: a change replaces it.
-	Locks []uint64
-	// Path is stored only at non-deterministic RSEs, without the protocol's prefix.
-	Path string
-	// Uploader is the number of the account that registered the replica as COPYING, since feature level 9. It is
-	// stored until the file has arrived.
-	Uploader uint32
-	// Leased is set from the time that a mover leases the replica's deletion until it reports, since feature level 9.
-	// Tombstone then holds the end of the lease. Leased is stored only in the state BEING_DELETED.
-	Leased bool
-	// Unproven is set if the replica was UNAVAILABLE or BAD when its deletion was first leased, since feature level 9. The file at
-	// its path may then belong to another replica, because no copy is known to have arrived there. Unproven is stored
-	// only in the state BEING_DELETED.
-	Unproven bool
-	// Survivor is the number of the RSE whose copy of the file must remain while this replica is deleted, or 0, since
-	// feature level 10. It is stored only while Leased is set.
-	Survivor uint32
-	// Release records the account or rule that made the replica deletable, since feature level 10. It is stored
-	// only if the replica has a tombstone, the time from which it may be deleted.
-	Release Release
-	// Claimant is the number of the untrusted account that registered the replica, since feature level 10. Such a replica is
-	// called claimed or unvouched, and is no source for copies. Claimant is 0 once a mover, another trusted account or
-	// the owner of the file or its scope has vouched for the replica.
-	Claimant uint32
-	// Verified is the log time at which a mover last wrote or read the whole file and found it intact, since
-	// feature level 10. It is 0 if no mover has, or if the verification has been revoked since, for example because
-	// the replica was declared bad.
-	Verified int64
-	// ArrivedIntact is set, since feature level 20, for a replica on a tape whose own checksum a mover compared when
-	// it arrived. It is stored only while Verified is set. Read it with WasCheckedOnArrival.
-	ArrivedIntact bool
-	// Written is the log time at which the file arrived at the RSE. It is 0 if that time equals Updated. WrittenAt
-	// returns the time in both cases.
+	// Tombstone is the time from which the replica may be deleted, or 0 for none.
+	Tombstone int64
+
+	// Arrival and verification: what is known about the stored file.
+	//
+	//   - Verified requires the state AVAILABLE, and excludes Claimant.
+	//   - ArrivedIntact is stored only with Verified.
+	//   - Uploader is stored only in the states COPYING and UNAVAILABLE.
+
+	// Written is the time at which the file arrived at the RSE, or 0 if Updated stands for it. Read it with WrittenAt.
 	Written int64
-	// Changed is set if a mover has found that the file was modified after it arrived, since feature level 10.
+	// Verified is the time at which a mover last wrote or read the whole file and found it intact. It is 0 if no mover
+	// has, or if the verification was revoked, for example because the replica was declared bad.
+	Verified int64
+	// ArrivedIntact is set for a replica on a tape whose own checksum a mover compared when it arrived. Read it with
+	// WasCheckedOnArrival.
+	ArrivedIntact bool
+	// Changed is set if a mover has found that the file was modified after it arrived.
 	Changed bool
+	// Uploader is the number of the account that registered the replica as COPYING, until the file has arrived.
+	Uploader uint32
+
+	// Trust: who registered the replica, and whether the catalogue believes that account.
+	//
+	//   - Adopted excludes Claimant.
+	//   - Offered requires Claimant and a lock, and excludes the states in which the replica is present (IsPresent).
+
+	// Registrant is the number of the account that registered the replica, if that account is not trusted at the whole
+	// RSE. While no rule locks the replica, it counts against that account's quota. A rule whose removal may delete the
+	// replica clears the field when it locks the replica, or when it unlocks it if the rule belongs to the Claimant.
+	// An application's original keeps its Registrant under such locks.
+	Registrant uint32
+	// Claimant is the number of the untrusted account that registered the replica. Such a replica is called claimed or
+	// unvouched, and is no source for copies. Claimant is 0 once a mover, another trusted account or the owner of the
+	// file or its scope has vouched for the replica.
+	Claimant uint32
 	// Adopted is set if the replica is an untrusted account's file, or a copy of one, that a mover has verified only by
 	// its adler32, which can be forged. Such a replica is the last choice as a source, and does not count as the
 	// remaining copy when a fully trusted replica is deleted.
 	Adopted bool
-	// Offered is set if an untrusted account (Claimant) has registered the replica as available while rules of
-	// other accounts need a copy at this RSE. The replica is treated as absent until a mover has verified or
-	// replaced it.
+	// Offered is set if the Claimant has registered the replica as available while rules of other accounts need a copy
+	// at this RSE. The replica is treated as absent until a mover has verified or replaced it.
 	Offered bool
+
+	// Rules: which rules lock the replica, and what becomes of it after the last lock.
+	//
+	//   - A lock excludes Tombstone.
+	//   - Borrowed and Exposed require a lock, and Original requires Borrowed.
+	//   - Returns is stored only with Borrowed.
+	//   - Substitute with a lock requires Borrowed, and excludes Returns.
+
+	// Locks are the numbers of the rules that protect the replica from deletion, in ascending order. The slice is
+	// never modified in place: a change replaces it.
+	Locks []uint64
+	// Returns is the tombstone that a Borrowed replica gets when its last lock is removed, or 0 for none.
+	Returns int64
 	// Borrowed is set while the replica is locked by a rule whose removal must not cause the replica's deletion,
-	// such as a rule on another account's file. When its last lock is removed, such a replica gets the tombstone
-	// saved in Returns, or none if that is 0.
+	// such as a rule on another account's file.
 	Borrowed bool
-	Returns  int64
-	// Original is set, since feature level 13, for a Borrowed replica that only rules of its Registrant lock.
-	// That account is an application, which keeps its rights over the replica. Since feature level 14, rules that have
-	// the right to give the replica up may lock it too.
+	// Original is set if the Registrant is an application that keeps its rights over the Borrowed replica. Only the
+	// application's own rules lock such a replica, or rules that have the right to give it up.
 	Original bool
-	// Substitute is set, since feature level 15, if the replica has taken the place of a bad permanent one, or was
-	// restored as a permanent one under the locks of rules. Since feature level 19, it is also set when an account gives
-	// up a lasting file through an unlocked replica without a Registrant. Every rule only borrows a substitute, unless it
-	// has a tombstone.
+	// Substitute is set if the replica has taken the place of a bad permanent one, or was restored as a permanent one
+	// under the locks of rules. It is also set when an account gives up a lasting file through an unlocked replica
+	// without a Registrant. Every rule only borrows a substitute, unless the substitute has a tombstone.
 	Substitute bool
-	// MadeByRule is set, since feature level 16, if a rule has created the replica. It is cleared if a rule finds that
-	// the replica has been kept since, for example by the removal of its tombstone.
+	// MadeByRule is set if a rule has created the replica. It is cleared if a rule finds that the replica has been kept
+	// since, for example by the removal of its tombstone, or if the replica becomes an application's original.
 	MadeByRule bool
-	// Exposed is set, since feature level 16, once a container's rule has locked the replica through a scope whose owner
-	// may not delete it. It is cleared with the last lock.
+	// Exposed is set once a container's rule has locked the replica through a scope whose owner may not delete it.
 	Exposed bool
-	// Registrant is the number of the unprivileged account that registered the replica. While no rule locks the
-	// replica, it counts against that account's quota. The field is cleared when the replica is locked by a rule
-	// whose removal may cause its deletion. If that rule belongs to the untrusted account in Claimant, the field is
-	// cleared only when the rule's lock is removed. Since feature level 13, an application's own rule leaves it set.
-	// Since feature level 14, every rule leaves it set for an application.
-	Registrant uint32
+
+	// Deletion: why the replica may go, and how far a mover has got.
+	//
+	//   - Release is stored only with Tombstone.
+	//   - Leased and Unproven are stored only in the state BEING_DELETED.
+	//   - Survivor is stored only with Leased and Tombstone.
+
+	// Release records the account or rule that made the replica deletable.
+	Release Release
+	// Leased is set from the time that a mover leases the replica's deletion until it reports. Tombstone then holds
+	// the end of the lease.
+	Leased bool
+	// Unproven is set if the replica was UNAVAILABLE or BAD when its deletion was first leased. The file at its path may
+	// then belong to another replica, because no copy is known to have arrived there.
+	Unproven bool
+	// Survivor is the number of the RSE whose copy of the file must remain while this replica is deleted, or 0.
+	Survivor uint32
 }
 
 // Flags of a replica in a DID record.

@@ -68,19 +68,19 @@ func LifetimesDue(v kv.View, now int64) (work LifetimeWork, err error) {
 }
 
 // systemLifetimes names the system key that stores how far the backfill of the index of DID expiry times
-// (IndexLifetimes) has progressed.
+// (BackfillIndexes) has progressed.
 const systemLifetimes = "lifetimes"
 
-// LifetimesIndexed returns the progress of IndexLifetimes: the key of the last metadata record that it has read, and
+// LifetimesIndexed returns the progress of that backfill: the key of the last metadata record that it has read, and
 // whether it has read all of them.
 func LifetimesIndexed(v kv.View) (last []byte, done bool, err error) {
 	return kv.IndexProgress(v, systemLifetimes)
 }
 
-// IndexLifetimes executes command.IndexLifetimes: it backfills the index of expiry times from the next batch of
-// metadata records. Once that index is complete, it backfills the indexes of paths, collections and metadata. Only the
-// cluster itself proposes it.
-func IndexLifetimes(tx changes.Tx, at kv.Stamp, c *command.IndexLifetimes) ([]byte, error) {
+// BackfillIndexes is the first part of command.IndexLifetimes, which indexes.BackfillAll executes. It backfills the index
+// of expiry times from the next batch of metadata records. Once that index is complete, it backfills the indexes of
+// paths, collections and metadata. Only the cluster itself proposes the command.
+func BackfillIndexes(tx changes.Tx, at kv.Stamp, c *command.IndexLifetimes) ([]byte, error) {
 	if err := requireClusterIssuer(at, "reads lifetimes into their index"); err != nil {
 		return nil, err
 	}
@@ -119,7 +119,7 @@ func IndexLifetimes(tx changes.Tx, at kv.Stamp, c *command.IndexLifetimes) ([]by
 	return nil, continueIndexing(tx, c.Limit-read)
 }
 
-// IndexQueue returns the bounds of the queue of metadata index updates that IndexLifetimes has yet to apply.
+// IndexQueue returns the bounds of the queue of metadata index updates that BackfillIndexes has yet to apply.
 // The queue consists of numbered chunks, and the pending chunks have the numbers [head, end).
 func IndexQueue(v kv.View) (head, end uint64, err error) {
 	q, err := metaindex.GetQueue(v)

@@ -72,7 +72,7 @@ func (s *didStore) work() catalogue.LifetimeWork {
 // index runs IndexLifetimes once, as the cluster does for lifetimes from before there was an index.
 func (s *didStore) index(limit uint32) {
 	s.t.Helper()
-	didDo(s, "", catalogue.IndexLifetimes, &command.IndexLifetimes{Limit: limit})
+	didDo(s, "", catalogue.BackfillIndexes, &command.IndexLifetimes{Limit: limit})
 }
 
 func metadataOfDID(t *testing.T, v kv.View, name string) map[string]string {
@@ -135,7 +135,7 @@ func TestOnlyTheClusterEndsDIDs(t *testing.T) {
 	s := newDIDStore(t)
 	didRefused(s, command.CodeAccessDenied, "root", catalogue.ExpireDIDs, &command.ExpireDIDs{Limit: 1})
 	didRefused(s, command.CodeAccessDenied, "root", catalogue.ForgetExpired, &command.ForgetExpired{Limit: 1})
-	didRefused(s, command.CodeAccessDenied, "root", catalogue.IndexLifetimes, &command.IndexLifetimes{Limit: 1})
+	didRefused(s, command.CodeAccessDenied, "root", catalogue.BackfillIndexes, &command.IndexLifetimes{Limit: 1})
 	didRefused(s, command.CodeAccessDenied, "alice", catalogue.ResurrectDIDs, &command.ResurrectDIDs{Limit: 1})
 }
 

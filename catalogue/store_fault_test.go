@@ -115,7 +115,7 @@ func TestLifetimesReturnFailuresOfTheStore(t *testing.T) {
 			s.attach("c2", "c1")
 			didDo(s, "root", catalogue.SetMetadata, setMetadata("f1", false, map[string]string{"events": "3", "own": "1"}))
 			didDo(s, "root", catalogue.SetMetadata, setMetadata("d1", false, map[string]string{"own": "1"}))
-			faultyDo(s, "", catalogue.IndexLifetimes, &command.IndexLifetimes{Limit: 100})
+			faultyDo(s, "", catalogue.BackfillIndexes, &command.IndexLifetimes{Limit: 100})
 			s.endNow("c1", "d1", "f1")
 			for s.work().Expire {
 				faultyDo(s, "", catalogue.ExpireDIDs, &command.ExpireDIDs{Limit: 1})

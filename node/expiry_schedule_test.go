@@ -39,7 +39,7 @@ func TestDIDsExpireWhileIndexesAreIncomplete(t *testing.T) {
 	require.Equal(t, command.TypeIndexLifetimes, next(indexDue))
 	require.Zero(t, next(lifetimesDue), "not all lifetimes are known")
 	at.Revision, at.Issuer = 5, ""
-	_, err = catalogue.IndexLifetimes(tx, at, &command.IndexLifetimes{Limit: 2}) // the metadata of d, and one more DID
+	_, err = catalogue.BackfillIndexes(tx, at, &command.IndexLifetimes{Limit: 2}) // the metadata of d, and one more DID
 	require.NoError(t, err)
 	require.Equal(t, command.TypeIndexLifetimes, next(indexDue))
 	require.Equal(t, command.TypeExpireDIDs, next(lifetimesDue))

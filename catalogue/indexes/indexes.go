@@ -34,12 +34,12 @@ func listSources(files *fileEntries) []source {
 	}
 }
 
-// bytesPerRecord makes large records count for more against the limit on one step of the index backfill. Build
+// bytesPerRecord makes large records count for more against the limit on one step of the index backfill. BackfillAll
 // counts a record as one, plus one per bytesPerRecord bytes of its value, because a file with many replicas has
 // many index entries.
 const bytesPerRecord = 64
 
-// countIndexed names the stored counter of the replicas that the index backfill (Build) has processed so far.
+// countIndexed names the stored counter of the replicas that the index backfill (BackfillAll) has processed so far.
 const countIndexed = "indexed-replicas"
 
 // Due reports whether the cluster has reached feature level 11, and existing records must still be added to the
@@ -52,7 +52,7 @@ func Due(v kv.View) (bool, error) {
 	return !done, err
 }
 
-// Percent estimates the progress of the index backfill (Build), from 0 to 99. It returns nil if no backfill is due.
+// Percent estimates the progress of the index backfill (BackfillAll), from 0 to 99. It returns nil if no backfill is due.
 func Percent(v kv.View) (*int, error) {
 	if due, err := Due(v); err != nil || !due {
 		return nil, err
@@ -65,10 +65,10 @@ func Percent(v kv.View) (*int, error) {
 	return new(int(min(100*read/max(all, 1), 99))), err
 }
 
-// Build executes command.IndexLifetimes. It first continues to backfill the indexes of earlier feature levels.
-// It then adds up to c.Limit more records to the indexes of feature level 11.
-func Build(tx changes.Tx, at kv.Stamp, c *command.IndexLifetimes) ([]byte, error) {
-	if _, err := catalogue.IndexLifetimes(tx, at, c); err != nil {
+// BackfillAll executes command.IndexLifetimes, which fills all indexes, despite its name. It first continues the
+// indexes of catalogue.BackfillIndexes. It then adds up to c.Limit more records to the indexes of feature level 11.
+func BackfillAll(tx changes.Tx, at kv.Stamp, c *command.IndexLifetimes) ([]byte, error) {
+	if _, err := catalogue.BackfillIndexes(tx, at, c); err != nil {
 		return nil, err
 	}
 	if due, err := Due(tx); err != nil || !due {

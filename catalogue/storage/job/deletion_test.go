@@ -150,7 +150,7 @@ func TestSharedFileGoesWithTheLastReplica(t *testing.T) {
 	kv.PutFeatureLevel(s.tx, kv.Level9)
 	for range 2 {
 		s.now++
-		_, err := catalogue.IndexLifetimes(s.tx, kv.Stamp{Revision: s.revision, Time: s.now}, &command.IndexLifetimes{Limit: 1000})
+		_, err := catalogue.BackfillIndexes(s.tx, kv.Stamp{Revision: s.revision, Time: s.now}, &command.IndexLifetimes{Limit: 1000})
 		require.NoError(t, err)
 	}
 	s.obsolete("ND", "b", "d")

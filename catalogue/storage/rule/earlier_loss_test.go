@@ -36,7 +36,7 @@ func TestOldDatasetsLackOnlyLossesFromBeforeTheUpgrade(t *testing.T) {
 		}
 		done(s, catalogue.RaiseFeatures, &command.RaiseFeatures{Level: kv.Level11})
 		require.True(t, count("d").MayLackLost, "before the backfill")
-		require.NoError(t, tryAs(s, "", indexes.Build, &command.IndexLifetimes{Limit: 1000}))
+		require.NoError(t, tryAs(s, "", indexes.BackfillAll, &command.IndexLifetimes{Limit: 1000}))
 		require.Equal(t, lostBefore, count("d").MayLackLost)
 
 		lose("c")

@@ -47,7 +47,7 @@ func TestSelectedRulesAgreeWithFullScans(t *testing.T) {
 		done(c.store, catalogue.RaiseFeatures, &command.RaiseFeatures{Level: kv.Level11})
 		for complete := false; !complete; {
 			change()
-			require.NoError(t, tryAs(c.store, "", indexes.Build, &command.IndexLifetimes{Limit: uint32(1 + c.one("records", 6))}))
+			require.NoError(t, tryAs(c.store, "", indexes.BackfillAll, &command.IndexLifetimes{Limit: uint32(1 + c.one("records", 6))}))
 			var err error
 			complete, err = kv.Indexed(c.tx)
 			require.NoError(t, err)

@@ -105,7 +105,8 @@ func (a *attacher) planReplicasAt(r *filesAtRSE, known bool) error {
 	} else if !r.sized {
 		return command.Errorf(command.CodeInvalidObject, "files to be registered at %s need their size in bytes", rse.Name)
 	}
-	plan, err := checkNewReplicas(a.v, a.at, rse, r.files, attached, nil, nil)
+	c := planCheck{v: a.v, at: a.at, attached: attached}
+	plan, err := c.planFiles(rse, r.files)
 	if err != nil {
 		return err
 	}

@@ -22,10 +22,10 @@ const (
 	planningRecords, planningObjects       = 2, 1
 )
 
-// foreseeAll refuses a command that registers all files or none, if its replacements would cost too much. It reads only
+// foreseeReplacements refuses a command that registers all files or none, if its replacements would cost too much. It reads only
 // records and metadata, which is much faster than planning.
-func (c *planCheck) foreseeAll(named []namedFile) error {
-	if c.reports {
+func (c *planCheck) foreseeReplacements(named []namedFile) error {
+	if c.report != nil {
 		return nil
 	}
 	for _, n := range named {
@@ -52,10 +52,10 @@ func (c *planCheck) foreseeAll(named []namedFile) error {
 	return nil
 }
 
-// foreseePlanned is foreseeAll for a command that skips refused files. Only planning shows which files these are, so
+// foreseePlanned is foreseeReplacements for a command that skips refused files. Only planning shows which files these are, so
 // it counts each file once that file is planned.
 func (c *planCheck) foreseePlanned(p *plannedFile, f *command.NewFile) error {
-	if !c.reports || !p.replaces {
+	if c.report == nil || !p.replaces {
 		return nil
 	}
 	return c.foresee(func() error {

@@ -135,8 +135,14 @@ func findOverwritten(v kv.View, at kv.Stamp, element *rse.RSE, path string) (ids
 	return ids, err
 }
 
-// planOverwritten plans to drop the entry of the outdated copy, if any, at the path at which f is registered.
-func (c *planCheck) planOverwritten(p *plannedFile, f *command.NewFile, path string) error {
+// lookForOutdatedTrash notes whether outdated copies may lie at the plan's RSE. If none does, no file needs a search.
+func (p *replicaPlan) lookForOutdatedTrash(v kv.View) (err error) {
+	p.mayBeOutdated, err = trash.MayHaveOutdated(v, p.rse.ID)
+	return err
+}
+
+// planOverwrittenTrash plans to drop the entry of the outdated copy, if any, at the path at which f is registered.
+func (c *planCheck) planOverwrittenTrash(p *plannedFile, f *command.NewFile, path string) error {
 	if !c.plan.mayBeOutdated {
 		return nil
 	}
@@ -159,12 +165,12 @@ func (c *planCheck) planOverwritten(p *plannedFile, f *command.NewFile, path str
 	return err
 }
 
-// leastEntriesCounted is the least number of trash entries that countOutdated examines. A larger number completes the
+// leastEntriesCounted is the least number of trash entries that countOutdatedTrash examines. A larger number completes the
 // count in fewer registrations, and makes each of these slower.
 const leastEntriesCounted = 100
 
-// countOutdated advances the count of the RSE's outdated copies, which lets later registrations skip planOverwritten.
-func (p *replicaPlan) countOutdated(tx kv.Writer) error {
+// countOutdatedTrash advances the count of the RSE's outdated copies, which lets later registrations skip planOverwrittenTrash.
+func (p *replicaPlan) countOutdatedTrash(tx kv.Writer) error {
 	if !p.mayBeOutdated {
 		return nil
 	}
@@ -212,8 +218,8 @@ func (e *ReplicaEdits) takePath(r EditedReplica, was *did.Replica, f *command.Re
 	return nil
 }
 
-// dropEntries deletes the trash entries with the ids, as far as they still exist.
-func dropEntries(tx kv.Writer, ids []uint64) error {
+// dropTrashEntries deletes the trash entries with the ids, as far as they still exist.
+func dropTrashEntries(tx kv.Writer, ids []uint64) error {
 	for _, id := range ids {
 		e, err := trash.Load(tx, id)
 		if e != nil {

@@ -38,6 +38,9 @@ func newPlanMemory(files []*command.NewFile) *planMemory {
 	return m
 }
 
+// roomForReplica returns an empty list with room for the first replica of the new file that an item registers.
+func (m *planMemory) roomForReplica(item int) []did.Replica { return m.replicas[item : item : item+1] }
+
 func withLength[T any](s []T, n int) []T { return slices.Grow(s[:0], n)[:n] }
 
 // release lets a later command use the arrays. The plan and its records must not be used afterwards. A plan that is

@@ -16,7 +16,7 @@ import (
 
 // checkAgrees refuses to register a file again if its replica stays at another path, or does not become available.
 func (c *planCheck) checkAgrees(p *plannedFile, f *command.NewFile) error {
-	if !p.isKept || c.reports {
+	if c.report != nil {
 		return nil
 	}
 	refuses, err := kv.Reached(c.v, kv.Level20)

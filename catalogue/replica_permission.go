@@ -25,6 +25,25 @@ func AuthorizeNewReplicas(v kv.View, issuer string, element *rse.RSE, files []*c
 	return needsRoom, err
 }
 
+// rseToAddAt returns the RSE with a name if the issuer may register the files there now. AuthorizeNewReplicas
+// explains needsRoom.
+func rseToAddAt(v kv.View, at kv.Stamp, name string, files []*command.NewFile, ignoreAvailability bool) (element *rse.RSE, needsRoom bool, err error) {
+	element, err = rse.GetShared(v, name)
+	if err != nil {
+		return nil, false, err
+	}
+
+	needsRoom, err = AuthorizeNewReplicas(v, at.Issuer, element, files)
+	if err != nil {
+		return nil, false, err
+	}
+
+	if !element.AvailableWrite {
+		err = checkBlocked(v, at, element, ignoreAvailability, "%s is temporary unavailable for writing")
+	}
+	return element, needsRoom, err
+}
+
 // rseToUpdate returns the RSE of a command if the issuer may change the states of the replicas there.
 func rseToUpdate(v kv.View, at kv.Stamp, c *command.UpdateReplicaStates) (*rse.RSE, error) {
 	element, err := rse.GetShared(v, c.Rse)
@@ -183,4 +202,33 @@ func loadNamed(v kv.View, scopes *did.ScopeIDs, f fileNamed, d *did.DID) (bool, 
 		return false, err
 	}
 	return did.LoadInto(v, kv.Ref{Scope: id, Name: f.GetName()}, d)
+}
+
+// checkBlocked returns CodeRSEBlocked, unless ignore is set and the issuer may skip the availability check.
+// Call it only if the RSE is closed for the requested operation. refusal is the format of the error message,
+// and takes the RSE's name.
+func checkBlocked(v kv.View, at kv.Stamp, rse *rse.RSE, ignore bool, refusal string) error {
+	if ignore {
+		err := account.AuthorizeOn(v, at.Issuer, account.ActionSkipAvailability, rse, rse.Name)
+		if command.CodeOf(err) != command.CodeAccessDenied {
+			return err
+		}
+	}
+	return command.Errorf(command.CodeRSEBlocked, refusal, rse.Name)
+}
+
+// authorizeNewFiles checks that the issuer may create DIDs in the scopes of the new files.
+func (p *replicaPlan) authorizeNewFiles(v kv.View, at kv.Stamp) error {
+	var last string
+	for i := range p.files {
+		f := &p.files[i]
+		if !f.isNew || f.scope == last {
+			continue
+		}
+		if err := account.Authorize(v, at.Issuer, account.ActionAddDIDs, f.scope); err != nil {
+			return err
+		}
+		last = f.scope
+	}
+	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/dapple-catalogue/dapple/catalogue/account"
+	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/command"
@@ -68,6 +69,32 @@ func (r *refusals) encode(v kv.View) ([]byte, error) {
 		report.TombstoneKept, report.Ignored = r.tombstoneKept, r.ignored
 	}
 	return proto.MarshalOptions{Deterministic: true}.Marshal(report)
+}
+
+// AddReporting executes command.AddReplicasReporting: it is like Add, but skips refused
+// files instead of failing. The result is a command.AddReport that lists the refused files, and the
+// files that keep a path, a state, a tombstone or metadata other than the given one.
+func (r Registrar) AddReporting(tx changes.Tx, at kv.Stamp, c *command.AddReplicasReporting) ([]byte, error) {
+	report := &refusals{}
+	plan, err := r.planReplicas(tx, at, c.Rse, c.Files, c.IgnoreAvailability, report)
+	if err != nil {
+		return nil, err
+	}
+	if err := plan.dropUnauthorized(tx, at, report); err != nil {
+		return nil, err
+	}
+
+	report.recordKeptPaths(plan)
+	report.ignored = ignoredBy(plan, c.Files)
+	if err := report.recordKeptValues(tx, at, plan, c.Files); err != nil {
+		return nil, err
+	}
+
+	payload, err := report.encode(tx)
+	if err != nil {
+		return nil, err
+	}
+	return payload, r.write(tx, at, plan, c.Files)
 }
 
 // recordKeptPaths records which replicas of a registration already exist with a path other than the requested one,

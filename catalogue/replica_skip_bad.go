@@ -32,8 +32,13 @@ func (c *planCheck) skipBad(f *command.NewFile, refusal error) error {
 	if len(f.SetMetaRecord) > 0 {
 		return bad.error
 	}
-	if skips, err := kv.Reached(c.v, kv.Level10); err != nil || !skips || c.reports || c.attached != nil {
-		return cmp.Or(err, bad.error)
+
+	skips, err := kv.Reached(c.v, kv.Level10)
+	if err != nil {
+		return err
+	}
+	if !skips || c.report != nil || c.attached != nil {
+		return bad.error
 	}
 
 	refuses, err := kv.Reached(c.v, kv.Level20)

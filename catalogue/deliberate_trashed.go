@@ -7,6 +7,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/storage/custody"
 	"github.com/dapple-catalogue/dapple/catalogue/storage/trash"
+	"github.com/dapple-catalogue/dapple/command"
 )
 
 // releaseTrashed is releaseChildren for the files that have left an expired dataset for the trash, since feature level 20.
@@ -118,4 +119,29 @@ func hasNamesake(v kv.View, dataset, file kv.Ref) (bool, error) {
 
 	_, isInCatalogue, err := did.Load(v, file)
 	return isReleased || isInCatalogue, err
+}
+
+// saveAttachmentInTrash is called while an expired dataset is restored, for a file that it used to contain. It adds
+// the dataset to that file's trash entries, so that restoring the file from the trash attaches the file to the
+// dataset again. It does so even if the file's record still exists, because a mover may be about to report the
+// file's deletion. The entries also lose the mark of a deliberate deletion. It does nothing below
+// feature level 11.
+func (w *didWork) saveAttachmentInTrash(dataset kv.Ref, row did.KeptAttachment) error {
+	level11, err := kv.Reached(w.tx, kv.Level11)
+	if err != nil {
+		return err
+	}
+	if !level11 || row.Attachment.Child != command.TypeFile {
+		return nil
+	}
+
+	read, err := trash.AddDataset(w.tx, row.Other, dataset, row.Attachment.Created())
+	if err != nil {
+		return err
+	}
+	w.left -= (read + metadataPerChange - 1) / metadataPerChange
+
+	work, err := trash.UnmarkAttached(w.tx, row.Other, row.Attachment.Created())
+	w.left -= work
+	return err
 }

@@ -8,7 +8,6 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/changes"
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
-	"github.com/dapple-catalogue/dapple/catalogue/storage/trash"
 	"github.com/dapple-catalogue/dapple/command"
 )
 
@@ -282,26 +281,6 @@ func (w *didWork) saveAttachment(row did.KeptAttachment, key []byte, t command.D
 	if err == nil && comes {
 		w.tx.Put(key, did.AppendAttachment(nil, row.Attachment))
 	}
-	return err
-}
-
-// saveAttachmentInTrash is called while an expired dataset is restored, for a file that it used to contain. It adds
-// the dataset to that file's trash entries, so that restoring the file from the trash attaches the file to the
-// dataset again. It does so even if the file's record still exists, because a mover may be about to report the
-// file's deletion. The entries also lose the mark of a deliberate deletion. It does nothing below
-// feature level 11.
-func (w *didWork) saveAttachmentInTrash(dataset kv.Ref, row did.KeptAttachment) error {
-	if reached, err := kv.Reached(w.tx, kv.Level11); err != nil || !reached || row.Attachment.Child != command.TypeFile {
-		return err
-	}
-	read, err := trash.AddDataset(w.tx, row.Other, dataset, row.Attachment.Created())
-	if err != nil {
-		return err
-	}
-	w.left -= (read + metadataPerChange - 1) / metadataPerChange
-
-	work, err := trash.UnmarkAttached(w.tx, row.Other, row.Attachment.Created())
-	w.left -= work
 	return err
 }
 

@@ -16,9 +16,6 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/catalogue/kv"
 	"github.com/dapple-catalogue/dapple/catalogue/rse"
-	"github.com/dapple-catalogue/dapple/catalogue/storage/rule"
-	"github.com/dapple-catalogue/dapple/catalogue/storage/transfer"
-	"github.com/dapple-catalogue/dapple/command"
 )
 
 // longestLease is the maximum duration of a mover's lease, in microseconds. A rewind shortens leases only to this
@@ -182,69 +179,6 @@ func (r rewinder) rewindExpiredCollection(key, value []byte) error {
 	return err
 }
 
-func (r rewinder) rewindRule(key, value []byte) error {
-	number, _, err := kv.ParseNumber(key[1:])
-	if err != nil {
-		return err
-	}
-	x, err := rule.ParseRecord(number, value)
-	if err != nil {
-		return err
-	}
-	// Leave a rule that has not started yet unchanged, so that it does not start before its delay has passed.
-	if x.State == command.RuleInject {
-		return nil
-	}
-	if x.Wake > r.now {
-		r.tx.Delete(kv.AppendNumber(kv.TimeKey(kv.TableRuleWake, x.Wake), number))
-		r.tx.Put(kv.AppendNumber(kv.TimeKey(kv.TableRuleWake, r.now), number), nil)
-	}
-	if capTimes(r.now, &x.Created, &x.Updated, &x.StuckAt, &x.Wake) {
-		r.tx.Put(key, rule.AppendRecord(nil, x))
-	}
-	return nil
-}
-
-func (r rewinder) rewindRequest(key, value []byte) error {
-	q, err := transfer.ParseRecord(key, value)
-	if err != nil {
-		return err
-	}
-	queued, ready := q.QueueKey(), r.now
-	if q.Lease != 0 {
-		ready += longestLease
-	}
-	if created := capTimes(r.now, &q.Created); capTimes(ready, &q.Ready) || created {
-		r.tx.Delete(queued)
-		r.tx.Put(q.QueueKey(), nil)
-		r.tx.Put(key, transfer.AppendRecord(nil, q))
-	}
-	return nil
-}
-
-// moverKeyLen is the length of the key of a mover's own record. Other records in the same table have longer keys,
-// and hold no timestamp to set back.
-const moverKeyLen = 1 + 16
-
-func (r rewinder) rewindMover(key, value []byte) error {
-	if len(key) != moverKeyLen {
-		return nil
-	}
-	m, err := transfer.ParseMover(value)
-	if err == nil && capTimes(r.now, &m.Asked) {
-		r.tx.Put(key, transfer.AppendMover(nil, m))
-	}
-	return err
-}
-
-func (r rewinder) rewindRunningCopies(key, value []byte) error {
-	x, err := transfer.ParseRunning(value)
-	if err == nil && capTimes(r.now, &x.Since) {
-		r.tx.Put(key, transfer.AppendRunning(nil, x))
-	}
-	return err
-}
-
 // rewindSamples sets the future timestamps in an RSE's usage history back to now, so that the history stays in
 // time order when new samples are appended.
 func (r rewinder) rewindSamples(key, value []byte) error {
@@ -257,25 +191,6 @@ func (r rewinder) rewindSamples(key, value []byte) error {
 		r.tx.Put(key, rse.AppendSamples(nil, all))
 	}
 	return err
-}
-
-// rewindTraffic drops the hourly and weekly traffic counters of a link between RSEs that lie in the future.
-// Otherwise new copies would be added to those counters.
-func (r rewinder) rewindTraffic(key, value []byte) error {
-	t, err := transfer.ParseTraffic(key, value)
-	if err != nil {
-		return err
-	}
-	hours, weeks := len(t.Hours), len(t.Weeks)
-	t.Hours = slices.DeleteFunc(t.Hours, func(h transfer.TrafficHour) bool { return h.Start > r.now })
-	t.Weeks = slices.DeleteFunc(t.Weeks, func(w transfer.TrafficWeek) bool { return w.Start > r.now })
-	switch {
-	case len(t.Hours)+len(t.Weeks) == 0:
-		r.tx.Delete(key)
-	case len(t.Hours) < hours || len(t.Weeks) < weeks:
-		r.tx.Put(key, transfer.AppendTraffic(nil, t))
-	}
-	return nil
 }
 
 // rewindEditedCollection reschedules a collection that is queued to be matched against the subscriptions after a

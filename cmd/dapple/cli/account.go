@@ -162,16 +162,16 @@ func readAccount(ctx context.Context, api *client.Client, name string) (a shownA
 }
 
 func (a *shownAccount) fields(s *Streams) []field {
-	fields := []field{{"account", a.Account.Account}, {"type", a.Type}, {"status", a.Status}, {"email", a.Email}}
+	fields := []field{NewField("account", a.Account.Account), NewField("type", a.Type), NewField("status", a.Status), NewField("email", a.Email)}
 	if a.Admin {
-		fields = append(fields, field{"admin", "yes"})
+		fields = append(fields, NewField("admin", "yes"))
 	}
 
 	for _, identity := range a.Identities {
-		fields = append(fields, field{"identity", identity.Identity + " (" + identity.Type + ")"})
+		fields = append(fields, NewField("identity", identity.Identity+" ("+identity.Type+")"))
 	}
 	for _, scope := range a.Grants {
-		fields = append(fields, field{"grant", scope})
+		fields = append(fields, NewField("grant", scope))
 	}
 	for _, usage := range a.Usage {
 		fields = append(fields, usageFields(s, &usage)...)
@@ -248,6 +248,6 @@ func (m *accountMayCmd) Run(ctx context.Context, s *Streams) error {
 		if p.Allowed {
 			allowed = "yes"
 		}
-		return printItem(s, &m.Format, p, field{"allowed", allowed}, field{"because", p.Because}, field{"permission", p.Permission}, field{"source", p.Source})
+		return printItem(s, &m.Format, p, NewField("allowed", allowed), NewField("because", p.Because), NewField("permission", p.Permission), NewField("source", p.Source))
 	})
 }

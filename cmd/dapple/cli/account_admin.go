@@ -32,9 +32,9 @@ func (c *adminGrantCmd) grant(ctx context.Context, api *client.Client) error {
 	case err != nil:
 		return err
 	case found.Status != "ACTIVE":
-		return &exitError{ExitConflict, fmt.Errorf("the account %s is %s, and only an active account can become an admin", c.Name, found.Status)}
+		return WithCode(ExitConflict, fmt.Errorf("the account %s is %s, and only an active account can become an admin", c.Name, found.Status))
 	case found.Type == typeReader, found.Type == client.AccountConfined:
-		return &exitError{ExitConflict, fmt.Errorf("the account %s has the type %s, which cannot be an admin", c.Name, found.Type)}
+		return WithCode(ExitConflict, fmt.Errorf("the account %s has the type %s, which cannot be an admin", c.Name, found.Type))
 	}
 
 	isAdmin, err := api.IsAdmin(ctx, c.Name)
@@ -67,7 +67,7 @@ type adminRevokeCmd struct {
 // Run takes the rights away. It fails for an account that is not an admin, so that a wrong name does not go unnoticed.
 func (c *adminRevokeCmd) Run(ctx context.Context, s *Streams) error {
 	if c.Name == "root" {
-		return &exitError{ExitConflict, errors.New("root is always an admin: remove its identities instead")}
+		return WithCode(ExitConflict, errors.New("root is always an admin: remove its identities instead"))
 	}
 
 	return c.Do(ctx, s, func(api *client.Client) error {
@@ -76,7 +76,7 @@ func (c *adminRevokeCmd) Run(ctx context.Context, s *Streams) error {
 			return err
 		}
 		if !isAdmin {
-			return &exitError{ExitNotFound, fmt.Errorf("%s is not an admin: dapple account list shows the admins", c.Name)}
+			return WithCode(ExitNotFound, fmt.Errorf("%s is not an admin: dapple account list shows the admins", c.Name))
 		}
 
 		err = api.Call(ctx, http.MethodDelete, adminAttribute(c.Name), nil, nil)

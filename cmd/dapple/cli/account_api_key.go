@@ -39,7 +39,7 @@ type apiKeyAddCmd struct {
 func (c *apiKeyAddCmd) Run(ctx context.Context, s *Streams) error {
 	s = c.Text(s)
 	if err := apikey.CheckName(c.Name); err != nil {
-		return &exitError{ExitUsage, err}
+		return WithCode(ExitUsage, err)
 	}
 	lifetime := time.Duration(c.Lifetime)
 	if lifetime < time.Second || lifetime > apikey.MaxSeconds*time.Second {
@@ -48,7 +48,7 @@ func (c *apiKeyAddCmd) Run(ctx context.Context, s *Streams) error {
 	return c.withLogin(ctx, s, func(api *client.Client, me client.Login) error {
 		password, err := c.ReadPassword(s, me.Identity)
 		if err != nil {
-			return &exitError{ExitUsage, err}
+			return WithCode(ExitUsage, err)
 		}
 		key, err := api.AddAPIKey(ctx, me.Account, client.NewAPIKey{Name: c.Name, Password: password, Lifetime: lifetime, ReadOnly: c.ReadOnly})
 		if err != nil {
@@ -82,7 +82,7 @@ type apiKeyRevokeCmd struct {
 // Run revokes the key.
 func (c *apiKeyRevokeCmd) Run(ctx context.Context, s *Streams) error {
 	if err := apikey.CheckName(c.Name); err != nil {
-		return &exitError{ExitUsage, err}
+		return WithCode(ExitUsage, err)
 	}
 	return c.withLogin(ctx, s, func(api *client.Client, me client.Login) error {
 		return s.confirmSuccess(api.RevokeAPIKey(ctx, cmp.Or(c.Owner, me.Account), c.Name), "revoked the API key %s", c.Name)

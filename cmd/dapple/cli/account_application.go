@@ -148,7 +148,7 @@ func (a *application) planFolder(ctx context.Context, rse, folder string) error 
 	for _, other := range listedAccounts(attributes, attributeApplications) {
 		theirs, _ := attributes[rseattr.ApplicationFolder+other].(string)
 		if other != a.name && theirs != "" && (containsFolder(theirs, folder) || containsFolder(folder, theirs)) {
-			return &exitError{ExitConflict, fmt.Errorf("the folder %s overlaps the folder %s of %s at %s: choose another", folder, theirs, other, rse)}
+			return WithCode(ExitConflict, fmt.Errorf("the folder %s overlaps the folder %s of %s at %s: choose another", folder, theirs, other, rse))
 		}
 	}
 	a.folders[rse] = path.Clean("/" + folder)
@@ -191,7 +191,7 @@ func (a *application) planScope(ctx context.Context, wanted string) error {
 	i := slices.IndexFunc(scopes, func(o client.OwnedScope) bool { return o.Scope == a.scope })
 	a.hasScope = i >= 0
 	if a.hasScope && scopes[i].Account != a.name {
-		return &exitError{ExitConflict, fmt.Errorf("the scope %s belongs to %s: choose another with --scope", a.scope, scopes[i].Account)}
+		return WithCode(ExitConflict, fmt.Errorf("the scope %s belongs to %s: choose another with --scope", a.scope, scopes[i].Account))
 	}
 	return nil
 }
@@ -207,7 +207,7 @@ func (a *application) planLogin(ctx context.Context, s *Streams) error {
 		return err
 	}
 	if !slices.Contains(accounts, a.name) {
-		return &exitError{ExitConflict, fmt.Errorf("the login %s belongs to %s: choose another with --identity", a.login.Identity, accounts[0])}
+		return WithCode(ExitConflict, fmt.Errorf("the login %s belongs to %s: choose another with --identity", a.login.Identity, accounts[0]))
 	}
 	a.wantsLogin = false
 	fmt.Fprintf(s.Err, "the login %s exists and stays as it is; dapple account set-password changes a password\n", a.login.Identity)

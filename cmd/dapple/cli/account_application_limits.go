@@ -36,9 +36,9 @@ func (a *application) checkLimits(ctx context.Context, rse string) error {
 	case len(folder) > maxAttributeBytes:
 		return usageError("--folder must have fewer than %d bytes", maxAttributeBytes)
 	case len(listed) > maxApplications:
-		return &exitError{ExitConflict, fmt.Errorf("%s can have at most %d applications: remove one, or choose another RSE", rse, maxApplications)}
+		return WithCode(ExitConflict, fmt.Errorf("%s can have at most %d applications: remove one, or choose another RSE", rse, maxApplications))
 	case len(attributes) > maxAttributes:
-		return &exitError{ExitConflict, fmt.Errorf("%s can have at most %d attributes, and each folder needs one: remove some, or choose another RSE", rse, maxAttributes)}
+		return WithCode(ExitConflict, fmt.Errorf("%s can have at most %d attributes, and each folder needs one: remove some, or choose another RSE", rse, maxAttributes))
 	}
 	return nil
 }

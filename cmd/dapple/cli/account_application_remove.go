@@ -36,7 +36,7 @@ func (c *removeApplicationCmd) Run(ctx context.Context, s *Streams) error {
 			}
 		}
 		if removed == nil {
-			return &exitError{ExitNotFound, fmt.Errorf("%s is not an application at %s", c.Name, c.RSEs)}
+			return WithCode(ExitNotFound, fmt.Errorf("%s is not an application at %s", c.Name, c.RSEs))
 		}
 		return s.confirmSuccess(nil, "%s is no longer an application at %s", c.Name, strings.Join(removed, ", "))
 	})

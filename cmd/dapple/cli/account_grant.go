@@ -34,8 +34,8 @@ func (c *accountGrantCmd) Run(ctx context.Context, s *Streams) error {
 		case c.Revoke && exists:
 			return s.confirmSuccess(api.RevokeScope(ctx, c.Name, c.Scope), "revoked the grant of %s for the scope %s", c.Name, c.Scope)
 		case c.Revoke:
-			return &exitError{ExitNotFound, fmt.Errorf("%s has no grant for the scope %s: %s lists its grants",
-				c.Name, c.Scope, shell.Command("dapple account show %s", c.Name))}
+			return WithCode(ExitNotFound, fmt.Errorf("%s has no grant for the scope %s: %s lists its grants",
+				c.Name, c.Scope, shell.Command("dapple account show %s", c.Name)))
 		case !exists:
 			err = c.addGrant(ctx, api)
 		}
@@ -50,11 +50,11 @@ func (c *accountGrantCmd) addGrant(ctx context.Context, api *client.Client) erro
 		return err
 	}
 	if !slices.ContainsFunc(scopes, func(o client.OwnedScope) bool { return o.Scope == c.Scope }) {
-		return &exitError{ExitNotFound, fmt.Errorf("there is no scope %s", c.Scope)}
+		return WithCode(ExitNotFound, fmt.Errorf("there is no scope %s", c.Scope))
 	}
 	return api.GrantScope(ctx, c.Name, c.Scope)
 }
 
 func notConfinedError(account string) error {
-	return &exitError{ExitConflict, fmt.Errorf("the account %s reads every scope, and only a new account can be confined", account)}
+	return WithCode(ExitConflict, fmt.Errorf("the account %s reads every scope, and only a new account can be confined", account))
 }

@@ -65,7 +65,7 @@ func (a *addIdentityCmd) Run(ctx context.Context, s *Streams) error {
 		password := ""
 		if a.Type == "USERPASS" {
 			if password, err = a.readNew(s); err != nil {
-				return &exitError{ExitUsage, err}
+				return WithCode(ExitUsage, err)
 			}
 		}
 		err = api.AddIdentity(ctx, a.Name, client.Identity{Identity: a.Identity, Type: a.Type, Email: a.Email}, password)

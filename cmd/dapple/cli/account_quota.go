@@ -71,7 +71,7 @@ func parseQuota(text string) (limit int64, stored string, err error) {
 	}
 	var wanted byteSize
 	if err := wanted.UnmarshalText([]byte(text)); err != nil {
-		return 0, "", &exitError{ExitUsage, err}
+		return 0, "", WithCode(ExitUsage, err)
 	}
 	return int64(wanted), wanted.String(), nil
 }

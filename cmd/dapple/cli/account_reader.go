@@ -42,7 +42,7 @@ func addReader(ctx context.Context, api *client.Client, reader *serviceAccount) 
 	if accounts, err := reader.accountsOfLogin(ctx, api); err != nil {
 		return err
 	} else if len(accounts) > 0 {
-		return &exitError{ExitConflict, fmt.Errorf("the login %s exists, and belongs to %s: choose another name, or another login with --identity", reader.login.Identity, accounts[0])}
+		return WithCode(ExitConflict, fmt.Errorf("the login %s exists, and belongs to %s: choose another name, or another login with --identity", reader.login.Identity, accounts[0]))
 	}
 	err := api.AddAccount(ctx, reader.name, typeReader, "")
 	if errors.Is(err, client.ErrConflict) {

@@ -45,7 +45,7 @@ func (l *serviceLogin) account(name string) (a *serviceAccount, err error) {
 		return nil, usageError("--type %s needs --identity, and has no password", l.Type)
 	case l.NewPasswordFile != "":
 		if a.password, err = readNewPassword(l.NewPasswordFile); err != nil {
-			return nil, &exitError{ExitUsage, err}
+			return nil, WithCode(ExitUsage, err)
 		}
 	case l.Type == "USERPASS":
 		a.password, a.generated = rand.Text(), true
@@ -81,9 +81,9 @@ func (a *serviceAccount) ensureAccount(ctx context.Context, api *client.Client) 
 	case a.kind == client.AccountConfined && found.Type != a.kind:
 		return false, notConfinedError(a.name)
 	case found.Type == client.AccountConfined && !a.mayBeConfined:
-		return false, &exitError{ExitConflict, fmt.Errorf("the account %s is confined, and cannot see the whole catalogue: choose another name", a.name)}
+		return false, WithCode(ExitConflict, fmt.Errorf("the account %s is confined, and cannot see the whole catalogue: choose another name", a.name))
 	case found.Type == typeReader:
-		return false, &exitError{ExitConflict, fmt.Errorf("the account %s is a reader, and can change nothing: choose another name", a.name)}
+		return false, WithCode(ExitConflict, fmt.Errorf("the account %s is a reader, and can change nothing: choose another name", a.name))
 	case a.wantsLogin:
 		return true, nil
 	}

@@ -11,7 +11,7 @@ import (
 
 // FuzzArguments checks that no part of an accepted argument is dropped, and that no duration overflows.
 func FuzzArguments(f *testing.F) {
-	for _, seed := range []string{"s:f:1", "1.5w3d", "15251w", "k=1", "k=1]", "k=true", `k="x"`, "MinFreeSpace=20GB"} {
+	for _, seed := range []string{"s:f:1", "1.5w3d", "15251w", "k=1", "k=1]", "k=true", `k="x"`} {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
@@ -20,9 +20,6 @@ func FuzzArguments(f *testing.F) {
 		}
 		if d := new(Duration); d.UnmarshalText(text) == nil {
 			require.GreaterOrEqual(t, time.Duration(*d), time.Duration(0))
-		}
-		if limit := new(sizeLimit); limit.UnmarshalText(text) == nil {
-			require.True(t, strings.HasPrefix(string(text), limit.name+"="))
 		}
 		if s := new(setting); s.UnmarshalText(text) == nil {
 			given := strings.TrimPrefix(string(text), s.key+"=")

@@ -72,7 +72,7 @@ func (c *Connection) DoAtAnyLevelAs(s *Streams, account string, work func(*clien
 	}
 	api, err := client.New(cfg)
 	if err != nil {
-		return &exitError{ExitUsage, err}
+		return WithCode(ExitUsage, err)
 	}
 	defer api.Close()
 	stop := keepLogin(api, c.Context, cfg.Token, renewalCheckInterval)
@@ -110,7 +110,7 @@ func loginRefused(err error) error {
 	if answered, ok := errors.AsType[*client.Error](err); ok && answered.Message != "" {
 		err = &rewordedError{answered.Message, err}
 	}
-	return &exitError{ExitLogin, err}
+	return WithCode(ExitLogin, err)
 }
 
 // ClientConfig returns the client's configuration for an account, or for that of the login if
@@ -136,14 +136,14 @@ func (c *Connection) ClientConfig(s *Streams, account string) (client.Config, er
 	}
 	if c.User == "" {
 		if saved.Token == "" && all.Saved[all.Current] == nil && c.Context == "" && len(all.Saved) > 0 {
-			return cfg, &exitError{ExitLogin, fmt.Errorf("no saved login is the current one: choose one with: dapple context use NAME; %s", all.describeNames())}
+			return cfg, WithCode(ExitLogin, fmt.Errorf("no saved login is the current one: choose one with: dapple context use NAME; %s", all.describeNames()))
 		}
 		err = c.useSavedLogin(s, saved, &cfg)
 		return cfg, err
 	}
 	cfg.User, cfg.ReloadPassword = c.User, c.reloadPassword
 	if cfg.Password, err = c.ReadPassword(s, c.User); err != nil {
-		return cfg, &exitError{ExitUsage, err}
+		return cfg, WithCode(ExitUsage, err)
 	}
 	if apikey.Account(cfg.Password) == c.User {
 		c.warnOfOverridingKey(s, saved, c.User)
@@ -162,7 +162,7 @@ func (c *Connection) useSavedLogin(s *Streams, saved *savedLogin, cfg *client.Co
 	}
 	password, err := c.ReadPassword(s, saved.User)
 	if err != nil { // the file may be that of a key with fewer rights than the saved login
-		return &exitError{ExitUsage, err}
+		return WithCode(ExitUsage, err)
 	}
 	if saved.User != "" {
 		cfg.User, cfg.Password = saved.User, password
@@ -216,5 +216,5 @@ func (c *Connection) loginNeeded(why string, flags ...string) error {
 	if c.Context != "" {
 		command = append(command, "--context", c.Context)
 	}
-	return &exitError{ExitLogin, fmt.Errorf("%s: %s", why, strings.Join(command, " "))}
+	return WithCode(ExitLogin, fmt.Errorf("%s: %s", why, strings.Join(command, " ")))
 }

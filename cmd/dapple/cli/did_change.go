@@ -54,7 +54,7 @@ type didDetachCmd struct {
 // Run detaches the DIDs from the collection, atomically.
 func (d *didDetachCmd) Run(ctx context.Context, s *Streams) error {
 	return d.Do(ctx, s, func(api *client.Client) error {
-		removalHost(s, api).WarnOfLeaving(ctx, []client.DIDName{client.DIDName(d.DID)}, clientNames(d.Children))
+		removal.Host{API: api, Err: s.Err}.WarnOfLeaving(ctx, []client.DIDName{client.DIDName(d.DID)}, clientNames(d.Children))
 		return s.confirmSuccess(api.Detach(ctx, client.DIDName(d.DID), clientNames(d.Children)), "detached %s from %s", describeDIDs(d.Children), d.DID)
 	})
 }
@@ -94,7 +94,7 @@ type didDeleteCmd struct {
 // It removes other files directly, because expiry would only detach them from their datasets.
 func (d *didDeleteCmd) Run(ctx context.Context, s *Streams) error {
 	return d.Do(ctx, s, func(api *client.Client) error {
-		host := removalHost(s, api)
+		host := removal.Host{API: api, Err: s.Err}
 		files, ending, err := d.sortDIDs(ctx, host)
 		if err != nil {
 			return err
@@ -158,11 +158,6 @@ func (d *didDeleteCmd) deleteCollections(ctx context.Context, s *Streams, host r
 	}
 }
 
-// removalHost returns the access to the catalogue for a command that gives up copies.
-func removalHost(s *Streams, api *client.Client) removal.Host {
-	return removal.Host{API: api, Err: s.Err}
-}
-
 // confirmLastCopies says what becomes of the collections' files, and asks on a terminal if last copies are given up. A
 // script has asked for the deletion, so it gets only the warning.
 func (d *didDeleteCmd) confirmLastCopies(ctx context.Context, s *Streams, host removal.Host, collections []client.DIDName) error {
@@ -215,7 +210,7 @@ func checkUnlocked(ctx context.Context, host removal.Host, name didName) error {
 			return err
 		}
 		if r.Locked {
-			return &exitError{ExitConflict, fmt.Errorf("nothing was deleted, because %s has a locked rule. %s", name, host.AdviseUnlock(ctx, &r))}
+			return WithCode(ExitConflict, fmt.Errorf("nothing was deleted, because %s has a locked rule. %s", name, host.AdviseUnlock(ctx, &r)))
 		}
 	}
 	return nil

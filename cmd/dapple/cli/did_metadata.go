@@ -13,6 +13,7 @@ import (
 	"github.com/dapple-catalogue/dapple/catalogue/where"
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/internal/units"
+	"github.com/dapple-catalogue/dapple/tools/storage/removal"
 )
 
 type didMetaCmd struct {
@@ -85,11 +86,11 @@ func (m *didMetaCmd) deleteKey(ctx context.Context, api *client.Client, key stri
 	}
 	switch key {
 	case client.SHA256Key:
-		return &exitError{ExitNotFound, fmt.Errorf("%s has no SHA-256", m.DID)}
+		return WithCode(ExitNotFound, fmt.Errorf("%s has no SHA-256", m.DID))
 	case "sha256":
-		return &exitError{ExitNotFound, fmt.Errorf("%s has no metadata key sha256; to drop the checksum, use --delete %s", m.DID, client.SHA256Key)}
+		return WithCode(ExitNotFound, fmt.Errorf("%s has no metadata key sha256; to drop the checksum, use --delete %s", m.DID, client.SHA256Key))
 	}
-	return &exitError{ExitNotFound, fmt.Errorf("%s has no metadata key %s", m.DID, key)}
+	return WithCode(ExitNotFound, fmt.Errorf("%s has no metadata key %s", m.DID, key))
 }
 
 // convertAndConfirmLifetime converts values["lifetime"], if it is set, to seconds. It prints what
@@ -103,7 +104,7 @@ func (m *didMetaCmd) convertAndConfirmLifetime(ctx context.Context, s *Streams, 
 		return fmt.Errorf("the key lifetime makes a DID expire, so give a measured value another name, such as my_lifetime: %w", err)
 	}
 	values["lifetime"] = seconds
-	host := removalHost(s, api)
+	host := removal.Host{API: api, Err: s.Err}
 	found, err := host.API.GetDID(ctx, client.DIDName(m.DID))
 	if err != nil {
 		return err
@@ -137,7 +138,7 @@ func valueFields(values map[string]any) []field {
 	var fields []field
 	for _, key := range slices.Sorted(maps.Keys(values)) {
 		if value := values[key]; value != nil {
-			fields = append(fields, field{key, valueText(value)})
+			fields = append(fields, NewField(key, valueText(value)))
 		}
 	}
 	return fields

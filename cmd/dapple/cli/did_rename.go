@@ -8,6 +8,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/storage/storageflags"
 	"github.com/dapple-catalogue/dapple/tools/storage/locations"
+	"github.com/dapple-catalogue/dapple/tools/storage/removal"
 	"github.com/dapple-catalogue/dapple/tools/storage/renaming"
 )
 
@@ -34,7 +35,7 @@ func (c *didRenameCmd) Run(ctx context.Context, s *Streams) error {
 			return err
 		}
 
-		host := removalHost(s, api)
+		host := removal.Host{API: api, Err: s.Err}
 		host.Servers = locations.Servers{Web: web, Hosts: c.Storage.Hosts}
 		if err := c.checkNewNames(ctx, host.API); err != nil {
 			return err
@@ -70,7 +71,7 @@ func (c *didRenameCmd) checkNewNames(ctx context.Context, api *client.Client) er
 	if old, err := api.GetDID(ctx, client.DIDName(c.Old)); err == nil && old.Type != "FILE" {
 		return usageError("%s is a %s, and only files and folders can be renamed", c.Old, strings.ToLower(old.Type))
 	}
-	return &exitError{ExitNotFound, fmt.Errorf("no file is called %s, or is in that folder: first rename the file or folder on the disk, and run dapple add", c.New)}
+	return WithCode(ExitNotFound, fmt.Errorf("no file is called %s, or is in that folder: first rename the file or folder on the disk, and run dapple add", c.New))
 }
 
 func printRenamePlan(s *Streams, plan *renaming.Plan) {

@@ -62,8 +62,8 @@ func (c *didRestoreCmd) beginUndo(ctx context.Context, api *client.Client) (*del
 
 	err = deletion.restoreCollections(ctx, c.Waiting.Wait)
 	if errors.Is(err, client.ErrConflict) {
-		return nil, &exitError{ExitConflict, fmt.Errorf("%w. Do not delete the new DID to free the name: only the latest deletion of a name "+
-			"can be undone. Restore the old files with dapple trash restore, and attach them with dapple did attach", explainError(err))}
+		return nil, WithCode(ExitConflict, fmt.Errorf("%w. Do not delete the new DID to free the name: only the latest deletion of a name "+
+			"can be undone. Restore the old files with dapple trash restore, and attach them with dapple did attach", explainError(err)))
 	}
 	return deletion, err
 }

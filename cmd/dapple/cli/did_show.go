@@ -51,16 +51,16 @@ func (c *didShowCmd) Run(ctx context.Context, s *Streams) error {
 		if err != nil {
 			return err
 		}
-		fields := []field{{"name", c.DID.String()}, {"type", d.Type}, {"owner", d.Account}}
+		fields := []field{NewField("name", c.DID.String()), NewField("type", d.Type), NewField("owner", d.Account)}
 		if d.Type == "FILE" {
-			fields = append(fields, field{"size", formatExactSize(d.Bytes)}, field{"adler32", textOrEmpty(d.Adler32)}, field{"md5", textOrEmpty(d.MD5)})
+			fields = append(fields, NewField("size", formatExactSize(d.Bytes)), NewField("adler32", textOrEmpty(d.Adler32)), NewField("md5", textOrEmpty(d.MD5)))
 			if d.SHA256 != "" {
-				fields = append(fields, field{"sha256", d.SHA256})
+				fields = append(fields, NewField("sha256", d.SHA256))
 			}
 		} else {
 			fields = append(fields,
-				field{"files", formatCount(d.Length)}, field{"size", formatExactSize(d.Bytes)}, field{"open", yesNo(d.Open)},
-				field{"monotonic", yesNo(d.Monotonic)}, field{"expires", Moment(d.ExpiredAt)})
+				NewField("files", formatCount(d.Length)), NewField("size", formatExactSize(d.Bytes)), NewField("open", yesNo(d.Open)),
+				NewField("monotonic", yesNo(d.Monotonic)), NewField("expires", Moment(d.ExpiredAt)))
 		}
 		shown := struct {
 			client.DID
@@ -70,7 +70,7 @@ func (c *didShowCmd) Run(ctx context.Context, s *Streams) error {
 		if shown.completeness, err = c.fetchCompleteness(ctx, s, api, &d); err != nil {
 			return err
 		} else if shown.completeness != nil {
-			fields = append(fields, field{"complete", shown.Completeness.String()})
+			fields = append(fields, NewField("complete", shown.Completeness.String()))
 		}
 		var more []field
 		// The server cannot report how many replicas of a container were verified, so skip that request. If the
@@ -121,7 +121,7 @@ func (c factsFlag) readFacts(ctx context.Context, s *Streams, api *client.Client
 	// Scripts parse piped text, so it has only the alarm of the trash, unless the RSE has keep_last_copies=true.
 	isPiped := !counts && !f.ForPrograms()
 	if isPiped && facts.Trash != nil && keeping.ProtectionOf(facts.Trash) != keeping.UntilEmptied {
-		return []field{{"trash alarm", facts.Trash.Alarm}}, err
+		return []field{NewField("trash alarm", facts.Trash.Alarm)}, err
 	}
 	return facts.lines(ofFile, Moment), err
 }

@@ -72,7 +72,7 @@ func withNearest(api *client.Client, err error) error {
 			message += "; did you mean " + near + "?"
 		}
 	}
-	return explainError(&rewordedError{message, err})
+	return Reword(err, message)
 }
 
 // withNearestDID adds a "did you mean" hint to the error for a missing DID. It searches the scope
@@ -90,7 +90,7 @@ func withNearestDID(api *client.Client, err error, message, did string) error {
 	if listErr != nil || near == "" {
 		return err
 	}
-	return explainError(&rewordedError{fmt.Sprintf("%s; did you mean %s:%s?", message, scope, near), err})
+	return Reword(err, fmt.Sprintf("%s; did you mean %s:%s?", message, scope, near))
 }
 
 // comparedDIDs is the maximum number of names that are compared with a name that was not found.
@@ -119,9 +119,9 @@ func noRSEMatches(err error, expression string) error {
 	var answered *client.Error
 	switch {
 	case errors.Is(err, client.ErrNoRSE):
-		return explainError(&rewordedError{fmt.Sprintf("no RSE matches %q", expression), err})
+		return Reword(err, fmt.Sprintf("no RSE matches %q", expression))
 	case errors.As(err, &answered) && answered.Class == "InvalidRSEExpression":
-		return explainError(&rewordedError{fmt.Sprintf("%q is not an RSE expression: write it like tier=2&country=DE or CERN_DISK|DESY_DISK", expression), err})
+		return Reword(err, fmt.Sprintf("%q is not an RSE expression: write it like tier=2&country=DE or CERN_DISK|DESY_DISK", expression))
 	}
 	return err
 }

@@ -145,6 +145,9 @@ func explainUnreachable(err error, nodes []string) error {
 	return err
 }
 
+// Reword replaces the text of a request's error, and adds its exit code.
+func Reword(err error, message string) error { return explainError(&rewordedError{message, err}) }
+
 // rewordedError wraps a request's error and replaces its text with a message for the user.
 type rewordedError struct {
 	message string

@@ -47,7 +47,7 @@ func (l *loginCmd) Run(ctx context.Context, s *Streams) error {
 	}
 	api, err := client.New(cfg)
 	if err != nil {
-		return &exitError{ExitUsage, err}
+		return WithCode(ExitUsage, err)
 	}
 	defer api.Close()
 	login, err := api.LogIn(ctx)
@@ -96,7 +96,7 @@ func (l *loginCmd) buildConfig(s *Streams, saved *savedLogin) (cfg client.Config
 		err = l.withPassword(s, saved, &cfg)
 	}
 	if err != nil {
-		err = &exitError{ExitUsage, err}
+		err = WithCode(ExitUsage, err)
 	}
 	return cfg, err
 }
@@ -205,11 +205,11 @@ func (w *whoamiCmd) Run(ctx context.Context, s *Streams) error {
 			until = login.Expires.Local().Format(time.DateTime)
 		}
 		return printItem(s, &w.Format, who, append([]field{
-			{"account", account.Account},
-			{"type", account.Type},
-			{"identity", login.Identity},
-			{"nodes", strings.Join(who.Nodes, ", ")},
-			{"login ends", until},
+			NewField("account", account.Account),
+			NewField("type", account.Type),
+			NewField("identity", login.Identity),
+			NewField("nodes", strings.Join(who.Nodes, ", ")),
+			NewField("login ends", until),
 		}, keyFields(login.APIKey)...)...)
 	})
 }
@@ -223,5 +223,5 @@ func keyFields(key *client.APIKey) []field {
 	if key.ReadOnly {
 		rights = "read-only"
 	}
-	return []field{{"API key", key.Name}, {"key rights", rights}, {"key ends", Moment(&key.Expires)}}
+	return []field{NewField("API key", key.Name), NewField("key rights", rights), NewField("key ends", Moment(&key.Expires))}
 }

@@ -199,6 +199,9 @@ func asJSON(item any) (values any, err error) {
 // field is one line in the description of a single item.
 type field struct{ name, value string }
 
+// NewField returns the line with a name and its value.
+func NewField(name, value string) field { return field{name, value} }
+
 // printItem prints one item: all of it with --json or --output, and otherwise the given fields.
 func printItem(s *Streams, f *Format, item any, fields ...field) error {
 	if f.ForPrograms() {

@@ -5,8 +5,6 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-
-	"github.com/dapple-catalogue/dapple/client"
 )
 
 // Text from users, such as the comment of a rule, cannot pose as other lines or control the terminal.
@@ -15,7 +13,7 @@ func TestTextOfUsersIsShownAndNotObeyed(t *testing.T) {
 	const shown = `\x1b[31mRED\x1b]0;title\a\nstate:\tOK \u202eé`
 	out := &bytes.Buffer{}
 	s := &Streams{Out: out}
-	require.NoError(t, printItem(s, &Format{}, nil, field{"comment", hostile}))
+	require.NoError(t, printItem(s, &Format{}, nil, NewField("comment", hostile)))
 	require.Equal(t, "comment:  "+shown+"\n", out.String())
 
 	out.Reset()
@@ -23,6 +21,5 @@ func TestTextOfUsersIsShownAndNotObeyed(t *testing.T) {
 	require.NoError(t, table.addRow([]string{hostile, "x"}))
 	require.NoError(t, table.flush())
 	require.Equal(t, shown+"  x\n", out.String())
-	require.Contains(t, formatChange(&client.Change{Kind: "did.changed", Key: hostile}), shown)
 	require.Equal(t, shown, nearestName(hostile+"x", []string{hostile}))
 }

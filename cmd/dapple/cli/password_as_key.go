@@ -22,7 +22,7 @@ func (c *Connection) keyAccount(s *Streams, nodes client.Config, saved *savedLog
 	}
 	secret, err := c.ReadPassword(s, "")
 	if errors.Is(err, errKeyAsFile) {
-		return "", &exitError{ExitUsage, err}
+		return "", WithCode(ExitUsage, err)
 	}
 	if !keyBeginning.MatchString(strings.Trim(c.known, aroundKey)) && !apikey.IsIn(c.known) {
 		return "", nil

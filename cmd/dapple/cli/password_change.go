@@ -31,12 +31,12 @@ func (p *setPasswordCmd) Run(ctx context.Context, s *Streams) error {
 				return err
 			}
 			if current, err = p.ReadPassword(s, me.Identity); err != nil {
-				return &exitError{ExitUsage, err}
+				return WithCode(ExitUsage, err)
 			}
 		}
 		fresh, err := p.readNew(s)
 		if err != nil {
-			return &exitError{ExitUsage, err}
+			return WithCode(ExitUsage, err)
 		}
 		if p.Identity != "" {
 			return api.ResetPassword(ctx, p.Identity, fresh)

@@ -95,7 +95,7 @@ func (a *replicaAddCmd) Run(ctx context.Context, s *Streams) error {
 			Scope: a.DID.Scope, Name: a.DID.Name, Bytes: uint64(a.Size), Adler32: a.Adler32, MD5: a.MD5, SHA256: a.SHA256, PFN: a.PFN,
 		}})
 		if answered, ok := errors.AsType[*client.Error](err); a.PFN == "" && ok && answered.Class == "UnsupportedOperation" {
-			return explainError(&rewordedError{a.RSE + " is not deterministic: say where the file is with --pfn URL", err})
+			return Reword(err, a.RSE+" is not deterministic: say where the file is with --pfn URL")
 		}
 		return s.confirmSuccess(err, "registered %s at %s", a.DID, a.RSE)
 	})

@@ -61,7 +61,7 @@ func (d *declaredReplicas) declareReplicas(ctx context.Context, s *Streams, api 
 		}
 	}
 	if n > 0 {
-		return &exitError{ExitConflict, fmt.Errorf("%d of %d replicas were not declared %s", n, len(replicas), as)}
+		return WithCode(ExitConflict, fmt.Errorf("%d of %d replicas were not declared %s", n, len(replicas), as))
 	}
 	return s.confirmSuccess(nil, "%d declared %s", len(replicas), as)
 }

@@ -52,7 +52,7 @@ func (c *replicaRestoreCmd) Run(ctx context.Context, s *Streams) error {
 			return err
 		}
 		if plan.selected == 0 {
-			return &exitError{ExitNotFound, errors.New("no plain deletion of a replica matches the selection")}
+			return WithCode(ExitNotFound, errors.New("no plain deletion of a replica matches the selection"))
 		}
 
 		shown := plan.problems
@@ -117,8 +117,8 @@ func (c *replicaRestoreCmd) refuseAmbiguous(h *deletionHistory) error {
 		for _, other := range h.inOrder {
 			matches := other.name.Scope == file.Scope && strings.HasPrefix(other.name.Name, prefix)
 			if matches && !slices.Contains(c.Files, didName(other.name)) {
-				return &exitError{ExitUsage, fmt.Errorf("%q is the name of a file, and as a pattern it also selects %q; nothing was restored: "+
-					"give %q for the names that begin with it, or name the other files too", file, didName(other.name), file.String()+"*")}
+				return WithCode(ExitUsage, fmt.Errorf("%q is the name of a file, and as a pattern it also selects %q; nothing was restored: "+
+					"give %q for the names that begin with it, or name the other files too", file, didName(other.name), file.String()+"*"))
 			}
 		}
 	}
@@ -213,9 +213,9 @@ func (c *replicaRestoreCmd) conclude(s *Streams, r *restorer) error {
 
 	message := done + ", but the restore is incomplete: see the lines above"
 	if !slices.ContainsFunc(r.problems, func(p restoreProblem) bool { return p.isDenied }) {
-		return &exitError{ExitConflict, errors.New(message)}
+		return WithCode(ExitConflict, errors.New(message))
 	}
-	return &exitError{ExitDenied, errors.New(message + ". An admin can restore what you may not: " + c.commandLine())}
+	return WithCode(ExitDenied, errors.New(message+". An admin can restore what you may not: "+c.commandLine()))
 }
 
 // commandLine returns a command that selects the same deletions at a later time.

@@ -131,7 +131,7 @@ func (a *rseAddCmd) suggestName(err error) error {
 	case a.NoKeepLastCopies:
 		meant += " --no-keep-last-copies"
 	}
-	return explainError(&rewordedError{fmt.Sprintf("%s; did you mean: %s", explainError(err), meant), err})
+	return Reword(err, fmt.Sprintf("%s; did you mean: %s", explainError(err), meant))
 }
 
 func (a *rseAddCmd) printRSE(ctx context.Context, s *Streams, api *client.Client) error {
@@ -258,7 +258,7 @@ func (l *rseLimitCmd) Run(ctx context.Context, s *Streams) error {
 // limitFields returns the limits of an RSE in the order of their names.
 func limitFields(limits map[string]int64) (fields []field) {
 	for _, name := range slices.Sorted(maps.Keys(limits)) {
-		fields = append(fields, field{name, humanize.Bytes(uint64(max(limits[name], 0)))})
+		fields = append(fields, NewField(name, humanize.Bytes(uint64(max(limits[name], 0)))))
 	}
 	return fields
 }

@@ -70,7 +70,7 @@ type drain struct {
 	own    rseSet
 	began  time.Time
 	files  int64 // number of files of the rules that this run has moved
-	// announced has the RSE expressions for which warnOfMove has run.
+	// announced has the RSE expressions that were checked for a weaker protection of last copies.
 	announced map[string]bool
 	// keepsLastCopies is set for the final checks, if the drained RSE has any protection.
 	keepsLastCopies bool
@@ -263,8 +263,12 @@ func (d *drain) moveRule(ctx context.Context, r *client.Rule) (moves bool, err e
 	}
 	if !d.announced[expression] {
 		d.announced[expression] = true
-		if err := warnOfMove(ctx, d.streams, d.api, []string{d.RSE}, expression); err != nil {
+		warning, err := keeping.MoveWarning(ctx, d.api, []string{d.RSE}, expression)
+		if err != nil {
 			return false, err
+		}
+		if warning != "" {
+			d.streams.printWarnings([]string{warning})
 		}
 	}
 	moved := &drainedRule{ID: r.ID, Account: r.Account, DID: r.Scope + ":" + r.Name, Result: "MOVES", RSEExpression: expression}

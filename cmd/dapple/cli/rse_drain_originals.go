@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dapple-catalogue/dapple/catalogue/rseattr"
 	"github.com/dapple-catalogue/dapple/internal/shell"
 )
 
@@ -16,7 +17,7 @@ import (
 // applicationsAt returns the accounts that are applications at an RSE.
 func (d *drain) applicationsAt(ctx context.Context, rse string) ([]string, error) {
 	attributes, err := d.api.RSEAttributes(ctx, rse)
-	list, _ := attributes[attributeApplications].(string)
+	list, _ := attributes[rseattr.ApplicationAccounts].(string)
 	return strings.FieldsFunc(list, func(r rune) bool { return r == ',' }), err
 }
 

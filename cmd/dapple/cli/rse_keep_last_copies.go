@@ -27,48 +27,6 @@ func (a *rseAddCmd) setKeeping(ctx context.Context, s *Streams, api *client.Clie
 	return nil
 }
 
-// warnOfMove warns if files move to an expression with an RSE that protects last copies less than one that they leave.
-// A copy there permits no purge, so the move frees no space.
-func warnOfMove(ctx context.Context, s *Streams, api *client.Client, from []string, expression string) error {
-	targets, err := rsesOf(ctx, api, expression)
-	if err != nil {
-		return err
-	}
-
-	left, needed := "", keeping.Unprotected
-	for _, rse := range from {
-		protection, err := keeping.ProtectionAt(ctx, api, rse)
-		if err != nil {
-			return err
-		}
-		if protection > needed && !slices.Contains(targets, rse) {
-			left, needed = rse, protection
-		}
-	}
-	if needed == keeping.Unprotected {
-		return nil
-	}
-
-	for _, target := range targets {
-		offered, err := keeping.ProtectionAsOther(ctx, api, target)
-		if err != nil {
-			return err
-		}
-		if offered >= needed {
-			continue
-		}
-
-		lack := "does not keep last copies"
-		if offered == keeping.UntilDeleted {
-			lack = "lacks the attribute " + client.AttributeKeepLastCopies + "=true"
-		}
-		s.printWarnings([]string{fmt.Sprintf("%s %s, so the old copies will stay in the trash of %s, "+
-			"unless a catalogued folder or another RSE with the protection of %[3]s has them", target, lack, left)})
-		return nil
-	}
-	return nil
-}
-
 // watchProtection returns a function to call after a change to an RSE. It warns of the files in the trash if the change
 // has ended the protection of last copies. A failed request only suppresses the warning.
 func watchProtection(ctx context.Context, s *Streams, api *client.Client, rse string) (warn func()) {

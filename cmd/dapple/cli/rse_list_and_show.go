@@ -138,18 +138,18 @@ func (c *rseShowCmd) Run(ctx context.Context, s *Streams) error {
 		}
 		defer s.printWarnings(append(rseattr.Notes(r.Attributes), rseattr.ProtocolNotes(r.ExtendedAttributes)...))
 		fields := []field{
-			{"rse", c.RSE},
-			{"type", r.Type},
-			{"deterministic", yesNo(r.Deterministic)},
-			{"volatile", yesNo(r.Volatile)},
-			{"available for", availableFor(&details.RSE)},
+			NewField("rse", c.RSE),
+			NewField("type", r.Type),
+			NewField("deterministic", yesNo(r.Deterministic)),
+			NewField("volatile", yesNo(r.Volatile)),
+			NewField("available for", availableFor(&details.RSE)),
 		}
 		for _, p := range r.Protocols {
-			fields = append(fields, field{"protocol", addressOf(&p)})
+			fields = append(fields, NewField("protocol", addressOf(&p)))
 		}
 		for _, attribute := range valueFields(r.Attributes) {
 			if attribute.name != c.RSE { // every RSE has its own name as an attribute
-				fields = append(fields, field{"attribute", attribute.name + "=" + attribute.value})
+				fields = append(fields, NewField("attribute", attribute.name+"="+attribute.value))
 			}
 		}
 		// Show the limits only to people. Scripts get them from dapple rse limit.
@@ -159,7 +159,7 @@ func (c *rseShowCmd) Run(ctx context.Context, s *Streams) error {
 				return err
 			}
 			for _, limit := range limitFields(limits) {
-				fields = append(fields, field{"limit", limit.name + "=" + limit.value})
+				fields = append(fields, NewField("limit", limit.name+"="+limit.value))
 			}
 		}
 		for usage, err := range api.RSEUsage(ctx, c.RSE) {
@@ -175,7 +175,7 @@ func (c *rseShowCmd) Run(ctx context.Context, s *Streams) error {
 			if usage.Source == "rucio" && isTerminal(s.Out) {
 				usage.Source = "in the catalogue"
 			}
-			fields = append(fields, field{"usage", usageText(&usage)})
+			fields = append(fields, NewField("usage", usageText(&usage)))
 		}
 		more, err := c.readFacts(ctx, s, api, &c.Format, &r.safetyFacts, client.VerificationQuery{RSE: c.RSE}, false)
 		if err != nil {

@@ -22,7 +22,7 @@ func (a *ruleAddCmd) explainRefusal(ctx context.Context, api *client.Client, err
 		return noRSEMatches(err, a.Expression)
 	}
 	if message, lookErr := a.missingQuota(ctx, api); lookErr == nil && message != "" {
-		return explainError(&rewordedError{message, err})
+		return Reword(err, message)
 	}
 	return err
 }

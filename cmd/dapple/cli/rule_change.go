@@ -11,7 +11,9 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/storage/storageflags"
 	"github.com/dapple-catalogue/dapple/internal/shell"
+	"github.com/dapple-catalogue/dapple/tools/storage/keeping"
 	"github.com/dapple-catalogue/dapple/tools/storage/localcopies"
+	"github.com/dapple-catalogue/dapple/tools/storage/removal"
 )
 
 type ruleAddCmd struct {
@@ -96,7 +98,7 @@ type waitFlags struct {
 func (w *waitFlags) buildConfig(s *Streams) (localcopies.Config, error) {
 	web, err := w.Storage.OpenForUser(ReadSecret)
 	if err != nil {
-		err = &exitError{ExitUsage, err}
+		err = WithCode(ExitUsage, err)
 	}
 	return localcopies.Config{Folders: w.Folder, Web: web, Hosts: w.Storage.Hosts, Err: s.Err}, err
 }
@@ -131,7 +133,7 @@ func (c *ruleWaitCmd) Run(ctx context.Context, s *Streams) error {
 		if scope, name, isDID := strings.Cut(c.Rule, ":"); !isDID {
 			ids[0], err = expandRuleID(ctx, api, c.Rule)
 		} else if ids, err = localcopies.RulesOf(ctx, api, client.DIDName{Scope: scope, Name: name}); err == nil && len(ids) == 0 {
-			err = &exitError{ExitNotFound, fmt.Errorf("%s has no rule: add one with dapple rule add", c.Rule)}
+			err = WithCode(ExitNotFound, fmt.Errorf("%s has no rule: add one with dapple rule add", c.Rule))
 		}
 		if err != nil {
 			return err
@@ -162,7 +164,7 @@ func (u *ruleUpdateCmd) Run(ctx context.Context, s *Streams) error {
 			update.PurgeReplicas = new(false)
 		}
 		if u.bringsEnd(ctx, api, id) {
-			removalHost(s, api).WarnOfRuleEnd(ctx, id, false)
+			removal.Host{API: api, Err: s.Err}.WarnOfRuleEnd(ctx, id, false)
 		}
 		return s.confirmSuccess(api.UpdateRule(ctx, id, update), "changed the rule %s", u.ID)
 	})
@@ -206,7 +208,10 @@ func (m *ruleMoveCmd) Run(ctx context.Context, s *Streams) error {
 		successor, err := api.MoveRule(ctx, id, m.Expression)
 		if err == nil {
 			fmt.Fprintln(s.Out, successor)
-			_ = warnOfMove(ctx, s, api, from, m.Expression) // the rule has moved, so the command must succeed
+			warning, _ := keeping.MoveWarning(ctx, api, from, m.Expression) // the rule has moved, so the command must succeed
+			if warning != "" {
+				s.printWarnings([]string{warning})
+			}
 		}
 		return m.Print(noRSEMatches(err, m.Expression), map[string]any{"id": successor})
 	})
@@ -255,7 +260,7 @@ type ruleDeleteCmd struct {
 // scripts parse standard output.
 func (d *ruleDeleteCmd) Run(ctx context.Context, s *Streams) error {
 	return d.doRule(ctx, s, func(api *client.Client, id string) error {
-		removalHost(s, api).WarnOfRuleEnd(ctx, id, d.Purge)
+		removal.Host{API: api, Err: s.Err}.WarnOfRuleEnd(ctx, id, d.Purge)
 		err := api.DeleteRule(ctx, id, d.Purge)
 		if err == nil {
 			fmt.Fprintf(s.Err, "the rule ends within the hour, and works until then. To end it now: %s\n",

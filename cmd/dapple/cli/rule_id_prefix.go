@@ -56,7 +56,7 @@ func expandRuleID(ctx context.Context, api *client.Client, digits string) (strin
 	case err != nil:
 		return "", err
 	case len(found) == 0:
-		return "", &exitError{ExitNotFound, fmt.Errorf("no rule has an id that begins with %s", digits)}
+		return "", WithCode(ExitNotFound, fmt.Errorf("no rule has an id that begins with %s", digits))
 	case len(found) > 1:
 		return "", usageError("several rules have an id that begins with %s, such as %s and %s: give more digits", digits, found[0].ID, found[1].ID)
 	}

@@ -220,12 +220,12 @@ func (c *ruleShowCmd) Run(ctx context.Context, s *Streams) error {
 		}
 		locks := fmt.Sprintf("%d OK, %d replicating, %d stuck", r.LocksOK, r.LocksReplicating, r.LocksStuck)
 		err = printItem(s, &c.Format, r,
-			field{"id", r.ID}, field{"account", r.Account}, field{"did", r.Scope + ":" + r.Name},
-			field{"state", r.State}, field{"error", textOrEmpty(r.Error)}, field{"waits", strings.Join(waiting, "; ")},
-			field{"locks", locks},
-			field{"copies", strconv.Itoa(r.Copies)}, field{"rses", r.RSEExpression}, field{"grouping", r.Grouping},
-			field{"activity", r.Activity}, field{"comment", textOrEmpty(r.Comment)}, field{"locked", yesNo(r.Locked)},
-			field{"expires", Moment(r.ExpiresAt)}, field{"moves to", textOrEmpty(r.ChildID)})
+			NewField("id", r.ID), NewField("account", r.Account), NewField("did", r.Scope+":"+r.Name),
+			NewField("state", r.State), NewField("error", textOrEmpty(r.Error)), NewField("waits", strings.Join(waiting, "; ")),
+			NewField("locks", locks),
+			NewField("copies", strconv.Itoa(r.Copies)), NewField("rses", r.RSEExpression), NewField("grouping", r.Grouping),
+			NewField("activity", r.Activity), NewField("comment", textOrEmpty(r.Comment)), NewField("locked", yesNo(r.Locked)),
+			NewField("expires", Moment(r.ExpiresAt)), NewField("moves to", textOrEmpty(r.ChildID)))
 		for _, stuck := range why {
 			fmt.Fprintf(s.Out, "\n%s\n  is missing at %s since %s\n  %s\n  %s\n",
 				escapeControls(stuck.Scope+":"+stuck.Name), stuck.RSE, Moment(&stuck.Since), escapeControls(stuck.Reason), escapeControls(stuck.Help))

@@ -53,7 +53,7 @@ func readContexts() (*contexts, error) {
 		return c, nil
 	}
 	if err != nil {
-		return nil, &exitError{ExitUsage, err}
+		return nil, WithCode(ExitUsage, err)
 	}
 	decoder := yaml.NewDecoder(bytes.NewReader(text))
 	decoder.KnownFields(true)

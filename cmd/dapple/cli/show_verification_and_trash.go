@@ -68,11 +68,11 @@ func (f *safetyFacts) lines(ofFile bool, moment func(*string) string) (lines []f
 		if t.Days == 0 {
 			kept = "off"
 		}
-		lines = append(lines, field{"trash", fmt.Sprintf("%s; has %d files, %s", kept, t.Files, humanize.Bytes(t.Bytes))}, field{"trash alarm", t.Alarm})
-		lines = append(lines, field{"last copies", describeProtection(t)})
+		lines = append(lines, NewField("trash", fmt.Sprintf("%s; has %d files, %s", kept, t.Files, humanize.Bytes(t.Bytes))), NewField("trash alarm", t.Alarm))
+		lines = append(lines, NewField("last copies", describeProtection(t)))
 	}
 	if f.tooSlow {
-		lines = append(lines, field{"last verified", "not counted in time; add --verification to wait for the count"})
+		lines = append(lines, NewField("last verified", "not counted in time; add --verification to wait for the count"))
 	}
 	for _, sum := range f.Verification {
 		text := "never"
@@ -83,7 +83,7 @@ func (f *safetyFacts) lines(ofFile bool, moment func(*string) string) (lines []f
 		if notes := notesOf(&sum, ofFile, moment); len(notes) > 0 {
 			text += " (" + strings.Join(notes, ", ") + ")"
 		}
-		lines = append(lines, field{"last verified", text})
+		lines = append(lines, NewField("last verified", text))
 	}
 	return lines
 }

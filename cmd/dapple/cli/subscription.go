@@ -95,9 +95,9 @@ func (c *subscriptionShowCmd) Run(ctx context.Context, s *Streams) error {
 			}
 		}
 		return printItem(s, &c.Format, u,
-			field{"name", u.Name}, field{"account", u.Account}, field{"state", u.State}, field{"filter", u.Filter}, field{"rules", u.Rules},
-			field{"priority", strconv.Itoa(u.Priority)}, field{"comment", textOrEmpty(u.Comment)}, field{"expires", Moment(u.ExpiresAt)},
-			field{"rules made", cmp.Or(strings.Join(made, ", "), "none")})
+			NewField("name", u.Name), NewField("account", u.Account), NewField("state", u.State), NewField("filter", u.Filter), NewField("rules", u.Rules),
+			NewField("priority", strconv.Itoa(u.Priority)), NewField("comment", textOrEmpty(u.Comment)), NewField("expires", Moment(u.ExpiresAt)),
+			NewField("rules made", cmp.Or(strings.Join(made, ", "), "none")))
 	})
 }
 

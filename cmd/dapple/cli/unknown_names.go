@@ -46,5 +46,5 @@ func reportMissing(problem string, names []string) error {
 	if len(names) == 0 {
 		return nil
 	}
-	return &exitError{ExitNotFound, fmt.Errorf("%s: %s", problem, escapeControls(strings.Join(names, ", ")))}
+	return WithCode(ExitNotFound, fmt.Errorf("%s: %s", problem, escapeControls(strings.Join(names, ", "))))
 }

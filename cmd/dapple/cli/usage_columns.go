@@ -58,7 +58,7 @@ func usageColumns[T any](s *Streams, rows []T, use func(*T) quotaUse, first ...C
 func usageFields(s *Streams, at *client.AccountUsage) []field {
 	u := useOfAccount(at)
 	line := func(name string, bytes uint64, rest string) field {
-		return field{name, at.RSE + ": " + humanize.Bytes(bytes) + rest}
+		return NewField(name, at.RSE+": "+humanize.Bytes(bytes)+rest)
 	}
 	ofLimit := " of " + u.limit
 

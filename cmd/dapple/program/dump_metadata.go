@@ -12,7 +12,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
 	"github.com/dapple-catalogue/dapple/internal/dump"
-	"github.com/dapple-catalogue/dapple/tools/storage/keeping"
+	"github.com/dapple-catalogue/dapple/tools/importer"
 )
 
 // metadataBatch is the number of files whose metadata one request reads.
@@ -97,7 +97,7 @@ func writeWithMetadata(ctx context.Context, api *client.Client, lines [][]byte, 
 			}
 		}
 	}
-	found, err := keeping.Descriptions(ctx, api, names)
+	found, err := importer.Descriptions(ctx, api, names)
 	for i := 0; i < len(lines) && err == nil; i++ {
 		f := &files[i]
 		for n, dataset := range f.Datasets {

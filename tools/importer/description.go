@@ -1,4 +1,4 @@
-package keeping
+package importer
 
 import (
 	"bytes"
@@ -11,7 +11,6 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/did"
 	"github.com/dapple-catalogue/dapple/client"
-	"github.com/dapple-catalogue/dapple/tools/importer"
 )
 
 // descriptionBatch is the number of DIDs whose metadata one request reads.
@@ -42,7 +41,7 @@ func Descriptions(ctx context.Context, api *client.Client, dids []client.DIDName
 			for key, value := range meta {
 				// A built-in key is null if it has no value, whereas a custom key can have null as its value.
 				isUnset := string(value) == "null" && did.IsFixedMetadata(key)
-				if !isUnset && !importer.IsControl(key) {
+				if !isUnset && !IsControl(key) {
 					one.Meta[key] = withoutRepeatedKeys(value)
 				}
 			}

@@ -24,14 +24,19 @@ var floors = [][]string{
 
 // apart lists what a folder must not import although it lies below. The design relies on these bans.
 var apart = map[string][]string{
-	"command":        {"client"},
-	"catalogue":      {"transport", "client"},
-	"fsm":            {"cluster", "transport", "client"},
-	"cluster":        {"client"},
-	"tools":          {"console", "httpapi", "fsm", "cluster", "transport"},
-	"console":        {"httpapi", "fsm", "cluster", "transport"},
-	"cmd/dapple/cli": {"node", "console", "httpapi", "fsm", "cluster", "transport"},
+	"command":                 {"client"},
+	"catalogue":               {"transport", "client"},
+	"fsm":                     {"cluster", "transport", "client"},
+	"cluster":                 {"client"},
+	"tools":                   {"console", "httpapi", "fsm", "cluster", "transport"},
+	"console":                 {"httpapi", "fsm", "cluster", "transport"},
+	"cmd/dapple/cli":          server,
+	"cmd/dapple/cataloguecmd": server,
+	"cmd/dapple/storage":      server,
 }
+
+// server has the folders that commands reach only through the API.
+var server = []string{"node", "console", "httpapi", "fsm", "cluster", "transport"}
 
 func TestImportsGoDownward(t *testing.T) {
 	for _, pkg := range productPackages(t) {

@@ -20,7 +20,7 @@ func TestTourOfAWritePassesEveryFloor(t *testing.T) {
 		visited = append(visited, topFolder(file))
 	}
 
-	// These two are beside the way of a write.
-	visited = append(visited, "tools", "internal")
+	// These are beside the way of a write.
+	visited = append(visited, "tools", "console", "internal")
 	assert.Subset(t, visited, slices.Concat(floors...))
 }

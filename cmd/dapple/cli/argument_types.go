@@ -15,23 +15,23 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/units"
 )
 
-// didName is an argument SCOPE:NAME.
-type didName client.DIDName
+// DIDName is an argument SCOPE:NAME.
+type DIDName client.DIDName
 
 // UnmarshalText reads the argument for kong.
-func (d *didName) UnmarshalText(text []byte) error {
+func (d *DIDName) UnmarshalText(text []byte) error {
 	scope, name, found := strings.Cut(string(text), ":")
 	if !found || scope == "" || name == "" {
 		return fmt.Errorf("%q is not SCOPE:NAME", text)
 	}
-	*d = didName{Scope: scope, Name: name}
+	*d = DIDName{Scope: scope, Name: name}
 	return nil
 }
 
-func (d didName) String() string { return d.Scope + ":" + d.Name }
+func (d DIDName) String() string { return d.Scope + ":" + d.Name }
 
-// clientNames converts DID arguments to the client's type.
-func clientNames(dids []didName) []client.DIDName {
+// ClientNames converts DID arguments to the client's type.
+func ClientNames(dids []DIDName) []client.DIDName {
 	names := make([]client.DIDName, len(dids))
 	for i, d := range dids {
 		names[i] = client.DIDName(d)
@@ -39,52 +39,52 @@ func clientNames(dids []didName) []client.DIDName {
 	return names
 }
 
-// describeDIDs describes DIDs for a message: the name of a single DID, or else their number.
-func describeDIDs(dids []didName) string {
+// DescribeDIDs describes DIDs for a message: the name of a single DID, or else their number.
+func DescribeDIDs(dids []DIDName) string {
 	if len(dids) == 1 {
 		return dids[0].String()
 	}
 	return strconv.Itoa(len(dids)) + " DIDs"
 }
 
-// copies is the argument for a number of copies. It has its own error message, because users often put the
+// Copies is the argument for a number of copies. It has its own error message, because users often put the
 // RSE first.
-type copies int
+type Copies int
 
 // UnmarshalText reads the argument for kong.
-func (c *copies) UnmarshalText(text []byte) error {
+func (c *Copies) UnmarshalText(text []byte) error {
 	n, err := strconv.Atoi(string(text))
 	if err != nil {
 		return fmt.Errorf("the number of copies comes before the RSE: %s", shell.Command("dapple rule add SCOPE:NAME COPIES %s", string(text)))
 	}
-	*c = copies(n)
+	*c = Copies(n)
 	return nil
 }
 
-// upper is an argument, such as a state, that is converted to upper case.
-type upper string
+// Upper is an argument, such as a state, that is converted to upper case.
+type Upper string
 
 // UnmarshalText reads the argument for kong.
-func (u *upper) UnmarshalText(text []byte) error {
-	*u = upper(strings.ToUpper(string(text)))
+func (u *Upper) UnmarshalText(text []byte) error {
+	*u = Upper(strings.ToUpper(string(text)))
 	return nil
 }
 
-// byteSize is an argument such as 1000, 20GB or 4TiB.
-type byteSize uint64
+// ByteSize is an argument such as 1000, 20GB or 4TiB.
+type ByteSize uint64
 
 // UnmarshalText reads the argument for kong.
-func (b *byteSize) UnmarshalText(text []byte) error {
+func (b *ByteSize) UnmarshalText(text []byte) error {
 	n, err := units.ParseSize(string(text))
 	if n > math.MaxInt64 { // the API uses int64, where a negative limit means no limit
 		return fmt.Errorf("%q is too large for a size in bytes", text)
 	}
-	*b = byteSize(n)
+	*b = ByteSize(n)
 	return err
 }
 
 // String formats the size for a message, without rounding it.
-func (b byteSize) String() string { return units.FormatSize(uint64(b)) }
+func (b ByteSize) String() string { return units.FormatSize(uint64(b)) }
 
 // Duration is an argument for a lifetime or an age, such as 12h, 3d or 2w.
 type Duration time.Duration
@@ -96,47 +96,47 @@ func (d *Duration) UnmarshalText(text []byte) error {
 	return err
 }
 
-// setting is an argument KEY=VALUE. A JSON number, true, false or null keeps its type, and any
+// Setting is an argument KEY=VALUE. A JSON number, true, false or null keeps its type, and any
 // other value is a string.
-type setting struct {
-	key   string
-	value any
-	text  string // the value as it was written
+type Setting struct {
+	Key   string
+	Value any
+	Text  string // the value as it was written
 }
 
 // UnmarshalText reads the argument for kong.
-func (s *setting) UnmarshalText(text []byte) error {
+func (s *Setting) UnmarshalText(text []byte) error {
 	key, value, found := strings.Cut(string(text), "=")
 	if !found || key == "" {
 		return fmt.Errorf("%q is not KEY=VALUE", text)
 	}
-	*s = setting{key: key, text: value, value: where.Scalar(value)}
+	*s = Setting{Key: key, Text: value, Value: where.Scalar(value)}
 	return nil
 }
 
-// formatSize formats a byte count with a unit, or "-" for nil.
-func formatSize(bytes *uint64) string {
+// FormatSize formats a byte count with a unit, or "-" for nil.
+func FormatSize(bytes *uint64) string {
 	if bytes == nil {
 		return "-"
 	}
 	return humanize.Bytes(*bytes)
 }
 
-func formatCount[T int64 | uint64](n *T) string {
+func FormatCount[T int64 | uint64](n *T) string {
 	if n == nil {
 		return "-"
 	}
 	return strconv.FormatInt(int64(*n), 10)
 }
 
-func textOrEmpty(value *string) string {
+func TextOrEmpty(value *string) string {
 	if value == nil {
 		return ""
 	}
 	return *value
 }
 
-func yesNo(value bool) string {
+func YesNo(value bool) string {
 	if value {
 		return "yes"
 	}
@@ -153,4 +153,13 @@ func Moment(value *string) string {
 		return *value
 	}
 	return at.Format("2006-01-02 15:04:05 MST")
+}
+
+// FormatNumber formats a count with its noun, given as "singular/plural", such as "copy/copies".
+func FormatNumber(n int64, noun string) string {
+	one, many, _ := strings.Cut(noun, "/")
+	if n == 1 {
+		return "1 " + one
+	}
+	return humanize.Comma(n) + " " + many
 }

@@ -15,16 +15,16 @@ func FuzzArguments(f *testing.F) {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
-		if name := new(didName); name.UnmarshalText(text) == nil {
+		if name := new(DIDName); name.UnmarshalText(text) == nil {
 			require.Equal(t, string(text), name.String())
 		}
 		if d := new(Duration); d.UnmarshalText(text) == nil {
 			require.GreaterOrEqual(t, time.Duration(*d), time.Duration(0))
 		}
-		if s := new(setting); s.UnmarshalText(text) == nil {
-			given := strings.TrimPrefix(string(text), s.key+"=")
-			if s.value != given {
-				sent, err := json.Marshal(s.value)
+		if s := new(Setting); s.UnmarshalText(text) == nil {
+			given := strings.TrimPrefix(string(text), s.Key+"=")
+			if s.Value != given {
+				sent, err := json.Marshal(s.Value)
 				require.NoError(t, err)
 				require.Equal(t, strings.TrimSpace(given), string(sent))
 			}

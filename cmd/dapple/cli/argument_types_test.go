@@ -21,19 +21,19 @@ func TestSettings(t *testing.T) {
 		"k=7": json.Number("7"), "k=1.50": json.Number("1.50"), "k=true": true, "k=null": nil, "k=": "", "k=a=b": "a=b",
 		"k=7 days": "7 days", `k={"a":1}`: `{"a":1}`, "k=0cc737eb": "0cc737eb",
 	} {
-		var s setting
+		var s Setting
 		require.NoError(t, s.UnmarshalText([]byte(text)))
-		require.Equal(t, setting{"k", want, text[len("k="):]}, s, text)
+		require.Equal(t, Setting{"k", want, text[len("k="):]}, s, text)
 	}
 	for _, text := range []string{"k", "=v", ""} {
-		require.Error(t, new(setting).UnmarshalText([]byte(text)), text)
+		require.Error(t, new(Setting).UnmarshalText([]byte(text)), text)
 	}
 }
 
 func TestDIDNames(t *testing.T) {
-	var d didName
+	var d DIDName
 	require.NoError(t, d.UnmarshalText([]byte("s:a/b:c")))
-	require.Equal(t, didName{Scope: "s", Name: "a/b:c"}, d)
+	require.Equal(t, DIDName{Scope: "s", Name: "a/b:c"}, d)
 	for _, text := range []string{"s", "s:", ":n", ""} {
 		require.ErrorContains(t, d.UnmarshalText([]byte(text)), "is not SCOPE:NAME", text)
 	}
@@ -43,16 +43,16 @@ func TestDIDNames(t *testing.T) {
 func TestExplain(t *testing.T) {
 	for status, code := range map[int]int{400: ExitFailure, 404: ExitNotFound, 409: ExitConflict, 503: ExitBusy} {
 		answered := &client.Error{Status: status, Class: "SomeError", Message: "no such thing"}
-		err := explainError(fmt.Errorf("GET /x: %w", answered))
+		err := ExplainError(fmt.Errorf("GET /x: %w", answered))
 		require.EqualError(t, err, "no such thing")
-		require.Equal(t, err, explainError(err))
+		require.Equal(t, err, ExplainError(err))
 		var exit *exitError
 		require.ErrorAs(t, err, &exit)
 		require.Equal(t, code, exit.ExitCode())
-		require.ErrorContains(t, explainError(fmt.Errorf("only root may do that: %w", fmt.Errorf("GET /x: %w", answered))), "only root may do that: GET /x: SomeError")
+		require.ErrorContains(t, ExplainError(fmt.Errorf("only root may do that: %w", fmt.Errorf("GET /x: %w", answered))), "only root may do that: GET /x: SomeError")
 	}
 	other := errors.New("no such file")
-	require.Equal(t, other, explainError(other))
+	require.Equal(t, other, ExplainError(other))
 }
 
 // A node that does not answer is named, without the request. Scripts try again later, unless that cannot help.
@@ -73,8 +73,8 @@ func TestExplainNoAnswer(t *testing.T) {
 		require.NoError(t, err)
 		defer api.Close()
 		_, err = api.Whoami(t.Context())
-		require.Equal(t, err, explainError(err, "http://storage.example.org"), "errors of other servers stay as they are")
-		err = explainError(err, c.url)
+		require.Equal(t, err, ExplainError(err, "http://storage.example.org"), "errors of other servers stay as they are")
+		err = ExplainError(err, c.url)
 		require.ErrorContains(t, err, c.want)
 		require.NotContains(t, err.Error(), "auth/userpass")
 		code := ExitFailure
@@ -154,6 +154,6 @@ func TestDuration(t *testing.T) {
 
 func TestAmbiguousSizesAreRefused(t *testing.T) {
 	for text, cause := range map[string]string{"0,5TB": "ambiguous", "1,5kB": "ambiguous", "1.000": "ambiguous", "1.5": "whole number", "10EB": "too large"} {
-		require.ErrorContains(t, new(byteSize).UnmarshalText([]byte(text)), cause, text)
+		require.ErrorContains(t, new(ByteSize).UnmarshalText([]byte(text)), cause, text)
 	}
 }

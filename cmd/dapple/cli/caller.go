@@ -79,7 +79,7 @@ func (c *Connection) DoAtAnyLevelAs(s *Streams, account string, work func(*clien
 	err = work(api)
 	token := stop()
 	if err != nil {
-		return c.Explain(&cfg, withNearest(api, err))
+		return c.Explain(&cfg, WithNearest(api, err))
 	}
 	renewLogin(context.Background(), api, c.Context, token)
 	return nil
@@ -95,7 +95,7 @@ func (c *Connection) Explain(cfg *client.Config, err error) error {
 		}
 		return loginRefused(err)
 	}
-	return explainError(err, cfg.URLs...)
+	return ExplainError(err, cfg.URLs...)
 }
 
 // namesProxy reports whether err is a response with the client's own message about a proxy. Only then does a refusal

@@ -58,7 +58,7 @@ func Complete(ctx context.Context, parser *kong.Kong) bool {
 // completedNames maps each kind of argument that the shell can complete, such as "rse", to a function that lists its
 // values. typed is the prefix that the user has typed.
 var completedNames = map[string]func(ctx context.Context, api *client.Client, typed string) ([]string, error){
-	"rse":   func(ctx context.Context, api *client.Client, _ string) ([]string, error) { return rsesOf(ctx, api, "") },
+	"rse":   func(ctx context.Context, api *client.Client, _ string) ([]string, error) { return RSEsOf(ctx, api, "") },
 	"scope": func(ctx context.Context, api *client.Client, _ string) ([]string, error) { return api.Scopes(ctx) },
 	"account": func(ctx context.Context, api *client.Client, _ string) ([]string, error) {
 		return accountNames(ctx, api)
@@ -73,7 +73,7 @@ const maxCompletions = 100
 // ruleIDs returns the ids of the rules that begin with typed, for shell completion. It shortens them to the length
 // at which the CLI's tables print them.
 func ruleIDs(ctx context.Context, api *client.Client, typed string) (ids []string, err error) {
-	for rule, err := range atMost(api.ListRules(ctx, map[string]string{"id": typed + "*"}), maxCompletions) {
+	for rule, err := range AtMost(api.ListRules(ctx, map[string]string{"id": typed + "*"}), maxCompletions) {
 		if err != nil {
 			return nil, err
 		}

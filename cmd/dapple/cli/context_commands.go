@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// contextCmd groups the commands for saved logins.
-type contextCmd struct {
+// ContextCommands groups the commands for saved logins.
+type ContextCommands struct {
 	List   contextListCmd   `cmd:"" help:"List the saved logins."`
 	Use    contextUseCmd    `cmd:"" help:"Make a saved login the current one."`
 	Delete contextDeleteCmd `cmd:"" help:"Delete a saved login. To revoke its token too, log out first."`
@@ -106,5 +106,5 @@ func (d *contextDeleteCmd) Run(s *Streams) error {
 	if all.Current == name {
 		all.Current = ""
 	}
-	return s.confirmSuccess(all.write(), "deleted the saved login %s", name)
+	return s.ConfirmSuccess(all.write(), "deleted the saved login %s", name)
 }

@@ -22,7 +22,7 @@ var missingKinds = map[string]struct {
 	kind  string
 	names func(context.Context, *client.Client) ([]string, error)
 }{
-	"RSENotFound":     {"RSE", func(ctx context.Context, api *client.Client) ([]string, error) { return rsesOf(ctx, api, "") }},
+	"RSENotFound":     {"RSE", func(ctx context.Context, api *client.Client) ([]string, error) { return RSEsOf(ctx, api, "") }},
 	"AccountNotFound": {"account", accountNames},
 	"ScopeNotFound":   {"scope", func(ctx context.Context, api *client.Client) ([]string, error) { return api.Scopes(ctx) }},
 }
@@ -49,9 +49,9 @@ func missingName(message, kind string) string {
 	return name[1]
 }
 
-// withNearest rewrites a "not found" error for an RSE, account, scope or DID to suggest the most similar
+// WithNearest rewrites a "not found" error for an RSE, account, scope or DID to suggest the most similar
 // existing name.
-func withNearest(api *client.Client, err error) error {
+func WithNearest(api *client.Client, err error) error {
 	var answered *client.Error
 	if !errors.As(err, &answered) || any(errors.Unwrap(err)) != any(answered) {
 		return err
@@ -99,7 +99,7 @@ const comparedDIDs = 1000
 // nearestName returns the entry of names most similar to name, escaped for a terminal, or "" if none is
 // close.
 func nearestName(name string, names []string) string {
-	return escapeControls(typo.Nearest(name, names))
+	return EscapeControls(typo.Nearest(name, names))
 }
 
 // kindsOfNames maps the kind of name in a server's "invalid name" error to the word that the user sees.
@@ -113,9 +113,9 @@ func syntaxOf(pattern string) string {
 	return "the name must match " + pattern
 }
 
-// noRSEMatches rewrites the error for an RSE expression that is invalid or matches nothing, so that it
+// NoRSEMatches rewrites the error for an RSE expression that is invalid or matches nothing, so that it
 // quotes the expression. It returns other errors unchanged.
-func noRSEMatches(err error, expression string) error {
+func NoRSEMatches(err error, expression string) error {
 	var answered *client.Error
 	switch {
 	case errors.Is(err, client.ErrNoRSE):
@@ -126,14 +126,25 @@ func noRSEMatches(err error, expression string) error {
 	return err
 }
 
-// explainExpressionErrors passes a list through, and rewrites errors about an invalid or unmatched RSE expression
+// ExplainExpressionErrors passes a list through, and rewrites errors about an invalid or unmatched RSE expression
 // so that they quote the expression.
-func explainExpressionErrors[T any](items iter.Seq2[T, error], expression string) iter.Seq2[T, error] {
+func ExplainExpressionErrors[T any](items iter.Seq2[T, error], expression string) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
 		for item, err := range items {
-			if !yield(item, noRSEMatches(err, expression)) {
+			if !yield(item, NoRSEMatches(err, expression)) {
 				return
 			}
 		}
 	}
+}
+
+// RSEsOf returns the names of the RSEs of an expression.
+func RSEsOf(ctx context.Context, api *client.Client, expression string) (names []string, err error) {
+	for r, err := range api.ListRSEs(ctx, expression) {
+		if err != nil {
+			return nil, err
+		}
+		names = append(names, r.RSE)
+	}
+	return names, nil
 }

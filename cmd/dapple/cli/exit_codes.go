@@ -15,7 +15,7 @@ import (
 )
 
 // Exit codes of the commands that ask a cluster. Scripts depend on them: never reuse one.
-// The comments of codes 4 to 9 are rows of docs/reference/exit-codes.md: a cause and a remedy.
+// The comments of the codes from 4 on are rows of docs/reference/exit-codes.md: a cause and a remedy.
 const (
 	ExitFailure = 1 // the command failed
 	ExitUsage   = 2 // flags, arguments or the configuration file are wrong
@@ -44,6 +44,14 @@ const (
 	//
 	// Try again later.
 	ExitBusy = 9
+	// ExitFindings means that stored files are damaged, changed, unreadable, missing or dark. `dapple add`,
+	// `dapple verify`, `dapple check` and `dapple mover --once` return 21 if they find such a file. A mover that
+	// neither scrubs nor checks does so only if the fault remains. Dark files in a catalogued folder count only with
+	// `--fail-on-findings`.
+	// For `verify`, a required copy that does not exist yet counts too. `dapple free` returns 21 if it has kept a file.
+	//
+	// Read the summary, and see docs/use/damaged-files.md.
+	ExitFindings = 21
 )
 
 // exitError is an error with its exit code.
@@ -61,7 +69,7 @@ func (e *exitError) ExitCode() int { return e.code }
 // WithCode returns an error that ends the program with an exit code.
 func WithCode(code int, err error) error { return &exitError{code, err} }
 
-func usageError(format string, args ...any) error {
+func UsageError(format string, args ...any) error {
 	return &exitError{ExitUsage, fmt.Errorf(format, args...)}
 }
 
@@ -76,10 +84,10 @@ var responseCodes = [...]struct {
 	{client.ErrBusy, ExitBusy},
 }
 
-// explainError adds an exit code to a request's error, based on the node's response. If err is a *client.Error with
+// ExplainError adds an exit code to a request's error, based on the node's response. If err is a *client.Error with
 // no added context, only the node's message is shown, because details of the HTTP request mean nothing to the user.
 // nodes are the base URLs, used to name a node that does not respond.
-func explainError(err error, nodes ...string) error {
+func ExplainError(err error, nodes ...string) error {
 	var explained *exitError
 	var answered *client.Error
 	if errors.As(err, &explained) {
@@ -92,7 +100,7 @@ func explainError(err error, nodes ...string) error {
 		return explainUnreachable(err, nodes)
 	}
 	if len(answered.Accounts) > 0 {
-		return usageError("you have several accounts: choose one with --account: %s", strings.Join(answered.Accounts, ", "))
+		return UsageError("you have several accounts: choose one with --account: %s", strings.Join(answered.Accounts, ", "))
 	}
 	code := ExitFailure
 	for _, row := range responseCodes {
@@ -146,7 +154,7 @@ func explainUnreachable(err error, nodes []string) error {
 }
 
 // Reword replaces the text of a request's error, and adds its exit code.
-func Reword(err error, message string) error { return explainError(&rewordedError{message, err}) }
+func Reword(err error, message string) error { return ExplainError(&rewordedError{message, err}) }
 
 // rewordedError wraps a request's error and replaces its text with a message for the user.
 type rewordedError struct {

@@ -55,5 +55,5 @@ func WarnOfIgnored(warn func(text string)) func(context.Context, client.Ignored)
 
 // warnOfIgnored is WarnOfIgnored for standard error.
 func (s *Streams) warnOfIgnored() func(context.Context, client.Ignored) {
-	return WarnOfIgnored(func(text string) { s.printWarnings([]string{text}) })
+	return WarnOfIgnored(func(text string) { s.PrintWarnings([]string{text}) })
 }

@@ -7,8 +7,8 @@ import (
 	"slices"
 )
 
-// atMost truncates a list after limit items. 0 means no limit.
-func atMost[T any](items iter.Seq2[T, error], limit int) iter.Seq2[T, error] {
+// AtMost truncates a list after limit items. 0 means no limit.
+func AtMost[T any](items iter.Seq2[T, error], limit int) iter.Seq2[T, error] {
 	if limit <= 0 {
 		return items
 	}
@@ -34,9 +34,9 @@ func Each[T any](items []T) iter.Seq2[T, error] {
 	}
 }
 
-// keepLargest returns the n items with the most bytes, largest first, and the number of all items.
+// KeepLargest returns the n items with the most bytes, largest first, and the number of all items.
 // If n is 0, it returns all items. It holds at most 2n items in memory.
-func keepLargest[T any](items iter.Seq2[T, error], n int, bytes func(T) uint64) (kept []T, all int, err error) {
+func KeepLargest[T any](items iter.Seq2[T, error], n int, bytes func(T) uint64) (kept []T, all int, err error) {
 	if n <= 0 {
 		n = math.MaxInt / 2
 	}
@@ -57,8 +57,8 @@ func keepLargest[T any](items iter.Seq2[T, error], n int, bytes func(T) uint64) 
 	return kept, all, nil
 }
 
-// filterItems yields the items for which wanted returns true, and all errors.
-func filterItems[T any](items iter.Seq2[T, error], wanted func(*T) bool) iter.Seq2[T, error] {
+// FilterItems yields the items for which wanted returns true, and all errors.
+func FilterItems[T any](items iter.Seq2[T, error], wanted func(*T) bool) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
 		for item, err := range items {
 			if (err != nil || wanted(&item)) && !yield(item, err) {

@@ -14,8 +14,8 @@ import (
 	"github.com/dapple-catalogue/dapple/internal/textfile"
 )
 
-// loginCmd saves a token for the commands that follow.
-type loginCmd struct {
+// Login saves a token for the commands that follow.
+type Login struct {
 	Result    `embed:""`
 	Caller    `embed:""`
 	Cert      string `env:"-" help:"Log in with this client certificate instead of a password (PEM)." placeholder:"FILE"`
@@ -24,13 +24,13 @@ type loginCmd struct {
 }
 
 // Help explains the login flags, which most commands share.
-func (loginCmd) Help() string {
+func (Login) Help() string {
 	return `The flags under "Nodes and login" also work with each command that connects to a cluster. They override the saved login and variables such as DAPPLE_URL.`
 }
 
 // Run logs in, saves the token, and makes that saved login the current one. It does not save the
 // password.
-func (l *loginCmd) Run(ctx context.Context, s *Streams) error {
+func (l *Login) Run(ctx context.Context, s *Streams) error {
 	s = l.Text(s)
 	all, err := readContexts()
 	if err != nil {
@@ -55,7 +55,7 @@ func (l *loginCmd) Run(ctx context.Context, s *Streams) error {
 		return loginRefused(err)
 	}
 	if err != nil {
-		return explainError(err, cfg.URLs...)
+		return ExplainError(err, cfg.URLs...)
 	}
 	fresh := &savedLogin{CA: cmp.Or(l.CA, saved.CA), User: cfg.User, Account: login.Account, Token: login.Token, Expires: login.Expires}
 	for _, url := range cfg.URLs {
@@ -80,7 +80,7 @@ func (l *loginCmd) Run(ctx context.Context, s *Streams) error {
 
 // buildConfig returns the configuration of a client that logs in. Values not given by flags come
 // from the last login.
-func (l *loginCmd) buildConfig(s *Streams, saved *savedLogin) (cfg client.Config, err error) {
+func (l *Login) buildConfig(s *Streams, saved *savedLogin) (cfg client.Config, err error) {
 	cfg = client.Config{URLs: l.nodeURLs(saved), Account: l.Account}
 	ca := cmp.Or(l.CA, saved.CA)
 	if cfg.TLS, err = TLSConfig("", ca, "", ""); err != nil {
@@ -102,7 +102,7 @@ func (l *loginCmd) buildConfig(s *Streams, saved *savedLogin) (cfg client.Config
 }
 
 // withPassword sets the user, account and password in cfg, and prompts for missing values.
-func (l *loginCmd) withPassword(s *Streams, saved *savedLogin, cfg *client.Config) (err error) {
+func (l *Login) withPassword(s *Streams, saved *savedLogin, cfg *client.Config) (err error) {
 	if l.User == "" {
 		if l.User, err = l.keyAccount(s, *cfg, saved); err != nil {
 			return err
@@ -129,14 +129,14 @@ func (l *loginCmd) withPassword(s *Streams, saved *savedLogin, cfg *client.Confi
 	return nil
 }
 
-// logoutCmd forgets a saved token.
-type logoutCmd struct {
+// Logout forgets a saved token.
+type Logout struct {
 	Context string `help:"Saved login to forget; by default the current one." placeholder:"NAME" predictor:"context"`
 }
 
 // Run revokes the token, so that copies of it stop working, and deletes it from the configuration
 // file. The nodes and the user name stay saved for the next login.
-func (l *logoutCmd) Run(ctx context.Context, s *Streams) error {
+func (l *Logout) Run(ctx context.Context, s *Streams) error {
 	all, err := readContexts()
 	if err != nil {
 		return err
@@ -171,8 +171,8 @@ func (l *logoutCmd) Run(ctx context.Context, s *Streams) error {
 	return err
 }
 
-// whoamiCmd shows the account that commands use.
-type whoamiCmd struct {
+// Whoami shows the account that commands use.
+type Whoami struct {
 	Viewer `embed:""`
 	Format `embed:""`
 }
@@ -188,7 +188,7 @@ type whoamiResult struct {
 }
 
 // Run shows the current account. It queries a node, so it also verifies that the login still works.
-func (w *whoamiCmd) Run(ctx context.Context, s *Streams) error {
+func (w *Whoami) Run(ctx context.Context, s *Streams) error {
 	return w.ViewAtAnyLevel(s, func(api *client.Client) error {
 		account, err := api.Whoami(ctx)
 		if err != nil {
@@ -204,7 +204,7 @@ func (w *whoamiCmd) Run(ctx context.Context, s *Streams) error {
 			who.Expires = &login.Expires
 			until = login.Expires.Local().Format(time.DateTime)
 		}
-		return printItem(s, &w.Format, who, append([]field{
+		return PrintItem(s, &w.Format, who, append([]Field{
 			NewField("account", account.Account),
 			NewField("type", account.Type),
 			NewField("identity", login.Identity),
@@ -215,7 +215,7 @@ func (w *whoamiCmd) Run(ctx context.Context, s *Streams) error {
 }
 
 // keyFields describes an API key, which may be nil.
-func keyFields(key *client.APIKey) []field {
+func keyFields(key *client.APIKey) []Field {
 	if key == nil {
 		return nil
 	}
@@ -223,5 +223,5 @@ func keyFields(key *client.APIKey) []field {
 	if key.ReadOnly {
 		rights = "read-only"
 	}
-	return []field{NewField("API key", key.Name), NewField("key rights", rights), NewField("key ends", Moment(&key.Expires))}
+	return []Field{NewField("API key", key.Name), NewField("key rights", rights), NewField("key ends", Moment(&key.Expires))}
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"text/tabwriter"
 	"text/template"
+	"unicode"
 
 	"golang.org/x/term"
 
@@ -23,25 +24,19 @@ type Streams struct{ Out, Err io.Writer }
 // wantsColours reports whether the output is a terminal whose user wants colours
 // (https://no-color.org).
 func (s *Streams) wantsColours() bool {
-	return os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb" && isTerminal(s.Out)
+	return os.Getenv("NO_COLOR") == "" && os.Getenv("TERM") != "dumb" && IsTerminal(s.Out)
 }
 
-// confirmSuccess returns err. If err is nil and standard error is a terminal, it first prints a confirmation there.
+// ConfirmSuccess returns err. If err is nil and standard error is a terminal, it first prints a confirmation there.
 // Scripts rely on the exit code instead.
-func (s *Streams) confirmSuccess(err error, format string, args ...any) error {
-	if err == nil && isTerminal(s.Err) {
+func (s *Streams) ConfirmSuccess(err error, format string, args ...any) error {
+	if err == nil && IsTerminal(s.Err) {
 		fmt.Fprintf(s.Err, format+"\n", args...)
 	}
 	return err
 }
 
-// Done returns err. If err is nil and standard error is a terminal, it first prints the formatted
-// confirmation there.
-func Done(s *Streams, err error, format string, args ...any) error {
-	return s.confirmSuccess(err, format, args...)
-}
-
-func isTerminal(w io.Writer) bool {
+func IsTerminal(w io.Writer) bool {
 	f, ok := filetree.Unescaped(w).(*os.File)
 	return ok && term.IsTerminal(int(f.Fd()))
 }
@@ -98,15 +93,15 @@ func Col[T any](title string, cell func(*T) string) Column[T] {
 	return Column[T]{title: title, cell: cell}
 }
 
-// idCol returns a column of rule ids, which a terminal shows shortened. Commands accept such prefixes.
-func idCol[T any](title string, cell func(*T) string) Column[T] {
+// IDCol returns a column of rule ids, which a terminal shows shortened. Commands accept such prefixes.
+func IDCol[T any](title string, cell func(*T) string) Column[T] {
 	return Column[T]{title: title, cell: cell, id: true}
 }
 
 // PrintList prints each item as it arrives, as a table row or in the format that f selects. It
 // returns the first error of the list or the output.
 func PrintList[T any](s *Streams, f *Format, items iter.Seq2[T, error], columns ...Column[T]) error {
-	line, done, err := newLinePrinter(s, f, columns)
+	line, done, err := NewLinePrinter(s, f, columns)
 	if err != nil {
 		return err
 	}
@@ -124,13 +119,13 @@ func PrintList[T any](s *Streams, f *Format, items iter.Seq2[T, error], columns 
 	if err := done(); err != nil || !empty || f.ForPrograms() {
 		return err
 	}
-	return s.confirmSuccess(nil, "%s", cmp.Or(f.none, "nothing found"))
+	return s.ConfirmSuccess(nil, "%s", cmp.Or(f.none, "nothing found"))
 }
 
-// newLinePrinter returns two functions: line prints one item, and done flushes the buffered rows.
-func newLinePrinter[T any](s *Streams, f *Format, columns []Column[T]) (line func(*T) error, done func() error, err error) {
+// NewLinePrinter returns two functions: line prints one item, and done flushes the buffered rows.
+func NewLinePrinter[T any](s *Streams, f *Format, columns []Column[T]) (line func(*T) error, done func() error, err error) {
 	if f.ForPrograms() {
-		show, err := f.newItemPrinter(s.Out)
+		show, err := f.NewItemPrinter(s.Out)
 		return func(item *T) error { return show(item) }, func() error { return nil }, err
 	}
 	t := newTable(s)
@@ -155,9 +150,9 @@ func newLinePrinter[T any](s *Streams, f *Format, columns []Column[T]) (line fun
 	}, t.flush, nil
 }
 
-// newItemPrinter returns a function that prints an item on one line, as JSON or through the
+// NewItemPrinter returns a function that prints an item on one line, as JSON or through the
 // --output template.
-func (f *Format) newItemPrinter(w io.Writer) (func(any) error, error) {
+func (f *Format) NewItemPrinter(w io.Writer) (func(any) error, error) {
 	if f.Output == "" {
 		encoder := json.NewEncoder(w)
 		encoder.SetEscapeHTML(false)
@@ -165,11 +160,11 @@ func (f *Format) newItemPrinter(w io.Writer) (func(any) error, error) {
 	}
 	// Refuse a value such as "json": as a template, it would print that word once per item.
 	if !strings.Contains(f.Output, "{{") {
-		return nil, usageError("--output %q names no key: it must be a template such as '{{.name}}'; for JSON, give --json", f.Output)
+		return nil, UsageError("--output %q names no key: it must be a template such as '{{.name}}'; for JSON, give --json", f.Output)
 	}
 	shape, err := template.New("--output").Option("missingkey=error").Parse(f.Output + "\n")
 	if err != nil {
-		return nil, usageError("%w", err)
+		return nil, UsageError("%w", err)
 	}
 	return func(item any) error {
 		values, err := asJSON(item)
@@ -178,7 +173,7 @@ func (f *Format) newItemPrinter(w io.Writer) (func(any) error, error) {
 		}
 		var line bytes.Buffer
 		if err := shape.Execute(&line, values); err != nil {
-			return usageError("%w; --json shows the keys", err)
+			return UsageError("%w; --json shows the keys", err)
 		}
 		_, err = line.WriteTo(w)
 		return err
@@ -196,16 +191,16 @@ func asJSON(item any) (values any, err error) {
 	return values, decoder.Decode(&values)
 }
 
-// field is one line in the description of a single item.
-type field struct{ name, value string }
+// Field is one line in the description of a single item.
+type Field struct{ Name, Value string }
 
 // NewField returns the line with a name and its value.
-func NewField(name, value string) field { return field{name, value} }
+func NewField(name, value string) Field { return Field{name, value} }
 
-// printItem prints one item: all of it with --json or --output, and otherwise the given fields.
-func printItem(s *Streams, f *Format, item any, fields ...field) error {
+// PrintItem prints one item: all of it with --json or --output, and otherwise the given fields.
+func PrintItem(s *Streams, f *Format, item any, fields ...Field) error {
 	if f.ForPrograms() {
-		show, err := f.newItemPrinter(s.Out)
+		show, err := f.NewItemPrinter(s.Out)
 		if err != nil {
 			return err
 		}
@@ -213,8 +208,8 @@ func printItem(s *Streams, f *Format, item any, fields ...field) error {
 	}
 	w := tabwriter.NewWriter(s.Out, 0, 0, 2, ' ', 0)
 	for _, line := range fields {
-		if line.value != "" {
-			fmt.Fprintf(w, "%s:\t%s\n", escapeControls(line.name), escapeControls(line.value))
+		if line.Value != "" {
+			fmt.Fprintf(w, "%s:\t%s\n", EscapeControls(line.Name), EscapeControls(line.Value))
 		}
 	}
 	return w.Flush()
@@ -224,20 +219,31 @@ func printItem(s *Streams, f *Format, item any, fields ...field) error {
 // stay, because scripts may parse it line by line.
 func PrintIndented(s *Streams, f *Format, item any) error {
 	if f.Output != "" {
-		return printItem(s, f, item)
+		return PrintItem(s, f, item)
 	}
 	encoder := json.NewEncoder(s.Out)
 	encoder.SetIndent("", "  ")
 	return encoder.Encode(item)
 }
 
-// escapeControls escapes untrusted text for a terminal. Characters that would move the cursor, or
+// EscapeControls escapes untrusted text for a terminal. Characters that would move the cursor, or
 // change colours or text direction, are escaped as in Go: \n, \x1b.
-func escapeControls(text string) string { return filetree.PrintableLine(text) }
+func EscapeControls(text string) string { return filetree.PrintableLine(text) }
 
-// printWarnings prints each sentence as a warning to standard error, so that piped output does not change.
-func (s *Streams) printWarnings(sentences []string) {
+// PrintWarnings prints each sentence as a warning to standard error, so that piped output does not change.
+func (s *Streams) PrintWarnings(sentences []string) {
 	for _, sentence := range sentences {
-		fmt.Fprintln(s.Err, "dapple: warning:", escapeControls(sentence))
+		fmt.Fprintln(s.Err, "dapple: warning:", EscapeControls(sentence))
 	}
+}
+
+// MaskControls replaces control characters with "?", so that untrusted names in text cannot affect
+// a terminal.
+func MaskControls(text string) string {
+	return strings.Map(func(r rune) rune {
+		if unicode.IsControl(r) {
+			return '?'
+		}
+		return r
+	}, text)
 }

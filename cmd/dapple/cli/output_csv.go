@@ -63,9 +63,9 @@ func csvCell(value json.RawMessage) string {
 	case string(value) == "null":
 		return ""
 	case json.Unmarshal(value, &text) != nil:
-		return escapeControls(string(value))
+		return EscapeControls(string(value))
 	}
-	return formulaStart.ReplaceAllString(escapeControls(text), "$1'$2")
+	return formulaStart.ReplaceAllString(EscapeControls(text), "$1'$2")
 }
 
 var formulaStart = regexp.MustCompile(`(^|;)([ "]*[=+@-])`)

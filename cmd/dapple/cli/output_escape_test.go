@@ -19,6 +19,6 @@ func TestCSVCellIsNoFormulaAndNoEscapeCode(t *testing.T) {
 
 func TestNamesOfFieldsAreEscaped(t *testing.T) {
 	var out strings.Builder
-	require.NoError(t, printItem(&Streams{Out: &out}, &Format{}, nil, NewField("a\u202eb", "v")))
+	require.NoError(t, PrintItem(&Streams{Out: &out}, &Format{}, nil, NewField("a\u202eb", "v")))
 	require.Equal(t, "a\\u202eb:  v\n", out.String())
 }

@@ -13,7 +13,7 @@ func TestTextOfUsersIsShownAndNotObeyed(t *testing.T) {
 	const shown = `\x1b[31mRED\x1b]0;title\a\nstate:\tOK \u202eé`
 	out := &bytes.Buffer{}
 	s := &Streams{Out: out}
-	require.NoError(t, printItem(s, &Format{}, nil, NewField("comment", hostile)))
+	require.NoError(t, PrintItem(s, &Format{}, nil, NewField("comment", hostile)))
 	require.Equal(t, "comment:  "+shown+"\n", out.String())
 
 	out.Reset()

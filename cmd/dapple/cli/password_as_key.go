@@ -31,11 +31,11 @@ func (c *Connection) keyAccount(s *Streams, nodes client.Config, saved *savedLog
 	owner := apikey.Account(secret)
 	switch isPassword, err := isPasswordOf(saved, nodes, secret); {
 	case err != nil:
-		return "", explainError(err, nodes.URLs...)
+		return "", ExplainError(err, nodes.URLs...)
 	case isPassword:
 		return "", nil
 	case owner == "":
-		return "", usageError("the password has a part of an API key, or a key and other text, such as quotes or a second line: keep only the complete key")
+		return "", UsageError("the password has a part of an API key, or a key and other text, such as quotes or a second line: keep only the complete key")
 	}
 
 	c.warnOfOverridingKey(s, saved, owner)
@@ -55,7 +55,7 @@ func (c *Connection) warnOfOverridingKey(s *Streams, saved *savedLogin, owner st
 	if c.PasswordFile != "" {
 		source = "--password-file or " + passwordVariable + "_FILE"
 	}
-	s.printWarnings([]string{fmt.Sprintf("this command acts as the account %s, because an API key overrides the saved login %s; the key comes from %s",
+	s.PrintWarnings([]string{fmt.Sprintf("this command acts as the account %s, because an API key overrides the saved login %s; the key comes from %s",
 		owner, c.Context, source)})
 
 	// A long-running command queues its messages, but this one must appear before the first request.

@@ -102,8 +102,8 @@ func (p *Password) reloadPassword() string {
 	return secret
 }
 
-// readNewPassword reads a password from a file, and checks it against the rules for new passwords.
-func readNewPassword(file string) (string, error) {
+// ReadNewPassword reads a password from a file, and checks it against the rules for new passwords.
+func ReadNewPassword(file string) (string, error) {
 	secret, err := ReadSecret(file)
 	if err != nil {
 		return "", err
@@ -162,8 +162,8 @@ func promptUser(w io.Writer) (string, error) {
 	return strings.TrimSpace(line), nil
 }
 
-// ask prints a question and returns the line that the user types. It fails without a terminal.
-func ask(ctx context.Context, s *Streams, question string) (string, error) {
+// Ask prints a question and returns the line that the user types. It fails without a terminal.
+func Ask(ctx context.Context, s *Streams, question string) (string, error) {
 	tty, err := openTerminal(s.Err)
 	if err != nil {
 		return "", err
@@ -178,12 +178,12 @@ func ask(ctx context.Context, s *Streams, question string) (string, error) {
 // Confirm asks a question, and returns nil only if the user types yes. Otherwise the error begins with outcome, such
 // as "nothing was changed". Without a terminal, it also says that --yes is needed to do action.
 func Confirm(ctx context.Context, s *Streams, question, outcome, action string) error {
-	answer, err := ask(ctx, s, question+" Type yes: ")
+	answer, err := Ask(ctx, s, question+" Type yes: ")
 	switch {
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case err != nil:
-		return usageError("%s: to %s, add --yes", outcome, action)
+		return UsageError("%s: to %s, add --yes", outcome, action)
 	case answer != "yes":
 		return errors.New(outcome)
 	}
@@ -193,7 +193,7 @@ func Confirm(ctx context.Context, s *Streams, question, outcome, action string) 
 // openTerminal opens the controlling terminal for input, or fails if w is not a terminal. Prompts
 // do not read standard input, which may carry data.
 func openTerminal(w io.Writer) (*os.File, error) {
-	if !isTerminal(w) {
+	if !IsTerminal(w) {
 		return nil, errors.New("no terminal")
 	}
 	name := "/dev/tty"
@@ -201,4 +201,25 @@ func openTerminal(w io.Writer) (*os.File, error) {
 		name = "CONIN$"
 	}
 	return os.OpenFile(name, os.O_RDWR, 0) // Windows hides a password only if the file is open for writing too
+}
+
+// NewPassword holds the flag that supplies a new password.
+type NewPassword struct {
+	NewPasswordFile string `help:"File with the new password; by default the command asks on the terminal." placeholder:"FILE"`
+}
+
+// ReadNew reads the new password from the file, or asks for it twice.
+func (p *NewPassword) ReadNew(s *Streams) (string, error) {
+	if p.NewPasswordFile != "" {
+		return ReadNewPassword(p.NewPasswordFile)
+	}
+	once, err := promptPassword(s.Err, "the new login")
+	if err != nil {
+		return "", errors.New("no new password: give --new-password-file, or start the command on a terminal")
+	}
+	again, err := promptPassword(s.Err, "the new login, again")
+	if err == nil && once != again {
+		err = errors.New("the two passwords differ")
+	}
+	return once, cmp.Or(err, password.CheckNew(once))
 }

@@ -66,7 +66,7 @@ func TestPasswordsThatNoLoginCanSend(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "password")
 	for text, cause := range map[string]string{"secret1234 \r\n": "ends with a space", " secret1234": "begins", "secret\nuser: x\n": "more than one line"} {
 		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
-		_, err := (&NewPassword{NewPasswordFile: file}).readNew(&Streams{})
+		_, err := (&NewPassword{NewPasswordFile: file}).ReadNew(&Streams{})
 		require.ErrorContains(t, err, cause)
 		_, err = (&Password{PasswordFile: file}).ReadPassword(&Streams{}, "joe")
 		require.Equal(t, cause == "more than one line", err != nil, "HTTP drops the spaces, so such a file logs in")

@@ -58,11 +58,11 @@ func readContexts() (*contexts, error) {
 	decoder := yaml.NewDecoder(bytes.NewReader(text))
 	decoder.KnownFields(true)
 	if err := decoder.Decode(c); err != nil && !errors.Is(err, io.EOF) {
-		return nil, usageError("%s: %w", c.path, err)
+		return nil, UsageError("%s: %w", c.path, err)
 	}
 	for name, saved := range c.Saved {
 		if saved == nil {
-			return nil, usageError("%s: the context %s is empty", c.path, name)
+			return nil, UsageError("%s: the context %s is empty", c.path, name)
 		}
 	}
 	return c, nil
@@ -72,7 +72,7 @@ func readContexts() (*contexts, error) {
 // holds tokens.
 func (c *contexts) write() error {
 	if c.path == "" {
-		return usageError("no folder for the configuration: set HOME or XDG_CONFIG_HOME")
+		return UsageError("no folder for the configuration: set HOME or XDG_CONFIG_HOME")
 	}
 	text, err := yaml.Marshal(c)
 	if err != nil {
@@ -95,7 +95,7 @@ func (c *contexts) selectLogin(name string) (string, *savedLogin, error) {
 	}
 	saved := c.Saved[name]
 	if saved == nil {
-		return "", nil, usageError("no context %s: %s", name, c.describeNames())
+		return "", nil, UsageError("no context %s: %s", name, c.describeNames())
 	}
 	return name, saved, nil
 }

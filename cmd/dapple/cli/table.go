@@ -46,7 +46,7 @@ func terminalWidth(w io.Writer) int {
 func (t *table) addRow(cells []string) error {
 	shown := make([]string, len(cells))
 	for i, cell := range cells {
-		shown[i] = escapeControls(cell)
+		shown[i] = EscapeControls(cell)
 	}
 	t.block = append(t.block, shown)
 	if t.rows++; t.rows%tableBlock == 0 {

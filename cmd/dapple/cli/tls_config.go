@@ -14,7 +14,7 @@ import (
 func TLSConfig(prefix, ca, cert, key string) (*tls.Config, error) {
 	config, loader, err := certfiles.OpenClient(prefix, ca, cert, key)
 	if err != nil {
-		return nil, usageError("%w", err)
+		return nil, UsageError("%w", err)
 	}
 
 	if loader != nil {

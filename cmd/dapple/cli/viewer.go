@@ -56,7 +56,7 @@ func (v *Viewer) ViewOrChange(ctx context.Context, s *Streams, changes bool, wor
 }
 
 // ErrChangeByOldData refuses --consistency local together with arguments that change something.
-var ErrChangeByOldData = usageError("a change must not rest on old data: leave out --consistency local")
+var ErrChangeByOldData = UsageError("a change must not rest on old data: leave out --consistency local")
 
 // isRefusedForNow reports whether a node has responded with a 503 that can pass.
 func isRefusedForNow(err error) bool {

@@ -85,7 +85,7 @@ func (j *joinCmd) Run(ctx context.Context, s *cli.Streams) error {
 		if err == nil {
 			_, err = fmt.Fprint(s.Out, hostNotes(flags))
 		}
-		return cli.Done(s, err, packageHelp, token, strings.Join(settingLines(addresses, flags), "\n  "))
+		return s.ConfirmSuccess(err, packageHelp, token, strings.Join(settingLines(addresses, flags), "\n  "))
 	})
 }
 

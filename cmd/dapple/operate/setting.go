@@ -81,9 +81,9 @@ func (c *clusterSettingCmd) changeSetting(ctx context.Context, s *cli.Streams, a
 	}
 
 	if one.Value == "" {
-		return cli.Done(s, err, "%s has its default value", one.Name)
+		return s.ConfirmSuccess(err, "%s has its default value", one.Name)
 	}
-	return cli.Done(s, err, "%s is %s", one.Name, one.Value)
+	return s.ConfirmSuccess(err, "%s is %s", one.Name, one.Value)
 }
 
 func (c *clusterSettingCmd) confirmOriginalEnded(ctx context.Context, s *cli.Streams) error {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
 	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
 
@@ -35,7 +36,7 @@ func TestAcceptWarnsIfOnlyADoubtfulRuleKeepsAFile(t *testing.T) {
 			require.NoError(t, os.Remove("data/a"))
 
 			if c.warns {
-				l.expect("add data lab:all --accept --dry-run", exitFindings, "to keep one: dapple rule add lab:a 1 DISK2")
+				l.expect("add data lab:all --accept --dry-run", cli.ExitFindings, "to keep one: dapple rule add lab:a 1 DISK2")
 			}
 			code, _, said := l.run("add data lab:all --accept --yes")
 			require.Zero(t, code, said)

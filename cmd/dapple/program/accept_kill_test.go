@@ -134,8 +134,8 @@ func TestVerifyNamesAWithdrawnFileBesideOtherFindings(t *testing.T) {
 	l.prints("did meta lab:f availability=WITHDRAWN")
 	l.write("data", map[string]string{"f": "edited"})
 
-	l.fails(exitFindings, "dapple trash restore --wait lab:f", "verify lab:all")
-	l.fails(exitFindings, "dapple trash restore --wait lab:f", "verify lab:f")
+	l.fails(cli.ExitFindings, "dapple trash restore --wait lab:f", "verify lab:all")
+	l.fails(cli.ExitFindings, "dapple trash restore --wait lab:f", "verify lab:f")
 }
 
 func TestWithdrawnFileIsReinstated(t *testing.T) {
@@ -145,7 +145,7 @@ func TestWithdrawnFileIsReinstated(t *testing.T) {
 	l.expect("did meta lab:f availability=WITHDRAWN", cli.ExitConflict, "cannot be withdrawn")
 	l.prints("did reopen lab:all")
 	l.prints("did meta lab:f availability=WITHDRAWN")
-	l.fails(exitFindings, "dapple trash restore --wait lab:f", "verify lab:all")
+	l.fails(cli.ExitFindings, "dapple trash restore --wait lab:f", "verify lab:all")
 	l.fails(cli.ExitConflict, "is withdrawn and cannot be attached", "did add lab:other lab:f")
 	l.prints("mover --once --greedy --named-folders")
 	require.Equal(t, map[string]string{"f": "1"}, l.stored("backup/lab"), "a withdrawn file is not evicted")
@@ -182,7 +182,7 @@ func TestAcceptLeavesDamageToAFileWithALateTime(t *testing.T) {
 	l.prints("add data lab:all")
 	require.NoError(t, os.Truncate("data/f", 2))
 	require.NoError(t, os.Chtimes("data/f", late, late))
-	l.expect("add data lab:all --accept --yes", exitFindings, "leave f: it is damaged")
+	l.expect("add data lab:all --accept --yes", cli.ExitFindings, "leave f: it is damaged")
 	require.Equal(t, map[string]string{"f": "right"}, l.stored("backup/lab"))
 }
 

@@ -70,7 +70,7 @@ func TestUndoKeepsEditsThatHaveNoOtherCopy(t *testing.T) {
 	l.expect("trash restore --replace lab:*", 0, "data/.dapple-trash/replaced-")
 	require.Equal(t, map[string]string{"sub/a #1%": "old", "again": "first", "other": "unrelated"}, l.stored("data"))
 	require.ElementsMatch(t, []string{"accepted", "never accepted"}, slices.Collect(maps.Values(l.disk("data/.dapple-trash"))))
-	l.expect("add data lab:all", exitFindings, "added 0 files (0 B) to lab:all, 2 unchanged, 1 changed, 0 missing")
+	l.expect("add data lab:all", cli.ExitFindings, "added 0 files (0 B) to lab:all, 2 unchanged, 1 changed, 0 missing")
 }
 
 func TestAcceptLeavesAnOriginalOfAnotherFolder(t *testing.T) {
@@ -80,7 +80,7 @@ func TestAcceptLeavesAnOriginalOfAnotherFolder(t *testing.T) {
 	l.prints("add run2 lab:run2")
 	l.writeAt("run2/cal", "edited", time.Minute)
 	for _, named := range []string{"", " cal"} {
-		l.expect("add run2 lab:run2 --accept --yes"+named, exitFindings, "leave cal: the catalogued folder DATA has this file too")
+		l.expect("add run2 lab:run2 --accept --yes"+named, cli.ExitFindings, "leave cal: the catalogued folder DATA has this file too")
 	}
 	require.Equal(t, files, l.stored("backup/lab"))
 	l.expect("add data lab:all", 0, "1 unchanged")
@@ -94,7 +94,7 @@ func TestSharedFileIsAcceptedOnceItHasLeftTheOtherFolder(t *testing.T) {
 	l.prints("rse add DISK2 backup")
 	l.prints("rule add lab:all 1 DISK2 --wait")
 	l.writeAt("run2/cal", "edited", time.Minute)
-	l.expect("add run2 lab:run2 --accept --yes", exitFindings, "move it out of DATA")
+	l.expect("add run2 lab:run2 --accept --yes", cli.ExitFindings, "move it out of DATA")
 	require.NoError(t, os.Rename("data/cal", "shelf"))
 	l.prints("add data lab:all --accept --yes")
 	l.prints("add run2 lab:run2 --accept --yes")
@@ -131,7 +131,7 @@ func TestAddDoesNotAttachTheCopyOfARule(t *testing.T) {
 	require.Contains(t, l.stored("run2"), "copied")
 	l.expect("add run2 lab:run2", 0, "dapple did attach lab:run2 lab:copied")
 	l.writeAt("run2/copied", "new data", time.Minute)
-	l.expect("add run2 lab:run2", exitFindings, "changed: copied")
+	l.expect("add run2 lab:run2", cli.ExitFindings, "changed: copied")
 	require.ElementsMatch(t, []string{"own", "same"}, l.names("lab:run2"))
 	l.write("run2", map[string]string{"copied": "1"})
 

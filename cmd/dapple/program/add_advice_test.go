@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
 	"github.com/dapple-catalogue/dapple/test/kit/testcluster"
 )
 
@@ -41,7 +42,7 @@ func TestAddSuggestsRenames(t *testing.T) {
 	require.NoError(t, os.Remove("data/deleted"))
 	l.write("data", map[string]string{"other": "8"})
 	code, _, said := l.run("add data lab:all")
-	require.Equal(t, exitFindings, code)
+	require.Equal(t, cli.ExitFindings, code)
 	var advice []string
 	for line := range strings.Lines(said) {
 		if _, names, found := strings.Cut(line, "dapple did rename "); found {
@@ -89,6 +90,6 @@ func TestAddComparesAFileThatHasOnlyASHA256(t *testing.T) {
 		file := client.NewFile{Scope: "lab", Name: name, Bytes: 1, SHA256: fmt.Sprintf("%x", sha256.Sum256([]byte("1"))), PFN: "file://localhost" + l.top + "/data/" + name}
 		require.NoError(t, l.rootClient().AddReplicas(t.Context(), "DATA", []client.NewFile{file}))
 	}
-	l.expect("add data lab:all", exitFindings, "changed: wrong: its checksum differs")
+	l.expect("add data lab:all", cli.ExitFindings, "changed: wrong: its checksum differs")
 	require.Equal(t, []string{"first", "right"}, l.names("lab:all"))
 }

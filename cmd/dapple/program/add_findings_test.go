@@ -26,13 +26,13 @@ func TestFindingsOfAddCountUntilTheFilesAreBack(t *testing.T) {
 	l.writeAt("data/edited", "more", time.Minute)
 	l.write("data", map[string]string{"rotten": "X"})
 	before := l.disk(l.top)
-	l.expect("add data lab:all --dry-run", exitFindings, "2 changed, 1 missing")
-	l.expect("add data lab:all --dry-run --accept", exitFindings, "2 changed, 1 missing")
+	l.expect("add data lab:all --dry-run", cli.ExitFindings, "2 changed, 1 missing")
+	l.expect("add data lab:all --dry-run --accept", cli.ExitFindings, "2 changed, 1 missing")
 	l.requireAllClear()
 
-	l.expect("add data lab:all", exitFindings, "2 changed, 1 missing")
+	l.expect("add data lab:all", cli.ExitFindings, "2 changed, 1 missing")
 	l.expect("rule wait lab:all", exitFailure, "3 of 8 copies are not good")
-	l.expect(moverOnce, exitFindings, "3 copies are damaged, changed or missing")
+	l.expect(moverOnce, cli.ExitFindings, "3 copies are damaged, changed or missing")
 	l.expect("did show lab:all --complete", 0, "yes, but 3 replicas are")
 	require.Equal(t, before, l.disk(l.top))
 
@@ -68,8 +68,8 @@ func TestDamageThatAcceptFindsElsewhereIsRecorded(t *testing.T) {
 	l := newBackedUp(t, map[string]string{"a": "1"})
 	require.NoError(t, os.Rename("data/a", "shelf"))
 	l.write("backup/lab", map[string]string{"a": "X"})
-	l.expect("add data lab:all --accept --yes", exitFindings, "no other good copy")
-	l.expect(moverOnce, exitFindings, "2 copies are damaged, changed or missing")
+	l.expect("add data lab:all --accept --yes", cli.ExitFindings, "no other good copy")
+	l.expect(moverOnce, cli.ExitFindings, "2 copies are damaged, changed or missing")
 
 	require.NoError(t, os.Rename("shelf", "data/a"))
 	l.prints("add data lab:all")
@@ -83,6 +83,6 @@ func TestAddReadsAFileThatVerifyHasFoundDamaged(t *testing.T) {
 	require.NoError(t, err)
 	l.write("data", map[string]string{"a": "X"})
 	require.NoError(t, os.Chtimes("data/a", time.Time{}, info.ModTime()))
-	l.expect("verify lab:all", exitFindings, "1 damaged")
-	l.expect("add data lab:all", exitFindings, "1 changed")
+	l.expect("verify lab:all", cli.ExitFindings, "1 damaged")
+	l.expect("add data lab:all", cli.ExitFindings, "1 changed")
 }

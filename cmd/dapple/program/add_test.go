@@ -145,13 +145,13 @@ func TestAddReadsOnlyWhatIsNew(t *testing.T) {
 	require.NoError(t, os.Remove("data/-rf *"))
 	require.NoError(t, os.Symlink("new", "data/-rf *"))
 	before := l.disk("data")
-	numbers, found = l.report(exitFindings, "add data lab:all")
+	numbers, found = l.report(cli.ExitFindings, "add data lab:all")
 	require.Equal(t, []string{"changed -rf *", "changed .hidden", "changed empty", "missing raw/deep/2026-03-01T10:15:00.log"}, found)
 	require.Subset(t, numbers, map[string]any{"added": 1.0, "read": 3.0, "unchanged": 4.0})
 	require.Equal(t, before, l.disk("data"))
 
 	t.Setenv("XDG_CACHE_HOME", "/dev/null") // without stamps, the result is the same
-	_, again := l.report(exitFindings, "add data lab:all")
+	_, again := l.report(cli.ExitFindings, "add data lab:all")
 	require.Equal(t, found, again)
 }
 

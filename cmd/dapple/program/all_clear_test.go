@@ -62,7 +62,7 @@ func (l *laboratory) requireOneErrorLine(words string, code int, pattern string)
 func TestServerThatIsDownIsAway(t *testing.T) {
 	l := newBackedUp(t, map[string]string{"a": "1", "b": "2"})
 	l.addNAS(nil).Close()
-	_, found := l.report(exitFindings, "verify lab:all")
+	_, found := l.report(cli.ExitFindings, "verify lab:all")
 	require.Equal(t, []string{"away  NAS"}, found)
 	l.expect("rule wait lab:all", exitFailure, "the copies at NAS do not count")
 	l.expect("did show lab:all --complete", 0, "yes, but 2 replicas are")
@@ -86,7 +86,7 @@ func TestServerIsAwayOnlyWhileItHangs(t *testing.T) {
 	})
 	for _, next := range []string{"rule wait lab:all", "verify lab:all", moverOnce} {
 		hangs.Store(true)
-		_, found := l.report(exitFindings, "verify lab:all --rses NAS --stall 100ms")
+		_, found := l.report(cli.ExitFindings, "verify lab:all --rses NAS --stall 100ms")
 		require.Equal(t, []string{"away  NAS"}, found)
 		l.expect("rse list", 0, "(away)")
 		hangs.Store(false)
@@ -100,7 +100,7 @@ func TestWeeklyDiskIsNotCalledUnreadable(t *testing.T) {
 	require.NoError(t, os.Rename("backup", "shelf"))
 	for range 2 { // without the mount point, and with an empty one
 		l.requireOneErrorLine(moverOnce, exitFailure, "away.*DISK2")
-		out := l.requireOneErrorLine("verify lab:all", exitFindings, "no damage.*DISK2")
+		out := l.requireOneErrorLine("verify lab:all", cli.ExitFindings, "no damage.*DISK2")
 		require.Contains(t, out, "0 missing, 2 away\n")
 		require.NoError(t, os.MkdirAll("backup", 0o755))
 	}
@@ -145,7 +145,7 @@ func TestWaitFollowsAMovedRule(t *testing.T) {
 	l := newBackedUp(t, files)
 	rule := strings.TrimSpace(l.prints("rule add lab:all 2 * --wait"))
 	require.NoError(t, os.Remove("data/a"))
-	l.expect("verify lab:all", exitFindings, "1 missing")
+	l.expect("verify lab:all", cli.ExitFindings, "1 missing")
 	l.prints("rse add DISK3 third")
 	l.prints("rule move " + rule + ` *\DATA`)
 	for range 2 {
@@ -198,7 +198,7 @@ func TestVerifyRecordsFaultsInAFolderThatTheUserHasNotNamed(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, os.Remove(config+"/dapple/folders"))
 	l.write("backup/lab", map[string]string{"a": "X"})
-	numbers, _ := l.report(exitFindings, "verify lab:all")
+	numbers, _ := l.report(cli.ExitFindings, "verify lab:all")
 	require.Zero(t, numbers["recorded"])
 	l.expect("rule wait lab:all", exitFailure, "1 of 4 copies are not good")
 	l.prints("rule wait lab:all --folder data --folder backup")

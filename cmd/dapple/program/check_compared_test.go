@@ -10,6 +10,8 @@ import (
 
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
 )
 
 // shortSums expands the checksums in the listings of these tests. The catalogue's md5 sorts between <low> and <high>.
@@ -75,7 +77,7 @@ func TestCheckComparesAJSONManifest(t *testing.T) {
 		`{"path":"a","bytes":17}`, `{"path":"a","bytes":1200,"sha256":"<othersha>"}`, `{"PATH":"a","File Size":"1200","MD5":"<low>"}`,
 		`{"pfn":"https://cdn.example/old/a","path":"a","size":17}`,
 	} {
-		result := s.check(exitFindings, shortSums.Replace(a+"\n"+b))
+		result := s.check(cli.ExitFindings, shortSums.Replace(a+"\n"+b))
 		assert.Equal(t, [3]int64{0, 0, 1}, result.findings(), a)
 	}
 }
@@ -96,7 +98,7 @@ func TestCheckComparesEveryRowOfAPath(t *testing.T) {
 	} {
 		for range 2 {
 			text := "path,size,md5,sha256\nb,3400,,\n" + strings.Join(rows, "")
-			result := s.check(exitFindings, shortSums.Replace(text))
+			result := s.check(cli.ExitFindings, shortSums.Replace(text))
 			assert.Equal(t, [3]int64{0, 0, 1}, result.findings(), text)
 			slices.Reverse(rows)
 		}
@@ -113,7 +115,7 @@ func TestCheckWarnsOfOtherEncodings(t *testing.T) {
 		stdout, stderr := s.checkAsText(exitFailure, text)
 		assert.Regexp(t, `[: ]2: the listing is not in UTF-8`, stderr, text)
 		assert.NotContains(t, stdout, "lost", text)
-		assert.Contains(t, s.check(exitFindings, text, "--no-strict").Warnings[0], ":2: the listing is not in UTF-8", text)
+		assert.Contains(t, s.check(cli.ExitFindings, text, "--no-strict").Warnings[0], ":2: the listing is not in UTF-8", text)
 	}
 
 	var wide []byte

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/assert"
+
+	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
 )
 
 func TestCheckRefusesSeveralHosts(t *testing.T) {
@@ -109,7 +111,7 @@ func TestCheckLeavesOutRowsOfOtherRSEs(t *testing.T) {
 
 	for _, form := range []string{"path,rse,size\na,%s,1200\nb,%s,3400\n", `[{"path":"a","rse":"%s"},{"path":"b","rse":"%s"}]`} {
 		text := fmt.Sprintf(form, s.rse(), "OTHER")
-		result := s.check(exitFindings, text)
+		result := s.check(cli.ExitFindings, text)
 		assert.Equal(t, [3]int64{1, 0, 0}, result.findings(), text)
 		assert.Contains(t, strings.Join(result.Warnings, "\n"), "rows of other RSEs are left out", text)
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
 	"github.com/dapple-catalogue/dapple/test/kit/testcluster"
 )
 
@@ -71,17 +72,17 @@ func TestCheckReadsListingsOfSites(t *testing.T) {
 		}
 	}
 
-	check(exitFindings, "mc/aa/f1|1000|0|0cc737ec\nmc/aa/lost|999|0|\n")
+	check(cli.ExitFindings, "mc/aa/f1|1000|0|0cc737ec\nmc/aa/lost|999|0|\n")
 	require.Equal(t, []string{
 		"differs: mc:f1: its Adler-32 is 0cc737ec in the listing and 0cc737eb in the catalogue",
 		"differs: mc:lost: its size is 999 in the listing and 1000 in the catalogue",
 	}, result.Warnings)
-	check(exitFindings, strings.Repeat("0", 32)+"  mc/aa/f1\n"+md5+"  mc/aa/lost\n")
+	check(cli.ExitFindings, strings.Repeat("0", 32)+"  mc/aa/f1\n"+md5+"  mc/aa/lost\n")
 	require.Equal(t, [2]int64{1, 1}, [2]int64{result.Differing, result.Uncompared})
 	require.Contains(t, result.Warnings[1], "of 1 listed files were not used")
 	check(0, sha256+"  mc/aa/f1\n"+sha256+"  mc/aa/lost\n")
 	require.Equal(t, [2]int64{0, 1}, [2]int64{result.Differing, result.Uncompared})
-	check(exitFindings, strings.Repeat("cd", 32)+"  mc/aa/f1\n")
+	check(cli.ExitFindings, strings.Repeat("cd", 32)+"  mc/aa/f1\n")
 	require.Contains(t, result.Warnings[0], "differs: mc:f1: its SHA-256 is cdcd")
 
 	for listing, line := range map[string]string{"7 bytes in mc/aa/f1\n": `"7 bytes in mc/aa/f1"`, "/elsewhere/mc/aa/f1\n": `"/elsewhere/mc/aa/f1"`} {

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
 )
 
 func TestCheckQuarantinesNoMovedOnlyCopy(t *testing.T) {
@@ -19,8 +21,8 @@ func TestCheckQuarantinesNoMovedOnlyCopy(t *testing.T) {
 	}
 	l.write("a/lab", map[string]string{"junk": "4444"})
 	const check = "check --rse A --declare-lost --quarantine-dark --max-lost 9 --max-dark 9 --min-age 0s"
-	l.expect(check, exitFindings, "1 declared bad\n2 quarantined\n")
-	l.expect(check, exitFindings, `not quarantined: "lab/moved-only": it has the size of the lost file "lab/only"`)
+	l.expect(check, cli.ExitFindings, "1 declared bad\n2 quarantined\n")
+	l.expect(check, cli.ExitFindings, `not quarantined: "lab/moved-only": it has the size of the lost file "lab/only"`)
 	require.NotContains(t, l.prints("rse quarantined A"), "moved-only")
 
 	require.NoError(t, os.Rename("a/lab/moved-only", "a/lab/only"))

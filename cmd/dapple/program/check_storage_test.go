@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
 	"github.com/dapple-catalogue/dapple/internal/dump"
 	"github.com/dapple-catalogue/dapple/test/kit/testcluster"
 	"github.com/dapple-catalogue/dapple/test/kit/testrun"
@@ -120,13 +121,13 @@ func TestListingAloneProvesNoLoss(t *testing.T) {
 		require.Equal(t, code, run(t.Context(), args, &out, &out), out.String())
 		return out.String()
 	}
-	out := check(exitFindings)
+	out := check(cli.ExitFindings)
 	require.Contains(t, out, "2 lost: SITE.lost\n1 dark: SITE.dark\nonly the listing says so")
 	require.Empty(t, server.Requests(http.MethodHead))
-	out = check(exitFindings, "--storage", server.URL+"/disk")
+	out = check(cli.ExitFindings, "--storage", server.URL+"/disk")
 	require.Contains(t, out, `the folder "s" has files that its listing lacks (1 of the catalogue's)`)
 	require.Contains(t, out, "1 lost: SITE.lost")
-	out = check(exitFindings, "--declare-lost", "--quarantine-dark")
+	out = check(cli.ExitFindings, "--declare-lost", "--quarantine-dark")
 	require.Contains(t, out, "1 declared bad\n0 quarantined\n")
 	require.Contains(t, out, `not quarantined: "s/dark": the storage lists it, but does not have it by this name`)
 

@@ -12,7 +12,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
 	"github.com/dapple-catalogue/dapple/test/kit/testrun"
+	"github.com/dapple-catalogue/dapple/tools/storage/storagecheck"
 )
 
 // tableSite is a cluster into which tables are imported, each at an RSE and in a scope of its own.
@@ -45,6 +47,12 @@ func (s *tableSite) check(code int, text string, flags ...string) (result checkR
 	return result
 }
 
+// checkResult is what these tests read of dapple check --json.
+type checkResult struct {
+	storagecheck.Summary
+	Warnings []string
+}
+
 func (r *checkResult) findings() [3]int64 { return [3]int64{r.Lost, r.Dark, r.Differing} }
 
 func TestCheckComparesAManifest(t *testing.T) {
@@ -56,7 +64,7 @@ func TestCheckComparesAManifest(t *testing.T) {
 
 	require.Empty(t, s.check(0, manifest).Warnings)
 	require.Equal(t, []string{"differs: s1:raw/other.csv: its SHA-256 is " + now + " in the listing and " + then + " in the catalogue"},
-		s.check(exitFindings, strings.Replace(manifest, then, now, 1)).Warnings)
+		s.check(cli.ExitFindings, strings.Replace(manifest, then, now, 1)).Warnings)
 
 	for row, code := range map[string]int{"\tNA\t" + then: 0, "\t5\t1.2E+45": 0, "\t\t": 0, "\tfive\t" + then: exitFailure, "": exitFailure} {
 		result := s.check(code, strings.Replace(manifest, "\t5\t"+then, row, 1))
@@ -79,7 +87,7 @@ func TestCheckChoosesAmongReadingsOfPaths(t *testing.T) {
 	require.EqualValues(t, 5, s.check(0, "name\tsize\turl\n"+strings.ReplaceAll(rows, "\n", "\thttps://mirror/1\n")).Listed)
 	s.check(0, "name,size,url\n\" a\",1,\n\"\"\"b\"\"\",1,\n./total,1,https://h/\nc%20d,1,https://h/1\ne,1,https://h/disk/e\n")
 
-	moved := s.check(exitFindings, "name,size,path\ntotal,1,./total\ne,1,moved/e\n")
+	moved := s.check(cli.ExitFindings, "name,size,path\ntotal,1,./total\ne,1,moved/e\n")
 	require.Equal(t, [3]int64{4, 1, 0}, moved.findings())
 }
 
@@ -158,7 +166,7 @@ func TestImportAndCheckReadTheSameTables(t *testing.T) {
 			n := random.IntN(len(table.rows))
 			right := slices.Clone(table.rows[n])
 			table.rows[n][column] = "1" + right[column][1:]
-			altered := s.check(exitFindings, table.String())
+			altered := s.check(cli.ExitFindings, table.String())
 			require.Equal(t, [3]int64{0, 0, 1}, altered.findings())
 			require.Contains(t, altered.Warnings[0], strings.ToLower(table.rows[n][column]))
 			table.rows[n] = right

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
 	"github.com/dapple-catalogue/dapple/command"
 	"github.com/dapple-catalogue/dapple/internal/dump"
 	"github.com/dapple-catalogue/dapple/test/kit/testcluster"
@@ -57,11 +58,11 @@ func TestDumpAndCheck(t *testing.T) {
 	}
 	check := []string{"check", "--url", url, "--rse", "ONE", "--storage", "file://" + storage, "--min-age", "0s"}
 	require.Contains(t, do(0, append(check, "--no-fail-on-findings")...), "ONE: 2 replicas in the catalogue, 2 files in the storage\n1 lost: ONE.lost\n1 dark: ONE.dark\n")
-	require.Contains(t, do(exitFindings, check...), "1 lost: ONE.lost")
-	require.Contains(t, do(exitFindings, append(check, "--fail-on-findings")...), "1 files are lost and 1 are dark at ONE")
+	require.Contains(t, do(cli.ExitFindings, check...), "1 lost: ONE.lost")
+	require.Contains(t, do(cli.ExitFindings, append(check, "--fail-on-findings")...), "1 files are lost and 1 are dark at ONE")
 	require.Contains(t, do(exitUsage, "check", "--url", url, "--rse", "TWO"), "--storage-dump=FILE or --storage=URL")
 	do(0, "rse", "set-protocol", "--url", url, "TWO", "file://"+storage)
-	require.Contains(t, do(exitFindings, "check", "--url", url, "--rse", "TWO"), "TWO: 1 replicas in the catalogue, 2 files in the storage\n")
+	require.Contains(t, do(cli.ExitFindings, "check", "--url", url, "--rse", "TWO"), "TWO: 1 replicas in the catalogue, 2 files in the storage\n")
 	dark, err := os.ReadFile("ONE.dark")
 	require.NoError(t, err)
 	require.Equal(t, "s/dark\n", string(dark))
@@ -69,7 +70,7 @@ func TestDumpAndCheck(t *testing.T) {
 	require.Contains(t, out, "nothing was declared bad: too many files: 1")
 	require.Contains(t, out, "nothing was quarantined: too many files: 1")
 	do(0, "rse", "attribute", "--url", url, "ONE", "in_place=true")
-	out = do(exitFindings, append(check, "--declare-lost", "--quarantine-dark", "--output", "again", "--json", "--reason", "a disk is gone")...)
+	out = do(cli.ExitFindings, append(check, "--declare-lost", "--quarantine-dark", "--output", "again", "--json", "--reason", "a disk is gone")...)
 	api, err := client.New(client.Config{URLs: []string{url}, User: testcluster.User, Password: testcluster.Password, Account: "root"})
 	require.NoError(t, err)
 	defer api.Close()
@@ -90,7 +91,7 @@ func TestDumpAndCheck(t *testing.T) {
 	do(0, "rse", "release", "--url", url, "ONE", "s/dark")
 	do(0, "rse", "release", "--url", url, "ONE", "--all")
 	require.NotContains(t, do(0, "rse", "quarantined", "--url", url, "ONE"), "s/dark")
-	require.Contains(t, do(exitFindings, "check", "--url", url, "--rse", "ONE", "--storage", "file://"+folder, "--min-age", "0s"), "warning: all replicas look lost")
+	require.Contains(t, do(cli.ExitFindings, "check", "--url", url, "--rse", "ONE", "--storage", "file://"+folder, "--min-age", "0s"), "warning: all replicas look lost")
 }
 
 func TestCheckRefusesFlags(t *testing.T) {

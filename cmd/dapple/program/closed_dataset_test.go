@@ -19,7 +19,7 @@ func TestClosedDatasetThatLostAFileIsIncomplete(t *testing.T) {
 	l.prints("did add --type container lab:all lab:open lab:v1")
 	l.prints("did close lab:v1")
 	commands := func(did string) map[string]int {
-		return map[string]int{"get lab:" + did + " " + did: exitFailure, "verify lab:" + did: cli.FindingsExitCode, "did files --md5sum lab:" + did: exitFailure}
+		return map[string]int{"get lab:" + did + " " + did: exitFailure, "verify lab:" + did: cli.ExitFindings, "did files --md5sum lab:" + did: exitFailure}
 	}
 	isComplete := func(did string) {
 		for words := range commands(did) {

@@ -81,7 +81,7 @@ func (r *clusterRestoreCmd) restoreFolder(ctx context.Context, s *cli.Streams) (
 	if err != nil {
 		return made, cli.WithCode(exitUsage, err)
 	}
-	show, done := startProgress(s.Err)
+	show, done := cli.StartProgress(s.Err)
 	defer done()
 	return restorer.RestoreTo(ctx, place, name, to, r.DataDir, r.NodeID, func(part float64) {
 		if show != nil {

@@ -90,7 +90,7 @@ func (v *clusterVerifyCmd) verifyFolder(ctx context.Context, s *cli.Streams) err
 	if v.State != "" {
 		return cli.WithCode(exitUsage, errors.New("--state is for backups: a data folder has its state already"))
 	}
-	show, done := startProgress(s.Err)
+	show, done := cli.StartProgress(s.Err)
 	found, err := node.CheckFolder(ctx, v.Target, node.FolderCheckOptions{Invariants: v.Invariants, Progress: show})
 	done()
 	if err != nil {

@@ -62,12 +62,12 @@ func TestCommandsOfConfinedAccounts(t *testing.T) {
 	l.prints("account add-application red FAR")
 	l.prints("rule add red:all 1 FAR" + as("red"))
 	l.prints("put password red:all --rse DISK" + folder + as("red"))
-	l.fails(cli.FindingsExitCode, "rules still wait", "verify red:all"+folder+as("red"))
+	l.fails(cli.ExitFindings, "rules still wait", "verify red:all"+folder+as("red"))
 	l.prints("rule wait red:all" + folder)
 	l.prints("rule wait red:all" + as("red"))
 	l.prints("rse show DISK" + as("red"))
 	l.write("far", map[string]string{"red/a": "X"})
-	l.fails(cli.FindingsExitCode, "1 damaged", "verify red:all"+folder+as("red"))
+	l.fails(cli.ExitFindings, "1 damaged", "verify red:all"+folder+as("red"))
 
 	for _, words := range []string{"mover --once" + folder, "check --rse DISK --quarantine-dark", "add data red:more", "free data"} {
 		l.fails(cli.ExitDenied, "must see the whole catalogue", words+as("red"))

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
 )
 
 // newWithKeepingDisk returns a laboratory with copies at KEEP, which keeps last copies, and their rule.
@@ -49,7 +51,7 @@ func TestFreeReliesOnNoVolatileRSE(t *testing.T) {
 	}
 	l.makeVolatile("CACHE")
 
-	l.expect("free data --yes", exitFindings, "that RSE is volatile")
+	l.expect("free data --yes", cli.ExitFindings, "that RSE is volatile")
 	require.FileExists(t, "data/a")
 }
 
@@ -109,8 +111,8 @@ func TestEmptyFolderBlocksNoFile(t *testing.T) {
 	require.Equal(t, want, l.disk("plain/lab"))
 
 	occupy("keep/lab/a")
-	l.expect("mover --once --named-folders --scrub-every 1ms", exitFindings, "1 missing")
-	l.expect("verify lab:all", exitFindings, "1 missing")
+	l.expect("mover --once --named-folders --scrub-every 1ms", cli.ExitFindings, "1 missing")
+	l.expect("verify lab:all", cli.ExitFindings, "1 missing")
 	l.prints("mover --once --named-folders")
 	require.Equal(t, want, l.disk("keep/lab"))
 

@@ -104,12 +104,12 @@ func TestStepsAfterARestoreKeepFreedFiles(t *testing.T) {
 	l.prints("rse add DISK2 backup") // names the folder for the new address of the server
 	want := map[string]string{"added": "later", "edited": "new content"}
 
-	l.expect("check --rse DISK2 --min-age 0s", exitFindings, "1 dark")
+	l.expect("check --rse DISK2 --min-age 0s", cli.ExitFindings, "1 dark")
 	l.write("data", map[string]string{"added": want["added"]})
-	l.expect("add data lab:all", exitFindings, "added 1 file")
-	l.expect("verify lab:all", exitFindings, "1 changed")
+	l.expect("add data lab:all", cli.ExitFindings, "added 1 file")
+	l.expect("verify lab:all", cli.ExitFindings, "1 changed")
 	l.writeAt("data/edited", want["edited"], time.Minute)
-	l.expect("add data lab:all", exitFindings, "1 changed")
+	l.expect("add data lab:all", cli.ExitFindings, "1 changed")
 	l.prints("cluster setting --reset pause-deletions --yes")
 	l.prints("replica bad DISK2 lab:edited --reason newer")
 	l.prints("add data lab:all --accept --yes edited")

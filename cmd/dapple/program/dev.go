@@ -21,6 +21,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/cluster/nodefile"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/service"
 	"github.com/dapple-catalogue/dapple/internal/openfiles"
 	"github.com/dapple-catalogue/dapple/internal/shell"
 	"github.com/dapple-catalogue/dapple/internal/version"
@@ -51,9 +52,9 @@ type devCmd struct {
 
 // Run starts the nodes, prints "ready" once each node accepts logins, and stops the nodes when ctx
 // ends.
-func (d *devCmd) Run(ctx context.Context, s *cli.Streams, v *serviceOutput) (err error) {
-	logger := v.startLog(d.LogLevel, "text")
-	if isTerminal(v.stderr) { // stop the development cluster when its terminal closes (SIGHUP)
+func (d *devCmd) Run(ctx context.Context, s *cli.Streams, v *service.Output) (err error) {
+	logger := v.StartLog(d.LogLevel, "text")
+	if cli.IsTerminal(v.Stderr) { // stop the development cluster when its terminal closes (SIGHUP)
 		var stop context.CancelFunc
 		ctx, stop = signal.NotifyContext(ctx, syscall.SIGHUP)
 		defer stop()

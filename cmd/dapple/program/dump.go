@@ -105,7 +105,7 @@ func (d *dumpCmd) openDump(ctx context.Context, c *client.Client) (*client.Dump,
 
 // showBytes wraps a reader of unknown size to show the bytes read so far, if w is a terminal.
 func showBytes(from io.Reader, w io.Writer) (shown io.Reader, done func()) {
-	if !isTerminal(w) {
+	if !cli.IsTerminal(w) {
 		return from, func() {}
 	}
 	bar := progressbar.NewOptions64(-1, progressbar.OptionSetWriter(filetree.Unescaped(w)), progressbar.OptionShowBytes(true),

@@ -19,7 +19,7 @@ import (
 )
 
 // Exit codes. They are part of the interface, a supervisor acts on them: never reuse one.
-// Package cli has the codes 4 to 9. The comments are the rows of docs/reference/exit-codes.md: a cause and a remedy.
+// Package cli has the codes 4 to 9, and 21. The comments are the rows of docs/reference/exit-codes.md: a cause and a remedy.
 const (
 	// exitFailure means that the command failed, or the outcome of its write is unknown.
 	// A node exits with 1 if a write to its Raft log fails, or
@@ -90,14 +90,6 @@ const (
 	//
 	// Leave it stopped, or move its folder aside and see docs/operate/members.md#add-a-node.
 	exitRemoved = 20
-	// exitFindings means that stored files are damaged, changed, unreadable, missing or dark. `dapple add`,
-	// `dapple verify`, `dapple check` and `dapple mover --once` return 21 if they find such a file. A mover that
-	// neither scrubs nor checks does so only if the fault remains. Dark files in a catalogued folder count only with
-	// `--fail-on-findings`.
-	// For `verify`, a required copy that does not exist yet counts too. `dapple free` returns 21 if it has kept a file.
-	//
-	// Read the summary, and see docs/use/damaged-files.md.
-	exitFindings = 21
 )
 
 // exitRow maps a cause to its exit code and the advice for the operator.

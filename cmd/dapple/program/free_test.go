@@ -94,7 +94,7 @@ func TestFreeKeepsEachDoubtfulFile(t *testing.T) {
 	}
 
 	code, out, said := l.run("free data --yes")
-	require.Equal(t, exitFindings, code, said)
+	require.Equal(t, cli.ExitFindings, code, said)
 	for _, reason := range reasons {
 		require.Contains(t, out, "kept: "+reason)
 	}
@@ -118,7 +118,7 @@ func TestFreeNeedsALastingRuleOfATrustedAccount(t *testing.T) {
 			for command := range strings.SplitSeq("add data lab:all; rse add DISK2 backup; "+c.commands, ";") {
 				l.prints(command)
 			}
-			l.expect("free data --yes", exitFindings, c.reason)
+			l.expect("free data --yes", cli.ExitFindings, c.reason)
 			require.Equal(t, files, l.disk("data"))
 		})
 	}
@@ -128,7 +128,7 @@ func TestFreeKeepsAFileWhoseCopyIsOutOfReach(t *testing.T) {
 	files := map[string]string{"a": "1"}
 	l, _ := newKeptElsewhere(t, files)
 	require.NoError(t, os.Rename("backup", "unmounted"))
-	l.expect("free data --yes", exitFindings, "kept: a: its copy at DISK2 is")
+	l.expect("free data --yes", cli.ExitFindings, "kept: a: its copy at DISK2 is")
 	require.Equal(t, files, l.disk("data"))
 	require.NoError(t, os.Rename("unmounted", "backup"))
 	l.expect("free data --yes", 0, "freed 1 file ")
@@ -191,7 +191,7 @@ func TestFreeKeepsAFileIfSomethingChangesDuringTheCheck(t *testing.T) {
 				}
 				return false
 			})
-			l.expect("free data --yes", exitFindings, reason)
+			l.expect("free data --yes", cli.ExitFindings, reason)
 			require.Equal(t, c.want, l.disk("data"))
 		})
 	}
@@ -211,7 +211,7 @@ func TestFreeTakesNoOtherAddressOfTheOriginalForACopy(t *testing.T) {
 		"at NAS differs": func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "please log in") },
 	} {
 		hook.Store(func(w http.ResponseWriter, r *http.Request) bool { serve(w, r); return true })
-		l.expect("free data --yes", exitFindings, reason)
+		l.expect("free data --yes", cli.ExitFindings, reason)
 		require.Equal(t, map[string]string{"a": "1"}, l.disk("data"))
 	}
 	hook.Store(func(http.ResponseWriter, *http.Request) bool { return false })
@@ -229,7 +229,7 @@ func TestFreeFinishesAKilledRun(t *testing.T) {
 	l.expect("add data lab:all --exclude .*", exitFailure, "not added: .dapple_free.aside: dapple free has left this original aside")
 	l.fails(cli.ExitConflict, "dapple free has not finished", "add data lab:all --accept --yes")
 
-	l.expect("free data --yes", exitFindings, "freed 3 files (2 B) at DATA, 1 kept")
+	l.expect("free data --yes", cli.ExitFindings, "freed 3 files (2 B) at DATA, 1 kept")
 	require.Equal(t, map[string]string{"rotten": "4"}, l.disk("data"))
 	l.expect("add data lab:all", 0, "1 unchanged, 0 changed, 0 missing")
 	require.Len(t, l.names("lab:all"), len(files))
@@ -239,7 +239,7 @@ func TestFreeFinishesAKilledRun(t *testing.T) {
 func TestFreeNamesAnAsideWithoutAReplica(t *testing.T) {
 	l, _ := newKeptElsewhere(t, map[string]string{"a": "1"})
 	l.write("data", map[string]string{".dapple_free.b": "2"})
-	l.expect("free data --yes", exitFindings, "give it its name back")
+	l.expect("free data --yes", cli.ExitFindings, "give it its name back")
 	require.Equal(t, map[string]string{".dapple_free.b": "2"}, l.disk("data"))
 }
 
@@ -254,7 +254,7 @@ func TestFreeRespectsTheNumberOfCopies(t *testing.T) {
 	l.prints("mover --once --folder data --folder backup --rses DISK2")
 
 	code, out, said := l.run("free data --yes")
-	require.Equal(t, exitFindings, code, said)
+	require.Equal(t, cli.ExitFindings, code, said)
 	require.Contains(t, out, "kept: late: it has only 1 of the 2 copies that its rule asks for: its copy at DISK3 does not exist yet")
 	require.Contains(t, out, "kept: removed: it has only 1 of the 2 copies that its rule asks for: its copy at DISK3 is missing")
 	require.Equal(t, map[string]string{"late": "3", "removed": "2"}, l.disk("data"))

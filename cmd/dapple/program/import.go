@@ -84,7 +84,7 @@ func (i *importCmd) Run(ctx context.Context, s *cli.Streams) error {
 		},
 	}
 	cfg.OnIgnored = cli.WarnOfIgnored(cfg.Warning)
-	show, done := startProgress(s.Err)
+	show, done := cli.StartProgress(s.Err)
 	cfg.Expiring = i.confirmLifetimes(s, result.addWarning)
 	// An import that sets lifetimes asks the user for confirmation. A progress bar would overwrite that prompt.
 	if !slices.Contains(i.Meta, "lifetime") {

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"text/tabwriter"
 
+	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
 	"github.com/dapple-catalogue/dapple/internal/filetree"
 	"github.com/dapple-catalogue/dapple/tools/importer"
 )
@@ -54,7 +55,7 @@ func (r *importResult) addWarning(text string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.Warnings = append(r.Warnings, strings.TrimPrefix(text, "warning: "))
-	fmt.Fprintln(r.stderr, filetree.PrintableLine(maskControls(text)))
+	fmt.Fprintln(r.stderr, filetree.PrintableLine(cli.MaskControls(text)))
 }
 
 func (r *importResult) addRefusal(one importer.Refusal) {
@@ -66,7 +67,7 @@ func (r *importResult) addRefusal(one importer.Refusal) {
 	reason := one.Err.Error()
 	// A missing column refuses all rows alike, so print it once.
 	if !errors.Is(one.Err, importer.ErrNoSizeColumn) || len(r.Refusals) == 0 || r.Refusals[len(r.Refusals)-1].Reason != reason {
-		fmt.Fprintln(r.stderr, filetree.Printable(maskControls(one.String())))
+		fmt.Fprintln(r.stderr, filetree.Printable(cli.MaskControls(one.String())))
 	}
 	r.Refusals = append(r.Refusals, refusal{one.Source, one.Line, one.Item, reason})
 }
@@ -130,7 +131,7 @@ func (r *importResult) printFiles(out io.Writer) error {
 			cells = cells[:len(cells)-1]
 		}
 		for n := range cells {
-			cells[n] = cmp.Or(maskControls(cells[n]), "-")
+			cells[n] = cmp.Or(cli.MaskControls(cells[n]), "-")
 		}
 		fmt.Fprintln(w, strings.Join(cells, "\t"))
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sys/unix"
 
+	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
 	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 )
 
@@ -96,9 +97,9 @@ func TestScrubReportsEachIOErrorOnce(t *testing.T) {
 			disk.breakFile(t, fmt.Sprintf("f%02d", i))
 		}
 		for range 3 {
-			l.expect(scrubAll, exitFindings, fmt.Sprint(broken, " files could not be read; the log says why. ", advice))
+			l.expect(scrubAll, cli.ExitFindings, fmt.Sprint(broken, " files could not be read; the log says why. ", advice))
 			l.requireOnlySuspicious(broken)
-			l.expect("verify lab:all", exitFindings, advice)
+			l.expect("verify lab:all", cli.ExitFindings, advice)
 		}
 	}
 
@@ -122,7 +123,7 @@ func TestNoReaderReliesOnACopyWithAnIOError(t *testing.T) {
 		disk.breakFile(t, name)
 	}
 
-	l.expect("free data/freed --yes", exitFindings, "only 1 of the 2 copies that its rule asks for: its copy at FAILING has an I/O error")
+	l.expect("free data/freed --yes", cli.ExitFindings, "only 1 of the 2 copies that its rule asks for: its copy at FAILING has an I/O error")
 	require.FileExists(t, "data/freed")
 
 	for range 2 {
@@ -159,6 +160,6 @@ func TestFreeRefusesACopyInMemory(t *testing.T) {
 	l.prints("add data lab:all")
 	l.prints("rse add MEMORY " + memory)
 	l.prints("rule add lab:all 1 MEMORY --wait")
-	l.expect("free data --yes", exitFindings, "its copy at MEMORY does not count: it is on a file system in memory")
+	l.expect("free data --yes", cli.ExitFindings, "its copy at MEMORY does not count: it is on a file system in memory")
 	require.FileExists(t, "data/f")
 }

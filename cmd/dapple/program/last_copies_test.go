@@ -15,6 +15,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
 	"github.com/dapple-catalogue/dapple/test/kit/testproxy"
 )
 
@@ -101,7 +102,7 @@ func TestDrainCountsAnEditAsALastCopy(t *testing.T) {
 	l.prints("rse add DISK2 backup")
 	l.prints("rule add lab:all 1 DISK2 --wait")
 	l.writeAt("data/a", "edited", time.Minute)
-	l.expect("add data lab:all", exitFindings, "1 changed")
+	l.expect("add data lab:all", cli.ExitFindings, "1 changed")
 	l.prints("rse update DATA --no-write")
 	l.fails(exitFailure, "the last good copies of 1 files, such as lab:a", "rse drain DATA")
 
@@ -118,7 +119,7 @@ func TestDamagedOriginalIsNoOriginal(t *testing.T) {
 	l.prints("rse attribute DISK2 keep_last_copies=false") // only scratch space needs the warning
 	l.saysNothingOfLastCopies("did meta lab:all lifetime=7d --yes")
 	l.write("data", map[string]string{"rotten": "X"})
-	l.expect("verify lab:all", exitFindings, "1 damaged")
+	l.expect("verify lab:all", cli.ExitFindings, "1 damaged")
 	l.fails(0, "no original of lab:rotten "+lastCopiesWarning, "did delete lab:all --after 7d")
 	l.fails(0, "no original of lab:rotten remains", "did delete lab:rotten")
 }
@@ -127,7 +128,7 @@ func TestDamagedCopiesAtADefaultRSENeedNoWarning(t *testing.T) {
 	l := newBackedUp(t, map[string]string{"rotten": "1"})
 	l.write("data", map[string]string{"rotten": "X"})
 	l.write("backup/lab", map[string]string{"rotten": "X"})
-	l.expect("verify lab:all", exitFindings, "2 damaged")
+	l.expect("verify lab:all", cli.ExitFindings, "2 damaged")
 
 	l.saysNothingOfLastCopies("did delete lab:all --after 7d")
 }

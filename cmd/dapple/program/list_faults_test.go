@@ -13,6 +13,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
 	"github.com/dapple-catalogue/dapple/internal/dump"
 )
 
@@ -115,7 +116,7 @@ func TestURLOfAnotherRSEIsNoCopy(t *testing.T) {
 	assert.Contains(t, s.importAt(exitFailure, "MIRROR", list), ":2: ")
 	assert.Equal(t, []string{"lake.csv at lake.csv: 5"}, s.replicas("MIRROR"))
 
-	result := s.checkAt(exitFindings, "STORE", list)
+	result := s.checkAt(cli.ExitFindings, "STORE", list)
 	assert.Equal(t, [3]int64{1, 0, 0}, result.findings())
 	assert.Contains(t, result.Warnings[0], ":1: URLs in the folder of MIRROR are no copies at STORE")
 
@@ -166,7 +167,7 @@ func TestCheckFindsFilesInEachSpelling(t *testing.T) {
 		}
 	}
 
-	altered := s.checkAt(exitFindings, "STORE", "path,size\nraw\\day 1.csv,6\nraw\\pond.csv,5\ntop.txt,5\n")
+	altered := s.checkAt(cli.ExitFindings, "STORE", "path,size\nraw\\day 1.csv,6\nraw\\pond.csv,5\ntop.txt,5\n")
 	assert.Equal(t, [3]int64{1, 1, 1}, altered.findings())
 }
 
@@ -222,7 +223,7 @@ func TestCheckTakesTheMeaningsOfColumns(t *testing.T) {
 		"name,size,url\na b,5," + atMirror + "1\nc,6," + atMirror + "2\n":                       "--column url=",
 		`{"key": "a b", "size": 5, "url": "` + atStore + `"}` + "\n" + `{"key":"c", "size": 6}`: "--column key=path",
 	} {
-		result := s.checkAt(exitFindings, "STORE", text, strings.Fields(flags)...)
+		result := s.checkAt(cli.ExitFindings, "STORE", text, strings.Fields(flags)...)
 		assert.Equal(t, [3]int64{0, 0, 1}, result.findings(), text)
 	}
 
@@ -254,8 +255,8 @@ func TestCheckTakesNoCRC32ForAnAdler32(t *testing.T) {
 	s.checkAt(0, "STORE", manifest("checksum", crc), "--no-strict")
 	s.checkAt(0, "STORE", manifest("checksum", crc), "--column", "checksum=")
 
-	assert.EqualValues(t, 5, s.checkAt(exitFindings, "STORE", manifest("adler32", crc)).Differing)
-	assert.EqualValues(t, 5, s.checkAt(exitFindings, "STORE", manifest("checksum", crc), "--column", "checksum=adler32").Differing)
+	assert.EqualValues(t, 5, s.checkAt(cli.ExitFindings, "STORE", manifest("adler32", crc)).Differing)
+	assert.EqualValues(t, 5, s.checkAt(cli.ExitFindings, "STORE", manifest("checksum", crc), "--column", "checksum=adler32").Differing)
 
 	for damaged := range 5 {
 		text := manifest("checksum", func(n int, content []byte) uint32 {
@@ -264,7 +265,7 @@ func TestCheckTakesNoCRC32ForAnAdler32(t *testing.T) {
 			}
 			return adler(n, content)
 		})
-		assert.EqualValues(t, 1, s.checkAt(exitFindings, "STORE", text).Differing, text)
+		assert.EqualValues(t, 1, s.checkAt(cli.ExitFindings, "STORE", text).Differing, text)
 	}
 }
 
@@ -318,7 +319,7 @@ func TestCheckComparesTheSizesBesideChecksumsOfObjectStores(t *testing.T) {
 	s.importAt(0, "STORE", "path,size\na,5\nb,5\n")
 
 	for _, title := range []string{"md5", "checksum"} {
-		result := s.checkAt(exitFindings, "STORE", "path,size,"+title+"\na,5,"+strings.Repeat("ab", 16)+"-2\nb,6,q6urq6urq6urq6urq6urqw==\n")
+		result := s.checkAt(cli.ExitFindings, "STORE", "path,size,"+title+"\na,5,"+strings.Repeat("ab", 16)+"-2\nb,6,q6urq6urq6urq6urq6urqw==\n")
 		assert.Equal(t, [3]int64{0, 0, 1}, result.findings(), title)
 		assert.Zero(t, result.Refused, title)
 	}
@@ -337,7 +338,7 @@ func TestKeysOfABucketBeginAboveTheFolderOfItsRSE(t *testing.T) {
 		s.checkAt(0, "BUCKET", list)
 	}
 
-	result := s.checkAt(exitFindings, "BUCKET", "2026-01-01 00:00:00 99 Bytes rucio/raw/a.csv\n")
+	result := s.checkAt(cli.ExitFindings, "BUCKET", "2026-01-01 00:00:00 99 Bytes rucio/raw/a.csv\n")
 	assert.Equal(t, [3]int64{0, 0, 1}, result.findings())
 }
 

@@ -19,6 +19,7 @@ import (
 	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
+	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
 	"github.com/dapple-catalogue/dapple/test/kit/testrun"
 	xlsx "github.com/dapple-catalogue/dapple/test/kit/testworkbook"
 )
@@ -210,7 +211,7 @@ func (s listSite) checkForm(rse, dumped string, form listForm, listed []listedFi
 			*value = (*value)[:len(*value)-1] + "1"
 		}
 
-		result := s.checkAgainst(exitFindings, rse, dumped, form.write(altered))
+		result := s.checkAgainst(cli.ExitFindings, rse, dumped, form.write(altered))
 		assert.Equal(s, want, result.findings(), "%s with the %s %s", form.name, field, *value)
 	}
 }

@@ -11,11 +11,15 @@ import (
 	"strings"
 	"syscall"
 
+	"github.com/dapple-catalogue/dapple/cmd/dapple/cataloguecmd"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/operate"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/service"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/storage/addcmd"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/storage/copycmd"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/storage/freecmd"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/storage/movercmd"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/storage/rulecmd"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/storage/trashcmd"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/storage/verifycmd"
 	"github.com/dapple-catalogue/dapple/command"
@@ -27,22 +31,37 @@ import (
 
 // commandLine is the kong grammar of all commands.
 type commandLine struct {
-	cli.Commands `embed:""`
-	Put          copycmd.Put       `cmd:"" help:"Upload files and folders into a dataset."`
-	Get          copycmd.Get       `cmd:"" help:"Download files, datasets and containers into a folder."`
-	Add          addcmd.Command    `cmd:"" help:"Catalogue a folder in place, with checksums."`
-	Verify       verifycmd.Command `cmd:"" help:"Read every copy, and name the damaged, changed and missing ones."`
-	Free         freecmd.Command   `cmd:"" help:"Remove originals from a catalogued folder once they are safe elsewhere."`
-	Trash        trashcmd.Commands `cmd:"" help:"List and restore deleted files, or destroy them early."`
-	Import       importCmd         `cmd:"" help:"Register files, replicas and datasets from a list."`
-	Dump         dumpCmd           `cmd:"" help:"Write the files and replicas of a catalogue to a file."`
-	Check        checkCmd          `cmd:"" help:"Compare the storage of an RSE with the catalogue: find missing and dark files."`
-	Migrate      migrateCmd        `cmd:"" help:"Keep a copy of a running Rucio in sync until you cut over."`
+	Login        cli.Login             `cmd:"" help:"Log in, and save the login for the commands that follow."`
+	Logout       cli.Logout            `cmd:"" help:"Revoke and forget the saved login."`
+	Whoami       cli.Whoami            `cmd:"" help:"Show the current account and server."`
+	Context      cli.ContextCommands   `cmd:"" help:"List saved logins, and switch between them."`
+	Ls           cataloguecmd.Ls       `cmd:"" help:"List the files and folders of a scope, and find files."`
+	DID          cataloguecmd.DID      `cmd:"" name:"did" help:"Show and change files, datasets and containers."`
+	Replica      cataloguecmd.Replica  `cmd:"" help:"Show and change the copies of files at RSEs."`
+	Rule         rulecmd.Rules         `cmd:"" help:"Show and change replication rules."`
+	Subscription rulecmd.Subscriptions `cmd:"" help:"Show and change subscriptions, which add rules to new datasets."`
+	RSE          cataloguecmd.RSE      `cmd:"" name:"rse" help:"Show and change storage elements (RSEs)."`
+	Scope        cataloguecmd.Scope    `cmd:"" help:"List and add scopes."`
+	Account      cataloguecmd.Account  `cmd:"" help:"Manage accounts, their logins and their quotas."`
+	Usage        cataloguecmd.Usage    `cmd:"" help:"Show the space that an account uses, and its quotas."`
+	Report       cataloguecmd.Report   `cmd:"" help:"Print reports on usage, growth, transfers and large datasets."`
+	Changes      cataloguecmd.Changes  `cmd:"" help:"Print the changes to the catalogue, or follow them live."`
+
+	Put     copycmd.Put       `cmd:"" help:"Upload files and folders into a dataset."`
+	Get     copycmd.Get       `cmd:"" help:"Download files, datasets and containers into a folder."`
+	Add     addcmd.Command    `cmd:"" help:"Catalogue a folder in place, with checksums."`
+	Verify  verifycmd.Command `cmd:"" help:"Read every copy, and name the damaged, changed and missing ones."`
+	Free    freecmd.Command   `cmd:"" help:"Remove originals from a catalogued folder once they are safe elsewhere."`
+	Trash   trashcmd.Commands `cmd:"" help:"List and restore deleted files, or destroy them early."`
+	Import  importCmd         `cmd:"" help:"Register files, replicas and datasets from a list."`
+	Dump    dumpCmd           `cmd:"" help:"Write the files and replicas of a catalogue to a file."`
+	Check   movercmd.Check    `cmd:"" help:"Compare the storage of an RSE with the catalogue: find missing and dark files."`
+	Migrate migrateCmd        `cmd:"" help:"Keep a copy of a running Rucio in sync until you cut over."`
 
 	serverCommands       `embed:""`
 	operate.NodeCommands `embed:""`
-	Mover                moverCmd  `cmd:"" help:"Run the transfer agent: copy and delete files to satisfy rules."`
-	Shadow               shadowCmd `cmd:"" help:"Run a proxy in front of Rucio, and compare its responses with those of a cluster."`
+	Mover                movercmd.Mover `cmd:"" help:"Run the transfer agent: copy and delete files to satisfy rules."`
+	Shadow               shadowCmd      `cmd:"" help:"Run a proxy in front of Rucio, and compare its responses with those of a cluster."`
 
 	Cluster                  clusterCmd    `cmd:"" help:"Show and change the members of a cluster; back up, restore and recover it."`
 	ClusterKey               clusterKeyCmd `cmd:"" help:"Print a new key for --cluster-key-file."`
@@ -72,10 +91,10 @@ func isExtraArgument(err error) bool { return strings.HasPrefix(err.Error(), "un
 func run(ctx context.Context, args []string, stdout, stderr io.Writer) (code int) {
 	wholeHelp := len(args) > 0 && args[0] == "help" && slices.Contains(args, "--all")
 	args = rewriteHelpAndVersion(args)
-	output, streams := newServiceOutput(stdout, stderr), &cli.Streams{Out: stdout, Err: stderr}
-	defer output.close()
+	output, streams := service.NewOutput(stdout, stderr), &cli.Streams{Out: stdout, Err: stderr}
+	defer output.Close()
 	if isService(args) {
-		streams, stderr = output.queuedStreams(), output.err
+		streams, stderr = output.QueuedStreams(), output.Err
 	}
 	stderr, streams.Err = filetree.Escaping(stderr), filetree.Escaping(streams.Err) // messages have users' texts
 

@@ -173,7 +173,7 @@ func TestCheckMakesFilesSuspectOnlyInTheFolderOfTheRSE(t *testing.T) {
 	here, err := os.Getwd()
 	require.NoError(t, err)
 	countReports := func(folder string) int {
-		l.expect("check --rse DATA --storage "+folder, exitFindings, "1 lost")
+		l.expect("check --rse DATA --storage "+folder, cli.ExitFindings, "1 lost")
 		_, out, _ := l.run("replica list-bad --state SUSPICIOUS --json")
 		return strings.Count(out, "\n")
 	}

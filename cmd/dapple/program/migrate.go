@@ -115,7 +115,7 @@ func (m *migrateCmd) copyAndCompare(ctx context.Context, s *cli.Streams, cfg mig
 
 // runPass runs do, which copies or compares the catalogues, and prints its report.
 func (m *migrateCmd) runPass(ctx context.Context, s *cli.Streams, cfg migration.Config, do func(context.Context, migration.Config) (migration.Report, error)) (migration.Report, error) {
-	show, done := startProgress(s.Err)
+	show, done := cli.StartProgress(s.Err)
 	if show != nil {
 		cfg.Progress = func(kind string, compared int64) { show(fmt.Sprintf("%d compared, now %ss", compared, kind), 0) }
 	}

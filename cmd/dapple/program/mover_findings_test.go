@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
 )
 
 func TestOnlyASingleScrubFailsForFindings(t *testing.T) {
@@ -27,10 +29,10 @@ func TestOnlyASingleScrubFailsForFindings(t *testing.T) {
 	stop()
 	require.Zero(t, <-ended)
 
-	l.fails(exitFindings, "", scrub+" --once")
+	l.fails(cli.ExitFindings, "", scrub+" --once")
 	l.prints(scrub + " --once --no-fail-on-findings")
-	l.fails(exitFindings, "stay so", "mover --named-folders --once")
-	l.fails(exitFindings, "stay so", "mover --named-folders --once --no-fail-on-findings")
+	l.fails(cli.ExitFindings, "stay so", "mover --named-folders --once")
+	l.fails(cli.ExitFindings, "stay so", "mover --named-folders --once --no-fail-on-findings")
 	l.fails(exitUsage, "goes with --once", scrub+" --fail-on-findings")
 }
 
@@ -76,12 +78,12 @@ func TestUnregisteredFilesOfACataloguedFolderAreNoFault(t *testing.T) {
 	l.expect(scheduled, 0, "0 files lost, 2 dark")
 	require.Empty(t, l.prints("rse quarantined DATA -o {{.path}}"))
 	for _, command := range []string{check, scheduled} {
-		l.fails(exitFindings, "", command+" --fail-on-findings")
+		l.fails(cli.ExitFindings, "", command+" --fail-on-findings")
 	}
 
 	require.NoError(t, os.Remove("data/a"))
-	l.fails(exitFindings, "1 files are lost", check)
-	l.fails(exitFindings, "1 files lost", scheduled)
+	l.fails(cli.ExitFindings, "1 files are lost", check)
+	l.fails(cli.ExitFindings, "1 files lost", scheduled)
 }
 
 func TestLinkToAStoredFileIsNotDark(t *testing.T) {
@@ -94,5 +96,5 @@ func TestLinkToAStoredFileIsNotDark(t *testing.T) {
 	l.expect(check, 0, "0 dark")
 
 	require.NoError(t, os.Symlink("../data/a", "store/foreign"))
-	l.fails(exitFindings, "1 are dark", check)
+	l.fails(cli.ExitFindings, "1 are dark", check)
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/dapple-catalogue/dapple/client"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
 	"github.com/dapple-catalogue/dapple/test/kit/testcluster"
 )
 
@@ -51,10 +52,10 @@ func TestMover(t *testing.T) {
 		{"copies", "", args("--folder", folder, "--verbose"), 0, []string{"1 copied, 0 deleted, 0 failed", "file=s:good"}},
 		{"nothing left", "", args("--folder", folder), 0, []string{"0 copied, 0 deleted, 0 failed"}},
 		{"failure", "gone", args("--folder", folder), exitFailure, []string{"0 copied, 0 deleted, 1 failed", "no such file", "tried again later"}},
-		{"check", "", args("--folder", folder, "--check-every", "7d", "--scrub-every", "90d"), exitFindings, []string{"1 lost", "1 declared bad", "path=gone", "rse=TWO"}},
-		{"findings", "", args("--folder", folder, "--scrub-every", "1ms"), exitFindings, []string{"read 2 files, 0 damaged, 1 changed, 0 missing, 0 without a checksum"}},
+		{"check", "", args("--folder", folder, "--check-every", "7d", "--scrub-every", "90d"), cli.ExitFindings, []string{"1 lost", "1 declared bad", "path=gone", "rse=TWO"}},
+		{"findings", "", args("--folder", folder, "--scrub-every", "1ms"), cli.ExitFindings, []string{"read 2 files, 0 damaged, 1 changed, 0 missing, 0 without a checksum"}},
 		{"only the failed copy counts", "", args("--folder", folder, "--scrub-every", "1ms", "--no-fail-on-findings"), exitFailure, []string{"1 changed", "1 copies are still missing"}},
-		{"as an exit code", "", args("--folder", folder, "--scrub-every", "1ms", "--fail-on-findings", "--json"), exitFindings, []string{`"changed": 1`}},
+		{"as an exit code", "", args("--folder", folder, "--scrub-every", "1ms", "--fail-on-findings", "--json"), cli.ExitFindings, []string{`"changed": 1`}},
 		{"nothing in reach", "", args("--scrub-every", "1ms"), exitFailure, []string{"read 0 files", "2 RSEs were not read"}},
 		{"no folder", "", args("--folder", "/no/such"), exitFailure, []string{"0 copied", "the folder /no/such is missing"}},
 		{"nothing to do", "", args("--no-copy", "--no-delete"), exitUsage, []string{"nothing to do"}},

@@ -13,6 +13,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/service"
 	"github.com/dapple-catalogue/dapple/internal/certfiles"
 	"github.com/dapple-catalogue/dapple/internal/connlimit"
 	"github.com/dapple-catalogue/dapple/tools/notify"
@@ -51,8 +52,8 @@ type targetAccess struct {
 }
 
 // Run sends messages until it is interrupted.
-func (c *notifyCmd) Run(ctx context.Context, s *cli.Streams, v *serviceOutput) error {
-	logger := v.startLog(slog.LevelInfo, "text")
+func (c *notifyCmd) Run(ctx context.Context, s *cli.Streams, v *service.Output) error {
+	logger := v.StartLog(slog.LevelInfo, "text")
 	targets, err := c.openTargets()
 	if err != nil {
 		return cli.WithCode(exitUsage, err)
@@ -60,7 +61,7 @@ func (c *notifyCmd) Run(ctx context.Context, s *cli.Streams, v *serviceOutput) e
 	return c.Login.DoAtAnyLevel(s, func(catalogue *client.Client) error { return c.deliverEvents(ctx, v, logger, catalogue, targets) })
 }
 
-func (c *notifyCmd) deliverEvents(ctx context.Context, v *serviceOutput, logger *slog.Logger, catalogue *client.Client, targets []notify.Target) error {
+func (c *notifyCmd) deliverEvents(ctx context.Context, v *service.Output, logger *slog.Logger, catalogue *client.Client, targets []notify.Target) error {
 	work, err := notify.New(notify.Config{
 		Client: catalogue, Targets: targets, State: c.StateFile, Since: c.Since, Once: c.Once, Logger: logger,
 	})
@@ -68,19 +69,19 @@ func (c *notifyCmd) deliverEvents(ctx context.Context, v *serviceOutput, logger 
 		return cli.WithCode(exitUsage, err)
 	}
 	if c.Metrics != "" {
-		listener, err := listenLimited(c.Metrics, metricsConnections)
+		listener, err := listenLimited(c.Metrics, service.MetricsConnections)
 		if err != nil {
 			return fmt.Errorf("--metrics-addr: %w", err)
 		}
 		mux := http.NewServeMux()
-		mux.Handle("/metrics", v.metricsHandler(work, nil))
+		mux.Handle("/metrics", v.MetricsHandler(work, nil))
 		server := &http.Server{Handler: mux, ReadHeaderTimeout: time.Minute, ConnState: connlimit.NoteState}
 		defer func() { _ = server.Close() }()
 		go func() { _ = server.Serve(listener) }()
 	}
 	err = work.Run(ctx)
 	for _, p := range work.Progress() {
-		fmt.Fprintf(v.out, "%s: %d sent, %d refused\n", p.Target, p.Sent, p.Refused)
+		fmt.Fprintf(v.Out, "%s: %d sent, %d refused\n", p.Target, p.Sent, p.Refused)
 	}
 	return err
 }

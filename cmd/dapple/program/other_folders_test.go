@@ -113,7 +113,7 @@ func TestFileThatIsPutBackAfterACheckStays(t *testing.T) {
 	require.NoError(t, os.Remove("data/a"))
 	folder, err := filepath.Abs("data")
 	require.NoError(t, err)
-	l.expect("check --rse DATA --storage "+folder+" --min-age 0s --max-lost 100% --declare-lost --reason audit", exitFindings, "1 declared bad")
+	l.expect("check --rse DATA --storage "+folder+" --min-age 0s --max-lost 100% --declare-lost --reason audit", cli.ExitFindings, "1 declared bad")
 	l.write("data", map[string]string{"a": "an older version"})
 	require.NoError(t, os.Chtimes("data/a", time.Time{}, time.Now().Add(-time.Hour)))
 	var out strings.Builder

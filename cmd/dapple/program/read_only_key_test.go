@@ -93,8 +93,8 @@ func TestReadOnlyKeyChangesNoStorage(t *testing.T) {
 	check("rse mark DISK2 --declare-lost"+writing, cli.ExitDenied, "an API key cannot change an RSE")
 
 	check("get lab:a copy"+readOnly, 0, "")
-	check("verify lab:a"+readOnly, exitFindings, "")
-	check("add data lab:all --accept --dry-run"+readOnly, exitFindings, "plan:")
+	check("verify lab:a"+readOnly, cli.ExitFindings, "")
+	check("add data lab:all --accept --dry-run"+readOnly, cli.ExitFindings, "plan:")
 	check("trash list"+readOnly, 0, "")
 	check("rule wait lab:a --folder bare"+readOnly, cli.ExitFailure, "")
 

@@ -28,14 +28,14 @@ const followRename = "did rename lab:old lab:new --yes"
 func (l *laboratory) renameOnDisk(from, to string) {
 	l.t.Helper()
 	require.NoError(l.t, os.Rename("data/"+from, "data/"+to))
-	l.expect("add data lab:all", exitFindings, "missing")
+	l.expect("add data lab:all", cli.ExitFindings, "missing")
 }
 
 // moveOnce runs a mover, which reports the originals that are missing under their old names.
 func (l *laboratory) moveOnce(flags ...string) {
 	l.t.Helper()
 	code, _, said := l.runArgs(append(strings.Fields(moverOnce), flags...)...)
-	require.Contains(l.t, []int{0, exitFindings}, code, said)
+	require.Contains(l.t, []int{0, cli.ExitFindings}, code, said)
 }
 
 func TestRenameFollowsAFolder(t *testing.T) {
@@ -72,7 +72,7 @@ func TestRenameFollowsAFolder(t *testing.T) {
 	require.NoError(t, os.Rename("data/older", "aside"))
 	require.NoError(t, os.Mkdir("data/old", 0o755))
 	require.NoError(t, os.Rename("aside", "data/old/b"))
-	l.expect("add data lab:all", exitFindings, "1 missing")
+	l.expect("add data lab:all", cli.ExitFindings, "1 missing")
 	l.moveOnce()
 	require.Equal(t, "renamed 1 of 1 files\n", l.prints("did rename lab:older lab:old/b --yes"))
 	require.Equal(t, l.disk("data"), l.stored("backup/lab"))
@@ -129,7 +129,7 @@ func TestRenameKeepsWhatIsNotSafeUnderItsNewName(t *testing.T) {
 	require.Equal(t, folder, l.disk("data"))
 	require.Equal(t, []string{"old/edited", "old/late"}, l.names("lab:paper"))
 
-	l.expect("verify lab:new/damaged", exitFindings, "1 damaged")
+	l.expect("verify lab:new/damaged", cli.ExitFindings, "1 damaged")
 	l.moveOnce()
 	l.prints("did rename lab:old/damaged lab:new/damaged --yes")
 	require.Equal(t, same, l.stored("backup/lab")["new/damaged"])
@@ -267,7 +267,7 @@ func TestLinksAreNoCopies(t *testing.T) {
 	code, out, said := l.run(followRename)
 	require.Equal(t, exitFailure, code, said)
 	require.Equal(t, "renamed 0 of 2 files\n", out, said)
-	l.expect("free data/new/soft --yes", exitFindings, "only a link")
+	l.expect("free data/new/soft --yes", cli.ExitFindings, "only a link")
 	require.Equal(t, map[string]string{"new/hard": "1", "new/soft": "2"}, l.disk("data"))
 }
 

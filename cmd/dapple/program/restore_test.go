@@ -310,7 +310,7 @@ func TestTrashOfAReplacedDiskCanBeEmptied(t *testing.T) {
 func TestRestoreOntoEqualContentHoldsTheEntry(t *testing.T) {
 	l := newTwoCopies(t)
 	l.write("a", map[string]string{"lab/dark": "unknown"})
-	l.fails(exitFindings, "are dark", "check --rse A --quarantine-dark --max-dark 9 --min-age 0s")
+	l.fails(cli.ExitFindings, "are dark", "check --rse A --quarantine-dark --max-dark 9 --min-age 0s")
 	require.Eventually(t, func() bool {
 		l.prints(moveAll + " --delete-quarantined 1ns")
 		return l.prints("trash list -o {{.id}}") != ""

@@ -16,6 +16,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/service"
 	"github.com/dapple-catalogue/dapple/internal/halt"
 	"github.com/dapple-catalogue/dapple/internal/version"
 	"github.com/dapple-catalogue/dapple/node"
@@ -34,14 +35,14 @@ type serveCmd struct {
 }
 
 // Run serves until ctx ends or the node fails.
-func (c *serveCmd) Run(ctx context.Context, v *serviceOutput, parsed *kong.Context) error {
+func (c *serveCmd) Run(ctx context.Context, v *service.Output, parsed *kong.Context) error {
 	c.applyHTTPHost(os.Getenv(httpHostVariable))
 	if c.CheckOnly {
 		return c.check(ctx, v)
 	}
 
 	level := newLevelReloader(c.LogLevel, c.File, parsed.Args)
-	c.Logger = v.startLog(level, c.LogFormat, level.reload)
+	c.Logger = v.StartLog(level, c.LogFormat, level.reload)
 	switch err := c.readSecrets(); {
 	case halt.IsShortage(err):
 		return withExitCode(err, c.DataDir)
@@ -75,17 +76,17 @@ func (c *serveCmd) applyHTTPHost(host string) {
 }
 
 // check reports every problem of the configuration, and starts nothing.
-func (c *serveCmd) check(ctx context.Context, v *serviceOutput) error {
-	c.Logger = v.startLog(slog.LevelWarn, "text")
+func (c *serveCmd) check(ctx context.Context, v *service.Output) error {
+	c.Logger = v.StartLog(slog.LevelWarn, "text")
 	secretsErr := c.readSecrets()
 	if err := errors.Join(secretsErr, node.CheckConfig(ctx, c.Config)); err != nil {
 		return cli.WithCode(exitUsage, err)
 	}
 
-	if _, err := fmt.Fprintf(v.out, "The configuration of node %s is valid.\n", c.NodeID); err != nil {
+	if _, err := fmt.Fprintf(v.Out, "The configuration of node %s is valid.\n", c.NodeID); err != nil {
 		return err
 	}
-	_, err := fmt.Fprintln(v.err, sandboxNote)
+	_, err := fmt.Fprintln(v.Err, sandboxNote)
 	return err
 }
 

@@ -15,8 +15,6 @@ type (
 const (
 	exitFailure = cli.ExitFailure
 	exitUsage   = cli.ExitUsage
-
-	exitFindings = 21
 )
 
 func declareServerTags() kong.Option { return kong.Vars{} }

@@ -51,7 +51,7 @@ func TestCommandsCompareTheSHA256OfAFileWithNoOtherChecksum(t *testing.T) {
 
 	l.write("a/lab", map[string]string{"f": "CONTENT"})
 	l.fails(cli.ExitFailure, "its SHA-256 is", "get lab:f copy")
-	l.expect("verify lab:f", exitFindings, "1 damaged")
+	l.expect("verify lab:f", cli.ExitFindings, "1 damaged")
 	l.expect("put a/lab lab:all --rse B", cli.ExitConflict, "other content")
 
 	l.write("a/lab", files)
@@ -76,7 +76,7 @@ func TestWrongSHA256IsFoundAndDropped(t *testing.T) {
 	}
 	advice := func(words string) string {
 		code, _, said := l.run("verify " + words)
-		require.Equal(t, exitFindings, code, said)
+		require.Equal(t, cli.ExitFindings, code, said)
 		return said
 	}
 	const drop = "did meta lab:f --delete checksum.sha256"

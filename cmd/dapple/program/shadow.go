@@ -16,6 +16,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/catalogue/apikey"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/service"
 	"github.com/dapple-catalogue/dapple/internal/certfiles"
 	"github.com/dapple-catalogue/dapple/internal/connlimit"
 	"github.com/dapple-catalogue/dapple/internal/logfile"
@@ -54,7 +55,7 @@ type shadowCmd struct {
 }
 
 // Run proxies requests until it is interrupted, and prints the report.
-func (c *shadowCmd) Run(ctx context.Context, s *cli.Streams, v *serviceOutput) error {
+func (c *shadowCmd) Run(ctx context.Context, s *cli.Streams, v *service.Output) error {
 	if c.User == "" && c.PasswordFile+c.Password.Password != "" {
 		secret, err := c.ReadPassword(s, "")
 		if c.User = apikey.Account(secret); err != nil {
@@ -63,7 +64,7 @@ func (c *shadowCmd) Run(ctx context.Context, s *cli.Streams, v *serviceOutput) e
 	}
 	cfg := shadow.Config{
 		Upstream: c.Upstream, Targets: c.Target, User: c.User, ReadsOnly: c.ReadsOnly, RecheckAfter: c.RecheckAfter,
-		Logger: v.startLog(slog.LevelInfo, "text"),
+		Logger: v.StartLog(slog.LevelInfo, "text"),
 	}
 	if (c.HTTPTLSCert == "") != (c.HTTPTLSKey == "") {
 		return cli.WithCode(exitUsage, errors.New("--http-tls-cert and --http-tls-key go together"))
@@ -94,7 +95,7 @@ func (c *shadowCmd) Run(ctx context.Context, s *cli.Streams, v *serviceOutput) e
 		return cli.WithCode(exitUsage, err)
 	}
 	reports := http.NewServeMux()
-	reports.Handle("GET /metrics", v.metricsHandler(between.Report(), files))
+	reports.Handle("GET /metrics", v.MetricsHandler(between.Report(), files))
 	reports.Handle("/", between.Report().Handler())
 	if err := c.serveProxy(ctx, between, reports, cfg.Logger); err != nil {
 		return err
@@ -103,7 +104,7 @@ func (c *shadowCmd) Run(ctx context.Context, s *cli.Streams, v *serviceOutput) e
 	if err := printShadowReport(&report, between.Report().Summary()); err != nil {
 		return err
 	}
-	if err := v.out.WriteWait(report.Bytes(), flushTimeout); err != nil {
+	if err := v.Out.WriteWait(report.Bytes(), service.FlushTimeout); err != nil {
 		return fmt.Errorf("cannot print the report: %w", err)
 	}
 	return nil
@@ -133,7 +134,7 @@ func (c *shadowCmd) serveProxy(ctx context.Context, between *shadow.Shadow, repo
 	defer listener.Close()
 	failed := make(chan error, 2)
 	if c.ReportAddr != "" {
-		reports, err := listenLimited(c.ReportAddr, metricsConnections)
+		reports, err := listenLimited(c.ReportAddr, service.MetricsConnections)
 		if err != nil {
 			return fmt.Errorf("--report-addr: %w", err)
 		}

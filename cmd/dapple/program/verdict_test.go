@@ -33,13 +33,13 @@ func TestFindingsOfVerifyAreRepaired(t *testing.T) {
 	l := newBackedUp(t, files)
 	l.write("backup/lab", map[string]string{"forged": "\x00\x03\x00"}) // the same Adler-32
 	require.NoError(t, os.RemoveAll("backup/lab/sub"))
-	l.expect("verify lab:all", exitFindings, "1 damaged, 0 changed, 101 missing")
+	l.expect("verify lab:all", cli.ExitFindings, "1 damaged, 0 changed, 101 missing")
 	l.expect("did show lab:all --complete", 0, "yes, but 102 replicas are")
 	l.expect("rule wait lab:all", 0, "all 206 copies")
 	require.Equal(t, files, l.disk("backup/lab"))
 
 	l.write("backup/lab", map[string]string{"rotten": "X"})
-	l.expect("verify lab:rotten", exitFindings, "1 damaged")
+	l.expect("verify lab:rotten", cli.ExitFindings, "1 damaged")
 	l.expect("mover --once --folder data --folder backup", 0, "1 copied")
 	require.Equal(t, files, l.disk("backup/lab"))
 }
@@ -52,11 +52,11 @@ func TestNoAllClearWhileAFindingStays(t *testing.T) {
 	l.writeAt("backup/lab/edited", "more", time.Minute)
 	before := l.disk(l.top)
 	for range 2 {
-		l.expect("verify lab:all", exitFindings, "2 damaged, 1 changed, 1 missing")
+		l.expect("verify lab:all", cli.ExitFindings, "2 damaged, 1 changed, 1 missing")
 	}
 	require.Equal(t, 4, strings.Count(l.prints("replica list-bad --state SUSPICIOUS -o {{.name}}"), "\n"))
 	l.expect("rule wait lab:all", exitFailure, "4 of 6 copies are not good")
-	l.expect("mover --once --folder data --folder backup", exitFindings, "4 copies are damaged, changed or missing")
+	l.expect("mover --once --folder data --folder backup", cli.ExitFindings, "4 copies are damaged, changed or missing")
 	require.Equal(t, before, l.disk(l.top))
 
 	l.write("data", files)
@@ -88,7 +88,7 @@ func TestDiskThatIsAwayTakesOneLine(t *testing.T) {
 	require.NoError(t, os.Rename("backup", "shelf"))
 	l.write("data", map[string]string{"new": "3"})
 	l.prints("add data lab:all")
-	numbers, found := l.report(exitFindings, "verify lab:all")
+	numbers, found := l.report(cli.ExitFindings, "verify lab:all")
 	require.Equal(t, []string{"away  DISK2"}, found)
 	require.Subset(t, numbers, map[string]any{"away": 3.0, "damaged": 0.0, "missing": 0.0})
 	l.expect("did show lab:all --complete", 0, "yes, but 2 replicas are")

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
 )
 
 func TestStrangersRuleChangesNoVerdictOfVerify(t *testing.T) {
@@ -21,17 +23,17 @@ func TestStrangersRuleChangesNoVerdictOfVerify(t *testing.T) {
 	} {
 		l.prints(words)
 	}
-	l.expect("verify lab:all", exitFindings, "3 not copied yet") // they are Joe's own rules
+	l.expect("verify lab:all", cli.ExitFindings, "3 not copied yet") // they are Joe's own rules
 
 	l.prints("context use default")
 	l.expect("verify lab:all", 0, "left out 2 rules of another account")
-	l.expect("verify joe:mine", exitFindings, "2 not copied yet")
+	l.expect("verify joe:mine", cli.ExitFindings, "2 not copied yet")
 
 	l.prints("account quota root FULL=2")
 	l.prints("did add lab:later")
 	l.prints("rule add lab:later 1 FULL")
 	l.prints("did attach lab:later lab:a lab:b")
-	l.expect("verify lab:all", exitFindings, "2 not copied yet")
+	l.expect("verify lab:all", cli.ExitFindings, "2 not copied yet")
 }
 
 func TestRequestsOfVerifyDoNotGrowBesideAStuckRule(t *testing.T) {
@@ -45,5 +47,5 @@ func TestRequestsOfVerifyDoNotGrowBesideAStuckRule(t *testing.T) {
 		l.run(words)
 	}
 	require.Contains(t, l.prints("rule list -o {{.state}}"), "STUCK")
-	require.Less(t, len(readsOf(exitFindings, "verify lab:all")["linearizable"]), len(files)/2)
+	require.Less(t, len(readsOf(cli.ExitFindings, "verify lab:all")["linearizable"]), len(files)/2)
 }

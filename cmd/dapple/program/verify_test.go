@@ -37,7 +37,7 @@ func TestVerifyNamesWhatIsWrong(t *testing.T) {
 	l.prints("rse add DISK2 backup")
 	l.fails(cli.ExitNotFound, "nothing was verified", "verify lab:all --rses DISK2")
 	l.prints("rule add lab:all 2 *")
-	l.fails(exitFindings, "to make the copies: dapple rule wait lab:all", "verify lab:all")
+	l.fails(cli.ExitFindings, "to make the copies: dapple rule wait lab:all", "verify lab:all")
 	l.prints("rule wait lab:all")
 	require.Equal(t, "read 12 copies of 6 files (16 B), 0 damaged, 0 changed, 0 missing\n", l.prints("verify lab:all"))
 
@@ -54,7 +54,7 @@ func TestVerifyNamesWhatIsWrong(t *testing.T) {
 		recorded float64
 	}{{"joe", 0}, {"default", 7}, {"default", 7}} {
 		l.prints("context use " + login.name)
-		numbers, found := l.report(exitFindings, "verify lab:all")
+		numbers, found := l.report(cli.ExitFindings, "verify lab:all")
 		require.Equal(t, want, found)
 		require.Subset(t, numbers, map[string]any{"files": 6.0, "read": 10.0, "recorded": login.recorded})
 	}
@@ -66,11 +66,11 @@ func TestVerifyNamesWhatIsWrong(t *testing.T) {
 
 	require.NoError(t, os.Rename("backup", "away"))
 	code, out, _ := l.run("verify lab:right")
-	require.Equal(t, exitFindings, code)
+	require.Equal(t, cli.ExitFindings, code)
 	require.Contains(t, out, "away: DISK2: the folder "+l.top+"/backup of DISK2 is missing")
 	l.prints("verify lab:right --rses DATA")
 	l.prints("rse update DATA --no-read")
-	_, found := l.report(exitFindings, "verify lab:right --rses DATA")
+	_, found := l.report(cli.ExitFindings, "verify lab:right --rses DATA")
 	require.Equal(t, []string{"unreadable lab:right DATA"}, found)
 
 	l.fails(cli.ExitNotFound, "", "verify lab:none")
@@ -88,7 +88,7 @@ func TestFindingsOfVerifyMakeADatasetIncomplete(t *testing.T) {
 	l.writeAt("data/edited", "more", time.Minute)
 	require.NoError(t, os.Remove("data/gone"))
 	require.NoError(t, os.RemoveAll("data/sub"))
-	l.report(exitFindings, "verify lab:all")
+	l.report(cli.ExitFindings, "verify lab:all")
 	require.Contains(t, l.prints("did show lab:all --complete"), "no: 4 of 5 examined files have only suspicious or changed replicas")
 	require.Equal(t, "false\n", l.prints("did show lab:gone --complete -o {{.complete}}"))
 
@@ -118,9 +118,9 @@ func TestVerifyReadsServers(t *testing.T) {
 	nas.Put("/dav/lab/.hidden", "DOT")
 	_, err := objects.DeleteObject("bucket", "lab/100% a%20b")
 	require.NoError(t, err)
-	_, found := l.report(exitFindings, "verify lab:all")
+	_, found := l.report(cli.ExitFindings, "verify lab:all")
 	require.Equal(t, []string{"damaged lab:.hidden NAS", "missing lab:100% a%20b STORE"}, found)
-	numbers, _ = l.report(exitFindings, "verify lab:all --storage-hosts other.invalid")
+	numbers, _ = l.report(cli.ExitFindings, "verify lab:all --storage-hosts other.invalid")
 	require.Subset(t, numbers, map[string]any{"read": 8.0, "unreadable": 16.0})
 }
 
@@ -145,7 +145,7 @@ func TestFilesWithoutACopyAreMissed(t *testing.T) {
 	l.prints("rse update DATA --delete")
 	l.prints("did attach lab:archive.zip lab:packed")
 	l.prints("replica delete DATA lab:packed")
-	numbers, found := l.report(exitFindings, "verify lab:all")
+	numbers, found := l.report(cli.ExitFindings, "verify lab:all")
 	require.Equal(t, []string{"unreadable lab:packed"}, found)
 	require.Subset(t, numbers, map[string]any{"files": 4.0, "read": 3.0})
 
@@ -156,12 +156,12 @@ func TestFilesWithoutACopyAreMissed(t *testing.T) {
 	l.prints("cluster setting lost-grace=0s")
 	l.prints("replica bad DATA lab:lost --reason gone")
 	require.Eventually(t, func() bool { return len(l.names("lab:all")) == 2 }, time.Minute, 50*time.Millisecond)
-	l.fails(exitFindings, "lab:lost is lost", "verify lab:top")
+	l.fails(cli.ExitFindings, "lab:lost is lost", "verify lab:top")
 	l.fails(cli.ExitFailure, "lab:lost is lost", "rule wait lab:top")
 	require.Contains(t, l.prints("did show lab:all --complete"), "no: 1 of 3 files has no available replica")
 	l.fails(cli.ExitFailure, "lab:lost is lost", "get lab:all copy")
 	require.Equal(t, map[string]string{"good": "1", "archive.zip": "4"}, l.disk("copy"))
-	l.fails(exitFindings, "lab:lost is lost", "verify lab:all")
+	l.fails(cli.ExitFindings, "lab:lost is lost", "verify lab:all")
 	for _, words := range []string{"get lab:all copy --ignore-lost", "verify lab:all --ignore-lost", "get lab:other copy", "verify lab:other", "get lab:good copy", "verify lab:good"} {
 		l.prints(words)
 	}
@@ -200,7 +200,7 @@ func TestLostFileOfAnOldDatasetIsMissed(t *testing.T) {
 	require.Eventually(t, func() bool { return apicheck.RequireLevel(t.Context(), root) == nil }, time.Minute, 50*time.Millisecond)
 
 	l.prints("add data lab:all")
-	l.fails(exitFindings, "lab:lost is lost", "verify lab:all")
+	l.fails(cli.ExitFindings, "lab:lost is lost", "verify lab:all")
 	l.fails(cli.ExitFailure, "lab:lost is lost", "get lab:all copy")
 	l.prints("get lab:all copy --ignore-lost")
 }
@@ -219,7 +219,7 @@ func TestVerifyChoosesAProtocolThatItSpeaks(t *testing.T) {
 	l.prints("rse add GRID --non-deterministic --protocol root://localhost:1" + l.top + "/data")
 	l.prints("import --create --dataset lab:all " + writeFile(t, "scope,name,size,rse,path\nlab,a,1,GRID,lab/a\n"))
 	code, out, _ := l.run("verify lab:all")
-	require.Equal(t, exitFindings, code)
+	require.Equal(t, cli.ExitFindings, code)
 	require.Contains(t, out, "unreadable: lab:a at GRID: it has no address that this command may use")
 	l.prints("rse set-protocol GRID file://localhost" + l.top + "/data")
 	require.Contains(t, l.prints("verify lab:all"), "read 1 copy")
@@ -233,7 +233,7 @@ func TestVerifyNamesAFileWithoutAGoodCopy(t *testing.T) {
 	l.prints("replica bad DATA lab:lost --reason rot")
 	for _, words := range []string{"lab:lost", "lab:all", "lab:all --ignore-lost", "lab:all --rses DISK2"} {
 		code, out, said := l.run("verify " + words)
-		require.Equal(t, exitFindings, code, words)
+		require.Equal(t, cli.ExitFindings, code, words)
 		require.Contains(t, out, "missing: lab:lost at DISK2: the file has no good copy", words)
 		require.NotContains(t, out, "not copied: lab:lost", words)
 		require.Contains(t, said, "upload your original", words)

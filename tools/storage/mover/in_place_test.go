@@ -21,7 +21,7 @@ func TestEveryDeclaringToolIsKnown(t *testing.T) {
 		"tools/storage/mover/damage.go":                        "TestDamageIsMended checks its reason",
 		"tools/storage/mover/verify_repair.go":                 "it gives command.ReasonReadTwice, and TestNoAllClearWhileAFindingStays has a catalogued folder",
 		"tools/storage/storagecheck/declare_and_quarantine.go": "only dapple check calls it",
-		"cmd/dapple/program/check.go":                          "TestDumpAndCheck checks its reason",
+		"cmd/dapple/storage/movercmd/check.go":                 "TestDumpAndCheck checks its reason",
 		"tools/storage/locations/replace_marker.go":            "it gives command.ReasonMissing, as dapple check does",
 		"client/declarations.go":                               "its caller gives the reason",
 		"console/form/bad_declare.go":                          "a person gives the reason",

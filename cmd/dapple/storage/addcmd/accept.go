@@ -7,6 +7,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/storage/findings"
 	"github.com/dapple-catalogue/dapple/internal/filetree"
 	"github.com/dapple-catalogue/dapple/internal/shell"
 	"github.com/dapple-catalogue/dapple/tools/storage/locations"
@@ -48,7 +49,7 @@ func (c *Command) acceptDifferences(ctx context.Context, s *cli.Streams, r *run)
 	r.accepted = map[client.DIDName]bool{}
 	found := &differences{all: map[client.DIDName]*difference{}}
 	line := progress.Show(s.Err, r.formatProgress)
-	r.differences, r.dryRun, r.report = found, true, cli.NewFindings(s.Err, false, line)
+	r.differences, r.dryRun, r.report = found, true, findings.NewReport(s.Err, false, line)
 	err = filetree.Guard(ctx, c.Stall, r.scanFolder)
 	line.Stop()
 	newFiles, asides := r.added.Load(), r.asides.Load()

@@ -20,6 +20,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/storage/findings"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/storage/storageflags"
 	"github.com/dapple-catalogue/dapple/internal/filetree"
 	"github.com/dapple-catalogue/dapple/internal/shell"
@@ -86,7 +87,7 @@ func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 			r.toRecord.Clear()
 			r.renames.missing = nil
 		}
-		r.report = cli.NewFindings(s.Out, c.JSON, progress.Show(s.Err, r.formatProgress))
+		r.report = findings.NewReport(s.Out, c.JSON, progress.Show(s.Err, r.formatProgress))
 		err := filetree.Guard(ctx, c.Stall, r.scanFolder)
 		if ctx.Err() == nil && !errors.Is(err, filetree.ErrNoAnswer) {
 			err = cmp.Or(err, r.recordFindings(ctx, c.Stall))
@@ -230,13 +231,13 @@ func (s *summary) exitError(renamed bool) error {
 	case s.NotAdded > 0:
 		return fmt.Errorf("%s could not be added; correct the causes, and run the command again", cli.FormatNumber(s.NotAdded, "file or folder/files or folders"))
 	case renamed:
-		return cli.WithCode(cli.FindingsExitCode, errors.New("some files are changed or missing; first finish the renames above, and then run the command again"))
+		return cli.WithCode(cli.ExitFindings, errors.New("some files are changed or missing; first finish the renames above, and then run the command again"))
 	case s.Changed+s.Missing > 0:
 		advice := ""
 		if s.Missing > 0 {
 			advice = ". To get missing files back from their copies: " + shell.Command("dapple get %s FOLDER", s.Dataset) + ", or only 'SCOPE:PREFIX*'"
 		}
-		return cli.WithCode(cli.FindingsExitCode, errors.New("some files are changed or missing; the catalogue keeps them as they were registered, until you run the command with --accept"+advice))
+		return cli.WithCode(cli.ExitFindings, errors.New("some files are changed or missing; the catalogue keeps them as they were registered, until you run the command with --accept"+advice))
 	}
 	return nil
 }

@@ -18,6 +18,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/storage/findings"
 	"github.com/dapple-catalogue/dapple/internal/filetree"
 	"github.com/dapple-catalogue/dapple/internal/shell"
 	"github.com/dapple-catalogue/dapple/tools/storage/locations"
@@ -36,7 +37,7 @@ type run struct {
 	unfinished unfinished
 	links      filetree.Links
 	target
-	report *cli.Findings
+	report *findings.Report
 	stamps *stamps
 	// differences collects the changed and missing files during the first pass of --accept. It is nil otherwise.
 	differences *differences
@@ -298,7 +299,7 @@ func (r *run) addFinding(result, path, reason string) {
 	// With --accept, the folder is scanned twice. The first scan, which collects the changed and missing files,
 	// reports only files that could not be added. The second scan reports the other findings.
 	if r.differences == nil || result == notAdded {
-		r.report.Add(cli.Finding{Result: result, Path: path, Reason: reason})
+		r.report.Add(findings.Finding{Result: result, Path: path, Reason: reason})
 	}
 }
 

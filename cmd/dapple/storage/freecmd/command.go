@@ -24,6 +24,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/storage/findings"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/storage/storageflags"
 	"github.com/dapple-catalogue/dapple/internal/filetree"
 	"github.com/dapple-catalogue/dapple/tools/storage/keeping"
@@ -62,7 +63,7 @@ type run struct {
 	// flaws caches the result of describeEnd, by rule id.
 	flaws map[string]string
 
-	report       *cli.Findings
+	report       *findings.Report
 	line         *progress.Line
 	freed, bytes atomic.Int64
 }
@@ -115,7 +116,7 @@ func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 func (c *Command) planAndFree(ctx context.Context, s *cli.Streams, r *run, paths []string) error {
 	// The progress line starts only after the question, which it would overwrite.
 	r.line = progress.Show(io.Discard, r.formatProgress)
-	r.report = cli.NewFindings(s.Out, c.JSON, r.line)
+	r.report = findings.NewReport(s.Out, c.JSON, r.line)
 	planned, err := r.makePlan(ctx, paths)
 	if r.line.Stop(); err == nil && len(planned) > 0 {
 		r.printPlan(planned)
@@ -132,7 +133,7 @@ func (c *Command) planAndFree(ctx context.Context, s *cli.Streams, r *run, paths
 	case len(r.unknown) > 0:
 		return cli.WithCode(cli.ExitNotFound, fmt.Errorf("no such file or folder, or it is freed already: %s", strings.Join(r.unknown, ", ")))
 	case result.Kept+result.Missing > 0:
-		return cli.WithCode(cli.FindingsExitCode, errors.New("some files are not freed; take the step that is named for each, and run the command again"))
+		return cli.WithCode(cli.ExitFindings, errors.New("some files are not freed; take the step that is named for each, and run the command again"))
 	}
 	return nil
 }
@@ -222,7 +223,7 @@ func (r *run) keep(f *original, why error) {
 	if f.isGone {
 		result = missing
 	}
-	r.report.Add(cli.Finding{Result: result, Path: f.path, Reason: why.Error()})
+	r.report.Add(findings.Finding{Result: result, Path: f.path, Reason: why.Error()})
 }
 
 func (r *run) printMessage(format string, args ...any) {

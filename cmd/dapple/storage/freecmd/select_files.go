@@ -15,6 +15,7 @@ import (
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/storage/addcmd"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/storage/findings"
 	"github.com/dapple-catalogue/dapple/internal/checksum"
 	"github.com/dapple-catalogue/dapple/internal/dump"
 	"github.com/dapple-catalogue/dapple/internal/filetree"
@@ -236,7 +237,7 @@ func (r *run) reportOthers(ctx context.Context, top string, seen map[string]bool
 	report := func(name, why string) {
 		if !seen[name] {
 			seen[name] = true
-			r.report.Add(cli.Finding{Result: kept, Path: name, Reason: why})
+			r.report.Add(findings.Finding{Result: kept, Path: name, Reason: why})
 		}
 	}
 	isNew := "it is not catalogued at " + r.place.Name + "; " + addFirst

@@ -69,7 +69,7 @@ func (c *restoreCmd) Run(ctx context.Context, s *cli.Streams) error {
 		if err == nil && len(r.Accepted) == 0 && len(withdrawn) > 0 {
 			return printEntries(s, &c.Format, cli.Each(r.Accepted))
 		}
-		return cli.Done(s, err, outcome, formatFiles(len(r.Accepted)))
+		return s.ConfirmSuccess(err, outcome, formatFiles(len(r.Accepted)))
 	})
 }
 

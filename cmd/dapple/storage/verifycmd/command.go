@@ -13,6 +13,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/storage/findings"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/storage/storageflags"
 	"github.com/dapple-catalogue/dapple/tools/storage/locations"
 	"github.com/dapple-catalogue/dapple/tools/storage/mover"
@@ -68,7 +69,7 @@ func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 			return err
 		}
 		if err := locations.CheckNoneLost(ctx, api, r.did, func(text string) { fmt.Fprintln(s.Err, text) }); err != nil {
-			return cli.WithCode(cli.FindingsExitCode, err)
+			return cli.WithCode(cli.ExitFindings, err)
 		}
 		return ctx.Err()
 	})
@@ -76,7 +77,7 @@ func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 
 // verifyCopies reads the copies, prints the findings and the summary, and returns an error unless all copies are right.
 func (r *run) verifyCopies(ctx context.Context, s *cli.Streams, reader *mover.Mover, asJSON bool) error {
-	r.report = cli.NewFindings(s.Out, asJSON, progress.Show(s.Err, func() string {
+	r.report = findings.NewReport(s.Out, asJSON, progress.Show(s.Err, func() string {
 		return fmt.Sprintf("%s right, %s read", cli.FormatNumber(r.right.Load(), "copy/copies"), humanize.Bytes(uint64(reader.Findings().Bytes)))
 	}))
 	recorded, err := reader.Verify(ctx, mover.Verification{Files: r.listFiles(ctx), Records: r.recordsAt, RecordsFaults: r.hasMarker, Found: r.takeResult})
@@ -134,13 +135,13 @@ func (s *summary) String() string {
 func (s *summary) checkAllRight(expression, away string) error {
 	switch {
 	case s.Damaged+s.Changed+s.Missing > 0:
-		return cli.WithCode(cli.FindingsExitCode, fmt.Errorf("%d damaged, %d changed, %d missing", s.Damaged, s.Changed, s.Missing))
+		return cli.WithCode(cli.ExitFindings, fmt.Errorf("%d damaged, %d changed, %d missing", s.Damaged, s.Changed, s.Missing))
 	case s.Unreadable > s.Away:
-		return cli.WithCode(cli.FindingsExitCode, fmt.Errorf("%s could not be read", cli.FormatNumber(s.Unreadable-s.Away, "copy/copies")))
+		return cli.WithCode(cli.ExitFindings, fmt.Errorf("%s could not be read", cli.FormatNumber(s.Unreadable-s.Away, "copy/copies")))
 	case s.NotCopied > 0:
-		return cli.WithCode(cli.FindingsExitCode, fmt.Errorf("rules still wait for %s", cli.FormatNumber(s.NotCopied, "copy/copies")))
+		return cli.WithCode(cli.ExitFindings, fmt.Errorf("rules still wait for %s", cli.FormatNumber(s.NotCopied, "copy/copies")))
 	case s.Away > 0:
-		return cli.WithCode(cli.FindingsExitCode, fmt.Errorf("no damage was found, but %s away, at %s", cli.FormatNumber(s.Away, "copy is/copies are"), away))
+		return cli.WithCode(cli.ExitFindings, fmt.Errorf("no damage was found, but %s away, at %s", cli.FormatNumber(s.Away, "copy is/copies are"), away))
 	case s.Read == 0 && expression != "":
 		return cli.WithCode(cli.ExitNotFound, fmt.Errorf("there is no copy at %s, so nothing was verified", expression))
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
+	"github.com/dapple-catalogue/dapple/cmd/dapple/storage/findings"
 	"github.com/dapple-catalogue/dapple/internal/shell"
 	"github.com/dapple-catalogue/dapple/tools/storage/locations"
 	"github.com/dapple-catalogue/dapple/tools/storage/marker"
@@ -33,7 +34,7 @@ type run struct {
 	api        *client.Client
 	did        client.DIDName
 	expression string
-	report     *cli.Findings
+	report     *findings.Report
 	reading    mover.Config
 	// differing counts the copies that were read and found damaged or changed.
 	differing copyCounts
@@ -149,7 +150,7 @@ func (r *run) addFinding(file client.DIDName, rse string, result mover.Result, r
 		r.ignoredClaims.Add(1)
 		return
 	}
-	finding := cli.Finding{Result: string(result), DID: file.Scope + ":" + file.Name, RSE: rse, Reason: reason}
+	finding := findings.Finding{Result: string(result), DID: file.Scope + ":" + file.Name, RSE: rse, Reason: reason}
 	if result == mover.Away {
 		r.skipped.Add(1)
 		if _, again := r.reportedAway.LoadOrStore(rse, true); again {
@@ -213,7 +214,7 @@ func (r *run) printAdvice(ctx context.Context, s *cli.Streams, result *summary) 
 		fmt.Fprintf(s.Err, "note: left out %s of another account, for which copies are missing\n", cli.FormatNumber(int64(ignored), "rule/rules"))
 	}
 	if r.metIOError.Load() {
-		fmt.Fprintln(s.Err, cli.UnreadableAdvice)
+		fmt.Fprintln(s.Err, findings.UnreadableAdvice)
 	}
 	if result.Damaged+result.Missing+result.Changed > explained {
 		r.adviseOnWithdrawn(ctx, s)

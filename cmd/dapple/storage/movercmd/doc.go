@@ -1,0 +1,2 @@
+// Package movercmd has the command dapple mover, and dapple check, which a mover also runs on a schedule.
+package movercmd

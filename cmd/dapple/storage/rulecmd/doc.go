@@ -1,0 +1,2 @@
+// Package rulecmd has the commands dapple rule and dapple subscription.
+package rulecmd

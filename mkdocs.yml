@@ -124,9 +124,9 @@ nav:
           - command: design/command.md
           - node: design/node.md
           - Releases: design/test-compat.md
-          - mover: design/tools-mover.md
+          - mover: design/tools-storage-mover.md
           - migration: design/tools-migration.md
-          - storagecheck: design/tools-storagecheck.md
+          - storagecheck: design/tools-storage-storagecheck.md
           - cluster: design/cluster.md
           - cluster/core: design/cluster-core.md
           - cluster/join: design/cluster-join.md

@@ -143,7 +143,7 @@ func TestPauseHoldsForAMoverOfThePreviousRelease(t *testing.T) {
 		t.Run(fmt.Sprint("level ", level), func(t *testing.T) {
 			l := newMirrored(t, func(cfg *node.Config) { cfg.FeatureLevel = &level })
 			move := func(flags string) string {
-				// The exit code tells of the findings, and of the refused storage check.
+				// The exit code tells of the findings.
 				log, _ := exec.CommandContext(t.Context(), previous, strings.Fields(moveAtBoth+" --folder c "+flags)...).CombinedOutput()
 				return string(log)
 			}
@@ -161,7 +161,7 @@ func TestPauseHoldsForAMoverOfThePreviousRelease(t *testing.T) {
 
 			require.Contains(t, move("--scrub-every 1ms"), "movers declare no replica bad")
 			l.run("verify lab:all --folder a --folder b")
-			require.Contains(t, move("--check-every 1h --max-lost 2"), "movers check no storage")
+			require.Contains(t, move("--check-every 1h --max-lost 2"), "deletions are paused")
 
 			require.Equal(t, before, l.disk("b"))
 			require.Equal(t, []string{"g"}, l.declared("B"))

@@ -122,6 +122,7 @@ func FormatSize(bytes *uint64) string {
 	return humanize.Bytes(*bytes)
 }
 
+// FormatCount formats a number that may be unknown.
 func FormatCount[T int64 | uint64](n *T) string {
 	if n == nil {
 		return "-"
@@ -129,6 +130,7 @@ func FormatCount[T int64 | uint64](n *T) string {
 	return strconv.FormatInt(int64(*n), 10)
 }
 
+// TextOrEmpty returns the text, or "" for nil.
 func TextOrEmpty(value *string) string {
 	if value == nil {
 		return ""
@@ -136,6 +138,7 @@ func TextOrEmpty(value *string) string {
 	return *value
 }
 
+// YesNo returns "yes" or "no".
 func YesNo(value bool) string {
 	if value {
 		return "yes"

@@ -69,6 +69,7 @@ func (e *exitError) ExitCode() int { return e.code }
 // WithCode returns an error that ends the program with an exit code.
 func WithCode(code int, err error) error { return &exitError{code, err} }
 
+// UsageError returns a formatted error that ends the program with ExitUsage.
 func UsageError(format string, args ...any) error {
 	return &exitError{ExitUsage, fmt.Errorf(format, args...)}
 }

@@ -36,6 +36,7 @@ func (s *Streams) ConfirmSuccess(err error, format string, args ...any) error {
 	return err
 }
 
+// IsTerminal reports whether w writes to a terminal.
 func IsTerminal(w io.Writer) bool {
 	f, ok := filetree.Unescaped(w).(*os.File)
 	return ok && term.IsTerminal(int(f.Fd()))

@@ -32,4 +32,5 @@ func PrintLargest[T any](s *Streams, f *ReportFormat, limit int, bytes func(T) u
 	return err
 }
 
+// FormatUint formats a number in decimal digits.
 func FormatUint(n uint64) string { return strconv.FormatUint(n, 10) }

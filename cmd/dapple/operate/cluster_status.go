@@ -139,7 +139,7 @@ func printStatus(s *cli.Streams, status client.ClusterStatus) error {
 	if err != nil {
 		return err
 	}
-	if isTerminal(s.Out) { // scripts read the table above, and the lines after it
+	if cli.IsTerminal(s.Out) { // scripts read the table above, and the lines after it
 		if err := printVitals(s, status.Members); err != nil {
 			return err
 		}

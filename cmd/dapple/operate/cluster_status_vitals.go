@@ -2,12 +2,9 @@ package operate
 
 import (
 	"fmt"
-	"io"
-	"os"
 	"time"
 
 	"github.com/dustin/go-humanize"
-	"golang.org/x/term"
 
 	"github.com/dapple-catalogue/dapple/client"
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
@@ -16,11 +13,6 @@ import (
 
 // unknownVital stands for a measurement of a member that cannot be reached, or has not reported it.
 const unknownVital = "unknown"
-
-func isTerminal(w io.Writer) bool {
-	f, isFile := w.(*os.File)
-	return isFile && term.IsTerminal(int(f.Fd()))
-}
 
 // printVitals prints the members' measurements of themselves. They have a table of their own, so that both tables
 // fit into 80 columns.

@@ -42,7 +42,7 @@ func (c *clusterTopCmd) Run(ctx context.Context, s *cli.Streams) error {
 		if err := printTop(s, top); err != nil {
 			return err
 		}
-		if hasBytes && isTerminal(s.Out) { // scripts read the tables
+		if hasBytes && cli.IsTerminal(s.Out) { // scripts read the tables
 			fmt.Fprintf(s.Out, "\nmost bytes: %s, with %s in %d requests and their responses\n", largest.Name, humanize.Bytes(uint64(largest.Bytes)), largest.Requests)
 		}
 		return nil

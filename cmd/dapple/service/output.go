@@ -33,12 +33,13 @@ const (
 type Output struct {
 	Stderr   io.Writer // the real standard error, which bypasses the queue
 	Out, Err *logqueue.Queue
-	handler  atomic.Pointer[slog.Handler] // formats the log for stderr; nil before startLog
+	handler  atomic.Pointer[slog.Handler] // formats the log for stderr; nil before StartLog
 
 	hangups chan os.Signal
 	reopens sync.WaitGroup
 }
 
+// NewOutput returns the output of a command with these streams. The caller must close it.
 func NewOutput(stdout, stderr io.Writer) *Output {
 	v := &Output{Stderr: stderr, hangups: make(chan os.Signal, 1)}
 	v.Err = logqueue.New(logqueue.Config{Out: stderr, Bytes: logqueue.LogBytes, Resumed: func(dropped int) {

@@ -42,7 +42,7 @@ func (a *acceptance) printMessage(format string, args ...any) {
 func (c *Command) acceptDifferences(ctx context.Context, s *cli.Streams, r *run) error {
 	web, err := c.Storage.OpenForUser(cli.ReadSecret)
 	if err != nil {
-		return usageError("%w", err)
+		return cli.UsageError("%w", err)
 	}
 	a := &acceptance{run: r, host: removal.Host{API: r.api, Servers: locations.Servers{Web: web, Hosts: c.Storage.Hosts}, Err: s.Err}, named: len(c.Paths) > 0}
 	a.rules = NewRuleAdviser(r.api, r.place.Name, a.printMessage)

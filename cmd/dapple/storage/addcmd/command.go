@@ -51,10 +51,6 @@ type Command struct {
 // mostParallel is the maximum of --parallel. It keeps the number of open files below the usual limit.
 const mostParallel = 256
 
-func usageError(format string, args ...any) error {
-	return cli.WithCode(cli.ExitUsage, fmt.Errorf(format, args...))
-}
-
 // Run registers the new files of the folder, and reports the known ones that are changed or missing.
 func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 	r, protocol, err := c.checkArguments()
@@ -116,37 +112,37 @@ func (c *Command) checkArguments() (*run, client.Protocol, error) {
 	var none client.Protocol
 	scope, name, _ := strings.Cut(c.Dataset, ":")
 	if scope == "" || name == "" {
-		return nil, none, usageError("%q is not SCOPE:DATASET, such as lab:all", c.Dataset)
+		return nil, none, cli.UsageError("%q is not SCOPE:DATASET, such as lab:all", c.Dataset)
 	}
 	if c.Parallel < 1 || c.Parallel > mostParallel {
-		return nil, none, usageError("--parallel must be from 1 to %d", mostParallel)
+		return nil, none, cli.UsageError("--parallel must be from 1 to %d", mostParallel)
 	}
 	if !c.Accept && (c.Yes || len(c.Paths) > 0) {
-		return nil, none, usageError("--yes and further paths go with --accept")
+		return nil, none, cli.UsageError("--yes and further paths go with --accept")
 	}
 	if c.MinAge < 0 {
-		return nil, none, usageError("--min-age must not be negative")
+		return nil, none, cli.UsageError("--min-age must not be negative")
 	}
 	if c.Stall <= 0 {
-		return nil, none, usageError("--stall must be more than 0")
+		return nil, none, cli.UsageError("--stall must be more than 0")
 	}
 	r := &run{dataset: client.DIDName{Scope: scope, Name: name}, parallel: c.Parallel, exclude: c.Exclude, dryRun: c.DryRun}
 	if err := r.exclude.Check(); err != nil {
-		return nil, none, usageError("%w", err)
+		return nil, none, cli.UsageError("%w", err)
 	}
 	if c.Prefix != "" {
 		r.prefix = strings.TrimSuffix(c.Prefix, "/") + "/"
 		if slices.ContainsFunc([]string{"//", "/./", "/../"}, func(part string) bool { return strings.Contains("/"+r.prefix, part) }) {
-			return nil, none, usageError("--prefix %q is not a relative path without . and .., such as 2026/run1", c.Prefix)
+			return nil, none, cli.UsageError("--prefix %q is not a relative path without . and .., such as 2026/run1", c.Prefix)
 		}
 	}
 	protocol, err := locations.FolderProtocol(c.Folder)
 	if err != nil {
-		return nil, none, usageError("%w", err)
+		return nil, none, cli.UsageError("%w", err)
 	}
 	folder, err := filetree.Ask(protocol.Prefix, func() (*os.File, error) { return os.Open(protocol.Prefix) })
 	if err != nil {
-		return nil, none, usageError("the folder cannot be read: %w", err)
+		return nil, none, cli.UsageError("the folder cannot be read: %w", err)
 	}
 	r.folder, r.unfinished = protocol.Prefix, findUnfinished(protocol.Prefix, c.MinAge)
 	return r, protocol, folder.Close()

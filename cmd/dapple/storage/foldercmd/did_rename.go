@@ -13,6 +13,7 @@ import (
 	"github.com/dapple-catalogue/dapple/tools/storage/renaming"
 )
 
+// Rename is the command dapple did rename.
 type Rename struct {
 	cli.Caller `embed:""`
 	Yes        bool               `env:"-" help:"Carry out the plan without asking."`

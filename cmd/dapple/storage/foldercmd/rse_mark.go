@@ -10,6 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/tools/storage/locations"
 )
 
+// Mark is the command dapple rse mark.
 type Mark struct {
 	cli.Caller  `embed:""`
 	DeclareLost bool   `env:"-" help:"If files of the RSE are missing on the storage, declare their replicas bad, so that rules copy them again."`

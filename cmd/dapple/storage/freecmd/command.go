@@ -74,18 +74,14 @@ const (
 	missing = "missing"
 )
 
-func usageError(format string, args ...any) error {
-	return cli.WithCode(cli.ExitUsage, fmt.Errorf(format, args...))
-}
-
 // Run removes the originals that are safe elsewhere, and names all other files.
 func (c *Command) Run(ctx context.Context, s *cli.Streams) error {
 	web, err := c.Storage.OpenForUser(cli.ReadSecret)
 	if err != nil {
-		return usageError("%w", err)
+		return cli.UsageError("%w", err)
 	}
 	if c.Stall <= 0 {
-		return usageError("--stall must be more than 0")
+		return cli.UsageError("--stall must be more than 0")
 	}
 	return c.Do(ctx, s, func(api *client.Client) error {
 		if err := api.RefuseConfined(ctx, "dapple free"); err != nil {

@@ -59,7 +59,7 @@ func (r *run) findFolder(ctx context.Context, arguments []string) (paths []strin
 	for _, argument := range arguments {
 		local, err := resolveArgument(argument)
 		if err != nil {
-			return nil, usageError("%w", err)
+			return nil, cli.UsageError("%w", err)
 		}
 		var inner locations.Place
 		for _, p := range all {
@@ -69,9 +69,9 @@ func (r *run) findFolder(ctx context.Context, arguments []string) (paths []strin
 		}
 		switch {
 		case inner.Name == "":
-			return nil, usageError("%s is in no catalogued folder: first run dapple add, and give the dataset a rule", argument)
+			return nil, cli.UsageError("%s is in no catalogued folder: first run dapple add, and give the dataset a rule", argument)
 		case r.place.Name != "" && r.place.Name != inner.Name:
-			return nil, usageError("the paths belong to the RSEs %s and %s: run the command once for each", r.place.Name, inner.Name)
+			return nil, cli.UsageError("the paths belong to the RSEs %s and %s: run the command once for each", r.place.Name, inner.Name)
 		}
 		r.place = inner
 		paths = append(paths, path.Join(".", strings.TrimPrefix(local, inner.RealFolder())))

@@ -10,6 +10,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
 )
 
+// ListWaiting is the command dapple replica list-waiting.
 type ListWaiting struct {
 	cli.Viewer `embed:""`
 	cli.Format `embed:""`

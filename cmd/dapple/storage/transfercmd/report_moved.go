@@ -13,6 +13,7 @@ import (
 	"github.com/dustin/go-humanize"
 )
 
+// ReportMoved is the command dapple report moved.
 type ReportMoved struct {
 	cli.Viewer       `embed:""`
 	cli.ReportFormat `embed:""`

@@ -14,6 +14,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
 )
 
+// Distance is the command dapple rse distance.
 type Distance struct {
 	cli.Viewer  `embed:""`
 	cli.Format  `embed:""`
@@ -76,6 +77,7 @@ func (d *Distance) listDistances(ctx context.Context, api *client.Client) iter.S
 	}
 }
 
+// Limits is the command dapple rse transfers.
 type Limits struct {
 	cli.Viewer `embed:""`
 	cli.Format `embed:""`
@@ -165,6 +167,7 @@ func (t *Limits) listLimits(ctx context.Context, api *client.Client) iter.Seq2[c
 	}
 }
 
+// Shares is the command dapple rse shares.
 type Shares struct {
 	cli.Viewer `embed:""`
 	cli.Format `embed:""`

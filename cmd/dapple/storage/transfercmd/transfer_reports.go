@@ -16,6 +16,7 @@ import (
 	"github.com/dapple-catalogue/dapple/cmd/dapple/cli"
 )
 
+// ReportTransfers is the command dapple report transfers.
 type ReportTransfers struct {
 	cli.Viewer       `embed:""`
 	cli.ReportFormat `embed:""`
@@ -59,6 +60,7 @@ func noteStuck(ctx context.Context, s *cli.Streams, api *client.Client) error {
 	return nil
 }
 
+// ReportLinks is the command dapple report links.
 type ReportLinks struct {
 	cli.Viewer       `embed:""`
 	cli.ReportFormat `embed:""`
@@ -106,6 +108,7 @@ func formatAge(since *string, now time.Time) string {
 	}
 }
 
+// History is the command dapple replica history.
 type History struct {
 	cli.Viewer `embed:""`
 	cli.Format `embed:""`

@@ -33,7 +33,7 @@ func (c *emptyCmd) AfterApply(parsed *kong.Context) error {
 			continue
 		}
 		if value, isFilter := values[given.Flag.Name]; isFilter && value == "" {
-			return usageError("--%s is empty; nothing was destroyed", given.Flag.Name)
+			return cli.UsageError("--%s is empty; nothing was destroyed", given.Flag.Name)
 		}
 	}
 	return nil

@@ -26,10 +26,6 @@ type selection struct {
 	Files []string     `arg:"" optional:"" name:"entry" help:"The id of an entry, or SCOPE:NAME. A * at the end matches any text."`
 }
 
-func usageError(format string, args ...any) error {
-	return cli.WithCode(cli.ExitUsage, fmt.Errorf(format, args...))
-}
-
 // target is one argument: an id, a file, or all files of a scope whose names have a prefix.
 type target struct {
 	id          uint64
@@ -45,7 +41,7 @@ func parseTarget(text string) (t target, err error) {
 	t = target{scope: scope}
 	t.name, t.isPrefix = strings.CutSuffix(name, "*")
 	if scope == "" || name == "" || strings.Contains(scope+t.name, "*") {
-		return t, usageError("%q is neither the id of an entry nor SCOPE:NAME; a * may only stand at the end, as in SCOPE:*", text)
+		return t, cli.UsageError("%q is neither the id of an entry nor SCOPE:NAME; a * may only stand at the end, as in SCOPE:*", text)
 	}
 	return t, nil
 }
@@ -191,7 +187,7 @@ func (s *selection) checkKnown(ctx context.Context, api *client.Client) error {
 // An argument must match an entry, or one of the files in others.
 func (s *selection) collectEntries(ctx context.Context, api *client.Client, all bool, others ...client.DIDName) (found []client.TrashEntry, _ error) {
 	if s.isEverything() != all {
-		return nil, usageError("either select entries, by name or with --rse, --since, --by or --rule, or give --all")
+		return nil, cli.UsageError("either select entries, by name or with --rse, --since, --by or --rule, or give --all")
 	}
 	needsEntry := func(t *target) bool {
 		return !slices.ContainsFunc(others, func(f client.DIDName) bool { return t.matches(&client.TrashEntry{Scope: f.Scope, Name: f.Name}) })
@@ -237,7 +233,7 @@ func (s *selection) refuseAmbiguous(ctx context.Context, api *client.Client, sel
 			return err
 		}
 		if len(entries) > 0 || slices.Contains(selected, exact) {
-			return usageError("%q is the name of a file, and as a pattern it also selects %q; nothing was changed: give the ids that dapple trash list shows",
+			return cli.UsageError("%q is the name of a file, and as a pattern it also selects %q; nothing was changed: give the ids that dapple trash list shows",
 				text, t.scope+":"+selected[other].Name)
 		}
 	}

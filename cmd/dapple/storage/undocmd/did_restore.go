@@ -13,6 +13,7 @@ import (
 	"github.com/dapple-catalogue/dapple/tools/storage/localcopies"
 )
 
+// Command is the command dapple did restore.
 type Command struct {
 	cli.Caller   `embed:""`
 	Waiting      localcopies.RestoreFlags `embed:""`

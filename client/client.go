@@ -69,11 +69,13 @@ type Client struct {
 type connection struct {
 	// keepsKeys is set once a server that supports idempotency keys has responded.
 	keepsKeys atomic.Bool
-	cfg       Config
-	nodes     []string
-	http      *http.Client
-	next      atomic.Uint32 // index in nodes of the node that the next request tries first
-	tokens    tokenKeeper
+	// tellsVersions is set once the cluster is known to return versions from writes.
+	tellsVersions atomic.Bool
+	cfg           Config
+	nodes         []string
+	http          *http.Client
+	next          atomic.Uint32 // index in nodes of the node that the next request tries first
+	tokens        tokenKeeper
 	// hasDefaultTransport is set unless the caller has given a transport, for which Config.Timeout does not apply.
 	hasDefaultTransport bool
 

@@ -20,7 +20,7 @@ const (
 // SetMetaLevel is the feature level from which a registration can have NewFile.SetMeta.
 const SetMetaLevel = 16
 
-// conditionsLevel is the feature level from which a deletion can keep copies.
+// conditionsLevel is the feature level from which a deletion can keep copies, and a write can return versions.
 const conditionsLevel = 14
 
 // FeatureLevel returns the cluster's feature level. The level decides what the cluster can do: during an upgrade, a

@@ -46,18 +46,26 @@ func deletionItems(files []Versioned) []deletionItem {
 }
 
 // AddReplicasVersioned is like AddReplicas, and returns the version that each replica has after the write, in the given
-// order.
+// order. At Rucio, it writes nothing and returns ErrNeedsUpgrade.
 func (c *Client) AddReplicasVersioned(ctx context.Context, rse string, files []NewFile) ([]uint64, error) {
 	return c.writeForVersions(ctx, http.MethodPost, newFiles{RSE: rse, Files: files}, len(files))
 }
 
 // UpdateStatesVersioned is like UpdateStates, and returns the version that each replica has after the write, in the
-// given order.
+// given order. At Rucio, it writes nothing and returns ErrNeedsUpgrade.
 func (c *Client) UpdateStatesVersioned(ctx context.Context, rse string, states []NewState) ([]uint64, error) {
 	return c.writeForVersions(ctx, http.MethodPut, map[string]any{"rse": rse, "files": states}, len(states))
 }
 
 func (c *Client) writeForVersions(ctx context.Context, method string, body any, items int) ([]uint64, error) {
+	// Rucio would write, and return no versions.
+	if !c.tellsVersions.Load() {
+		if err := c.RequireFeatureLevel(ctx, conditionsLevel, "returning versions from a write"); err != nil {
+			return nil, err
+		}
+		c.tellsVersions.Store(true)
+	}
+
 	var results []struct {
 		Version uint64 `json:"version"`
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// A server below the level would ignore keep_copies, and delete all the same.
+// A server below the level, such as Rucio, would ignore the query, and write all the same.
 func TestConditionsAreSentOnlyAtTheirLevel(t *testing.T) {
 	for _, level := range []int{13, 14} {
 		writes := make(chan string, 4)
@@ -32,14 +32,15 @@ func TestConditionsAreSentOnlyAtTheirLevel(t *testing.T) {
 		require.NoError(t, api.DeleteReplicasKeeping(t.Context(), "A", files, 0))
 		require.Equal(t, `DELETE  {"files":[{"scope":"s","name":"f"}],"rse":"A"}`, <-writes)
 		errDelete := api.DeleteReplicasKeeping(t.Context(), "A", files, 2)
+		added, errAdd := api.AddReplicasVersioned(t.Context(), "A", []NewFile{{Scope: "s", Name: "f"}})
+		updated, errUpdate := api.UpdateStatesVersioned(t.Context(), "A", []NewState{{Scope: "s", Name: "f", State: "A"}})
 		if level == 13 {
-			require.ErrorIs(t, errDelete, ErrNeedsUpgrade)
+			for _, err := range []error{errDelete, errAdd, errUpdate} {
+				require.ErrorIs(t, err, ErrNeedsUpgrade)
+			}
 			require.Empty(t, writes)
 			continue
 		}
-
-		added, errAdd := api.AddReplicasVersioned(t.Context(), "A", []NewFile{{Scope: "s", Name: "f"}})
-		updated, errUpdate := api.UpdateStatesVersioned(t.Context(), "A", []NewState{{Scope: "s", Name: "f", State: "A"}})
 		require.Equal(t, []error{nil, nil, nil}, []error{errDelete, errAdd, errUpdate})
 		require.Equal(t, []uint64{9007199254740993, 9007199254740993}, append(added, updated...))
 		for _, want := range []string{"DELETE keep_copies=2", "POST versions=true", "PUT versions=true"} {

@@ -48,7 +48,7 @@ func (c *Client) listAccounts(ctx context.Context, filter url.Values) iter.Seq2[
 // suspendedAccounts returns the query with which the routes of accounts accept suspended ones.
 func suspendedAccounts() url.Values { return url.Values{"account_status": {"SUSPENDED"}} }
 
-// AddAccount adds an account of type USER, GROUP, SERVICE or, from feature level 13, READER.
+// AddAccount adds an account of type USER, GROUP, SERVICE or READER.
 func (c *Client) AddAccount(ctx context.Context, account, kind, email string) error {
 	return c.sendWrite(ctx, http.MethodPost, escapePath("accounts", account), map[string]string{"type": kind, "email": email})
 }

@@ -16,7 +16,7 @@ type ModifiedReplica struct {
 
 // ReportChanged marks a replica as changed if its file was modified after it was registered or
 // copied, and reports whether it was. A changed replica is not repaired, and does not count as a good
-// copy. ReportChanged requires the permission of a mover, and feature level 10.
+// copy. ReportChanged requires the permission of a mover.
 func (c *Client) ReportChanged(ctx context.Context, r ModifiedReplica) (changed bool, err error) {
 	body := struct {
 		DamagedReplica

@@ -54,7 +54,7 @@ type DeletionPreview struct {
 	Collections uint64 `json:"collections"`
 }
 
-// PreviewDeletion says what DeleteCollections would do to the files of the collections. It needs LevelDeliberateDeletion.
+// PreviewDeletion says what DeleteCollections would do to the files of the collections.
 func (c *Client) PreviewDeletion(ctx context.Context, dids []DIDName) (DeletionPreview, error) {
 	var preview DeletionPreview
 	read := request{method: http.MethodPost, path: "/dids/deletion_preview", body: map[string]any{"dids": dids}, reads: true}

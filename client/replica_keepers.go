@@ -10,10 +10,10 @@ type Keepers struct {
 	// Rules are the rules that cover the file or lock one of its replicas, the oldest first.
 	Rules []KeepingRule `json:"rules"`
 	// Originals names, by RSE, the application that has registered the replica there. It has only stored replicas
-	// without a tombstone. From feature level 14 on, they outlive every rule that does not purge replicas.
+	// without a tombstone. They outlive every rule that does not purge replicas.
 	Originals map[string]string `json:"originals"`
 	// OutlivesRules is set if a restore, a rollback or new content has taken the place of a replica that outlived its
-	// rules. Movers then keep the file's last good copy. It is never set below feature level 19.
+	// rules. Movers then keep the file's last good copy.
 	OutlivesRules bool `json:"outlives_rules,omitempty"`
 }
 

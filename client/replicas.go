@@ -21,14 +21,14 @@ type NewFile struct {
 	Meta    map[string]any `json:"meta,omitempty"`
 	// Tombstone is the time from which movers may delete the replica, such as 2026-01-31T06:00:00.
 	Tombstone string `json:"tombstone,omitempty"`
-	// SHA256 is a third checksum, which may be the file's only one. It needs feature level 13.
+	// SHA256 is a third checksum, which may be the file's only one.
 	SHA256 string `json:"sha256,omitempty"`
 	// Replace says that the RSE now holds new content under the file's name. IfVersion is then the version that the
-	// replica had before its file was overwritten. Both need feature level 13.
+	// replica had before its file was overwritten.
 	Replace   bool   `json:"replace,omitempty"`
 	IfVersion uint64 `json:"if_version,omitempty"`
 	// SetMeta takes the place of Meta, and also changes the metadata of a known file, in the same write. The file must
-	// have or get the content that the checksums name. Other keys stay. It needs the feature level SetMetaLevel.
+	// have or get the content that the checksums name. Other keys stay.
 	SetMeta map[string]any `json:"set_meta,omitempty"`
 }
 
@@ -54,7 +54,7 @@ type Added struct {
 	Class    string `json:"ExceptionClass"`
 	Message  string `json:"ExceptionMessage"`
 	// StateKept is set if the replica already existed, and kept a state other than the requested one. MetaKept is set
-	// if the file already existed, and its metadata differs from the given metadata. Both need feature level 13.
+	// if the file already existed, and its metadata differs from the given metadata.
 	StateKept bool `json:"state_kept,omitempty"`
 	MetaKept  bool `json:"meta_kept,omitempty"`
 	// TombstoneKept is set if the replica already existed, and kept a tombstone other than the requested one.
@@ -99,9 +99,9 @@ type NewState struct {
 	// ErrVersion.
 	IfVersion uint64 `json:"if_version,omitempty"`
 	// SHA256 is the checksum of the stored file. A replica does not become available if the catalogue has another
-	// one. It needs feature level 13.
+	// one.
 	SHA256 string `json:"sha256,omitempty"`
-	// PFN is the URL of the stored file. From feature level 14, a replica with another URL does not become available.
+	// PFN is the URL of the stored file. A replica with another URL does not become available.
 	PFN string `json:"pfn,omitempty"`
 }
 

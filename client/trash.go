@@ -66,15 +66,15 @@ type TrashEntry struct {
 	// but EmptyTrash can name it.
 	Held bool `json:"held,omitempty"`
 	// Withdrawn is set if the copy went to the trash while its file was withdrawn, and that file has not got content
-	// since. It is never set below feature level 18.
+	// since.
 	Withdrawn bool `json:"withdrawn,omitempty"`
 	// Deliberate is set if an account has deleted the file deliberately. Even its last copy then expires, unless the RSE
-	// has the attribute AttributeKeepLastCopies with the value true. It is never set below feature level 20.
+	// has the attribute AttributeKeepLastCopies with the value true.
 	Deliberate bool `json:"deliberate,omitempty"`
 }
 
 // AttributeKeepLastCopies is the RSE attribute that, if it is true, lets movers destroy a stored file only after
-// EmptyTrash has named it, or after another copy has been read and found right. It needs feature level 14.
+// EmptyTrash has named it, or after another copy has been read and found right.
 const AttributeKeepLastCopies = "keep_last_copies"
 
 // The states of a TrashEntry.
@@ -183,8 +183,7 @@ func (c *Client) TrashUsages(ctx context.Context) (all []TrashUsage, err error) 
 	return all, c.callJSON(ctx, request{method: http.MethodGet, path: escapePath("trash", "usage")}, &all)
 }
 
-// TrashUsageAt returns the size of the trash at one RSE, even if it is empty. It returns nil below
-// feature level 10.
+// TrashUsageAt returns the size of the trash at one RSE, even if it is empty.
 func (c *Client) TrashUsageAt(ctx context.Context, rse string) (*TrashUsage, error) {
 	var all []TrashUsage
 	err := c.callJSON(ctx, request{method: http.MethodGet, path: escapePath("trash", "usage"), query: url.Values{"rse": {rse}}}, &all)

@@ -2,7 +2,8 @@
 //
 // It is pure: no disk, clock, random number, network or goroutine, and no map iteration that could
 // affect a result. Every node runs the same commands in the order of the log and must reach the
-// same state. A command checks everything before it writes, because a refusal must leave no trace.
+// same state. A refusal must leave no trace, so a command checks before it writes, unless the registry
+// marks it as one whose writes apply can undo.
 // The texts of refusals are stored with the responses, so they must not change either (command.Error).
 // invariants.Check lists what is always true of the stored records.
 //

@@ -231,7 +231,7 @@ func (w *planWriter) writeReplica(p *plannedFile, was *did.Replica) error {
 	return nil
 }
 
-// AddReplicas is Registrar.Add without Rules.
+// AddReplicas is Registrar.Add without Rules, for a command that registers files among other things and replaces none.
 func AddReplicas(tx changes.Tx, at kv.Stamp, c *command.AddReplicas) ([]byte, error) {
 	return Registrar{}.Add(tx, at, c)
 }

@@ -74,6 +74,10 @@ type Replica struct {
 	//   - Borrowed and Exposed require a lock, and Original requires Borrowed.
 	//   - Returns is stored only with Borrowed.
 	//   - Substitute with a lock requires Borrowed, and excludes Returns.
+	//
+	// A replica is permanent if it is vouched for, and has no tombstone now or after its locks. A file is lasting
+	// (DID.Lasting) if it remembers that it had such a replica. An application is an account that an RSE lets manage
+	// its own files there.
 
 	// Locks are the numbers of the rules that protect the replica from deletion, in ascending order. The slice is
 	// never modified in place: a change replaces it.

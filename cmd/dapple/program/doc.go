@@ -14,7 +14,8 @@
 // Start with main.go, which lists the commands. exit_codes.go has
 // the exit codes. The settings of a node are declared in node/serve_flags.go.
 //
-// Every flag has an environment variable and a key of the configuration file. An unknown key is
-// an error, and an unknown variable causes a warning. Passwords should come from files or
-// variables, because every user of the host can see the value of --password.
+// A flag has an environment variable unless it is tagged env:"-". The flags of serve, except
+// --check, are also keys of the configuration file. An unknown key is an error, and an unknown
+// variable causes a warning. Passwords should come from files or variables, because every user of
+// the host can see the value of --password.
 package program

@@ -48,7 +48,8 @@ var ErrNotArchived = errors.New("the archive does not have this state")
 // RestoreTo makes a data folder as Restore does, but with the state as of a point in the log. It takes the
 // backup with that name, or the latest one before the point if name is empty, and applies the archived log to
 // it. If the point is a time after the archive's end, the result is the state at that end, because there may
-// have been no writes since. progress receives the fraction of the log that is applied.
+// have been no writes since. But if name is empty and a later backup proves that there were, the restore fails.
+// progress receives the fraction of the log that is applied.
 func (o Restorer) RestoreTo(ctx context.Context, place storage.Place, name string, to Point, dataDir, nodeID string, progress func(part float64)) (r Restored, err error) {
 	names, err := place.List(ctx)
 	if err != nil {
@@ -71,7 +72,13 @@ func (o Restorer) RestoreTo(ctx context.Context, place storage.Place, name strin
 		if err := replay.replayLog(ctx, m); err != nil {
 			return err
 		}
+
 		r.Ended = !replay.done
+		if r.Ended && name == "" {
+			if err := replay.checkNoLaterBackup(names, base.name); err != nil {
+				return err
+			}
+		}
 		return r.fillFromState(ctx, m)
 	})
 	r.Source = place.Locate(base.name)
@@ -135,7 +142,7 @@ func firstBackupBefore(ctx context.Context, place storage.Place, candidates []st
 	var unreadable error
 	for _, candidate := range candidates {
 		found, err := peekBackup(ctx, place, candidate)
-		if err != nil { // skip an unreadable backup: an earlier one plus the archived log gives the same state
+		if err != nil { // skip an unreadable backup: the archived log may make up for it, which checkNoLaterBackup checks
 			unreadable = errors.Join(unreadable, err)
 			continue
 		}
@@ -251,6 +258,18 @@ func (r *logReplay) replayLog(ctx context.Context, m *fsm.Machine) error {
 	}
 	if !r.done && (r.to.Index > 0 || slices.ContainsFunc(r.segments, func(s segment.Named) bool { return s.Last > r.index })) {
 		return errors.Join(damaged, r.errEndsAt(r.index))
+	}
+	return nil
+}
+
+// checkNoLaterBackup returns ErrNotArchived if one of the names is that of a backup with entries that the replay has not
+// reached. Their times are unknown, so they may belong to the state that was asked for.
+func (r *logReplay) checkNoLaterBackup(names []string, base string) error {
+	for _, later := range backup.Of(r.cluster, names) {
+		if later.Index > r.index {
+			return fmt.Errorf("%w: the entries %d to %d are only in %s, which is unreadable or after %s; restore that backup, or name %s to do without these entries",
+				ErrNotArchived, r.index+1, later.Index, r.place.Locate(later.Name), r.to, r.place.Locate(base))
+		}
 	}
 	return nil
 }

@@ -1,5 +1,4 @@
 package client
 
-// userAgent names the release of this package. A node of an earlier release then ignores the parameters and keys that it
-// does not know yet, instead of refusing the request.
+// userAgent names the release of this package. A node takes Go's default for an old command, and refuses some of its requests.
 const userAgent = "dapple-go/0.14.0"

@@ -230,56 +230,27 @@ func TestUnknownNamesAreIgnoredBelowLevel20(t *testing.T) {
 	ts.Do("PUT", "/cluster/settings/"+kv.SettingAllowUnknownParameters, `{"value": "true"}`).Want(t, 400, "ValueError")
 }
 
-func TestOnlyNewerClientsMaySendUnknownNames(t *testing.T) {
+// A later client would get the same wrong list as any other, because the node ignores its condition.
+func TestNoUserAgentMaySendUnknownNames(t *testing.T) {
 	ts := newRoleServer(t)
 
-	for agent, status := range map[string]int{
-		"dapple-go/0.100.0":                 200,
-		"dapple-python/99.0.0":              200,
-		"my-app/1.0 dapple-go/99.0.0-dev.1": 200,
-		"dapple-go/" + version.Number:       400,
-		"dapple-python/0.9.0":               400,
-		"dapple-go/next":                    400,
-		"dapple-go":                         400,
-		"rucio-clients/99.0.0":              400,
-	} {
-		assert.Equal(t, status, ts.Do("GET", "/rses?colour=red", "", apitest.Header("User-Agent", agent)).Code, agent)
+	for _, agent := range []string{"dapple-sync/1.0", "dapple-go/99.0.0", "my-app/1.0 dapple-python/99.0.0", "dapple-go/" + version.Number} {
+		header := apitest.Header("User-Agent", agent)
+		assert.Equal(t, 400, ts.Do("GET", "/rses?colour=red", "", header).Code, agent)
+		assert.Equal(t, 400, ts.Do("POST", "/replicas/list", `{"dids": [], "rse": "TAPE"}`, header).Code, agent)
 	}
 }
 
-// nextRelease is a transport that turns the requests of today's Go client into those of a later release: they name that
-// release, and have a parameter that is new in it.
-type nextRelease struct {
-	handler http.Handler
-	release string
-	ignored string
-}
+func TestGoClientNamesItsRelease(t *testing.T) {
+	agents := make(chan string, 1)
+	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { agents <- r.UserAgent() }))
+	defer server.Close()
 
-func (n *nextRelease) RoundTrip(r *http.Request) (*http.Response, error) {
-	sent := httptest.NewRequest(r.Method, withParameters(r.URL.RequestURI(), []string{"novelty"}, nil), r.Body)
-	sent.Header = r.Header.Clone()
-	sent.Header.Set("User-Agent", strings.Replace(r.UserAgent(), "/"+version.Number, "/"+n.release, 1))
-
-	response := httptest.NewRecorder()
-	n.handler.ServeHTTP(response, sent)
-	n.ignored = response.Header().Get(edge.HeaderIgnored)
-	return response.Result(), nil
-}
-
-// This test also fails if the release in the Go client's User-Agent is not version.Number.
-func TestClientOfTheNextReleaseWorks(t *testing.T) {
-	transport := &nextRelease{handler: newRoleServer(t).Handler(), release: version.Number}
-	api, err := client.New(client.Config{URLs: []string{"http://127.0.0.1"}, Token: "as-root", Transport: transport})
+	api, err := client.New(client.Config{URLs: []string{server.URL}, Token: "as-root"})
 	require.NoError(t, err)
-	addRSE := func() error {
-		return api.Call(t.Context(), http.MethodPost, []string{"rses", "NEW"}, map[string]bool{"new_key": true}, nil)
-	}
+	require.NoError(t, api.Call(t.Context(), http.MethodPost, []string{"rses", "NEW"}, nil, nil))
 
-	require.ErrorIs(t, addRSE(), client.ErrInvalid)
-
-	transport.release = "99.0.0"
-	require.NoError(t, addRSE())
-	require.Equal(t, "new_key, novelty", transport.ignored)
+	require.Equal(t, "dapple-go/"+version.Number, <-agents)
 }
 
 func TestImportRefusesMisspeltSettings(t *testing.T) {

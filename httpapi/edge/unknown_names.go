@@ -126,12 +126,8 @@ func (req *Request) refuseUnknown(noun string, given iter.Seq[string], known, el
 }
 
 // UnlessUnknownAllowed returns the refusal of an unknown name, or nil if the request may have unknown names. That depends
-// on a cluster setting and on the client's release. Only a request with such a name pays for reading them.
+// on a cluster setting. Only a request with such a name pays for reading it.
 func (req *Request) UnlessUnknownAllowed(refusal error) error {
-	if req.isFromNewerRelease() {
-		return nil
-	}
-
 	allowed, err := req.readView(brief, kv.AllowsUnknownParameters)
 	if err != nil {
 		return err

@@ -10,11 +10,12 @@ import (
 	"github.com/dapple-catalogue/dapple/command"
 )
 
-// A registration never moves an existing replica, and never changes its state. Since feature level 20, a write is
-// refused if its success would make the caller believe that a file is available, or lies at another place. A
-// registration that reports each item is not refused, because its report names the values that stay.
+// A registration never moves an existing replica, and never changes its state or its tombstone. Since feature level 20,
+// a write is refused if its success would make the caller believe that a file is available, or lies at another place.
+// Since level 21, that also holds for the belief that it stays longer. A registration that reports each item is not
+// refused, because its report names the values that stay.
 
-// checkAgrees refuses to register a file again if its replica stays at another path, or does not become available.
+// checkAgrees refuses to register a file again if its replica stays at another path, or is not as the item states.
 func (c *planCheck) checkAgrees(p *plannedFile, f *command.NewFile) error {
 	if c.report != nil {
 		return nil
@@ -34,7 +35,15 @@ func (c *planCheck) checkAgrees(p *plannedFile, f *command.NewFile) error {
 			return err
 		}
 	}
-	return checkAvailableAsStated(c.plan.rse, f, r)
+	return checkAsStated(c.v, c.plan.rse, f, r)
+}
+
+// checkAsStated refuses an item that promises more than the existing replica r keeps.
+func checkAsStated(v kv.View, element *rse.RSE, f *command.NewFile, r *did.Replica) error {
+	if err := checkAvailableAsStated(element, f, r); err != nil {
+		return err
+	}
+	return checkLivesAsStated(v, element, f, r)
 }
 
 // checkSameFile refuses the PFN of f unless it is only another spelling of a URL of the stored path.
@@ -84,6 +93,24 @@ func checkAvailableAsStated(element *rse.RSE, f *command.NewFile, r *did.Replica
 		f.Scope, f.Name, element.Name, r.State)
 }
 
+// checkLivesAsStated refuses an item whose tombstone is later than that of the existing replica r. An earlier one may
+// differ, because the file then lives at least as long as the item asks. An item without a tombstone asks for nothing.
+func checkLivesAsStated(v kv.View, element *rse.RSE, f *command.NewFile, r *did.Replica) error {
+	if f.Tombstone == 0 || !isLater(f.Tombstone, lastingTombstone(r)) {
+		return nil
+	}
+
+	refusesLaterTombstone, err := kv.Reached(v, kv.Level21)
+	if err != nil {
+		return err
+	}
+	if !refusesLaterTombstone {
+		return nil
+	}
+	return command.Errorf(command.CodeLaterTombstone, "Replica %s:%s on RSE %s is registered, and would keep an earlier tombstone",
+		f.Scope, f.Name, element.Name)
+}
+
 // checkSkipped is checkAgrees for a command that skips the files which exist. hasOtherURL is set if the PFN of f does
 // not lead to the replica r.
 func checkSkipped(v kv.View, element *rse.RSE, f *command.NewFile, r *did.Replica, hasOtherURL bool) error {
@@ -98,7 +125,7 @@ func checkSkipped(v kv.View, element *rse.RSE, f *command.NewFile, r *did.Replic
 	if hasOtherURL {
 		return otherPathError(element, f, storedPathOf(element, f.Scope, f.Name, r.Path))
 	}
-	return checkAvailableAsStated(element, f, r)
+	return checkAsStated(v, element, f, r)
 }
 
 // CheckComputedPath refuses a path at a deterministic RSE unless it is the one that the RSE computes for the file.

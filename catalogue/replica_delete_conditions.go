@@ -48,7 +48,8 @@ func (k *deletionConditions) check(f doomedFile) error {
 }
 
 // checkCopiesRemain returns CodeTooFewCopies unless KeepCopies RSEs will still have a good copy of the file, or of an
-// archive that contains it. Since feature level 15, each needs a stored file of its own.
+// archive that contains it. Since feature level 15, each needs a stored file of its own. Since level 21, no copy
+// counts that a mover may destroy without regard to the others.
 func (k *deletionConditions) checkCopiesRemain(f doomedFile) error {
 	wanted := int(k.c.KeepCopies)
 	if wanted == 0 {
@@ -58,9 +59,14 @@ func (k *deletionConditions) checkCopiesRemain(f doomedFile) error {
 	if err != nil {
 		return err
 	}
+	onlyLasting, err := kv.Reached(k.v, kv.Level21)
+	if err != nil {
+		return err
+	}
+
 	// This search gives the verdicts of did.VerdictOn. The limits on the command's cost bound its reads.
 	search := did.CopySearch{View: k.v, Now: k.at.Time, Trusts: did.Unsuspected, Looks: math.MaxInt, Adopted: true}
-	left := remainingCopies{search: search, wanted: wanted, deletedAt: k.element.ID}
+	left := remainingCopies{search: search, wanted: wanted, deletedAt: k.element.ID, onlyLasting: onlyLasting}
 	if distinct {
 		left.stored = storedpath.Set{}
 	}
@@ -85,6 +91,9 @@ func (k *deletionConditions) checkCopiesRemain(f doomedFile) error {
 	hint := ""
 	if left.shared {
 		hint = "; replicas with the same URL are one stored file"
+	}
+	if left.hasDisposable {
+		hint += "; a copy with a tombstone does not count at an RSE that keeps no last copies"
 	}
 	return command.Errorf(command.CodeTooFewCopies, "Replica %s:%s on RSE %s is not deleted: keep_copies is %d, and the good copies that would remain are %d%s",
 		f.item.Scope, f.item.Name, k.element.Name, wanted, len(left.rses), hint)
@@ -111,6 +120,8 @@ type remainingCopies struct {
 	stored storedpath.Set
 	// shared is set if a replica has had one of these files.
 	shared bool
+	// onlyLasting leaves out the copies that are disposable, and hasDisposable is set if there was one.
+	onlyLasting, hasDisposable bool
 }
 
 // count adds the good copies of a file or archive. deleted says whether its replica at deletedAt goes.
@@ -127,6 +138,9 @@ func (c *remainingCopies) count(ref kv.Ref, d *did.DID, deleted bool) error {
 		}
 		counts, err := c.search.IsGood(ref, r)
 		if counts {
+			counts, err = c.lasts(r)
+		}
+		if counts {
 			counts, err = c.addStoredFile(ref, r)
 		}
 		if err != nil {
@@ -137,6 +151,25 @@ func (c *remainingCopies) count(ref kv.Ref, d *did.DID, deleted bool) error {
 		}
 	}
 	return nil
+}
+
+// lasts returns false for a disposable copy: one with a tombstone, at an RSE that keeps no last copies.
+func (c *remainingCopies) lasts(r *did.Replica) (bool, error) {
+	if !c.onlyLasting || r.Tombstone == 0 {
+		return true, nil
+	}
+
+	element, err := rse.SharedByID(c.search.View, r.RSE)
+	if err != nil {
+		return false, err
+	}
+	keeps, err := element.KeepsLastCopies(c.search.View)
+	if err != nil {
+		return false, err
+	}
+
+	c.hasDisposable = c.hasDisposable || !keeps
+	return keeps, nil
 }
 
 // addStoredFile records the stored file of a replica, and reports whether no earlier replica has had it.

@@ -104,7 +104,7 @@ func TestNoKeyOfAnItemIsDroppedInSilence(t *testing.T) {
 		effective, refused string
 	}{
 		{"POST", "new", `"bytes": 5, "pfn": "davs://main.example:443/d/app/new"`, "bytes adler32 md5 sha256 pfn state meta tombstone", always},
-		{"POST", "f", storedFile, "adler32 sha256", always + "bytes md5 pfn"},
+		{"POST", "f", storedFile, "adler32 sha256", always + "bytes md5 pfn tombstone"},
 		{"PUT", "f", `"state": "A"`, "path state", always + "bytes md5 pfn tombstone"},
 		{"PUT", "f", `"state": "U"`, "path state", always + "tombstone"},
 		{"DELETE", "f", "", "", always + "bytes md5 pfn"},

@@ -19,7 +19,8 @@ paths:
         All replicas are at one RSE. Unknown files get a DID. With `on_error=report`, the valid items are registered in one atomic write.
 
         Registering an existing replica gets 201 and changes nothing. It gets 409 if the replica has another PFN, or is not `AVAILABLE`
-        although that is the item's stated or default state. With `on_error=report`, the item gets 201 with `path_kept` or `state_kept` instead.
+        although that is the item's stated or default state. It also gets 409 if the item's `tombstone` is later than the replica's.
+        With `on_error=report`, the item gets 201 with `path_kept`, `state_kept` or `tombstone_kept` instead.
         To change the path or the state, send PUT `/replicas`. To change the tombstone, send PUT `/replicas/tombstone`.
 
         An item gets 400 if its PFN would lose a query, such as `?versionId=1`, that is not only a signature. At a deterministic RSE, it gets
@@ -107,6 +108,7 @@ paths:
           in: query
           schema: {type: integer, minimum: 0, maximum: 1000}
           description: An item gets 412 unless this many RSEs will still have a good copy of its file. Replicas with the same URL count once, and not at all if the deleted replica has that URL.
+            A copy with a tombstone counts only at an RSE that keeps last copies.
         - name: on_error
           in: query
           schema: {type: string}
@@ -280,7 +282,7 @@ components:
         rules: {type: array, items: {type: object}, description: 'It has no effect, as in Rucio.'}
         tombstone:
           type: [string, 'null']
-          description: When a new replica may be deleted. An existing replica keeps its tombstone.
+          description: When a new replica may be deleted. An existing replica keeps its tombstone, and a later one gets 409.
         replace:
           type: [boolean, 'null']
           description: The RSE now holds new content under this name. The file gets the size and the checksums of the item, and its other replicas become

@@ -45,11 +45,11 @@ var (
 	prepared    software
 )
 
-// prepare returns the software for the hosts, which the first caller builds. It skips the test without DAPPLE_HOSTS.
+// prepare returns the software for the hosts, which the first caller builds. It skips the test without DAPPLE_SYSTEMD.
 func prepare(t *testing.T) software {
 	t.Helper()
-	if os.Getenv("DAPPLE_HOSTS") == "" {
-		t.Skip("set DAPPLE_HOSTS=1 to boot hosts with systemd, which needs root on Debian, and debootstrap")
+	if os.Getenv("DAPPLE_SYSTEMD") == "" {
+		t.Skip("set DAPPLE_SYSTEMD=1 to boot hosts with systemd, which needs root on Debian, and debootstrap")
 	}
 
 	prepareOnce.Do(func() {

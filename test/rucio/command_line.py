@@ -1,4 +1,4 @@
-"""Runs Rucio's command lines against the first node in DAPPLE_URLS."""
+"""Runs Rucio's command lines against the first node in DAPPLE_TESTED_NODES."""
 import os
 import subprocess
 import sys
@@ -8,7 +8,7 @@ import pytest
 from site_fixture import Site
 
 SOURCE = Path(os.environ["RUCIO_SOURCE"])
-URL = os.environ["DAPPLE_URLS"].split(",")[0]
+URL = os.environ["DAPPLE_TESTED_NODES"].split(",")[0]
 
 
 @pytest.fixture(scope="module")

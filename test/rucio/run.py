@@ -102,7 +102,7 @@ def prepare(source, url):
 
 
 def run_pytest(folder, source, urls, *arguments, cwd, **output):
-    env = dict(os.environ, RUCIO_HOME=str(folder), RUCIO_SOURCE=str(source), DAPPLE_URLS=",".join(urls), DAPPLE_URL=urls[0],
+    env = dict(os.environ, RUCIO_HOME=str(folder), RUCIO_SOURCE=str(source), DAPPLE_TESTED_NODES=",".join(urls), DAPPLE_URL=urls[0],
                SUITE="remote_dbs", PYTHONDONTWRITEBYTECODE="1",
                PYTHONPATH=os.pathsep.join(map(str, (source / "lib", source, HERE))))
     return subprocess.run([sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider", "--tb=short", *arguments],

@@ -1,4 +1,4 @@
-"""Runs Rucio's command lines, rucio and rucio-admin, against the first node in DAPPLE_URLS."""
+"""Runs Rucio's command lines, rucio and rucio-admin, against the first node in DAPPLE_TESTED_NODES."""
 from command_line import run, site  # noqa: F401
 
 

@@ -1,4 +1,4 @@
-"""Runs the checks of methods.py against every node in DAPPLE_URLS, and sees that no method of the clients is forgotten."""
+"""Runs the checks of methods.py against every node in DAPPLE_TESTED_NODES, and sees that no method of the clients is forgotten."""
 import os
 
 import methods
@@ -12,7 +12,7 @@ CLIENTS = Client.__bases__
 CHECKS = {name: check for module in (methods, rule_methods) for name, check in vars(module).items() if name.split("_")[0].endswith("Client")}
 
 
-@pytest.fixture(scope="session", params=os.environ["DAPPLE_URLS"].split(","))
+@pytest.fixture(scope="session", params=os.environ["DAPPLE_TESTED_NODES"].split(","))
 def site(request):
     return Site(request.param)
 

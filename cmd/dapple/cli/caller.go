@@ -29,7 +29,14 @@ type Connection struct {
 	CA       string   `group:"login" name:"ca" help:"CA certificates that must have signed the node's certificate (PEM); by default those of the system." placeholder:"FILE"`
 	User     string   `group:"login" help:"User name to log in with instead of the saved login."`
 	Password `embed:"" group:"login"`
+
+	// ignoredCredential names an environment variable that seems to hold a credential, and that the command does not read.
+	ignoredCredential string
 }
+
+// RefuseSavedLogin makes the command fail where it would use a saved login, because it ignores the credential in the
+// given variable. That credential may have fewer rights.
+func (c *Connection) RefuseSavedLogin(variable string) { c.ignoredCredential = variable }
 
 // Caller holds the command-line flags that select the nodes and the login, and the account that a command acts
 // for.
@@ -195,6 +202,10 @@ func (c *Connection) nodeURLs(saved *savedLogin) []string {
 func (c *Connection) savedToken(saved *savedLogin, account string) (string, error) {
 	if saved.Token == "" {
 		return "", c.loginNeeded("not logged in: log in with")
+	}
+	if c.ignoredCredential != "" {
+		return "", UsageError("%s is set, but this command does not read it, and would act with your saved login instead: "+
+			"put an API key into %s, or unset %[1]s", c.ignoredCredential, passwordVariable)
 	}
 	for _, url := range c.URL {
 		if !slices.Contains(saved.URLs, strings.TrimSuffix(url, "/")) {

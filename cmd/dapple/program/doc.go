@@ -15,7 +15,7 @@
 // the exit codes. The settings of a node are declared in node/serve_flags.go.
 //
 // A flag has an environment variable unless it is tagged env:"-". The flags of serve, except
-// --check, are also keys of the configuration file. An unknown key is an error, and an unknown
-// variable causes a warning. Passwords should come from files or variables, because every user of
-// the host can see the value of --password.
+// --check, are also keys of the configuration file. An unknown key is an error, and
+// environment_check.go decides on unknown variables. Passwords should come from files or variables,
+// because every user of the host can see the value of --password.
 package program

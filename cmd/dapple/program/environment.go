@@ -1,7 +1,6 @@
 package program
 
 import (
-	"fmt"
 	"os"
 	"regexp"
 	"slices"
@@ -27,6 +26,12 @@ const joinTokenVariable = "DAPPLE_JOIN_TOKEN"
 // configuration file, and that of dapple shadow.
 const httpHostVariable = "DAPPLE_HTTP_HOST"
 
+// dryRunVariable is the name that users guess for --dry-run. That flag has no variable, because it is about one run.
+const dryRunVariable = "DAPPLE_DRY_RUN"
+
+// tokenFileVariable names the token that dapple token revoke revokes. No command logs in with it.
+const tokenFileVariable = "DAPPLE_TOKEN_FILE"
+
 // These patterns match the variables that Kubernetes sets in every container for each service of its namespace. A
 // service named dapple gets DAPPLE_SERVICE_HOST, DAPPLE_SERVICE_PORT, DAPPLE_SERVICE_PORT_<NAME>, DAPPLE_PORT, and
 // DAPPLE_PORT_<NUMBER>_<PROTOCOL> with three suffixed variants. A service named dapple-<rest> gets the same
@@ -36,26 +41,30 @@ var (
 	servicePort     = regexp.MustCompile(`^DAPPLE(_[A-Z0-9_]+)?_PORT=(tcp|udp|sctp)://`)
 )
 
-// variableWarnings returns a warning for each unknown DAPPLE_ environment variable of this process. The given
-// parser may have been built for only one subcommand, so variables that it does not know are checked again with a
-// parser for all subcommands.
-func variableWarnings(parser *kong.Kong) []string {
-	lines := unknownVariables(parser.Model.Node, os.Environ())
-	if len(lines) == 0 {
-		return nil
-	}
-	all, err := newParser(&commandLine{})
-	if err != nil {
-		return lines
-	}
-	return unknownVariables(all.Model.Node, os.Environ())
+// unknownVariable is a DAPPLE_ variable that belongs to no flag.
+type unknownVariable struct {
+	name string
+	// nearest is the most similar variable that exists.
+	nearest string
 }
 
-// unknownVariables returns a warning for each DAPPLE_ variable that belongs to no flag, because it
-// may be a misspelt setting. environ is a list of NAME=VALUE. Variables of other commands are
-// accepted, since commands may share an environment. So are the variables that Kubernetes sets for
-// services.
-func unknownVariables(model *kong.Node, environ []string) (lines []string) {
+// findUnknownVariables returns the unknown variables of this process. The given parser may have been built for only one
+// subcommand, so variables that it does not know are checked again with a parser for all subcommands.
+func findUnknownVariables(parser *kong.Kong) ([]unknownVariable, error) {
+	if len(unknownVariables(parser.Model.Node, os.Environ())) == 0 {
+		return nil, nil
+	}
+
+	all, err := newParser(&commandLine{})
+	if err != nil {
+		return nil, err
+	}
+	return unknownVariables(all.Model.Node, os.Environ()), nil
+}
+
+// unknownVariables returns each DAPPLE_ variable that belongs to no flag. environ is a list of NAME=VALUE. Variables of
+// other commands are known, since commands may share an environment. So are those that Kubernetes sets for services.
+func unknownVariables(model *kong.Node, environ []string) (unknown []unknownVariable) {
 	known := listVariables(model)
 	for _, entry := range slices.Sorted(slices.Values(environ)) {
 		name, _, _ := strings.Cut(entry, "=")
@@ -63,9 +72,16 @@ func unknownVariables(model *kong.Node, environ []string) (lines []string) {
 			serviceVariable.MatchString(name) || servicePort.MatchString(entry) {
 			continue
 		}
-		lines = append(lines, fmt.Sprintf("unknown environment variable %s; the most similar setting is %s", name, nearestSetting(name, known)))
+		unknown = append(unknown, unknownVariable{name, nearestSetting(name, known)})
 	}
-	return lines
+	return unknown
+}
+
+// isMisspelt reports whether the variable is at most two edits away from a known one. A short name may have fewer, so
+// that DAPPLE_HOME does not pass for DAPPLE_HOST.
+func (v unknownVariable) isMisspelt() bool {
+	allowed := min(2, len(strings.TrimPrefix(v.name, variablePrefix))/3)
+	return editsBetween(v.name, v.nearest) <= allowed
 }
 
 // listVariables returns the environment variables of all flags.
@@ -87,10 +103,13 @@ func listVariables(model *kong.Node) []string {
 // nearestSetting returns the entry of known that is most similar to a misspelt name. known must not
 // be empty.
 func nearestSetting(name string, known []string) string {
-	distance := func(other string) int {
-		return min(levenshtein.Distance(name, other, nil), 1+levenshtein.Distance(sortedWords(name), sortedWords(other), nil))
-	}
-	return slices.MinFunc(known, func(a, b string) int { return distance(a) - distance(b) })
+	return slices.MinFunc(known, func(a, b string) int { return editsBetween(name, a) - editsBetween(name, b) })
+}
+
+// editsBetween returns the edit distance of two names, whatever their case. Another order of the words counts as one edit.
+func editsBetween(a, b string) int {
+	a, b = strings.ToUpper(a), strings.ToUpper(b)
+	return min(levenshtein.Distance(a, b, nil), 1+levenshtein.Distance(sortedWords(a), sortedWords(b), nil))
 }
 
 func sortedWords(name string) string {

@@ -127,16 +127,10 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) (code int
 	if wrong, ok := errors.AsType[*kong.ParseError](err); ok {
 		report = newMessages(stderr, wrong.Context)
 	}
-	if misspelt := checkTLSVariables(args); misspelt != nil {
-		report.fail(misspelt.Error())
-		return exitUsage
-	}
-	// An unknown DAPPLE_* environment variable causes only a warning, because other programs also set variables
-	// such as DAPPLE_VERSION. Warn even if parsing failed: a misspelt variable may be why a required flag is
-	// missing.
 	if parsed == nil || parsed.Command() != "version" {
-		for _, line := range variableWarnings(parser) {
-			report.warn(line)
+		if refusal := checkEnvironment(&c, parser, parsed, report); refusal != nil {
+			report.fail(refusal.Error())
+			return exitUsage
 		}
 	}
 	if halt.IsShortage(err) { // the configuration file could not be opened, but is not wrong

@@ -35,7 +35,7 @@ var foreignFlags = []string{
 }
 
 // testVariables are read by tests alone.
-var testVariables = []string{"DAPPLE_SERVERS", "DAPPLE_HOSTS", "DAPPLE_MUTATIONS", "DAPPLE_ROUNDS", "DAPPLE_CONFORMANCE_URLS", "DAPPLE_LONG"}
+var testVariables = []string{"DAPPLE_SERVERS", "DAPPLE_SYSTEMD", "DAPPLE_MUTATIONS", "DAPPLE_ROUNDS", "DAPPLE_CONFORMANCE_URLS", "DAPPLE_LONG"}
 
 // documentation returns the manual, the README and the pages about tests and measurements, by their paths from the root.
 func documentation(t *testing.T) map[string]string {
@@ -112,7 +112,7 @@ func TestDocumentedFlagsExist(t *testing.T) {
 		}
 		for _, variable := range varName.FindAllString(page, -1) {
 			known := slices.Contains(variableNames, variable) || slices.Contains(testVariables, variable) || serviceVariable.MatchString(variable) ||
-				variable == "DAPPLE_PORT" || strings.HasPrefix(variable, "DAPPLE_SERVICE")
+				variable == "DAPPLE_PORT" || variable == dryRunVariable || strings.HasPrefix(variable, "DAPPLE_SERVICE")
 			assert.True(t, known, "%s names %s, which no command reads", name, variable)
 		}
 	}
@@ -155,38 +155,6 @@ func TestRefusedSpellingsStopTheStart(t *testing.T) {
 			for _, command := range [][]string{serve, check, {"dev"}, {"shadow"}} {
 				stops(t, "rename it to "+tt.rightVariable, command)
 			}
-		})
-	}
-}
-
-// A variable that no command has is named with the most similar setting, and stops nothing: it may be
-// another program's, such as DAPPLE_VERSION in an image.
-func TestUnknownVariableIsAWarning(t *testing.T) {
-	testrun.Slow(t)
-	for name, tt := range map[string]struct{ variable, nearest string }{
-		"a letter":  {"DAPPLE_HTTP_TLS_CERTS", "DAPPLE_HTTP_TLS_CERT"},
-		"no line":   {"DAPPLE_NODEID", "DAPPLE_NODE_ID"},
-		"password":  {"DAPPLE_ROOT_PASWORD", rootPasswordVariable},
-		"swapped":   {"DAPPLE_TLS_HTTP_CERT", "DAPPLE_HTTP_TLS_CERT"},
-		"with file": {"DAPPLE_ROOTPASSWORD_FILE", "DAPPLE_ROOT_PASSWORD_FILE"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Setenv(tt.variable, "x")
-			warning := "dapple: warning: unknown environment variable " + tt.variable + "; the most similar setting is " + tt.nearest + "\n"
-			var out bytes.Buffer
-			require.Equal(t, exitUsage, run(t.Context(), []string{"serve"}, &out, &out))
-			require.Contains(t, out.String(), warning, "it may be why a required flag is missing")
-			require.Contains(t, out.String(), "missing flags")
-
-			var problems bytes.Buffer
-			out.Reset()
-			require.Zero(t, run(t.Context(), []string{"cluster-key"}, &out, &problems))
-			require.NotEmpty(t, out.String())
-			require.Equal(t, warning, problems.String())
-
-			problems.Reset()
-			require.Zero(t, run(t.Context(), []string{"version"}, &out, &problems))
-			require.Empty(t, problems.String())
 		})
 	}
 }

@@ -34,6 +34,9 @@ type Connection struct {
 	ignoredCredential string
 }
 
+// ErrIgnoredCredential is the cause of the failure that RefuseSavedLogin asks for.
+var ErrIgnoredCredential = errors.New("this command does not read it, and would act with your saved login instead")
+
 // RefuseSavedLogin makes the command fail where it would use a saved login, because it ignores the credential in the
 // given variable. That credential may have fewer rights.
 func (c *Connection) RefuseSavedLogin(variable string) { c.ignoredCredential = variable }
@@ -204,8 +207,7 @@ func (c *Connection) savedToken(saved *savedLogin, account string) (string, erro
 		return "", c.loginNeeded("not logged in: log in with")
 	}
 	if c.ignoredCredential != "" {
-		return "", UsageError("%s is set, but this command does not read it, and would act with your saved login instead: "+
-			"put an API key into %s, or unset %[1]s", c.ignoredCredential, passwordVariable)
+		return "", UsageError("%s is set, but %w: put an API key into %s, or unset %[1]s", c.ignoredCredential, ErrIgnoredCredential, passwordVariable)
 	}
 	for _, url := range c.URL {
 		if !slices.Contains(saved.URLs, strings.TrimSuffix(url, "/")) {

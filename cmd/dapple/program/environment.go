@@ -77,10 +77,13 @@ func unknownVariables(model *kong.Node, environ []string) (unknown []unknownVari
 	return unknown
 }
 
-// isMisspelt reports whether the variable is at most two edits away from a known one. A short name may have fewer, so
+// maxEdits is the largest edit distance at which a name counts as a misspelling of another.
+const maxEdits = 2
+
+// isMisspelt reports whether the variable is at most maxEdits away from a known one. A short name may have fewer, so
 // that DAPPLE_HOME does not pass for DAPPLE_HOST.
 func (v unknownVariable) isMisspelt() bool {
-	allowed := min(2, len(strings.TrimPrefix(v.name, variablePrefix))/3)
+	allowed := min(maxEdits, len(strings.TrimPrefix(v.name, variablePrefix))/3)
 	return editsBetween(v.name, v.nearest) <= allowed
 }
 

@@ -1,7 +1,6 @@
 package program
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"reflect"
@@ -19,7 +18,7 @@ import (
 // and it does not replace an ignored credential by the saved login.
 
 // credentialWord matches the name of a variable that seems to hold a credential.
-var credentialWord = regexp.MustCompile(`(?i)KEY|TOKEN|PASSW|SECRET|CREDENTIAL`)
+var credentialWord = regexp.MustCompile(`(?i)KEY|TOKEN|PASS|PWD|SECRET|CRED|AUTH|BEARER`)
 
 // checkEnvironment returns an error if the command must not run in this environment. parsed is nil if the arguments
 // are wrong, for which a misspelt variable may be the reason.
@@ -42,7 +41,7 @@ func checkEnvironment(c *commandLine, parser *kong.Kong, parsed *kong.Context, r
 	if name := ignoredCredential(parsed, unknown); name != "" {
 		refuseSavedLogin(reflect.ValueOf(c).Elem(), name)
 	}
-	return checkDryRun(parsed)
+	return checkDryRun(parsed, unknown)
 }
 
 // ignoredCredential returns a variable that seems to be meant for the command's login and has no effect, or "".
@@ -75,20 +74,26 @@ func refuseSavedLogin(commands reflect.Value, variable string) {
 	}
 }
 
-// checkDryRun returns an error if the variable asks for a dry run, and the command would make a real one.
-func checkDryRun(parsed *kong.Context) error {
-	text := os.Getenv(dryRunVariable)
-	if text == "" {
-		return nil
-	}
-	if isAsked, err := strconv.ParseBool(text); err == nil && !isAsked {
+// checkDryRun returns an error if a variable asks for a dry run, and the command would make a real one.
+func checkDryRun(parsed *kong.Context, unknown []unknownVariable) error {
+	isUnusedDryRun := func(flag *kong.Flag) bool { return flag.Name == "dry-run" && parsed.FlagValue(flag) != true }
+	if !slices.ContainsFunc(parsed.Flags(), isUnusedDryRun) {
 		return nil
 	}
 
-	for _, flag := range parsed.Flags() {
-		if flag.Name == "dry-run" && parsed.FlagValue(flag) != true {
-			return errors.New(dryRunVariable + " has no effect, so nothing was done: give --dry-run, or unset the variable")
+	for _, v := range unknown {
+		if editsBetween(v.name, dryRunVariable) <= maxEdits && isSwitchedOn(os.Getenv(v.name)) {
+			return fmt.Errorf("%s has no effect, so nothing was done: give --dry-run, or unset the variable", v.name)
 		}
 	}
 	return nil
+}
+
+// isSwitchedOn reports whether the value of a variable may mean true.
+func isSwitchedOn(value string) bool {
+	isOn, err := strconv.ParseBool(value)
+	if err != nil {
+		return value != ""
+	}
+	return isOn
 }

@@ -56,13 +56,15 @@ func TestIgnoredCredentialNeverLeadsToTheSavedLogin(t *testing.T) {
 	u := newUser(t)
 	u.logIn(cluster.URLs(), "")
 
-	for _, variable := range []string{"DAPPLE_API_KEY", "DAPPLE_TOKEN", "DAPPLE_AUTH_TOKEN", "DAPPLE_SECRET", "DAPPLE_USER_PASSWORD", "DAPPLE_TOKEN_FILE"} {
+	for _, variable := range []string{"DAPPLE_API_KEY", "DAPPLE_TOKEN", "DAPPLE_AUTH_TOKEN", "DAPPLE_SECRET", "DAPPLE_PASS", "DAPPLE_AUTH", "DAPPLE_USER_PASSWORD", "DAPPLE_TOKEN_FILE"} {
 		t.Run(variable, func(t *testing.T) {
 			t.Setenv(variable, "hidden")
 
 			for _, command := range []string{"scope add lab", "rse add DISK --json", "rule delete abc", "mover --once", "join-token", "cluster backup " + t.TempDir()} {
 				u.fails(cli.ExitUsage, variable+" is set", command)
 			}
+
+			u.fails(cli.ExitUsage, variable+" is set", "import --dry-run "+os.DevNull)
 
 			t.Setenv("DAPPLE_PASSWORD", testcluster.Password)
 			u.fails(cli.ExitUsage, variable+" is set", "scope add lab")
@@ -89,6 +91,11 @@ func TestIgnoredDryRunIsRefused(t *testing.T) {
 	u := newUser(t)
 	u.logIn(cluster.URLs(), "")
 	list := writeFile(t, "did,size,rse\nlab:a,1,DISK\n")
+
+	t.Run("misspelt", func(t *testing.T) {
+		t.Setenv("DAPPLE_DRYRUN", "1")
+		u.fails(exitUsage, "DAPPLE_DRYRUN has no effect", "import --create "+list)
+	})
 
 	t.Setenv(dryRunVariable, "true")
 	for _, command := range []string{"import --create " + list, "rse drain DISK", "rse import " + os.DevNull, "add " + t.TempDir() + " lab:all"} {

@@ -52,7 +52,8 @@ func (i *importCmd) Run(ctx context.Context, s *cli.Streams) error {
 		return cli.WithCode(exitUsage, err)
 	}
 	login, offline := i.buildConfig(s)
-	if offline != nil && !i.DryRun {
+	mayRunOffline := i.DryRun && !errors.Is(offline, cli.ErrIgnoredCredential)
+	if offline != nil && !mayRunOffline {
 		return offline
 	}
 	result := &importResult{DryRun: i.DryRun, stderr: s.Err}

@@ -46,7 +46,7 @@ func (r Registrar) planReplicas(v kv.View, at kv.Stamp, rseName string, files []
 		return nil, err
 	}
 
-	c := planCheck{v: v, at: at, report: report, rules: r.Rules}
+	c := planCheck{v: v, at: at, report: report, rules: r.Rules, needsRoom: needsRoom}
 	plan, err := c.planFiles(element, files)
 	if err != nil {
 		return nil, err
@@ -134,6 +134,9 @@ func (c *planCheck) planNewFile(p *plannedFile, f *command.NewFile, given givenP
 // planReplica adds the replica at the plan's RSE to the record of a file.
 func (c *planCheck) planReplica(p *plannedFile, f *command.NewFile, path string) error {
 	if err := c.checkUntrustedIssuer(p, f, path); err != nil {
+		return err
+	}
+	if err := c.checkLifetime(f); err != nil {
 		return err
 	}
 	created, err := c.createdOf(p, f)

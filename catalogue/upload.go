@@ -78,6 +78,23 @@ func (p *replicaPlan) applyLimits(at kv.Stamp, needsRoom bool) error {
 	return nil
 }
 
+// checkLifetime refuses an item that asks for a later tombstone than applyLimits would leave to its new replica.
+func (c *planCheck) checkLifetime(f *command.NewFile) error {
+	if !c.needsRoom || f.Tombstone <= c.at.Time+unlockedLifetime {
+		return nil
+	}
+
+	refusesLaterTombstone, err := kv.Reached(c.v, kv.Level21)
+	if err != nil {
+		return err
+	}
+	if !refusesLaterTombstone {
+		return nil
+	}
+	return command.Errorf(command.CodeLaterTombstone, "Replica %s:%s on RSE %s would get a tombstone within 25 hours, because only a quota permits it",
+		f.Scope, f.Name, c.plan.rse.Name)
+}
+
 // setTombstones makes the new replicas deletable at the log time end, unless their tombstone (deletion time) is
 // already earlier. A rule that locks a replica removes its tombstone.
 func (p *replicaPlan) setTombstones(end int64) {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -86,7 +87,6 @@ func TestRoomLastsADay(t *testing.T) {
 		return d.Replicas[0].Tombstone - d.Replicas[0].Created
 	}
 	require.EqualValues(t, day, tombstone("alice", "ONE", 0))
-	require.EqualValues(t, day, tombstone("alice", "ONE", math.MaxInt64))
 	require.Negative(t, tombstone("alice", "ONE", 1))
 	require.Zero(t, tombstone("root", "ONE", 0))
 	require.Zero(t, tombstone("alice", "A_SCRATCHDISK", 0), "anyone may register files there")
@@ -103,6 +103,23 @@ func TestRoomLastsADay(t *testing.T) {
 	didDo(s, "root", account.SetAttribute, &command.SetAccountAttribute{Account: "alice", Key: "admin", Value: "true"})
 	didDo(s, "root", catalogue.SetSetting, &command.SetSetting{Setting: &command.Setting{Name: account.SettingPermission + "add_replicas", Value: "owner and room or admin"}})
 	require.Zero(t, tombstone("alice", "ONE", 0))
+}
+
+// Such a replica gets a tombstone of about a day, so a success would promise a life that it does not have.
+func TestRoomPermitsNoLaterTombstone(t *testing.T) {
+	file := uploads("f")[0]
+	file.Tombstone = math.MaxInt64
+
+	s := newUploadStore(t, -1)
+	didRefused(s, command.CodeLaterTombstone, "alice", catalogue.AddReplicas, addTo("ONE", file))
+	didDo(s, "root", catalogue.AddReplicas, addTo("ONE", file))
+
+	earlier := newUploadStore(t, -1)
+	kv.PutFeatureLevel(earlier.tx, kv.Level20)
+	didDo(earlier, "alice", catalogue.AddReplicas, addTo("ONE", file))
+	d, err := did.Get(earlier.tx, "a", "f")
+	require.NoError(t, err)
+	require.Equal(t, 25*time.Hour.Microseconds(), d.Replicas[0].Tombstone-d.Replicas[0].Created)
 }
 
 func TestWhereOwnersMayNotUpload(t *testing.T) {

@@ -39,8 +39,8 @@ func (r *refusals) recordRefusal(item int, err error) error {
 	if err == nil || r == nil {
 		return err
 	}
-	var refusal *command.Error
-	if !errors.As(err, &refusal) {
+	refusal, ok := errors.AsType[*command.Error](err)
+	if !ok {
 		return err
 	}
 	r.list = append(r.list, &command.AddReport_Refusal{Item: uint32(item), Code: uint32(refusal.Code), Message: refusal.Message})

@@ -25,8 +25,8 @@ func (c *planCheck) skipBad(f *command.NewFile, refusal error) error {
 	if refusal == nil {
 		return nil
 	}
-	var bad badCopyError
-	if !errors.As(refusal, &bad) {
+	bad, ok := errors.AsType[badCopyError](refusal)
+	if !ok {
 		return refusal
 	}
 	if len(f.SetMetaRecord) > 0 {

@@ -232,11 +232,10 @@ func (s *sender) probeTarget(ctx context.Context, rest []Message) (left []Messag
 		tried[rest[i].Type] = true
 		n, err := s.target.Send(ctx, rest[i:i+1])
 		s.sent.Add(int64(n))
-		var refusal *Refusal
 		if n > 0 {
 			return slices.Concat(rest[:i], rest[i+1:]), true
 		}
-		if !errors.As(err, &refusal) {
+		if _, ok := errors.AsType[*Refusal](err); !ok {
 			break
 		}
 	}

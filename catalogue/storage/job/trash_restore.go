@@ -165,8 +165,8 @@ func isSameFile(a, b *did.DID) bool {
 // stores the error's message in the entry and returns nil. It returns any other error, and CodeTooManyItems,
 // unchanged.
 func failRestore(e *trash.Entry, err error) error {
-	var refusal *command.Error
-	if !errors.As(err, &refusal) || refusal.Code == command.CodeTooManyItems {
+	refusal, ok := errors.AsType[*command.Error](err)
+	if !ok || refusal.Code == command.CodeTooManyItems {
 		return err
 	}
 	e.Task, e.Lease, e.Until, e.Error = trash.TaskNone, 0, 0, shortenReason(refusal.Message)

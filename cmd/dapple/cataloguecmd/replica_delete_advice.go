@@ -14,8 +14,8 @@ import (
 // adviseDetaching rewrites the refusal to delete a locked replica, if the lock is that of a collection's rule. The node
 // advises ending the rule, which would release all files of the collection. It returns refusal in any case.
 func (d *replicaDeleteCmd) adviseDetaching(ctx context.Context, api *client.Client, refusal error) error {
-	var locked *client.Error
-	if !errors.As(refusal, &locked) || locked.Class != "ReplicaIsLocked" {
+	locked, ok := errors.AsType[*client.Error](refusal)
+	if !ok || locked.Class != "ReplicaIsLocked" {
 		return refusal
 	}
 	query := client.ReplicaQuery{AllStates: true, IgnoreAvailability: true, Parents: true}

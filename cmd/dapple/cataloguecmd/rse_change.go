@@ -84,8 +84,8 @@ var plainRSEName = regexp.MustCompile(`^[A-Z0-9]+([_-][A-Z0-9]+)*$`)
 
 // suggestName adds a "did you mean" command to the error for an invalid RSE name.
 func (a *rseAddCmd) suggestName(err error) error {
-	var answered *client.Error
-	if !errors.As(err, &answered) {
+	answered, ok := errors.AsType[*client.Error](err)
+	if !ok {
 		return err
 	}
 	if _, invalid := command.ParseMismatch(answered.Message); !invalid {
@@ -334,7 +334,7 @@ func (d *rseDeleteCmd) Run(ctx context.Context, s *cli.Streams) error {
 			return err
 		}
 		err = d.deleteInParts(ctx, api, usage)
-		if answer := (*client.Error)(nil); errors.As(err, &answer) && answer.Class == "RSEOperationNotSupported" && d.hasReplicas(ctx, api) {
+		if answer, ok := errors.AsType[*client.Error](err); ok && answer.Class == "RSEOperationNotSupported" && d.hasReplicas(ctx, api) {
 			fmt.Fprintf(s.Err, "to delete the replicas that no rule needs, run: %s\n", shell.Command("dapple mover --once --greedy --rses %s", d.RSE))
 			fmt.Fprintln(s.Err, "if the RSE is a folder on this host, add --named-folders")
 		}

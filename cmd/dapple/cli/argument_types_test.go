@@ -78,8 +78,7 @@ func TestExplainNoAnswer(t *testing.T) {
 		require.ErrorContains(t, err, c.want)
 		require.NotContains(t, err.Error(), "auth/userpass")
 		code := ExitFailure
-		var exit *exitError
-		if errors.As(err, &exit) {
+		if exit, ok := errors.AsType[*exitError](err); ok {
 			code = exit.ExitCode()
 		}
 		require.Equal(t, c.code, code)

@@ -52,8 +52,8 @@ func missingName(message, kind string) string {
 // WithNearest rewrites a "not found" error for an RSE, account, scope or DID to suggest the most similar
 // existing name.
 func WithNearest(api *client.Client, err error) error {
-	var answered *client.Error
-	if !errors.As(err, &answered) || any(errors.Unwrap(err)) != any(answered) {
+	answered, ok := errors.AsType[*client.Error](err)
+	if !ok || any(errors.Unwrap(err)) != any(answered) {
 		return err
 	}
 	missing, known := missingKinds[answered.Class]

@@ -89,9 +89,8 @@ var responseCodes = [...]struct {
 // no added context, only the node's message is shown, because details of the HTTP request mean nothing to the user.
 // nodes are the base URLs, used to name a node that does not respond.
 func ExplainError(err error, nodes ...string) error {
-	var explained *exitError
 	var answered *client.Error
-	if errors.As(err, &explained) {
+	if _, ok := errors.AsType[*exitError](err); ok {
 		return err
 	}
 	if errors.Is(err, client.ErrUnknownOutcome) { // not ExitBusy, whose advice is to repeat the command
@@ -129,8 +128,8 @@ func ExplainError(err error, nodes ...string) error {
 // explainUnreachable rewrites a connection error to name the unreachable node. It returns other
 // errors unchanged, such as those of an unreachable storage.
 func explainUnreachable(err error, nodes []string) error {
-	var request *url.Error
-	if !errors.As(err, &request) || errors.Is(err, context.Canceled) {
+	request, isRequest := errors.AsType[*url.Error](err)
+	if !isRequest || errors.Is(err, context.Canceled) {
 		return err
 	}
 	if !slices.ContainsFunc(nodes, func(node string) bool { return strings.HasPrefix(request.URL, strings.TrimSuffix(node, "/")+"/") }) {

@@ -175,8 +175,7 @@ func (row exitRow) adviceFor(dataDir string) string {
 // withExitCode adds to a node's error the exit code and the advice that exitRows has for its cause, if any.
 func withExitCode(err error, dataDir string) error {
 	// A swap explains every error that comes with it, and the advice for those would be about the wrong folder.
-	var swap *halt.SwapError
-	if errors.As(err, &swap) {
+	if swap, ok := errors.AsType[*halt.SwapError](err); ok {
 		return withAdvice(swap, exitIncomplete, adviceSwapped, dataDir)
 	}
 	// A shortage comes next, because it can look like any other cause. The next start finds real damage again.

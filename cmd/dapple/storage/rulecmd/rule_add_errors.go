@@ -18,8 +18,8 @@ import (
 // explainRefusal rewrites the error for a refused rule, to name the missing quota or the invalid
 // RSE expression.
 func (a *ruleAddCmd) explainRefusal(ctx context.Context, api *client.Client, err error) error {
-	var answered *client.Error
-	if !errors.As(err, &answered) || answered.Class != "InsufficientAccountLimit" {
+	answered, ok := errors.AsType[*client.Error](err)
+	if !ok || answered.Class != "InsufficientAccountLimit" {
 		return cli.NoRSEMatches(err, a.Expression)
 	}
 	if message, lookErr := a.missingQuota(ctx, api); lookErr == nil && message != "" {

@@ -169,7 +169,8 @@ func TestRestoredFolderIsAsOldAsItsBackup(t *testing.T) {
 	testrun.Slow(t)
 	t.Parallel()
 	for level, isLoopback := range map[uint64]bool{kv.Level19: false, kv.Level20: true} {
-		c := &client{t: t, base: testcluster.Start(t, 1, func(cfg *node.Config) { cfg.FeatureLevel = new(level) }).URLs()[0]}
+		atLevel := func(cfg *node.Config) { cfg.FeatureLevel, cfg.ServeOldLevels = new(level), true }
+		c := &client{t: t, base: testcluster.Start(t, 1, atLevel).URLs()[0]}
 		c.login()
 		file, dir := c.must(http.MethodGet, "/cluster/backup", nil), t.TempDir()
 
